@@ -3,7 +3,8 @@
 //!
 //! **How.** The search of Wing and Gong (1993) places operations one after another: next may be each operation that was
 //! asked before the first answer still to be placed. Lowe's cache (2017) remembers which set of operations in which
-//! state has failed before. Keys are independent of each other, so each is searched alone. Operations without an answer
+//! state has failed before. Keys are independent of each other, so each is searched alone. The searches take turns,
+//! so that one hard key cannot hide the contradiction in another. Operations without an answer
 //! are tried last, and only where they change something: they may have happened at any time since, or never.
 //!
 //! **Trade-off.** The question is NP-complete, so there is a budget of steps. When it runs out the verdict is
@@ -15,7 +16,8 @@ mod search;
 
 use crate::check::Violation;
 use crate::history::{History, Operation};
-use std::collections::BTreeMap;
+use search::{End, Search};
+use std::collections::{BTreeMap, VecDeque};
 use std::fmt::{self, Debug};
 use std::hash::Hash;
 
@@ -48,6 +50,9 @@ pub trait Model {
 
 /// The budget for one history, in steps of the search. 10,000 operations that overlap little take about 10,000.
 pub const STEPS: u64 = 5_000_000;
+
+/// The most steps of one key's search before the next key has its turn.
+const TURN: u64 = 10_000;
 
 /// What [`check`] found.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -125,17 +130,20 @@ pub fn check<M: Model>(model: &M, history: &History<M::Op, M::Ret>, budget: u64)
             .or_default()
             .push(operation);
     }
+    let turn = (budget / keys.len().max(1) as u64).clamp(1, TURN);
+    let mut new = keys
+        .iter()
+        .map(|(key, operations)| (key, Search::new(model, model.start(key), operations)));
+    let mut waiting = VecDeque::new();
     let mut steps = 0;
-    for (key, operations) in &keys {
-        let found = search::Search::new(model, model.start(key), operations).run(budget - steps);
-        steps += found.steps;
-        if let Some(mut at) = found.stuck {
-            at.key = format!("{key:?}");
-            at.steps = steps;
-            return match found.exhausted {
-                true => Verdict::NotLinearizable(at),
-                false => Verdict::Unknown(at),
-            };
+    while let Some((key, mut search)) = new.next().or_else(|| waiting.pop_front()) {
+        let (taken, end) = search.run(turn.min(budget - steps));
+        steps += taken;
+        match end {
+            End::Ordered => {}
+            End::NoOrder => return Verdict::NotLinearizable(search.stuck(key, steps)),
+            End::Paused if steps == budget => return Verdict::Unknown(search.stuck(key, steps)),
+            End::Paused => waiting.push_back((key, search)),
         }
     }
     Verdict::Linearizable { steps }

@@ -5,13 +5,13 @@ use crate::explore::fasthash::Fast;
 use crate::history::Operation;
 use std::collections::HashSet;
 
-/// What became of one key's search.
-pub(super) struct Found {
-    pub steps: u64,
-    /// `None` if there is an order.
-    pub stuck: Option<Stuck>,
-    /// True if everything was tried.
-    pub exhausted: bool,
+/// How a turn of one key's search ended.
+pub(super) enum End {
+    Ordered,
+    /// Everything was tried.
+    NoOrder,
+    /// The turn's steps are used up. The next turn continues from here.
+    Paused,
 }
 
 /// An index into the linked list of the requests and answers that are still to be placed. The list has a sentinel at each
@@ -50,6 +50,8 @@ pub(super) struct Search<'a, M: Model> {
     state: M::State,
     path: Vec<Placed<M::State>>,
     placed: usize,
+    /// Where the next turn begins.
+    cursor: Cursor,
     tried: HashSet<(Box<[u64]>, M::State), Fast>,
     /// The most operations that were placed, with the answer that could not be reached then and the state.
     best: Option<(usize, usize, M::State)>,
@@ -93,25 +95,27 @@ impl<'a, M: Model> Search<'a, M> {
             state: start,
             path: Vec::with_capacity(answered),
             placed: 0,
+            cursor: Cursor::Answered(HEAD + 1),
             tried: HashSet::default(),
             best: None,
         }
     }
 
-    pub(super) fn run(mut self, budget: u64) -> Found {
+    /// Searches for at most `most` further steps, and returns how many it took.
+    pub(super) fn run(&mut self, most: u64) -> (u64, End) {
         let mut steps = 0;
-        let mut cursor = Cursor::Answered(self.next[HEAD]);
+        let mut cursor = self.cursor;
         while self.placed < self.answered {
             let Some((operation, resume)) = self.candidate(&mut cursor) else {
                 match self.path.pop() {
                     Some(last) => cursor = self.take_back(last),
-                    None => return self.found(steps, true),
+                    None => return (steps, End::NoOrder),
                 }
                 continue;
             };
-            if steps == budget {
-                self.remember();
-                return self.found(steps, false);
+            if steps == most {
+                self.cursor = cursor;
+                return (steps, End::Paused);
             }
             steps += 1;
             cursor = match self.place(operation, resume) {
@@ -119,11 +123,7 @@ impl<'a, M: Model> Search<'a, M> {
                 false => resume,
             };
         }
-        Found {
-            steps,
-            stuck: None,
-            exhausted: true,
-        }
+        (steps, End::Ordered)
     }
 
     /// The next operation that may come now, and where to look after it.
@@ -221,7 +221,9 @@ impl<'a, M: Model> Search<'a, M> {
         self.best = Some((self.placed, self.events[at].0, self.state.clone()));
     }
 
-    fn found(self, steps: u64, exhausted: bool) -> Found {
+    /// How far a search came that has found no order. `steps` are those of all keys.
+    pub(super) fn stuck(mut self, key: &M::Key, steps: u64) -> Stuck {
+        self.remember();
         let (placed, operation, state) = self.best.expect("an operation was left");
         let asked = self.operations[operation];
         let text = format!(
@@ -232,18 +234,13 @@ impl<'a, M: Model> Search<'a, M> {
             asked.ret().expect("it was answered"),
             state
         );
-        let stuck = Stuck {
-            key: String::new(),
+        Stuck {
+            key: format!("{key:?}"),
             operation: asked.id,
             placed,
             of: self.answered,
             steps,
             text,
-        };
-        Found {
-            steps,
-            stuck: Some(stuck),
-            exhausted,
         }
     }
 }

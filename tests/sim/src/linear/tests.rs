@@ -120,15 +120,15 @@ fn a_dropped_unanswered_write_would_accuse_a_right_store() {
 }
 
 /// Many writes at once, and a read of a value that no client wrote: all orders have to be tried.
-fn undecidable() -> History<Op, Ret> {
+fn undecidable() -> impl Iterator<Item = Row> {
     let swaps = (0..40).map(|i| (i, Some(1000), Op::Cas(0, i as u8, 99), None));
     let writes = (0..24).map(|i| put(0, 1000, i as u8 + 1));
-    history(writes.chain(swaps).chain([get(0, 1000, 200)]))
+    writes.chain(swaps).chain([get(0, 1000, 200)])
 }
 
 #[test]
 fn a_budget_that_runs_out_is_unknown_and_no_pass() {
-    let verdict = check(&Kv, &undecidable(), 100_000);
+    let verdict = check(&Kv, &history(undecidable()), 100_000);
     let Verdict::Unknown(at) = &verdict else {
         panic!("{verdict}")
     };
@@ -138,6 +138,36 @@ fn a_budget_that_runs_out_is_unknown_and_no_pass() {
         verdict.to_string().contains("24 of 25 answered operations"),
         "{verdict}"
     );
+}
+
+#[test]
+fn a_hard_key_does_not_hide_the_contradiction_in_a_later_one() {
+    let wrong = (0, Some(1), Op::Get(1), Some(Ret::Value(7)));
+    for budget in [100, STEPS] {
+        let verdict = check(&Kv, &history(undecidable().chain([wrong])), budget);
+        let Verdict::NotLinearizable(at) = verdict else {
+            panic!("{verdict}")
+        };
+        assert_eq!(at.key, "1");
+    }
+}
+
+#[test]
+fn a_search_continues_where_its_turn_has_ended() {
+    let rows = long(30_000, 2, 5, 50);
+    let steps = |rows: Vec<Row>| match judge(rows) {
+        Verdict::Linearizable { steps } => steps,
+        verdict => panic!("{verdict}"),
+    };
+    let of_key = |key| {
+        rows.iter()
+            .filter(|row| Kv.key(&row.2) == key)
+            .copied()
+            .collect()
+    };
+    let alone = [0, 1].map(|key| steps(of_key(key)));
+    assert!(alone.iter().all(|steps| *steps > TURN), "{alone:?}");
+    assert_eq!(steps(rows), alone[0] + alone[1]);
 }
 
 #[test]
