@@ -1,6 +1,6 @@
 //! A node's files on a real disk, and the thread that writes and syncs them.
 
-use super::{ShellError, folder};
+use super::{FolderLock, ShellError, folder};
 use crate::driver::{DiskOp, FileName};
 use std::collections::BTreeMap;
 use std::fs::{self, File, OpenOptions};
@@ -40,12 +40,12 @@ pub(super) struct Writer {
     /// Folders with a new or a vanished name that a crash could undo.
     dirty_dirs: Vec<PathBuf>,
     fsyncs: u64,
-    _lock: File,
+    _lock: FolderLock,
 }
 
 impl Writer {
     /// A writer for this folder; `lock` is held as long as it lives.
-    pub fn new(dir: &Path, lock: File) -> Self {
+    pub fn new(dir: &Path, lock: FolderLock) -> Self {
         Writer {
             dir: dir.to_path_buf(),
             open: BTreeMap::new(),

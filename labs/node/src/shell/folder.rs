@@ -10,6 +10,36 @@ use std::path::{Path, PathBuf};
 /// Held while a process uses the folder.
 const LOCK: &str = "lock~";
 
+/// Keeps other processes out of a data folder, until it is dropped.
+#[derive(Debug)]
+pub struct FolderLock(File);
+
+impl FolderLock {
+    /// Locks a folder that exists.
+    ///
+    /// # Errors
+    /// [`ShellError::InUse`] if the folder is locked already.
+    pub fn take(dir: &Path) -> Result<FolderLock, ShellError> {
+        let path = dir.join(LOCK);
+        let cannot = |why: io::Error| ShellError::Open(path.clone(), why.to_string());
+        let file = File::create(&path).map_err(cannot)?;
+        match file.try_lock() {
+            Ok(()) => Ok(FolderLock(file)),
+            Err(TryLockError::WouldBlock) => Err(ShellError::InUse(dir.to_path_buf())),
+            Err(TryLockError::Error(why)) => Err(cannot(why)),
+        }
+    }
+}
+
+impl Drop for FolderLock {
+    /// Closing the file is not enough: a process that another thread starts shares it until its `exec`, and would keep the lock.
+    fn drop(&mut self) {
+        if let Err(why) = self.0.unlock() {
+            eprintln!("a data folder stays locked until its file `{LOCK}` is closed: {why}");
+        }
+    }
+}
+
 /// Makes a folder and those above it. Gives back the folders that have a new name in them, which a crash could undo.
 pub(super) fn make(folder: &Path) -> io::Result<Vec<PathBuf>> {
     if folder.is_dir() {
@@ -41,13 +71,7 @@ pub(super) fn open(dir: &Path) -> Result<(BTreeMap<String, Vec<u8>>, Writer), Sh
     for changed in make(dir).map_err(cannot(dir))? {
         sync(&changed).map_err(cannot(&changed))?;
     }
-    let lock_path = dir.join(LOCK);
-    let lock = File::create(&lock_path).map_err(cannot(&lock_path))?;
-    match lock.try_lock() {
-        Ok(()) => {}
-        Err(TryLockError::WouldBlock) => return Err(ShellError::InUse(dir.to_path_buf())),
-        Err(TryLockError::Error(why)) => return Err(cannot(&lock_path)(why)),
-    }
+    let (lock, lock_path) = (FolderLock::take(dir)?, dir.join(LOCK));
     let mut files = BTreeMap::new();
     let mut folders = vec![dir.to_path_buf()];
     while let Some(folder) = folders.pop() {
@@ -69,4 +93,20 @@ pub(super) fn open(dir: &Path) -> Result<(BTreeMap<String, Vec<u8>>, Writer), Sh
         sync(&folder).map_err(cannot(&folder))?;
     }
     Ok((files, Writer::new(dir, lock)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_is_free_although_a_copy_of_its_lock_file_is_still_open() {
+        let dir = tempfile::tempdir().unwrap();
+        let locked = FolderLock::take(dir.path()).unwrap();
+        // What a child process has between `fork` and `exec`.
+        let _copy = locked.0.try_clone().unwrap();
+        assert!(matches!(open(dir.path()), Err(ShellError::InUse(_))));
+        drop(locked);
+        assert!(open(dir.path()).is_ok());
+    }
 }

@@ -46,7 +46,7 @@ use dist_message_log::{Msg, Offset, Op, ReplicaConfig, Request, Timer, TopicPart
 use files::Files;
 use hosted::Hosted;
 use node::driver::{Input, Moment};
-use node::shell::ShellError;
+use node::shell::{FolderLock, ShellError};
 use node::{Addr, LocalTime, OpId, WallTime};
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -98,7 +98,7 @@ struct State {
     due: BTreeSet<(Instant, (TopicPartition, Timer))>,
     failed: Option<ShellError>,
     /// Held while this process uses the folder.
-    lock: Option<File>,
+    lock: Option<FolderLock>,
 }
 
 /// A message of a replica to another broker.

@@ -1,7 +1,7 @@
 //! `--data`: what survives, and what a broken disk does.
 
 use crate::client::{Client, connect, encode, folder, int, is_error, local, ok, text};
-use crate::program::{no_other_start, start};
+use crate::program::start;
 use lock_server::net::{NetConfig, Server};
 use lock_server::wire::Frame;
 use std::os::unix::fs::symlink;
@@ -14,7 +14,6 @@ fn durable(folder: &TempDir) -> Server {
         data: Some(folder.path().into()),
         ..NetConfig::default()
     };
-    let _alone = no_other_start();
     Server::start(config).expect("a server with a folder starts")
 }
 

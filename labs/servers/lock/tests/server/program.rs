@@ -3,16 +3,8 @@
 use crate::client::{Client, folder, local, ok, text};
 use std::io::{BufRead, BufReader};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use tempfile::TempDir;
 use tokio::net::TcpStream;
-
-/// Held while a process starts, and while a test opens a data folder. Until its `exec`, a new process shares all open files of the
-/// tests, so it keeps the folder of another test locked although that test's server has ended.
-pub fn no_other_start() -> MutexGuard<'static, ()> {
-    static STARTING: Mutex<()> = Mutex::new(());
-    STARTING.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 fn program() -> Command {
     Command::new(env!("CARGO_BIN_EXE_lock-server-reference"))
@@ -20,7 +12,6 @@ fn program() -> Command {
 
 /// Starts it on a free port; its process, and where it listens.
 pub fn start(folder: &TempDir) -> (Child, String) {
-    let _alone = no_other_start();
     let mut child = program()
         .args(["--listen=127.0.0.1:0", "--data"])
         .arg(folder.path())
@@ -37,7 +28,6 @@ pub fn start(folder: &TempDir) -> (Child, String) {
 }
 
 fn ends(words: &[&str]) -> (Option<i32>, String) {
-    let _alone = no_other_start();
     let Output { status, stderr, .. } = program().args(words).output().expect("runs");
     (status.code(), String::from_utf8_lossy(&stderr).into_owned())
 }
@@ -64,9 +54,7 @@ fn a_signal_ends_it_in_order_and_a_taken_port_names_itself() {
         assert_eq!(client.ask("GET k").await, text("v"));
     });
     let pid = child.id().to_string();
-    let alone = no_other_start();
     let killed = Command::new("kill").args(["-TERM", &pid]).status();
-    drop(alone);
     assert!(killed.expect("there is `kill`").success());
     assert!(child.wait().expect("it ends").success());
 }

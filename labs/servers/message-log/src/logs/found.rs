@@ -2,15 +2,13 @@
 
 use super::disk::{self, DELETED, failed, sync, topic_of};
 use dist_message_log::{Flush, TopicPartition};
-use node::shell::ShellError;
-use std::fs::{self, File, TryLockError};
+use node::shell::{FolderLock, ShellError};
+use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
 /// The folder of topics and groups, beside those of the partitions.
 pub const BROKER_FOLDER: &str = "cluster";
-/// Held while a process uses the folder.
-const LOCK: &str = "lock~";
 /// The file with the number of the machine's start, or [`SYNCED`].
 const BOOT_FILE: &str = "boot~";
 /// Says that every record was forced to the disk before it was acknowledged: it is there after any start of the machine.
@@ -29,15 +27,10 @@ pub(super) struct Found {
 }
 
 /// The lock of the folder, and its partitions.
-pub(super) fn look(data: &Path) -> Result<(File, Vec<Found>), ShellError> {
+pub(super) fn look(data: &Path) -> Result<(FolderLock, Vec<Found>), ShellError> {
     let cannot = |why: io::Error| ShellError::Open(data.to_path_buf(), why.to_string());
     fs::create_dir_all(data).map_err(cannot)?;
-    let lock = File::create(data.join(LOCK)).map_err(cannot)?;
-    match lock.try_lock() {
-        Ok(()) => {}
-        Err(TryLockError::WouldBlock) => return Err(ShellError::InUse(data.to_path_buf())),
-        Err(TryLockError::Error(why)) => return Err(cannot(why)),
-    }
+    let lock = FolderLock::take(data)?;
     let (mut found, mut folders) = (Vec::new(), vec![data.to_path_buf()]);
     while let Some(above) = folders.pop() {
         for entry in fs::read_dir(above).map_err(cannot)? {

@@ -6,8 +6,8 @@
 
 use dist_commit::{DECISION_FILE, EPOCH_FILE};
 use node::Addr;
-use node::shell::ShellError;
-use std::fs::{self, File, TryLockError};
+use node::shell::{FolderLock, ShellError};
+use std::fs::{self, File};
 use std::hash::{BuildHasher, Hasher, RandomState};
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -35,17 +35,11 @@ impl Identity {
         }
     }
 
-    /// The identity in this folder, with a number for each of `schemas`. The file keeps others from using the folder as long
-    /// as it is open.
-    pub fn open(dir: &Path, schemas: &[String]) -> Result<(Identity, File), ShellError> {
+    /// The identity in this folder, with a number for each of `schemas`. The lock keeps others from using the folder.
+    pub fn open(dir: &Path, schemas: &[String]) -> Result<(Identity, FolderLock), ShellError> {
         let cannot = |why: io::Error| ShellError::Open(dir.join(FILE), why.to_string());
         fs::create_dir_all(dir).map_err(cannot)?;
-        let lock = File::create(dir.join("lock~")).map_err(cannot)?;
-        match lock.try_lock() {
-            Ok(()) => {}
-            Err(TryLockError::WouldBlock) => return Err(ShellError::InUse(dir.to_path_buf())),
-            Err(TryLockError::Error(why)) => return Err(cannot(why)),
-        }
+        let lock = FolderLock::take(dir)?;
         if let Some(lost) = lost_part(dir) {
             let why = "it is missing, and without it a committed transaction may be rolled back. Restore it, or end the \
                        transactions in pg_prepared_xacts by hand and start with an empty folder";

@@ -28,10 +28,9 @@ use dist_commit::{
     name_of,
 };
 use node::Addr;
-use node::shell::{Route, Shell, ShellConfig, ShellError};
+use node::shell::{FolderLock, Route, Shell, ShellConfig, ShellError};
 use std::cell::RefCell;
 use std::collections::VecDeque;
-use std::fs::File;
 use std::path::Path;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -73,7 +72,7 @@ pub struct Manager {
     /// Transactions that have begun and that no session has taken. To begin one can take as long as a forced write, because
     /// the coordinator's answer waits for what it writes at that time.
     begun: RefCell<VecDeque<Gid>>,
-    _lock: Option<File>,
+    _lock: Option<FolderLock>,
 }
 
 impl Manager {
