@@ -36,6 +36,21 @@ fn a_call_ends_at_its_deadline() {
             completes(w, A, 100);
             w.run_for(ms(500));
         });
+        play(t, &one_client(Config { deadline: ms(0), ..config() }), |w| {
+            w.cut_link(SERVER, A);
+            let call = add(w, A, 1);
+            w.run_for(ms(1));
+            let (answer, sent) = (w.answer(call).copied(), requests(w, A));
+            // A client that has sent nothing knows that the call has failed.
+            let has_ended =
+                answer == Some(Ret::Unknown) || (answer, sent) == (Some(Ret::Failed), 0);
+            let text =
+                format!("the deadline is 0 ms; the answer 1 ms after the call is {answer:?}");
+            w.expect(has_ended, text);
+            w.run_for(ms(500));
+            let text = "the client still retries a call that has passed its deadline";
+            w.expect_of(RETRY_BUDGET, requests(w, A) == sent, text);
+        });
     });
 }
 
