@@ -118,8 +118,9 @@ fn an_outage_of_the_ledger_is_no_failed_order() {
                 expect_final(run, shop(2), order);
             }
         });
-        // Pat's order is refused, and the outage begins before that refusal is final.
-        theater().at_every_call(t, &[Fault::LoseRequest], |run, trap| {
+        // Pat's order is refused, and the outage begins before that refusal is final. A shop may also refuse it after a
+        // look at the balance.
+        theater().at_any_calls(t, &[Fault::LoseRequest], |run, trap| {
             let order = pay("pat-1", 25);
             ask_during_outage(run, &order, Service::Ledger, trap);
             deposit(run, "pat");

@@ -178,18 +178,22 @@ fn the_sweeper_survives_a_fault_at_every_write() {
     grade("H-I5", |t| {
         let faults = [Fault::NotDone, Fault::LoseAnswer, Fault::CrashAfter(ms(100))];
         // Ann's order is not charged in the first case, and charged in the second.
+        let mut struck = 0;
         for crash in [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)] {
             for service in [Service::Ledger, Service::Store] {
-                theater().at_every_call(t, &faults, |run, trap| {
+                // A sweeper need not write to both services in both cases.
+                struck += theater().at_any_calls(t, &faults, |run, trap| {
                     order_and_leave(run, Calls::WritesTo(Service::Ledger), Trap::at(0, crash));
                     run.arm(shop(2), Calls::WritesTo(service), trap);
                     run.run_for(HOLD + ms(1_500));
+                    until_counted(run, SETTLE - HOLD - ms(1_500));
                     run.disarm(shop(2));
                     run.run_for(ms(200));
                     settle_and_sell(run);
                 });
             }
         }
+        t.check(struck > 0, "shop 2 wrote nothing to end an abandoned hold");
     });
 }
 
@@ -204,6 +208,7 @@ fn an_old_holder_cannot_overwrite_the_report() {
             run.arm(shop(1), Calls::Key(REPORT_KEY.to_string()), trap);
             run.ask(shop(1), buy("ann-1", HAMLET, 0));
             until_trap(run, ms(2_500));
+            until_counted(run, SETTLE);
             run.disarm(shop(1));
             // A process that is not paused would keep its lease.
             if matches!(trap.fault(), Some(Fault::Late(_))) {

@@ -131,6 +131,8 @@ fn fill_and_sell(run: &mut Run, trap: Trap, busy: bool, must_answer: bool) {
     run.arm(shop(1), Calls::All, trap);
     let first = run.ask(shop(1), list(HAMLET));
     until_trap_or_answer(run, first);
+    // A shop may fill in the background.
+    until_counted(run, LIST_AGE);
     run.disarm(shop(1));
     run.run_for(ms(20));
     expect(run, shop(3), &buy("ann-1", HAMLET, 0), Answer::Done);

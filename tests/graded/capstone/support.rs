@@ -98,6 +98,17 @@ impl Theater {
         self.world(BUYERS).for_every_call(t, self.judge(), faults, play);
     }
 
+    /// The same for calls that a right shop need not make. Returns the number of calls that were struck.
+    #[track_caller]
+    pub fn at_any_calls(
+        &self,
+        t: &mut Test,
+        faults: &[Fault],
+        play: impl Fn(&mut Run, Trap),
+    ) -> usize {
+        self.world(BUYERS).for_any_calls(t, self.judge(), faults, play)
+    }
+
     /// Gives the background work up to `SETTLE`, and then demands that it is complete. All faults must have ended. The wait
     /// ends early if the work is complete at two looks in a row.
     #[track_caller]
@@ -230,6 +241,14 @@ pub fn until_trap_or_answer(run: &mut Run, id: OpId) {
 pub fn until_trap(run: &mut Run, limit: Duration) {
     let deadline = run.now() + limit;
     while !run.sprung() && run.now() < deadline {
+        run.run_for(ms(10));
+    }
+}
+
+/// Waits for a slow background job: until the trap that was set last has counted a call, but at most for `limit`.
+pub fn until_counted(run: &mut Run, limit: Duration) {
+    let deadline = run.now() + limit;
+    while !run.has_counted() && run.now() < deadline {
         run.run_for(ms(10));
     }
 }

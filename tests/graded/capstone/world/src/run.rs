@@ -2,7 +2,7 @@
 
 use crate::address::{Service, TESTER};
 use crate::call::{Call, CallId, Reply};
-use crate::history::History;
+use crate::history::{History, Sent};
 use crate::machine::Machine;
 use crate::message::{Op, Ret};
 use crate::trap::{Calls, Fault, Trap};
@@ -34,8 +34,25 @@ pub struct Run<'s> {
     seen: Rc<RefCell<Seen>>,
     /// When a node that is down restarts, or a paused one resumes.
     wake: BTreeMap<Addr, SimTime>,
-    /// For each trap: its shop, the calls that it counts, and the part of `History::sent` during which it was set.
-    armed: Vec<(Addr, Calls, Range<usize>)>,
+    armed: Vec<Armed>,
+}
+
+/// A trap that a script has set.
+struct Armed {
+    shop: Addr,
+    calls: Calls,
+    trap: Trap,
+    /// The part of `History::sent` during which it was set.
+    during: Range<usize>,
+    /// The number of calls that earlier traps had struck.
+    struck_before: usize,
+}
+
+impl Armed {
+    fn counted<'h>(&self, history: &'h History) -> impl Iterator<Item = &'h Sent> {
+        let during = &history.sent[self.during.start..self.during.end.min(history.sent.len())];
+        during.iter().filter(|sent| sent.by == self.shop && self.calls.include(&sent.call))
+    }
 }
 
 impl<'s> Run<'s> {
@@ -199,8 +216,9 @@ impl<'s> Run<'s> {
     #[track_caller]
     pub fn arm(&mut self, shop: Addr, calls: Calls, trap: Trap) {
         self.disarm(shop);
-        let from = self.history().sent.len();
-        self.armed.push((shop, calls.clone(), from..usize::MAX));
+        let during = self.history().sent.len()..usize::MAX;
+        let struck_before = self.seen.borrow().struck.len();
+        self.armed.push(Armed { shop, calls: calls.clone(), trap, during, struck_before });
         if self.is_up(shop) {
             self.op(shop, Op::Arm(calls, trap));
         }
@@ -210,10 +228,10 @@ impl<'s> Run<'s> {
     #[track_caller]
     pub fn disarm(&mut self, shop: Addr) {
         let end = self.history().sent.len();
-        let Some(armed) = self.armed.iter_mut().rfind(|(addr, ..)| *addr == shop) else {
+        let Some(armed) = self.armed.iter_mut().rfind(|armed| armed.shop == shop) else {
             return;
         };
-        armed.2.end = armed.2.end.min(end);
+        armed.during.end = armed.during.end.min(end);
         if self.is_up(shop) {
             self.op(shop, Op::Arm(Calls::All, Trap::NONE));
         }
@@ -224,19 +242,24 @@ impl<'s> Run<'s> {
         !self.seen.borrow().struck.is_empty()
     }
 
-    /// The positions of the calls that the traps have counted. A shop that polls makes the same call with the same result
+    /// Whether the trap that was set last has counted a call.
+    pub fn has_counted(&self) -> bool {
+        self.armed.last().is_some_and(|armed| {
+            self.seen.borrow().struck.len() > armed.struck_before
+                || armed.counted(&self.history()).next().is_some()
+        })
+    }
+
+    /// The positions of the calls that [`Trap::NONE`] has counted. A shop that polls makes the same call with the same result
     /// again and again, so only the first two of those are included.
     pub(crate) fn positions(&self) -> BTreeSet<usize> {
         let history = self.history();
         let replies: BTreeMap<CallId, &Reply> =
             history.effects.iter().map(|it| (it.id, &it.reply)).collect();
         let mut positions = BTreeSet::new();
-        for (shop, calls, range) in &self.armed {
-            let during = &history.sent[range.start..range.end.min(history.sent.len())];
-            let counted =
-                during.iter().filter(|sent| sent.by == *shop && calls.include(&sent.call));
+        for armed in self.armed.iter().filter(|armed| armed.trap == Trap::NONE) {
             let mut times = BTreeMap::new();
-            for (position, sent) in counted.enumerate() {
+            for (position, sent) in armed.counted(&history).enumerate() {
                 let times =
                     times.entry((&sent.call, replies.get(&sent.id), sent.request)).or_insert(0);
                 *times += 1;

@@ -183,14 +183,29 @@ impl World {
 
     /// Plays a script with [`Trap::NONE`], and then once for each of the `faults` at each call that its trap has counted.
     /// The script sets the trap with [`Run::arm`]. Of more than 60 calls, the first 30 are struck, and 30 of the others.
+    ///
+    /// The test fails if the trap has counted no call, because it has then tried no fault.
     #[track_caller]
     pub fn for_every_call(
         &self,
         t: &mut Test,
         judge: impl Judge,
         faults: &[Fault],
-        mut play: impl FnMut(&mut Run<'_>, Trap),
+        play: impl FnMut(&mut Run<'_>, Trap),
     ) {
+        let struck = self.for_any_calls(t, judge, faults, play);
+        t.check(struck > 0, "the shop made none of the calls that this test strikes with a fault");
+    }
+
+    /// As [`World::for_every_call`], for calls that a right shop need not make. Returns the number of calls that were struck.
+    #[track_caller]
+    pub fn for_any_calls(
+        &self,
+        t: &mut Test,
+        judge: impl Judge,
+        faults: &[Fault],
+        mut play: impl FnMut(&mut Run<'_>, Trap),
+    ) -> usize {
         let judge: Rc<dyn Judge> = Rc::new(judge);
         let mut positions = Vec::new();
         self.play(t, judge.clone(), &mut |run| {
@@ -206,6 +221,7 @@ impl World {
                 self.play(t, judge.clone(), &mut |run| play(run, trap));
             }
         }
+        positions.len()
     }
 
     // These functions are not generic, so that the simulator is compiled with this crate, and not after each save.

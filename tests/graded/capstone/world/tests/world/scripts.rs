@@ -60,6 +60,21 @@ fn for_every_call_strikes_each_call_with_each_fault() {
 }
 
 #[test]
+#[should_panic(expected = "made none of the calls")]
+fn for_every_call_fails_if_its_trap_counts_no_call() {
+    grade("traps", |t| {
+        probes().for_every_call(t, no_judge, &[Fault::NotDone], |run, trap| {
+            run.arm(shop(1), Calls::To(Service::Ledger), trap);
+            // The calls that another trap counts do not make up for it.
+            run.arm(shop(2), Calls::All, Trap::at(5, Fault::NotDone));
+            let ids = [shop(1), shop(2)].map(|door| run.ask(door, request("put", "a")));
+            run.run_for(ms(600));
+            run.expect(ids.iter().all(|id| run.answer(*id).is_some()), "both are answered");
+        });
+    });
+}
+
+#[test]
 fn the_store_and_the_log_serve_again_after_their_leaders_crash() {
     grade("fail-over", |t| {
         probes().script(t, no_judge, |run| {
