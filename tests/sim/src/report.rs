@@ -143,19 +143,21 @@ impl Settings {
         }
     }
 
-    /// How many seeds a swarm tries where `usual` is the count of one key.
-    pub(crate) fn seed_count(&self, usual: u64) -> u64 {
-        self.seeds.unwrap_or(usual) * self.keys.unwrap_or(1)
+    /// How many seeds a swarm tries where `usual` is the count of one key: at least one for each of its `scenarios`.
+    pub(crate) fn seed_count(&self, usual: u64, scenarios: u64) -> u64 {
+        self.seeds.unwrap_or(usual).max(scenarios) * self.keys.unwrap_or(1)
     }
 
     /// The `i`-th seed: 0, 1, 2, … for key 0; any other key has seeds of its own, below 2^53 so
     /// that every reader of JSON keeps them whole.
-    pub(crate) fn nth_seed(&self, i: u64) -> u64 {
+    ///
+    /// A seed chooses its scenario by its remainder, and that is the remainder of `i` under every key. So the `scenarios` take turns.
+    pub(crate) fn nth_seed(&self, i: u64, scenarios: u64) -> u64 {
         if self.key == 0 {
-            i
-        } else {
-            mix(self.key ^ mix(i.wrapping_add(1))) >> 11
+            return i;
         }
+        let drawn = mix(self.key ^ mix(i.wrapping_add(1))) >> 11;
+        drawn % ((1 << 53) / scenarios) * scenarios + i % scenarios
     }
 
     /// What a reader sees above a trace: the test's title, or its name as a sentence, and the bug that was put in.

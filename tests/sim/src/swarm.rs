@@ -93,12 +93,13 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     }
     // Recorded runs are shrunk and differ from learner to learner, so they do not count for a budget.
     seeds.swarm.costs = Costs::default();
-    let count = settings.seed_count(usual);
+    let turns = scenarios.len() as u64;
+    let count = settings.seed_count(usual, turns);
     let mut failing = Vec::new();
     let mut until = count;
     let mut i = 0;
     while i < until {
-        let seed = settings.nth_seed(i);
+        let seed = settings.nth_seed(i, turns);
         let outcome = seeds.run_nth(i, seed);
         i += 1;
         if seeds.swarm.found.is_some() {

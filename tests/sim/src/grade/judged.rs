@@ -9,8 +9,8 @@ use crate::scenario::Scenario;
 use node::Node;
 
 impl Test {
-    /// Makes `runs` random runs, and returns what they have cost. The seed of a run chooses its scenario. A failure is shrunk,
-    /// and reported as [`crate::judge`] describes.
+    /// Makes `runs` random runs, and returns what they have cost. The scenarios take turns, under every seed key, and each
+    /// runs at least once. A failure is shrunk, and reported as [`crate::judge`] describes.
     ///
     /// A replay names only the seed, and runs this seed in each of the test's calls.
     ///
@@ -31,8 +31,13 @@ impl Test {
         costs
     }
 
-    /// Reports a cost beside those of the authors' designs, and fails the test if it is above the budget. `name` includes the unit:
-    /// `messages per operation`. A replay of one seed checks no budget.
+    /// Reports a cost, and fails the test if it is above the budget. `name` includes the unit: `messages per operation`.
+    ///
+    /// `designs` are figures to show beside it. Leave them empty, and the runner shows those that `cargo lab check --write` has
+    /// measured for the reference and the right variants.
+    ///
+    /// A replay of one seed checks no budget. Neither do the seeds of a secret key, because a cost near its budget would then pass
+    /// by luck: the runner repeats such a test with the public seeds.
     #[track_caller]
     pub fn cost(&mut self, name: &str, seen: f64, budget: f64, designs: &[(&str, f64)]) {
         if self.settings.seed.is_some() || self.settings.count {
@@ -47,9 +52,11 @@ impl Test {
                 .map(|(name, cost)| (name.to_string(), *cost))
                 .collect(),
         });
-        self.check(
-            seen <= budget,
-            format!("{name}: {seen:.1}, and the budget is {budget}"),
-        );
+        if self.settings.key == 0 {
+            self.check(
+                seen <= budget,
+                format!("{name}: {seen:.1}, and the budget is {budget}"),
+            );
+        }
     }
 }

@@ -43,6 +43,24 @@ mod inner {
     }
     #[test]
     #[ignore = "run by the cases below"]
+    fn last_of_five() {
+        let mut all = [Mistake::None; 5].map(register::scenario);
+        all[4] = register::scenario(Mistake::CountTwice).with_faults(Faults {
+            duplicate: 1.0,
+            ..Faults::none()
+        });
+        grade("T-I1", |t| drop(t.judge(&all, Sums::default(), 5)));
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
+    fn costly() {
+        grade("T-I1", |t| {
+            t.check(true, "");
+            t.cost("syncs", 3.5, 3.0, &[]);
+        });
+    }
+    #[test]
+    #[ignore = "run by the cases below"]
     fn to_do() {
         grade("T-I1", |t| t.swarm(&odd::scenario(odd::Odd::Todo), ()));
     }
@@ -266,6 +284,30 @@ fn another_key_has_other_seeds_and_counting_goes_on_after_a_failure() {
     assert_eq!(counted["runs"], 60);
     let hits = counted["hits"].as_u64().expect("a count");
     assert!((1..60).contains(&hits), "{counted}");
+}
+
+#[test]
+fn every_scenario_runs_under_every_key_and_with_any_number_of_seeds() {
+    let outcome = |name, value: &str| report("last_of_five", &[(name, value)])["outcome"].clone();
+    for key in 0..40 {
+        assert_eq!(
+            outcome("LAB_SEED_KEY", &format!("{key:x}")),
+            "failed",
+            "key {key}"
+        );
+    }
+    assert_eq!(outcome("LAB_SEEDS", "1"), "failed");
+}
+
+#[test]
+fn only_the_public_seeds_decide_a_budget() {
+    assert_eq!(
+        report("costly", &[("LAB_SEED_KEY", "0")])["outcome"],
+        "failed"
+    );
+    let secret = report("costly", &[("LAB_SEED_KEY", "1f")]);
+    assert_eq!(secret["outcome"], "passed");
+    assert_eq!(secret["costs"][0]["seen"], 3.5);
 }
 
 #[test]
