@@ -48,15 +48,10 @@ fn moving_day_stays_within_the_budget() {
         let costs = t.judge(&[moving()], JUDGE, 40);
         t.judge(&SERVERS.map(losing), (Linearizable(Counters), Spread), 5);
         let each = |count| costs.per_operation(count);
-        let (total, designs) = (costs.total(), |push, pull| [("push", push), ("pull", pull)]);
-        t.cost("messages per operation", each(total.messages), 40.0, &designs(1.57, 0.945));
-        t.cost("syncs per operation", each(total.syncs), 10.0, &designs(1.08, 1.22));
-        t.cost("median operation, ms", costs.latency_ms(), 100.0, &designs(5.11, 10.0));
-        t.cost(
-            "slowest operation of a run, ms",
-            costs.longest_wait_ms(),
-            1_000.0,
-            &designs(34.9, 40.0),
-        );
+        let total = costs.total();
+        t.cost("messages per operation", each(total.messages), 40.0, &[]);
+        t.cost("syncs per operation", each(total.syncs), 10.0, &[]);
+        t.cost("median operation, ms", costs.latency_ms(), 100.0, &[]);
+        t.cost("slowest operation of a run, ms", costs.longest_wait_ms(), 1_000.0, &[]);
     });
 }

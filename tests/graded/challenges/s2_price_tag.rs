@@ -65,23 +65,12 @@ fn price_tag_works_with_crashes_and_power_cuts() {
 fn price_tag_stays_within_the_budget() {
     grade("Budget", |t| {
         let costs = t.judge(&[with_clients(30, 1_500)], (Promises::default(), PROGRESS), 20);
-        let designs = |recall, wait| [("recall", recall), ("wait", wait)];
         // The database sends one message for each request.
         let requests = costs.nodes.last().map_or(0, |database| database.messages);
         let (load, messages) = (costs.per_operation(100 * requests), costs.total().messages);
-        t.cost("database requests per 100 operations", load, 30.0, &designs(3.67, 7.94));
-        t.cost(
-            "messages per operation",
-            costs.per_operation(messages),
-            3.0,
-            &designs(0.113, 0.159),
-        );
-        t.cost("median operation, ms", costs.latency_ms(), 1.0, &designs(0.0, 0.0));
-        t.cost(
-            "slowest operation of a run, ms",
-            costs.longest_wait_ms(),
-            1_500.0,
-            &designs(16.5, 316.0),
-        );
+        t.cost("database requests per 100 operations", load, 30.0, &[]);
+        t.cost("messages per operation", costs.per_operation(messages), 3.0, &[]);
+        t.cost("median operation, ms", costs.latency_ms(), 1.0, &[]);
+        t.cost("slowest operation of a run, ms", costs.longest_wait_ms(), 1_500.0, &[]);
     });
 }

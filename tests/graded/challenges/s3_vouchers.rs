@@ -56,19 +56,8 @@ fn vouchers_stay_within_the_budget() {
         // Office 1 needs vouchers of the others, and they do not run out.
         let costs = t.judge(&[with_customers(offices(60), 16)], (Promises(60), PROGRESS), 40);
         let total = costs.total();
-        let designs = |escrow, majority| [("escrow", escrow), ("majority", majority)];
-        t.cost(
-            "messages per operation",
-            costs.per_operation(total.messages),
-            60.0,
-            &designs(0.126, 13.3),
-        );
-        t.cost("syncs per operation", costs.per_operation(total.syncs), 25.0, &designs(0.98, 6.5));
-        t.cost(
-            "slowest operation of a run, ms",
-            costs.longest_wait_ms(),
-            400.0,
-            &designs(5.5, 29.3),
-        );
+        t.cost("messages per operation", costs.per_operation(total.messages), 60.0, &[]);
+        t.cost("syncs per operation", costs.per_operation(total.syncs), 25.0, &[]);
+        t.cost("slowest operation of a run, ms", costs.longest_wait_ms(), 400.0, &[]);
     });
 }

@@ -66,10 +66,9 @@ fn group_chat_stays_within_the_budget() {
         // About 280 posts, so that sending the whole chat is expensive.
         let costs = without_faults(t, Users { think_ms: 50, posts: 1.0, ..USERS }, 10);
         let total = costs.total();
-        let designs = |vectors, graph| [("vectors", vectors), ("graph", graph)];
         let each = |count| costs.per_operation(count);
-        t.cost("bytes sent per operation", each(total.bytes), 300.0, &designs(23.8, 35.5));
-        t.cost("messages per operation", each(total.messages), 30.0, &designs(2.87, 4.39));
-        t.cost("syncs per operation", each(total.syncs), 15.0, &designs(2.9, 2.97));
+        t.cost("bytes sent per operation", each(total.bytes), 300.0, &[]);
+        t.cost("messages per operation", each(total.messages), 30.0, &[]);
+        t.cost("syncs per operation", each(total.syncs), 15.0, &[]);
     });
 }

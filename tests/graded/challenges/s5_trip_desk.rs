@@ -62,11 +62,10 @@ fn trip_desk_stays_within_the_budget() {
         let costs = t.judge(&[with_customers(agency())], (WITHOUT_FAULTS, PROGRESS, CountFees), 40);
         let desk = costs.nodes.first().copied().unwrap_or_default();
         let (fees, trips) = *FEES.lock().unwrap();
-        let designs = |saga, holds| [("saga", saga), ("holds", holds)];
         let each = |count| costs.per_operation(count);
-        t.cost("fees per trip", fees as f64 / trips.max(1) as f64, 1.2, &designs(0.403, 0.0));
-        t.cost("requests per operation", each(desk.messages), 20.0, &designs(2.3, 4.85));
-        t.cost("syncs of the desk per operation", each(desk.syncs), 12.0, &designs(3.11, 0.438));
-        t.cost("median time of an operation, ms", costs.latency_ms(), 150.0, &designs(14.3, 7.45));
+        t.cost("fees per trip", fees as f64 / trips.max(1) as f64, 1.2, &[]);
+        t.cost("requests per operation", each(desk.messages), 20.0, &[]);
+        t.cost("syncs of the desk per operation", each(desk.syncs), 12.0, &[]);
+        t.cost("median time of an operation, ms", costs.latency_ms(), 150.0, &[]);
     });
 }

@@ -71,25 +71,9 @@ fn first_come_stays_within_the_budget() {
         t.judge(&[one_is_gone], (JUDGE, NoWaiting), 60);
         let alone = t.judge(&[uncontested()], (JUDGE, Silent(0)), 20);
         let (total, rush) = (alone.total(), t.judge(&[contested()], JUDGE, 20));
-        let designs = |paxos, fast| [("Paxos", paxos), ("fast path", fast)];
-        t.cost(
-            "messages per uncontested claim",
-            alone.per_operation(total.messages),
-            36.0,
-            &designs(10.0, 6.0),
-        );
-        t.cost(
-            "syncs per uncontested claim",
-            alone.per_operation(total.syncs),
-            18.0,
-            &designs(6.0, 3.1),
-        );
-        t.cost("uncontested claim, ms", alone.latency_ms(), 50.0, &designs(10.3, 7.6));
-        t.cost(
-            "slowest contested operation, ms",
-            rush.longest_wait_ms(),
-            600.0,
-            &designs(87.8, 114.3),
-        );
+        t.cost("messages per uncontested claim", alone.per_operation(total.messages), 36.0, &[]);
+        t.cost("syncs per uncontested claim", alone.per_operation(total.syncs), 18.0, &[]);
+        t.cost("uncontested claim, ms", alone.latency_ms(), 50.0, &[]);
+        t.cost("slowest contested operation, ms", rush.longest_wait_ms(), 600.0, &[]);
     });
 }

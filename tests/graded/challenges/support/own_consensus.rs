@@ -124,13 +124,13 @@ pub fn with_crashes<N: Store>() -> Vec<Scenario<N>> {
 pub fn check_budget<N: Store>(t: &mut Test) {
     let busy = t.judge(&[busy::<N>()], PROMISES, 20);
     let recovery = t.judge(&[losing_a_server::<N>()], PROMISES, 40);
-    let (total, designs) = (busy.total(), |paxos, raft| [("Multi-Paxos", paxos), ("Raft", raft)]);
+    let total = busy.total();
     let (messages, syncs) = (busy.per_operation(total.messages), busy.per_operation(total.syncs));
-    t.cost("messages per operation", messages, 40.0, &designs(5.4, 6.4));
-    t.cost("syncs per operation", syncs, 15.0, &designs(3.0, 2.1));
-    t.cost("median operation, ms", busy.latency_ms(), 80.0, &designs(5.2, 4.0));
+    t.cost("messages per operation", messages, 40.0, &[]);
+    t.cost("syncs per operation", syncs, 15.0, &[]);
+    t.cost("median operation, ms", busy.latency_ms(), 80.0, &[]);
     let slowest = recovery.longest_wait_ms();
-    t.cost("slowest operation with a crash, ms", slowest, 1_500.0, &designs(213.0, 208.0));
+    t.cost("slowest operation with a crash, ms", slowest, 1_500.0, &[]);
 }
 
 /// Three servers without faults, and clients that hardly think.

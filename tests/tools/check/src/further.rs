@@ -2,11 +2,13 @@
 
 use super::kills::{self, Mutant};
 use super::wrong::{self, Wrong};
-use super::{Chosen, say};
+use super::{Chosen, recorded, say};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::{Built, Package};
+use lab_core::report::grade;
 use lab_core::run::testing::{self, Filter, Settings};
+use lab_core::source::schemata::Copies;
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Kind, Lab, Stage};
@@ -23,23 +25,40 @@ static NEVER: AtomicBool = AtomicBool::new(false);
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
     let mut good = true;
     for lab in &chosen.labs {
-        let file = workbook.graded_folder(&lab.name).join("further.md");
-        match fs::read_to_string(&file) {
-            Ok(text) => {
-                let mut all = read(&text, &file, lab)?;
-                all.retain(|wrong| chosen.takes(&wrong.id));
-                let found: Vec<&str> = all.iter().map(|wrong| &*wrong.id).collect();
-                chosen.all_found(&found)?;
-                good &= check_lab(workbook, lab, &all, seeds)?;
-            }
-            Err(error) if error.kind() == ErrorKind::NotFound => {
-                chosen.all_found(&[])?;
-                style::put(&format!("{}: there is no further.md\n", lab.name));
-            }
-            Err(error) => return Err(Error::file("read", &file)(error)),
+        let mut all = of_lab(workbook, lab)?;
+        let has_none = all.is_empty();
+        all.retain(|wrong| chosen.takes(&wrong.id));
+        let found: Vec<&str> = all.iter().map(|wrong| &*wrong.id).collect();
+        chosen.all_found(&found)?;
+        if has_none {
+            style::put(&format!("{}: there is no further.md\n", lab.name));
+            continue;
         }
+        let scratch = Scratch::of(workbook, &lab.name)?;
+        let changed = all.iter().map(|wrong| wrong.apply(scratch.reference()));
+        let copies = kills::copies(&scratch, lab, changed)?;
+        good &= kill(lab, &all, &scratch, (&copies, 0), seeds)?;
     }
     Ok(good)
+}
+
+/// The tenth of a lab's wrong solutions that the commit chooses; all of them where there is no commit.
+pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
+    let mut all = of_lab(workbook, lab)?;
+    if let Some(commit) = grade::commit(workbook) {
+        let chosen = recorded::tenth(&commit, all.iter().map(|wrong| &*wrong.id));
+        all.retain(|wrong| chosen.contains(&wrong.id));
+    }
+    Ok(all)
+}
+
+fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
+    let file = workbook.graded_folder(&lab.name).join("further.md");
+    match fs::read_to_string(&file) {
+        Ok(text) => read(&text, &file, lab),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        Err(error) => Err(Error::file("read", &file)(error)),
+    }
 }
 
 fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
@@ -58,27 +77,24 @@ fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
     }
 }
 
-fn check_lab(
-    workbook: &Workbook,
+/// Whether all of these are killed. `first` is the index of the first one's copy.
+pub fn kill(
     lab: &Lab,
     all: &[Wrong],
+    scratch: &Scratch,
+    (copies, first): (&Copies<'_>, usize),
     seeds: Option<u64>,
 ) -> Result<bool, Error> {
-    let scratch = Scratch::of(workbook, &lab.name)?;
-    let changed: Vec<_> = all
-        .iter()
-        .map(|wrong| wrong.apply(scratch.reference()))
-        .collect();
-    let applies: Vec<bool> = changed.iter().map(Result::is_ok).collect();
-    let copies = kills::copies(&scratch, lab, changed.into_iter())?;
     let mut alive = Vec::new();
     for (index, wrong) in all.iter().enumerate() {
-        let (killed, how) = match copies.program(index)? {
+        let (killed, how) = match copies.program(first + index)? {
             Ok((package, built)) => {
                 let mutant = Mutant::new(lab, wrong.stage, package, built);
                 outcome(&mutant, wrong.stage, seeds)?
             }
-            Err(why) if applies[index] => (false, format!("DOES NOT COMPILE: {why}")),
+            Err(why) if wrong.apply(scratch.reference()).is_ok() => {
+                (false, format!("DOES NOT COMPILE: {why}"))
+            }
             Err(why) => (false, format!("DOES NOT APPLY: {why}")),
         };
         style::put(&format!("{} {how}: {}\n", wrong.id, wrong.title));

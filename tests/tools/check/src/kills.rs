@@ -1,6 +1,7 @@
 //! Checks that each bug is killed by a deterministic test of its stage: a script, the explorer, or a unit test if the stage has
 //! only pure functions.
 
+use super::costs::Measured;
 use super::traces::Traces;
 use super::{Chosen, say};
 use lab::error::Error;
@@ -77,6 +78,7 @@ pub fn check(
     pages: &Pages,
     (copies, first): (&Copies<'_>, usize),
     mut traces: Traces<'_>,
+    costs: &mut Measured<'_>,
     seeds: Option<u64>,
 ) -> Result<bool, Error> {
     let Pages { bugs, variants, .. } = pages;
@@ -98,6 +100,9 @@ pub fn check(
     good &= traces.finish()?;
     for (index, variant) in variants.iter().enumerate() {
         let program = copies.program(first + bugs.len() + index)?;
+        if let Ok(program) = &program {
+            costs.add(&variant.id, program)?;
+        }
         good &= check_variant(program, lab, variant, seeds)?;
     }
     let text = format!("{}: {}", lab.name, pages.count());

@@ -3,6 +3,7 @@
 mod anchors;
 mod args;
 mod chosen;
+mod costs;
 mod diffs;
 mod further;
 mod generated;
@@ -18,6 +19,7 @@ mod wrong;
 
 use args::{Check, Labs};
 use chosen::Chosen;
+use costs::Measured;
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::style;
@@ -91,12 +93,13 @@ fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error>
         true => Some(Inputs::of(workbook, lab)?),
         false => None,
     };
-    let mut is_recorded = false;
-    if args.recorded
-        && let Some(again) = recorded::sample(workbook, lab, pages.ids())?
-    {
-        pages.keep(&again);
-        is_recorded = true;
+    let (mut is_recorded, mut further) = (false, Vec::new());
+    if args.recorded {
+        if let Some(again) = recorded::sample(workbook, lab, pages.ids())? {
+            pages.keep(&again);
+            is_recorded = true;
+        }
+        further = further::sample(workbook, lab)?;
     }
     good &= check_points(workbook, lab) & check_tasks(workbook, lab)?;
     let in_sync = check_skeleton(workbook, lab, args.write)?;
@@ -105,19 +108,27 @@ fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error>
     let skeleton = skeleton::derive(&workbook.solution_folder(&lab.name))?;
     let untouched = [skeleton, scratch.reference().clone()].map(Ok);
     let changed = untouched.into_iter().chain(pages.patched(&scratch));
+    let first_further = 2 + pages.ids().count();
+    let changed = changed.chain(further.iter().map(|wrong| wrong.apply(scratch.reference())));
     let copies = kills::copies(&scratch, lab, changed)?;
     if in_sync {
         good &= check_red(copies.program(0)?, lab)?;
     }
     let reference = kills::reference(workbook, lab, &copies, 1)?;
-    let green = check_green(&reference, lab)?;
+    let results = run_stages(&reference.0, &reference.1, lab)?;
+    let green = check_green(&results, lab);
     good &= green;
     if green && !is_recorded {
         good &= scopes::check(workbook, &reference, lab)?;
     }
     if green {
         let traces = Traces::of(workbook, lab, reference, args.write);
-        good &= kills::check(lab, &pages, (&copies, 2), traces, args.seeds)?;
+        let mut costs = Measured::of_reference(lab, &results);
+        good &= kills::check(lab, &pages, (&copies, 2), traces, &mut costs, args.seeds)?;
+        good &= costs.check(workbook, !is_recorded, args.write)?;
+        if !further.is_empty() {
+            good &= further::kill(lab, &further, &scratch, (&copies, first_further), None)?;
+        }
     }
     if let Some(inputs) = begun_with.filter(|_| good) {
         recorded::write(workbook, lab, &inputs)?;
@@ -269,8 +280,7 @@ fn check_red(skeleton: Result<(Package, Built), String>, lab: &Lab) -> Result<bo
     Ok(say(untouched.is_empty(), "red", &text))
 }
 
-fn check_green((package, built): &(Package, Built), lab: &Lab) -> Result<bool, Error> {
-    let results = run_stages(package, built, lab)?;
+fn check_green(results: &[StageResult], lab: &Lab) -> bool {
     let all: Vec<&TestResult> = results.iter().flat_map(|stage| &stage.tests).collect();
     let failed: Vec<&TestResult> = all
         .iter()
@@ -286,7 +296,7 @@ fn check_green((package, built): &(Package, Built), lab: &Lab) -> Result<bool, E
         ),
         false => format!("{}: on the reference {}", lab.name, ends(&failed)),
     };
-    Ok(say(failed.is_empty(), "green", &text))
+    say(failed.is_empty(), "green", &text)
 }
 
 fn run_stages(package: &Package, built: &Built, lab: &Lab) -> Result<Vec<StageResult>, Error> {

@@ -23,7 +23,7 @@ const HEAD: &str = "\
 ";
 
 /// The files in a lab's graded folder that no bug's run depends on, by the start of their names.
-const NOT_RUN: &str = "cargo-lab further live puzzles survivors.md mine.rs rustfmt.toml";
+const NOT_RUN: &str = "cargo-lab costs.toml further live puzzles survivors.md mine.rs rustfmt.toml";
 
 /// The keys of `lab.toml` that affect only texts and points.
 const WORDS: &str = "title hints hours prerequisites real points files order pages program";
@@ -112,7 +112,8 @@ pub fn sample<'i>(
     }
 }
 
-fn tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
+/// The tenth of `ids` that this commit chooses.
+pub fn tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
     let mut ids: Vec<&str> = ids.collect();
     ids.sort_by_cached_key(|id| hash_of(format!("{commit} {id}").as_bytes()));
     ids.truncate(ids.len().div_ceil(10));

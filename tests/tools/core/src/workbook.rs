@@ -1,6 +1,7 @@
 //! Where things are: the workbook's folders, its labs, and what belongs to the learner.
 
 pub mod checksums;
+pub mod design_costs;
 pub mod durable;
 pub mod generated;
 pub mod hint_rules;

@@ -83,6 +83,26 @@ fn the_end_of_each_wrong_solution_has_its_name() {
 }
 
 #[test]
+fn the_check_of_ci_runs_a_sample() {
+    let copy = toy("further_sample");
+    let only = |id: &str| {
+        let section = FURTHER.split("## ").find(|section| section.starts_with(id));
+        copy.write(
+            "tests/graded/toy/further.md",
+            &format!("## {}", section.unwrap()),
+        );
+    };
+    copy.commit("The workbook");
+    only("V1");
+    copy.lab("check toy --recorded")
+        .has("toy: 1 further wrong solutions, all killed");
+    only("L1");
+    copy.lab("check toy --recorded")
+        .ends_with(1)
+        .has("toy: not killed: L1");
+}
+
+#[test]
 fn an_id_that_is_not_there_is_named() {
     let copy = toy("further_ids");
     let said = copy.lab("check further toy V1 X9 S1 Y7");

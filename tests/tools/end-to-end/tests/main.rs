@@ -19,6 +19,7 @@ mod guidance;
 mod home;
 mod lab_files;
 mod learners_items;
+mod luck;
 mod machine;
 mod new_lab;
 mod own_tests;

@@ -11,8 +11,8 @@ impl Cost {
     }
 }
 
-/// One row for each cost. A star marks a cost that is below those of all designs.
-pub fn table(costs: &[Cost]) -> String {
+/// One row for each cost. With `stars`, a star marks a cost that is below those of all designs.
+pub fn table(costs: &[Cost], stars: bool) -> String {
     let Some(first) = costs.first() else {
         return String::new();
     };
@@ -27,7 +27,7 @@ pub fn table(costs: &[Cost]) -> String {
         let figures = [cost.seen].into_iter().chain(designs).chain([cost.budget]);
         let mut row = vec![visible(&cost.name)];
         row.extend(figures.map(|figure| format!("{figure:.*}", usize::from(figure < 100.0))));
-        row.extend(cost.beats_all().then(|| "★".to_string()));
+        row.extend((stars && cost.beats_all()).then(|| "★".to_string()));
         rows.push(row);
     }
     let width = |column: usize| {
@@ -64,7 +64,7 @@ mod tests {
             "      messages    1.2     2.0       6.5     120  ★",
             "      syncs       2.0     2.0       6.5     120",
         ];
-        let table = table(&[cost("messages", 1.2), cost("syncs", 1.98)]);
+        let table = table(&[cost("messages", 1.2), cost("syncs", 1.98)], true);
         assert_eq!(table.lines().collect::<Vec<_>>(), wanted);
     }
 }

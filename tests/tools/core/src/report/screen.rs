@@ -69,6 +69,9 @@ pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
             shortened += 1;
             text.push_str(&heading_of(one, width, &invariant(one)));
         }
+        if detail == Detail::Full || !has_failed(one) || replayed == Some(&one.name) {
+            text.push_str(&costs::table(&one.costs, result.earns_stars()));
+        }
         if detail == Detail::Short && replayed == Some(&one.name) && one.replay.is_some() {
             let keys = "Press p to see this run as a picture, or r as text.";
             text.push_str(&fit(&format!("{MARGIN}{}\n", paint(Color::Bold, keys))));
@@ -121,7 +124,7 @@ fn summary(result: &StageResult) -> String {
 
 /// One test alone.
 pub fn one(result: &TestResult) -> String {
-    test(result, 0, Detail::Full)
+    test(result, 0, Detail::Full) + &costs::table(&result.costs, false)
 }
 
 fn heading_of(test: &TestResult, width: usize, beside: &str) -> String {
@@ -166,7 +169,7 @@ fn below(test: &TestResult, detail: Detail) -> String {
         }
         text.push_str(&printed(test));
     }
-    text + &costs::table(&test.costs)
+    text
 }
 
 /// The name of the broken invariant, which is empty if the test knows only its code.

@@ -1,5 +1,7 @@
 //! Builds a stage and runs its tests, each in a process of its own.
 
+mod graded;
+
 use crate::build::build_folder;
 use crate::build::cargo::{self, Built, Package};
 use crate::build::freshness::Part;
@@ -236,7 +238,7 @@ impl StageRunner<'_> {
                             break;
                         }
                         let result = match present.contains(&format!("{module}{}", test.name)) {
-                            true => self.run_one(program, &module, (test, *max), Evidence::verdict),
+                            true => self.run_graded(program, &module, (test, *max)),
                             false => Ok(blank(test, *max, Verdict::NotBuilt, absent(&test.name))),
                         };
                         if !matches!(&result, Ok(test) if test.verdict == Verdict::Passed) {

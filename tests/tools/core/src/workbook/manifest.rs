@@ -1,6 +1,7 @@
 //! Reads `tests/graded/<lab>/lab.toml` and `tests/graded/catalogue.toml`, and says file and line of what is wrong.
 
 use crate::run::launcher::Limits;
+use crate::workbook::design_costs::{self, DesignCosts};
 use crate::workbook::hint_rules::HintRules;
 use crate::workbook::limits_table::LimitsTable;
 use crate::workbook::points::Points;
@@ -56,6 +57,8 @@ pub struct Lab {
     pub stages: Vec<Stage>,
     #[serde(default, rename = "figure")]
     pub figures: Vec<Figure>,
+    #[serde(skip)]
+    pub costs: DesignCosts,
 }
 
 /// A program that the lab's exercise with the real system needs.
@@ -268,7 +271,11 @@ pub fn read_toml<T: for<'de> Deserialize<'de>>(file: &Path) -> Result<T, Error> 
 
 pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     let text = read(file)?;
-    let lab: Lab = parse(file, &text)?;
+    let mut lab: Lab = parse(file, &text)?;
+    let costs = file.with_file_name(design_costs::FILE);
+    if costs.is_file() {
+        lab.costs = read_toml(&costs)?;
+    }
     if !file.with_file_name("").ends_with(&lab.name) || lab.title.is_empty() {
         return Err(Error::Manifest {
             file: file.to_path_buf(),

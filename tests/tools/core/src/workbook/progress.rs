@@ -137,8 +137,7 @@ impl Progress {
                 _ => drop(stage.tests.insert(test.name.clone(), false)),
             }
         }
-        // A run of the budget's test alone does not count: a wrong solution can be cheap.
-        if result.is_green() && result.tests.len() > 1 {
+        if result.earns_stars() {
             let costs = result.tests.iter().flat_map(|test| &test.costs);
             let beaten = costs.filter(|cost| cost.beats_all());
             stage.honours.extend(beaten.map(|cost| cost.name.clone()));

@@ -203,6 +203,11 @@ impl StageResult {
             .all(|test| test.verdict == Verdict::Passed)
     }
 
+    /// Whether its costs can earn stars. A wrong solution can be cheap, so a run of the budget's test alone does not count either.
+    pub fn earns_stars(&self) -> bool {
+        self.is_green() && self.tests.len() > 1
+    }
+
     pub fn count(&self, verdict: Verdict) -> usize {
         self.tests.iter().filter(|t| t.verdict == verdict).count()
     }

@@ -1,0 +1,99 @@
+//! Measures what the reference and the right variants cost, and compares that with the lab's `costs.toml`.
+
+use super::say;
+use lab::error::Error;
+use lab_core::build::cargo::{Built, Package};
+use lab_core::run::testing::{self, Filter, Settings};
+use lab_core::workbook::design_costs::{DesignCosts, FILE};
+use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::verdict::StageResult;
+use lab_core::workbook::{Workbook, durable};
+use std::collections::BTreeSet;
+use std::sync::atomic::AtomicBool;
+
+const HEAD: &str = "# What each design costs with the public seeds. `cargo lab check LAB --write` measures it and writes this file.";
+
+/// The figures of the designs that have run so far.
+pub struct Measured<'l> {
+    lab: &'l Lab,
+    costs: DesignCosts,
+    designs: BTreeSet<String>,
+}
+
+impl<'l> Measured<'l> {
+    /// `results` come from a run of all tests with the usual seeds.
+    pub fn of_reference(lab: &'l Lab, results: &[StageResult]) -> Measured<'l> {
+        let (costs, designs) = Default::default();
+        let mut measured = Measured {
+            lab,
+            costs,
+            designs,
+        };
+        measured.note("reference", results);
+        measured
+    }
+
+    /// Runs those tests with a variant in which the reference has reported costs.
+    pub fn add(&mut self, id: &str, (package, built): &(Package, Built)) -> Result<(), Error> {
+        let (lab, never) = (self.lab, AtomicBool::new(false));
+        for stage in &lab.stages {
+            for test in stage.tests() {
+                if self.costs.0.contains_key(&test.name) {
+                    let settings = Settings {
+                        filter: Filter::Named(test.name.clone()),
+                        ..Settings::default()
+                    };
+                    let results = testing::run_built(
+                        package,
+                        lab,
+                        &[stage],
+                        built,
+                        &settings,
+                        &never,
+                        |_| (),
+                    )?;
+                    self.note(id, &results);
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn note(&mut self, design: &str, results: &[StageResult]) {
+        self.designs.insert(design.into());
+        for test in results.iter().flat_map(|stage| &stage.tests) {
+            for cost in &test.costs {
+                let designs = self.costs.0.entry(test.name.clone()).or_default();
+                let figures = designs.entry(design.into()).or_default();
+                figures.insert(cost.name.clone(), (cost.seen * 1e3).round() / 1e3);
+            }
+        }
+    }
+
+    /// Whether the file has these figures. Unless `is_whole` is set, some variants have not run, and their figures are not compared.
+    pub fn check(self, workbook: &Workbook, is_whole: bool, write: bool) -> Result<bool, Error> {
+        let (name, mut stored) = (&self.lab.name, self.lab.costs.clone());
+        let file = workbook.graded_folder(name).join(FILE);
+        for designs in stored.0.values_mut() {
+            designs.retain(|design, _| is_whole || self.designs.contains(design));
+        }
+        if write && stored != self.costs {
+            let text = toml::to_string(&self.costs).map_err(|error| {
+                Error::Environment(format!("{FILE} cannot be written: {error}"))
+            })?;
+            durable::replace(&file, format!("{HEAD}\n\n{text}").as_bytes())?;
+        } else if !file.is_file() {
+            // The lab has no costs, or its tests bring their own figures.
+            return Ok(true);
+        }
+        let is_current = write || stored == self.costs;
+        let designs = Vec::from_iter(self.designs).join(", ");
+        let text = match is_current {
+            true => format!("{name}: {FILE} has what was measured for {designs}"),
+            false => format!(
+                "{name}: {FILE} differs from what was measured for {designs}; `cargo lab check {name} --write` writes it"
+            ),
+        };
+        Ok(say(is_current, "costs", &text))
+    }
+}

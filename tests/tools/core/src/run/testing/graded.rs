@@ -1,0 +1,44 @@
+//! The result of one graded test, which takes a second run under a secret seed key.
+
+use super::{Settings, StageRunner};
+use crate::run::evidence::Evidence;
+use crate::workbook::manifest::{Kind, Test};
+use crate::workbook::points::Points;
+use crate::workbook::verdict::{TestResult, Verdict};
+use lab::error::Error;
+use std::path::Path;
+
+/// The seed key that gives the public seeds. Like every key, it leaves out the failures that were recorded on this machine.
+const PUBLIC: &str = "0";
+
+impl StageRunner<'_> {
+    /// A random test that has passed with secret seeds must pass with the public ones too. So no key is lucky for a mistake that
+    /// the public seeds find, and the costs are those that the student has seen.
+    pub(super) fn run_graded(
+        &self,
+        program: &Path,
+        module: &str,
+        (test, max): (&Test, Points),
+    ) -> Result<TestResult, Error> {
+        let mut result = self.run_one(program, module, (test, max), Evidence::verdict)?;
+        let is_random = matches!(test.kind, Kind::Swarm | Kind::Judged) || !result.costs.is_empty();
+        if self.settings.seed_key.is_some() && is_random && result.verdict == Verdict::Passed {
+            let settings = &Settings {
+                seed_key: Some(PUBLIC.into()),
+                ..self.settings.clone()
+            };
+            let public = StageRunner { settings, ..*self };
+            let secret = result;
+            result = public.run_one(program, module, (test, max), Evidence::verdict)?;
+            result.seconds += secret.seconds;
+            result.checks += secret.checks;
+            result.runs = result
+                .runs
+                .into_iter()
+                .chain(secret.runs)
+                .reduce(|a, b| a + b);
+        }
+        self.lab.costs.add_to(&test.name, &mut result.costs);
+        Ok(result)
+    }
+}

@@ -1,0 +1,29 @@
+//! `tests/graded/<lab>/costs.toml`: what the reference and the right variants cost. A learner's costs are shown beside them.
+
+use crate::run::protocol::Cost;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// The file's name in a lab's graded folder. `cargo lab check --write` writes it.
+pub const FILE: &str = "costs.toml";
+
+/// The figures of one design in one test, by the name of the cost.
+pub type Figures = BTreeMap<String, f64>;
+
+/// The figures by test, and then by design.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+#[serde(transparent)]
+pub struct DesignCosts(pub BTreeMap<String, BTreeMap<String, Figures>>);
+
+impl DesignCosts {
+    /// Adds the designs' figures to the costs that `test` has reported, unless the test has brought its own.
+    pub fn add_to(&self, test: &str, costs: &mut [Cost]) {
+        for cost in costs.iter_mut().filter(|cost| cost.designs.is_empty()) {
+            for (design, figures) in self.0.get(test).into_iter().flatten() {
+                let figure = figures.get(&cost.name);
+                cost.designs
+                    .extend(figure.map(|figure| (design.clone(), *figure)));
+            }
+        }
+    }
+}
