@@ -21,10 +21,10 @@ impl SeedKey {
         }
     }
 
-    /// Any file will do; what counts is its content, without white space at either end.
+    /// Any file will do; what counts is its content, as [`content_of`] returns it.
     pub fn read(path: &Path) -> Result<SeedKey, Error> {
         let bytes = fs::read(path).map_err(Error::file("read", path))?;
-        let content = bytes.trim_ascii();
+        let content = content_of(&bytes);
         if content.len() < 8 {
             return Err(Error::Usage(format!(
                 "{} holds {}: a seed key needs at least 8, and 32 random ones are better",
@@ -32,7 +32,7 @@ impl SeedKey {
                 style::count(content.len(), "byte")
             )));
         }
-        Ok(SeedKey::from_content(content))
+        Ok(SeedKey::from_content(&content))
     }
 
     fn from_content(content: &[u8]) -> SeedKey {
@@ -51,6 +51,27 @@ impl SeedKey {
     pub fn value(&self) -> Option<&str> {
         self.value.as_deref()
     }
+}
+
+/// The bytes without white space at either end. A text also loses what editors add unasked: a byte order mark, UTF-16, carriage
+/// returns, blank lines and spaces at the end of a line.
+fn content_of(bytes: &[u8]) -> Vec<u8> {
+    let wide = |rest: &[u8], unit: fn([u8; 2]) -> u16| {
+        let units: Vec<u16> = rest.as_chunks().0.iter().copied().map(unit).collect();
+        // Random bytes can begin like UTF-16.
+        String::from_utf16(&units).ok().filter(|it| it.is_ascii())
+    };
+    let text = match bytes {
+        [0xff, 0xfe, rest @ ..] => wide(rest, u16::from_le_bytes),
+        [0xfe, 0xff, rest @ ..] => wide(rest, u16::from_be_bytes),
+        [0xef, 0xbb, 0xbf, rest @ ..] | rest => String::from_utf8(rest.to_vec()).ok(),
+    };
+    let Some(text) = text else {
+        return bytes.trim_ascii().to_vec();
+    };
+    let lines = text.trim_ascii().lines().map(str::trim_ascii_end);
+    let lines: Vec<&str> = lines.filter(|line| !line.is_empty()).collect();
+    lines.join("\n").into_bytes()
 }
 
 fn digest(purpose: &[u8], content: &[u8]) -> String {
@@ -73,6 +94,17 @@ pub fn hex(bytes: &[u8]) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_editor_does_not_change_the_key() {
+        let typed = "\u{feff}\r\ncorrect horse \r\n\r\nbattery\t\r\n\r\n";
+        let wide: Vec<u8> = typed.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        for file in [b"correct horse\nbattery\n", typed.as_bytes(), &wide] {
+            assert_eq!(content_of(file), b"correct horse\nbattery");
+        }
+        let random = b"\xff\xfe\x91 \r\n\n\x80\x03\x04";
+        assert_eq!(content_of(random), random);
+    }
 
     #[test]
     fn a_key_is_its_content_and_its_id_is_something_else() {
