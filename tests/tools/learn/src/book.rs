@@ -203,7 +203,8 @@ fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<Path
             log,
         )
     });
-    fs::write(&paths.log, log.unwrap_or_default()).map_err(|error| error.to_string())?;
+    fs::write(&paths.log, log.unwrap_or_default())
+        .map_err(|error| Error::file("write", &paths.log)(error).to_string())?;
     // Only cargo knows where it puts things: a learner may have told it another place.
     match programs.unwrap_or_default().remove("lab-book") {
         Some(program) if built => Ok(program),
@@ -301,7 +302,10 @@ fn serve(
 }
 
 fn last_line(log: &Path) -> String {
-    let text = fs::read_to_string(log).unwrap_or_default();
+    let text = match fs::read(log) {
+        Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
+        Err(error) => return Error::file("read", log)(error).to_string(),
+    };
     let is_error = |line: &&str| line.starts_with("error");
     let line = text.lines().find(is_error).or(text.lines().last());
     match line {

@@ -24,7 +24,7 @@ pub fn diff(workbook: &Workbook, args: &args::Compare) -> Result<(), Error> {
     let withheld = part.withheld(&reference, args);
     let reference = part.of(without_markers(reference), &withheld);
     let yours = part.of(
-        learner_sources::texts(&workbook.lab_folder(name)),
+        learner_sources::all_texts(&workbook.lab_folder(name))?,
         &withheld,
     );
     let mut all: Vec<_> = yours.keys().chain(reference.keys()).collect();

@@ -8,6 +8,7 @@ use lab_core::workbook::Workbook;
 use serde_json::Value;
 use std::fmt::Write;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// Puts the kept trace of a failed test where the book's replay page looks, and returns whether there was one.
@@ -54,8 +55,9 @@ fn tell(trace: &Path) -> Result<Option<String>, Error> {
     if let Ok(text) = fs::read_to_string(sentences(trace)) {
         return Ok(Some(text));
     }
-    let Ok(text) = fs::read_to_string(trace) else {
-        return Ok(None);
+    let text = match fs::read_to_string(trace) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
+        read => read.map_err(Error::file("read", trace))?,
     };
     let value: Value = serde_json::from_str(&text).map_err(|error| Error::Manifest {
         file: trace.to_path_buf(),

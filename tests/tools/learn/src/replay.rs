@@ -44,7 +44,8 @@ fn own(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, E
     let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
     // Reading a pipe would not end.
     let text = match file.is_file() {
-        true => fs::read_to_string(file).unwrap_or_default(),
+        true => String::from_utf8_lossy(&fs::read(&file).map_err(Error::file("read", &file))?)
+            .into_owned(),
         false => String::new(),
     };
     if lab.stages.iter().any(is_graded) || !text.contains(&format!("fn {name}(")) {

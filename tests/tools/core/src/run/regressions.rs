@@ -7,8 +7,10 @@ use crate::workbook::durable;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::error::Error;
 use lab::notes;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// What `cargo lab replay` shows.
@@ -41,25 +43,37 @@ fn last_file(workbook: &Workbook) -> PathBuf {
     workbook.own_folder().join("last_failure.json")
 }
 
+/// The content of a file, or why it cannot be used. `None` if the file is missing.
+fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<T>, String> {
+    let shown = path.strip_prefix(&workbook.root).unwrap_or(path).display();
+    match fs::read(path) {
+        Ok(bytes) => serde_json::from_slice(&bytes)
+            .map_err(|error| format!("{shown} is damaged ({error}) and is not tried: delete it")),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(format!("{shown} cannot be read ({error}) and is not tried")),
+    }
+}
+
+/// As [`read`]. A file that cannot be used counts as missing, after a note that says why.
+fn read_or_note<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option<T> {
+    read(workbook, path)
+        .inspect_err(|why| notes::say(why))
+        .ok()?
+}
+
 /// The stored seeds, or the reason why this simulator cannot use them.
 fn load(workbook: &Workbook, lab: &str, kit: u32) -> Result<Regressions, String> {
     let path = file(workbook, lab);
     let shown = path.strip_prefix(&workbook.root).unwrap_or(&path).display();
-    let fresh = Regressions {
-        version: kit,
-        entries: Vec::new(),
-    };
-    let Ok(text) = fs::read_to_string(&path) else {
-        return Ok(fresh);
-    };
-    match serde_json::from_str::<Regressions>(&text) {
-        Ok(all) if all.version == kit => Ok(all),
-        Ok(all) => Err(format!(
+    match read::<Regressions>(workbook, &path)? {
+        None => Ok(Regressions {
+            version: kit,
+            entries: Vec::new(),
+        }),
+        Some(all) if all.version == kit => Ok(all),
+        Some(all) => Err(format!(
             "{shown} was recorded by version {} of the simulator, this is version {kit}: its seeds mean other runs now and are not tried; delete the file",
             all.version
-        )),
-        Err(error) => Err(format!(
-            "{shown} is damaged ({error}) and is not tried: delete it"
         )),
     }
 }
@@ -185,10 +199,9 @@ pub fn keep_path(
     Ok(Ok(name))
 }
 
-/// The names of the paths that were kept. A file that cannot be read has none; the simulator says what is wrong with it.
+/// The names of the paths that were kept.
 pub fn paths(workbook: &Workbook, lab: &str) -> Vec<String> {
-    let text = fs::read_to_string(file(workbook, lab)).unwrap_or_default();
-    let all: Regressions = serde_json::from_str(&text).unwrap_or_default();
+    let all: Regressions = read_or_note(workbook, &file(workbook, lab)).unwrap_or_default();
     let paths = all.entries.into_iter().filter(|one| one.steps.is_some());
     paths.map(|one| one.test).collect()
 }
@@ -202,7 +215,7 @@ pub fn keep_of(kept: &[String]) -> String {
 }
 
 pub fn last(workbook: &Workbook) -> Option<Failure> {
-    serde_json::from_str(&fs::read_to_string(last_file(workbook)).ok()?).ok()
+    read_or_note(workbook, &last_file(workbook))
 }
 
 fn write(path: &Path, value: &impl Serialize) -> Result<(), Error> {

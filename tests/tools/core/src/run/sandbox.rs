@@ -221,8 +221,14 @@ pub fn around_compiler(compiler: Command) -> Result<Command, String> {
     // Only the two test programs that contain the hidden tests may read them. The student's code could `include_str!` them.
     let name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
     let graded = sandbox.workbook.join("tests/graded");
-    for lab in std::fs::read_dir(graded).into_iter().flatten().flatten() {
-        let hidden = lab.path().join("hidden");
+    let unread = |error| {
+        format!(
+            "cannot look for hidden tests in {}: {error}",
+            graded.display()
+        )
+    };
+    for lab in std::fs::read_dir(&graded).map_err(unread)? {
+        let hidden = lab.map_err(unread)?.path().join("hidden");
         if hidden.is_dir() && name != "submission" && !name.ends_with("_hidden") {
             command.arg("--tmpfs").arg(hidden);
         }

@@ -93,10 +93,8 @@ pub fn read_variants(graded: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
             file: file.clone(),
         });
     }
-    let entries = fs::read_dir(graded.join("variants")).into_iter().flatten();
-    let mut folders: Vec<PathBuf> = entries.flatten().map(|entry| entry.path()).collect();
+    let mut folders = entries(&graded.join("variants"))?;
     folders.retain(|folder| folder.is_dir());
-    folders.sort();
     for folder in folders {
         variants.push(read_variant_folder(folder, lab)?);
     }
@@ -126,18 +124,23 @@ fn read_variant_folder(folder: PathBuf, lab: &Lab) -> Result<Variant, Error> {
 }
 
 fn pages(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let mut files = Vec::new();
-    if folder.is_dir() {
+    let mut files = entries(folder)?;
+    files.retain(|path| {
+        path.extension().is_some_and(|it| it == "md") && !path.ends_with("README.md")
+    });
+    Ok(files)
+}
+
+/// What is in a folder, sorted. A folder that is missing is empty.
+fn entries(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    let mut paths = Vec::new();
+    if folder.try_exists().map_err(Error::file("read", folder))? {
         for entry in fs::read_dir(folder).map_err(Error::file("read", folder))? {
-            let path = entry.map_err(Error::file("read", folder))?.path();
-            let is_page = path.extension().is_some_and(|extension| extension == "md");
-            if is_page && path.file_name().is_some_and(|name| name != "README.md") {
-                files.push(path);
-            }
+            paths.push(entry.map_err(Error::file("read", folder))?.path());
         }
     }
-    files.sort();
-    Ok(files)
+    paths.sort();
+    Ok(paths)
 }
 
 impl<'t> Page<'t> {

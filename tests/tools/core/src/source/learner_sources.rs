@@ -45,12 +45,24 @@ fn entries(package: &Path) -> Result<Vec<(PathBuf, FileType)>, Error> {
 /// The files as text, to compare and to look for words: what is not UTF-8 is replaced, what cannot be read is left out.
 pub fn texts(package: &Path) -> Sources {
     let entries = entries(package).unwrap_or_default().into_iter();
-    let files = entries.filter(|(path, _)| package.join(path).is_file());
-    let text = |(path, _): (PathBuf, FileType)| {
-        let bytes = fs::read(package.join(&path)).ok()?;
-        Some((path, String::from_utf8_lossy(&bytes).into_owned()))
-    };
-    files.filter_map(text).collect()
+    entries
+        .filter_map(|(path, _)| text(package, path)?.ok())
+        .collect()
+}
+
+/// As [`texts`], for showing them: what cannot be read is an error.
+pub fn all_texts(package: &Path) -> Result<Sources, Error> {
+    let entries = entries(package)?.into_iter();
+    entries
+        .filter_map(|(path, _)| text(package, path))
+        .collect()
+}
+
+/// `None` if `path` is no file.
+fn text(package: &Path, path: PathBuf) -> Option<Result<(PathBuf, String), Error>> {
+    let file = Some(package.join(&path)).filter(|file| file.is_file())?;
+    let bytes = fs::read(&file).map_err(Error::file("read", &file));
+    Some(bytes.map(|bytes| (path, String::from_utf8_lossy(&bytes).into_owned())))
 }
 
 /// Copies `src` to the folder `to`; false if there is nothing in it.
