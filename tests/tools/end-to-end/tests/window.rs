@@ -3,7 +3,7 @@
 #![cfg(unix)]
 
 use crate::support::Copy;
-use crate::support::seat::Seat;
+use crate::support::seat::{KEYS, Seat};
 use rustix::process::{Pid, Signal, WaitOptions, kill_process, waitpid};
 use std::fs;
 
@@ -16,6 +16,17 @@ fn without_a_build(name: &str) -> Copy {
 
 /// The last line of such a screen.
 const END: &str = "is kept under .lab/backup)";
+
+#[test]
+fn the_header_has_the_points_of_the_run_below_it() {
+    let copy = Copy::solved("window_points");
+    let mut seat = Seat::of(copy.command("watch"));
+    let all = seat.wait_for(KEYS);
+    let screen = all.rsplit("\x1b[H\x1b[J").next().unwrap();
+    for said in ["1 of 3 stages done · 10/45 points", "4 tests: 4 passed"] {
+        assert!(screen.contains(said), "{screen}");
+    }
+}
 
 #[test]
 fn goto_moves_an_open_workbook_and_it_says_so() {

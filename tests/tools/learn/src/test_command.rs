@@ -185,7 +185,7 @@ fn keep(
 }
 
 /// Recommends an earlier stage, if the failing stage builds on one that is not done.
-fn say_earlier(lab: &Lab, results: &[StageResult], progress: &Progress) {
+pub fn say_earlier(lab: &Lab, results: &[StageResult], progress: &Progress) {
     if let Some(earlier) = earlier_one(lab, results, progress) {
         let state = match progress.is_done(&lab.name, earlier) {
             true => "was done, but did not pass in its last run",

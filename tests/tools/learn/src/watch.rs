@@ -74,7 +74,7 @@ fn own(lab: &Path) -> Vec<PathBuf> {
     vec![lab.join("src"), lab.join("tests")]
 }
 
-/// A number that changes when a file below these paths is saved, added or removed. Hidden files do not count.
+/// The path, length and modification time of each file below these paths, sorted. Hidden files do not count.
 pub fn stamp(mut open: Vec<PathBuf>) -> Vec<(PathBuf, u64, Option<SystemTime>)> {
     let mut files = Vec::new();
     // A link may lead back to a folder above it.

@@ -60,6 +60,8 @@ struct Window<'w> {
     offered: Option<u8>,
     /// What the next screen says of a stage that was chosen elsewhere.
     moved: Option<String>,
+    /// The points that the header of the present screen shows.
+    totals: String,
     /// The heading of the task that the present screen shows.
     task_on_screen: Option<String>,
     /// The failed test that `p` draws.
@@ -95,6 +97,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         may_open: book.is_some_and(|book| book.may_open) && interactive,
         offered: None,
         moved: None,
+        totals: String::new(),
         task_on_screen: None,
         failure: None,
         awaits_picture: false,
@@ -255,6 +258,7 @@ impl<'w> Window<'w> {
                 return Ok(());
             }
         };
+        self.renew_totals(&results, &built)?;
         self.failure = regressions::most_telling(&results).map(|(_, test)| test.name.clone());
         let not_built = results
             .iter()

@@ -4,11 +4,12 @@ use super::Window;
 use crate::{list, real};
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
+use lab::skeleton::Sources;
 use lab::style::{self, Color, paint};
 use lab_core::report::learner_tests;
 use lab_core::report::readable::{self, say};
 use lab_core::source::learner_sources;
-use lab_core::workbook::manifest::Test;
+use lab_core::workbook::manifest::{Stage, Test};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::standing;
@@ -22,20 +23,13 @@ impl Window<'_> {
         Chapter::read(&self.workbook.root.join(page))
     }
 
-    /// The first task that still has its `todo!`, or that a failing test names in `lab.toml`.
     fn open_task(&self) -> Result<Option<Task>, Error> {
         let reached = standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
-        let fails = |test: &&Test| {
+        let fails = |test: &Test| {
             reached.tests.get(&test.name) != Some(&true) || reached.red.contains(&test.name)
         };
         let sources = learner_sources::texts(&self.workbook.lab_folder(&self.lab.name));
-        let is_open = |task: &&String| {
-            let todo = format!("todo!(\"task {task}\")");
-            let mut failing = self.stage.tests().iter().filter(fails);
-            sources.values().any(|text| text.contains(&todo))
-                || failing.any(|test| test.task.as_ref() == Some(*task))
-        };
-        let number = self.stage.tasks.iter().find(is_open);
+        let number = first_open(self.stage, &sources, fails);
         Ok(number.and_then(|number| self.chapter().task(number)))
     }
 
@@ -138,6 +132,46 @@ impl Window<'_> {
     }
 }
 
+/// The first task that still has its `todo!`, or that a failing test names in `lab.toml`.
+fn first_open<'s>(
+    stage: &'s Stage,
+    sources: &Sources,
+    fails: impl Fn(&Test) -> bool,
+) -> Option<&'s String> {
+    stage.tasks.iter().find(|task| {
+        let todo = format!("todo!(\"task {task}\")");
+        let mut failing = stage.tests().iter().filter(|test| fails(test));
+        sources.values().any(|text| text.contains(&todo))
+            || failing.any(|test| test.task.as_ref() == Some(*task))
+    })
+}
+
 fn put_task(task: &Task) {
     style::put(&task.shown(readable::width().min(WIDEST)));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lab_core::workbook::Workbook;
+    use std::path::Path;
+
+    #[test]
+    fn every_stage_names_its_first_task_on_the_skeleton() {
+        let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+        let workbook = Workbook::at(root.clone()).unwrap();
+        for lab in &workbook.labs {
+            let skeleton = lab::skeleton::derive(&workbook.solution_folder(&lab.name)).unwrap();
+            for stage in &lab.stages {
+                let page = standing::page(lab, stage);
+                let open = first_open(stage, &skeleton, |_| true);
+                assert_eq!(open, Some(&stage.tasks[0]), "{page}");
+                let chapter = Chapter::read(&root.join(&page));
+                assert!(
+                    stage.tasks.iter().all(|it| chapter.task(it).is_some()),
+                    "{page}"
+                );
+            }
+        }
+    }
 }

@@ -2,13 +2,16 @@
 
 use super::Window;
 use crate::book::State;
-use crate::terminal;
+use crate::{terminal, test_command};
 use lab::browser;
 use lab::error::Error;
 use lab::notes;
 use lab::style::{self, Color, paint};
+use lab_core::build::cargo::Built;
 use lab_core::report::readable::say;
+use lab_core::report::screen::{self, Detail};
 use lab_core::workbook::standing;
+use lab_core::workbook::verdict::StageResult;
 
 impl Window<'_> {
     pub(super) fn book_changed(&mut self, state: State) -> Result<(), Error> {
@@ -66,6 +69,36 @@ impl Window<'_> {
         }
     }
 
+    fn title(&self) -> String {
+        let name = paint(Color::Bold, "Distributed systems patterns");
+        format!("{name} · {}\n", self.totals)
+    }
+
+    /// The header is printed before a run. If the run has changed the points, a terminal gets the whole screen again.
+    pub(super) fn renew_totals(
+        &mut self,
+        results: &[StageResult],
+        built: &Built,
+    ) -> Result<(), Error> {
+        let progress = standing::load(self.workbook)?;
+        let totals = standing::totals(self.workbook, &progress);
+        if totals == self.totals {
+            return Ok(());
+        }
+        if self.keys.is_none() {
+            self.totals = totals;
+            say(&self.title());
+            return Ok(());
+        }
+        self.show_place()?;
+        style::put(&format!("\n{}", built.said));
+        for result in results {
+            style::put(&screen::stage_with(Detail::Short, &self.lab.name, result));
+        }
+        test_command::say_earlier(self.lab, results, &progress);
+        Ok(())
+    }
+
     pub(super) fn show_place(&mut self) -> Result<(), Error> {
         let progress = standing::load(self.workbook)?;
         self.task_on_screen = None;
@@ -78,11 +111,8 @@ impl Window<'_> {
                 text.push_str(&format!("{} {note}\n", paint(Color::Yellow, "note:")));
             }
         }
-        text.push_str(&format!(
-            "{} · {}\n",
-            paint(Color::Bold, "Distributed systems patterns"),
-            standing::totals(self.workbook, &progress)
-        ));
+        self.totals = standing::totals(self.workbook, &progress);
+        text.push_str(&self.title());
         if self.server.is_some() {
             text.push_str(&format!("  book      {}\n", self.book_line()));
         }
