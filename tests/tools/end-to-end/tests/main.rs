@@ -17,6 +17,7 @@ mod files;
 mod further;
 mod guidance;
 mod home;
+mod independent;
 mod lab_files;
 mod learners_items;
 mod machine;

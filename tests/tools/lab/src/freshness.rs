@@ -220,6 +220,12 @@ pub fn after(folder: &Path, parts: &[Part], before: &[Snapshot]) {
     }
 }
 
+/// Makes cargo compile the part in the next build, and again after the next call of [`before`].
+pub fn discard(folder: &Path, part: &Part) -> Result<(), Error> {
+    write(&record(folder, part), "")?;
+    forget(folder, part)
+}
+
 fn record(folder: &Path, part: &Part) -> PathBuf {
     folder.join("built-from").join(&part.name)
 }

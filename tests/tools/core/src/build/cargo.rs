@@ -1,8 +1,10 @@
 //! Asks cargo for test programs. What the compiler says passes through untouched.
 
 use crate::build::build_folder;
+use crate::build::crates;
 use crate::build::diagnostics::{self, CompileError, Messages};
 use crate::build::freshness::{self, Part};
+use crate::build::independent::{self, Module};
 use crate::build::own_traits;
 use crate::build::reuse_deps;
 use crate::build::rustc_wrapper;
@@ -11,6 +13,7 @@ use crate::run::process::{self, PinnedProgram};
 use crate::run::temporary;
 pub use lab::cargo::{build_in, command as cargo};
 use lab::error::Error;
+use lab::skeleton::Sources;
 use lab::style;
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -45,9 +48,16 @@ pub struct Package {
     pub planted: Option<u32>,
     /// Test target → the features that it needs. A build of other targets has the default features.
     pub features: BTreeMap<String, Vec<String>>,
+    /// The modules of the stages that count even if another stage does not compile. See `independent`.
+    pub independent: Vec<Module>,
 }
 
 impl Package {
+    /// The name of the lab.
+    pub fn lab(&self) -> &str {
+        self.name.rsplit_once('-').map_or(&self.name, |it| it.0)
+    }
+
     /// Tells a test program which copy it is.
     pub fn set_copy(&self, command: &mut Command) {
         if let Some(number) = self.planted {
@@ -65,7 +75,11 @@ pub struct Built {
     held: BTreeMap<String, Arc<PinnedProgram>>,
     /// Everything the compiler said, without colours.
     pub said: String,
-    complaints: Vec<CompileError>,
+    pub(super) complaints: Vec<CompileError>,
+    /// The test target of each independent stage that does not compile → its error. The programs have the skeleton in its place.
+    pub left_out: BTreeMap<String, String>,
+    /// The hint about a crate that the lab does not have.
+    pub(super) crates: Option<String>,
     pub cancelled: bool,
     /// How cargo ended, in words.
     ended: String,
@@ -80,30 +94,44 @@ impl Built {
         }
     }
 
-    /// Why a test target is missing: the first error in its own file, else the first of all, and where it is.
+    /// Why a test target is missing: the error of its independent stage, else the first error in its own file, else the first of all.
     pub fn error_of(&self, target: &str) -> String {
         let file = format!("{target}.rs:");
-        let own = self
-            .errors()
-            .find(|(_, place)| place.is_some_and(|place| place.contains(&file)));
-        self.told(own.or_else(|| self.errors().next()))
-    }
-
-    /// The compiler's first error and where it is, for a report.
-    pub fn first_error(&self) -> String {
-        self.told(self.errors().next())
-    }
-
-    fn told(&self, error: Option<(&str, Option<&str>)>) -> String {
-        match error {
-            Some((error, Some(place))) => format!("{error} ({place})"),
-            Some((error, None)) => error.to_string(),
-            None => {
-                let last = self.said.lines().last().unwrap_or("nothing");
-                let last = last.trim();
-                format!("cargo ended with {} and said last: {last}", self.ended)
-            }
+        let is_own = |one: &&CompileError| one.place.as_ref().is_some_and(|it| it.contains(&file));
+        let own = self.complaints.iter().find(is_own).map(CompileError::told);
+        match self.left_out.get(target).cloned().or(own) {
+            Some(error) => self.with_hint(error),
+            None => self.first_error(),
         }
+    }
+
+    /// The compiler's first error and where it is, for a report. A second line may have a hint.
+    pub fn first_error(&self) -> String {
+        let Some(error) = self.complaints.first() else {
+            let last = self.said.lines().last().unwrap_or("nothing").trim();
+            return format!("cargo ended with {} and said last: {last}", self.ended);
+        };
+        self.with_hint(error.told())
+    }
+
+    fn with_hint(&self, error: String) -> String {
+        match &self.crates {
+            Some(hint) => format!("{error}\n{hint}"),
+            None => error,
+        }
+    }
+
+    /// Everything the compiler said, and the hint about it.
+    pub fn explained(&self) -> String {
+        self.with_hint(self.said.clone())
+    }
+
+    /// Adds to what the compiler said, and prints it unless `quiet` is set.
+    pub(super) fn say(&mut self, text: &str, quiet: bool) {
+        if !quiet {
+            eprint!("{text}");
+        }
+        self.said.push_str(text);
     }
 
     /// Each of the compiler's errors, and its place if it has one: `src/lib.rs:7:9`.
@@ -123,10 +151,24 @@ pub fn build_tests(
     temporary::has_room(temporary::FOR_A_BUILD)?;
     let Some(folder) = &package.target else {
         // The reference: its files are written by who builds it.
-        return build(package, targets, cancel);
+        return build(package, targets, None, cancel);
     };
     in_turn(package, folder, cancel, || {
-        let mut built = build(package, targets, cancel)?;
+        let mut built = build(package, targets, None, cancel)?;
+        // One program for all stages could not tell a stage that is left out from one that is to do.
+        let has_parts = !package.independent.is_empty() && !package.together;
+        if has_parts && !built.cancelled && !built.complaints.is_empty() {
+            let quiet = Package {
+                quiet: true,
+                ..package.clone()
+            };
+            built = independent::build_the_rest(package, targets, built, |open, copy| {
+                // Cargo must not take the copy for the learner's files, in this build or in the next.
+                let mut own = package.parts.iter().filter(|it| it.name == package.name);
+                own.try_for_each(|part| freshness::discard(folder, part))?;
+                build(&quiet, open, Some(copy), cancel)
+            })?;
+        }
         let held = |(target, program): (&String, &PathBuf)| {
             (target.clone(), Arc::new(PinnedProgram::of(program)))
         };
@@ -174,7 +216,13 @@ impl Built {
     }
 }
 
-fn build(package: &Package, targets: &[String], cancel: &AtomicBool) -> Result<Built, Error> {
+/// Runs cargo once. With `copy`, these sources are compiled in the place of the learner's.
+fn build(
+    package: &Package,
+    targets: &[String],
+    copy: Option<&Sources>,
+    cancel: &AtomicBool,
+) -> Result<Built, Error> {
     let mut command = cargo();
     // What `cargo test --no-run` builds; that one stops at the first target that does not compile.
     command.args(["build", "--keep-going"]);
@@ -200,13 +248,14 @@ fn build(package: &Package, targets: &[String], cancel: &AtomicBool) -> Result<B
     }
     if let Some(folder) = &package.target {
         build_in(&mut command, folder);
-        own_traits::see_to(&mut command, package, folder)?;
+        own_traits::see_to(&mut command, package, folder, copy)?;
     }
     rustc_wrapper::stand_between(&mut command, &package.compiler);
-    let built = run(&command, package.quiet, cancel)?;
+    let mut built = run(&command, package.quiet, cancel)?;
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {
         diagnostics::blame_machine(&built.complaints, &built.said, package.target.as_deref())?;
+        built.crates = crates::hint(package, &built.complaints)?;
     }
     Ok(built)
 }
@@ -262,10 +311,10 @@ fn run(command: &Command, quiet: bool, cancel: &AtomicBool) -> Result<Built, Err
     }
     Ok(Built {
         programs: messages.programs("test"),
-        held: BTreeMap::new(),
         said: messages.said.clone() + &words.text,
         complaints: messages.complaints,
         cancelled: cancel.load(Ordering::Relaxed),
         ended: status.to_string(),
+        ..Built::default()
     })
 }

@@ -1,7 +1,7 @@
 //! Reads the output of cargo and the compiler: as data, as text for the user, and to find out whether the machine caused an
 //! error.
 
-use crate::build::rustc_wrapper;
+use crate::build::{crates, rustc_wrapper};
 use lab::error::Error;
 use lab::style;
 use serde::Deserialize;
@@ -16,8 +16,10 @@ pub struct CompileError {
     pub text: String,
     /// `src/lib.rs:7:9`.
     pub place: Option<String>,
+    /// The file and line of the code that has caused it. For an error in a macro, that is the call of the macro.
+    pub(super) origin: Option<(String, usize)>,
     /// All of it, without colours.
-    whole: String,
+    pub(super) whole: String,
     /// Whether the code caused this error, although the error names no location.
     is_of_code: bool,
 }
@@ -28,8 +30,17 @@ impl CompileError {
         CompileError {
             text: why.clone(),
             place: None,
+            origin: None,
             whole: why,
             is_of_code: true,
+        }
+    }
+
+    /// The error and its place, in one line.
+    pub fn told(&self) -> String {
+        match &self.place {
+            Some(place) => format!("{} ({place})", self.text),
+            None => self.text.clone(),
         }
     }
 }
@@ -68,6 +79,13 @@ struct Span {
     column_start: usize,
     byte_end: usize,
     is_primary: bool,
+    expansion: Option<Box<Expansion>>,
+}
+
+/// The call of the macro that has written a span's code.
+#[derive(Deserialize)]
+struct Expansion {
+    span: Span,
 }
 
 /// The most compiler output that is kept and shown, in bytes.
@@ -105,6 +123,7 @@ impl Messages {
 
     fn hear(&mut self, message: &Diagnostic, quiet: bool) {
         let rendered = tidy(message.rendered.as_deref().unwrap_or_default());
+        let rendered = crates::without_advice(&rendered);
         if self.said.len() >= MOST {
             // A macro can make more errors than there is room for.
             return;
@@ -120,6 +139,7 @@ impl Messages {
             self.complaints.push(CompileError {
                 text: whole.lines().next().unwrap_or_default().to_string(),
                 place: place.map(Span::told),
+                origin: place.map(Span::origin),
                 whole: whole.clone(),
                 is_of_code: code == Some(rustc_wrapper::LIMIT),
             });
@@ -150,6 +170,13 @@ impl Span {
     /// Whether the span points at code. An error about the whole crate has an empty span.
     fn is_somewhere(&self) -> bool {
         self.is_primary && self.byte_end > 0
+    }
+
+    fn origin(&self) -> (String, usize) {
+        match &self.expansion {
+            Some(call) if call.span.byte_end > 0 => call.span.origin(),
+            _ => (tidy(&self.file_name), self.line_start),
+        }
     }
 
     fn told(&self) -> String {

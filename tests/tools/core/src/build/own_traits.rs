@@ -7,11 +7,11 @@
 //! A node's state is the learner's: no test compares it, and the explorer does not trust its `Hash`.
 
 use crate::build::cargo::Package;
+use crate::build::independent::module_of;
 use crate::source::learner_sources;
 use lab::error::Error;
 use lab::rust_text::code_only;
 use lab::skeleton::{self, Sources};
-use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -30,26 +30,42 @@ const TRAITS: [(&str, &str); 6] = [
 /// The environment variables for the rustc wrapper: the folder of the learner's sources, and the copy to compile instead.
 const INSTEAD: [&str; 2] = ["LAB_SOURCES", "LAB_INSTEAD"];
 
-/// Makes cargo compile a copy of the sources, if one is needed. `folder` is the build folder.
-pub fn see_to(cargo: &mut Command, package: &Package, folder: &Path) -> Result<(), Error> {
+/// Makes cargo compile a copy of the sources, if one is needed or `copy` is given. `folder` is the build folder.
+pub fn see_to(
+    cargo: &mut Command,
+    package: &Package,
+    folder: &Path,
+    copy: Option<&Sources>,
+) -> Result<(), Error> {
     let Some(lab) = package.name.strip_suffix("-lab") else {
         return Ok(());
     };
-    let reference = package.root.join("solutions").join(lab);
     // Only the given types count: the learner's own types may have any `impl`.
     // A handout has the same skeleton as the instructor's workbook, so student and grader compile the same code.
-    let Ok(reference) = skeleton::derive(&reference) else {
-        lab::notes::say(&format!(
-            "solutions/{lab}/src cannot be read, so a hand-written `PartialEq`, `Ord` or `Hash` is compiled as it is; grading uses the derived one"
-        ));
-        return Ok(());
+    let mut reference = match skeleton::derive(&package.root.join("solutions").join(lab)) {
+        Ok(reference) => reference,
+        Err(error) => {
+            lab::notes::say(&format!(
+                "solutions/{lab}/src cannot be read, so a hand-written `PartialEq`, `Ord` or `Hash` is compiled as it is; grading uses the derived one ({error})"
+            ));
+            Sources::new()
+        }
     };
-    let yours = learner_sources::texts(&package.folder);
-    if let Some(derived) = with_derives(&yours, &reference) {
-        let copy = folder.join("derived").join(&package.name);
-        skeleton::lay(&copy, &derived)?;
+    let yours = copy
+        .cloned()
+        .unwrap_or_else(|| learner_sources::texts(&package.folder));
+    // In the file of an independent stage, the skeleton's types are only examples.
+    for (file, text) in &mut reference {
+        if package.independent.iter().any(|it| it.is_in(file)) {
+            text.clear();
+        }
+    }
+    let derived = with_derives(&yours, &reference);
+    if let Some(sources) = derived.as_ref().or(copy) {
+        let place = folder.join("derived").join(&package.name);
+        skeleton::lay(&place, sources)?;
         cargo.env(INSTEAD[0], package.folder.join("src"));
-        cargo.env(INSTEAD[1], copy.join("src"));
+        cargo.env(INSTEAD[1], place.join("src"));
     }
     Ok(())
 }
@@ -83,36 +99,34 @@ pub fn instead(arguments: Vec<OsString>) -> Vec<OsString> {
 
 /// Returns `yours` with the reference's derives in the place of the learner's `impl`s, or `None` if there is no such `impl`.
 fn with_derives(yours: &Sources, reference: &Sources) -> Option<Sources> {
-    let mut wanted: BTreeMap<String, Type> = BTreeMap::new();
-    for (path, text) in reference {
-        let data = types(path, &code_only(text))
-            .into_iter()
-            .filter(|t| t.is_data);
-        wanted.extend(data.map(|t| (t.name.clone(), t)));
-    }
-    let mut texts: BTreeMap<&PathBuf, String> = BTreeMap::new();
-    let mut own: BTreeMap<String, (&PathBuf, Type)> = BTreeMap::new();
-    for (path, text) in yours {
-        let code = code_only(text);
-        own.extend(
-            types(path, &code)
-                .into_iter()
-                .map(|t| (t.name.clone(), (path, t))),
-        );
-        texts.insert(path, code);
-    }
+    let (wanted, mut own) = (all_types(reference), all_types(yours));
     let mut inserts: Vec<(&PathBuf, usize, String)> = Vec::new();
-    for (path, code) in &texts {
-        for (at, name, of) in impls(path, code) {
-            let (Some(released), Some((place, here))) = (wanted.get(&of), own.get(&of)) else {
-                continue;
-            };
+    for (path, text) in yours {
+        for (at, name, of) in impls(path, &code_only(text)) {
             let Some((_, derive)) = TRAITS.iter().find(|(short, _)| *short == name) else {
                 continue;
             };
-            if released.derives.contains(&name) && !here.derives.contains(&name) {
-                inserts.push((*path, at, "#[cfg(any())] ".into()));
-                inserts.push((*place, here.start, format!("#[derive({derive})] ")));
+            // Several modules may have a type of this name.
+            let lacks =
+                |index: &usize| own[*index].1.name == of && !own[*index].1.derives.contains(&name);
+            let distance = |index: &usize| {
+                (
+                    own[*index].0 != path,
+                    module_of(own[*index].0) != module_of(path),
+                )
+            };
+            let Some(index) = (0..own.len()).filter(lacks).min_by_key(distance) else {
+                continue;
+            };
+            let (place, start) = (own[index].0, own[index].1.start);
+            let is_moved = |file| !own.iter().any(|(it, here)| *it == file && here.name == of);
+            let mut given = wanted
+                .iter()
+                .filter(|(file, it)| it.name == of && (*file == place || is_moved(*file)));
+            if given.any(|(_, it)| it.is_data && it.derives.contains(&name)) {
+                inserts.push((path, at, "#[cfg(any())] ".into()));
+                inserts.push((place, start, format!("#[derive({derive})] ")));
+                own[index].1.derives.push(name);
             }
         }
     }
@@ -137,6 +151,15 @@ struct Type {
     start: usize,
     /// False for the state of a node, which has private fields and derives `Hash` only for the explorer.
     is_data: bool,
+}
+
+fn all_types(sources: &Sources) -> Vec<(&PathBuf, Type)> {
+    let files = sources
+        .iter()
+        .map(|(path, text)| (path, types(path, &code_only(text))));
+    files
+        .flat_map(|(path, all)| all.into_iter().map(move |it| (path, it)))
+        .collect()
 }
 
 fn types(path: &Path, code: &str) -> Vec<Type> {
@@ -347,6 +370,19 @@ pub struct LeaseView { pub token: u64 }
             "{text}"
         );
         assert!(text.contains("#[derive(::core::cmp::PartialEq)] #[derive(Ord)] pub struct"));
+    }
+
+    #[test]
+    fn types_of_one_name_in_two_modules_are_two_types() {
+        let both =
+            |text: &str| Sources::from(["src/a.rs", "src/b.rs"].map(|it| (it.into(), text.into())));
+        let yours = both("enum Op {} impl Ord for Op {}");
+        let wanted =
+            both("#[derive(::core::cmp::Ord)] enum Op {} #[cfg(any())] impl Ord for Op {}");
+        assert_eq!(
+            with_derives(&yours, &both("#[derive(Ord)] enum Op {}")),
+            Some(wanted)
+        );
     }
 
     #[test]

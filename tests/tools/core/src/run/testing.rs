@@ -3,6 +3,7 @@
 use crate::build::build_folder;
 use crate::build::cargo::{self, Built, Package};
 use crate::build::freshness::Part;
+use crate::build::independent::Module;
 use crate::run::evidence::{Evidence, TestProcess};
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End};
@@ -28,7 +29,7 @@ pub enum Side {
 
 pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
     let compiler = lab.compiler_limits();
-    let features = features(lab);
+    let (features, independent) = (features(lab), Module::all_of(lab));
     let lab = lab.name.as_str();
     let (suffix, folder) = match side {
         Side::Learner => ("lab", workbook.lab_folder(lab)),
@@ -48,6 +49,7 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         quiet: false,
         planted: None,
         features,
+        independent,
     }
 }
 

@@ -99,6 +99,7 @@ impl Scratch {
             quiet: true,
             planted: None,
             features: BTreeMap::new(),
+            independent: Vec::new(),
         })
     }
 }

@@ -34,7 +34,8 @@ pub struct Lab {
     /// The real system that the lab is compared with, if it has one.
     #[serde(default)]
     pub real: String,
-    /// Whether the stages can be done in any order, because none uses the code of another.
+    /// Whether the stages can be done in any order, because none uses the code of another. Then a stage that does not compile
+    /// costs only its own points.
     #[serde(default)]
     pub independent: bool,
     /// Its place among the labs, the smallest first. Labs without one come last.
@@ -250,11 +251,15 @@ impl Stage {
 
 /// The folders in `graded` that have a `lab.toml`.
 pub fn lab_names(graded: &Path) -> Result<Vec<String>, Error> {
-    let entries = fs::read_dir(graded).map_err(Error::file("read", graded))?;
-    let entries = entries.flatten();
-    let labs = entries.filter(|entry| entry.path().join("lab.toml").is_file());
-    let names = labs.map(|entry| entry.file_name().to_string_lossy().into_owned());
-    Ok(names.collect())
+    let mut names = Vec::new();
+    for entry in fs::read_dir(graded).map_err(Error::file("read", graded))? {
+        let entry = entry.map_err(Error::file("read", graded))?;
+        let file = entry.path().join("lab.toml");
+        if entry.path().is_dir() && file.try_exists().map_err(Error::file("read", &file))? {
+            names.push(entry.file_name().to_string_lossy().into_owned());
+        }
+    }
+    Ok(names)
 }
 
 /// Puts the labs in the order of the curriculum.

@@ -63,7 +63,11 @@ pub fn answer(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
             Err(why) => return Ok(json!({ "error": why })),
         },
     };
-    let mut answer = ask(workbook, lab, &program, &question, trace)?;
+    let mut answer = ask(workbook, lab, &program.file, &question, trace)?;
+    let scene = answer["frame"]["scene"].as_str().unwrap_or(&question.scene);
+    if let Some(error) = program.left_out.get(scene) {
+        return Ok(json!({ "not_built": error, "scenes": answer["scenes"] }));
+    }
     if question.save {
         let kept = saved::keep(workbook, lab, &answer)?;
         answer["saved"] = kept;

@@ -12,7 +12,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
 use serde_json::{Value, json};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
 /// The test that plays saved paths.
@@ -102,7 +102,7 @@ impl Played {
 /// Plays one path and records it, or all of them.
 fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Played, Error> {
     workbook.require_lib(&lab.name)?;
-    let program: PathBuf = match program::find(workbook, lab, false)? {
+    let program = match program::find(workbook, lab, false)? {
         Ok(program) => program,
         Err(_) => {
             return Ok(Played {
@@ -114,7 +114,7 @@ fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Pl
     };
     let folder = workbook.lab_folder(&lab.name);
     let test = TestProcess {
-        program: &program,
+        program: &program.file,
         folder: &folder,
         lab: &lab.name,
         module: "",
@@ -126,7 +126,13 @@ fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Pl
             command.env("LAB_PATH", name).env("LAB_TRACE", trace);
         }
     })?;
-    let (verdict, message) = evidence.verdict();
+    let (verdict, message) = match evidence.verdict() {
+        (Verdict::Todo, _) if !program.left_out.is_empty() => {
+            let errors: Vec<String> = program.left_out.into_values().collect();
+            (Verdict::NotBuilt, errors.join("\n"))
+        }
+        judged => judged,
+    };
     let output = evidence.printed();
     let message = match &evidence.record {
         Some(said) if verdict != Verdict::Passed => {

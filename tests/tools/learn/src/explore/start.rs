@@ -28,7 +28,7 @@ pub fn fragment(workbook: &Workbook, args: &args::Explore) -> Result<String, Err
 /// A schedule as a part of an address.
 fn schedule(text: &str) -> String {
     let mut parts = Vec::new();
-    for line in text.lines().map(str::trim) {
+    for line in text.trim_start_matches('\u{feff}').lines().map(str::trim) {
         // As the explorer prints it: `   3  deliver …`.
         let line = line.trim_start_matches(|c: char| c.is_ascii_digit()).trim();
         match line.strip_prefix("scene ") {
@@ -88,7 +88,14 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
     let mut package = testing::package(workbook, lab, Side::Learner);
     package.quiet = true;
     let never = AtomicBool::new(false);
-    testing::run_stages(&package, lab, &[stage], &settings, &never, |_| ())?;
+    let (_, built) = testing::run_stages(&package, lab, &[stage], &settings, &never, |_| ())?;
+    if built.program(&stage.target()).is_none() {
+        let error = built.error_of(&stage.target());
+        return Ok(Err(format!(
+            "`{}` failed last, and does not compile: {error}",
+            last.test
+        )));
+    }
     Ok(match path.is_file() {
         true => Ok(path),
         false => Err(format!(
@@ -114,7 +121,7 @@ mod tests {
 
     #[test]
     fn a_schedule_is_read_as_the_explorer_prints_it() {
-        let text = "# mine\n\n   1  ask 0@1 Lock\n  12  tick\nscene plain\n";
+        let text = "\u{feff}# mine\r\n\n   1  ask 0@1 Lock\n  12  tick\nscene plain\n";
         let address = "#scene=plain&step=ask%200%401%20Lock&step=tick";
         assert_eq!(schedule(text), address);
     }

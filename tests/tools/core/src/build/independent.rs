@@ -1,0 +1,283 @@
+//! In a lab with `independent = true`, a stage that does not compile costs only its own points.
+//!
+//! The lab is one library, and is first compiled as it is. If that fails, it is compiled again from a copy without the code that
+//! the errors point to, until the remaining tests compile. The line numbers stay, and the learner's files are only read.
+//!
+//! A stage owns each file that has the name of its module in its path: `src/vouchers.rs`, `src/vouchers/ledger.rs`,
+//! `src/given/vouchers.rs`. After an error there, the stage counts as not built. The copy gets the skeleton of these files, so that
+//! a program with all stages, such as `explore`, still compiles. Any other module only loses the item that has the error.
+
+use crate::build::cargo::{Built, Package};
+use crate::build::diagnostics::CompileError;
+use crate::source::learner_sources;
+use crate::workbook::manifest::Lab;
+use lab::error::Error;
+use lab::rust_text::tokens;
+use lab::skeleton::{self, Sources};
+use std::collections::BTreeMap;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+
+const LIBRARY: &str = "src/lib.rs";
+
+/// The most builds after the first. Each removes the code of all errors that the one before has found.
+const MOST_BUILDS: usize = 20;
+
+/// How the compiler says that something is missing.
+const MISSING: [&str; 4] = ["unresolved", "cannot find", "failed to resolve", "]: no "];
+
+/// A module that belongs to one stage.
+#[derive(Clone, Debug)]
+pub struct Module {
+    name: String,
+    /// The stage's test target.
+    target: String,
+}
+
+impl Module {
+    /// The modules of all stages; none if the stages build on each other.
+    pub fn all_of(lab: &Lab) -> Vec<Module> {
+        let stages = lab.stages.iter().filter(|_| lab.independent);
+        let modules = stages.flat_map(|stage| {
+            stage.files.iter().map(|file| Module {
+                name: module_of(Path::new(file)),
+                target: stage.target(),
+            })
+        });
+        modules.collect()
+    }
+
+    /// Whether `file` is the one that the stage lists, where the learner designs the types.
+    pub fn is_in(&self, file: &Path) -> bool {
+        file.with_extension("") == Path::new("src").join(&self.name)
+    }
+
+    /// `file` is below the folder of the lab, or below that of its graded tests.
+    fn owns(&self, file: &Path) -> bool {
+        let file = file.with_extension("");
+        file == Path::new(&self.target) || file.iter().any(|part| *part == *self.name)
+    }
+}
+
+/// Adds to the failed build `all` the targets that compile without the faulty code. `build` compiles targets from a copy.
+pub fn build_the_rest(
+    package: &Package,
+    targets: &[String],
+    mut all: Built,
+    build: impl Fn(&[String], &Sources) -> Result<Built, Error>,
+) -> Result<Built, Error> {
+    let mut copy = Copy {
+        package,
+        sources: learner_sources::texts(&package.folder),
+        skeleton: skeleton::derive(&package.root.join("solutions").join(package.lab()))?,
+        causes: BTreeMap::new(),
+    };
+    let mut errors = all.complaints.clone();
+    for number in 0..=MOST_BUILDS {
+        let before = copy.clone();
+        for error in &errors {
+            let cause = before.cause_of(error);
+            if cause.is_none() && !all.complaints.iter().any(|it| it.whole == error.whole) {
+                all.say(&error.whole, package.quiet);
+                all.complaints.push(error.clone());
+            }
+            copy.leave_out(&before, error, cause, &mut all);
+        }
+        let mut open = targets.to_vec();
+        open.retain(|it| !all.programs.contains_key(it) && !all.left_out.contains_key(it));
+        if open.is_empty() || copy.sources == before.sources || number == MOST_BUILDS {
+            // The first build's first error may belong to a stage that is left out.
+            if let Some(error) = errors.first().filter(|_| number > 0) {
+                let reason = before.cause_of(error).unwrap_or_else(|| error.told());
+                all.left_out
+                    .extend(open.into_iter().map(|it| (it, reason.clone())));
+            }
+            break;
+        }
+        if number == 0 {
+            all.say(
+                "note: the other stages are built without the code that does not compile\n",
+                package.quiet,
+            );
+        }
+        let built = build(&open, &copy.sources)?;
+        all.programs.extend(built.programs);
+        all.crates = all.crates.or(built.crates);
+        if built.cancelled {
+            all.cancelled = true;
+            break;
+        }
+        errors = built.complaints;
+    }
+    Ok(all)
+}
+
+/// The learner's sources, without the code that is known not to compile.
+#[derive(Clone)]
+struct Copy<'p> {
+    package: &'p Package,
+    sources: Sources,
+    skeleton: Sources,
+    /// A module that has lost code → the error in the learner's files that is the reason.
+    causes: BTreeMap<String, String>,
+}
+
+impl Copy<'_> {
+    /// The file of an error, below the folder of the lab or of its graded tests, and the item there.
+    fn locate(&self, error: &CompileError) -> Option<(PathBuf, Option<Range<usize>>)> {
+        let (file, line) = error.origin.as_ref()?;
+        let (file, lab) = (file.replace('\\', "/"), self.package.lab());
+        let below = |folder: &str| file.rsplit_once(&format!("{folder}/{lab}/"));
+        let file = PathBuf::from(below("labs").or_else(|| below("tests/graded"))?.1);
+        let item = self.sources.get(&file).map(|text| items_at(text, *line));
+        Some((file, item))
+    }
+
+    /// The learner's own error, if `error` only says that something is missing which this copy has left out.
+    fn cause_of(&self, error: &CompileError) -> Option<String> {
+        let (file, item) = self.locate(error)?;
+        let text = self.sources.get(&file)?;
+        // The library names all modules.
+        let words = words(if file == Path::new(LIBRARY) {
+            &text[item?]
+        } else {
+            text
+        });
+        let is_used = |name: &String| *name == module_of(&file) || words.contains(&name.as_str());
+        let (_, cause) = self.causes.iter().find(|(name, _)| is_used(name))?;
+        let is_missing = MISSING.iter().any(|it| error.text.contains(it));
+        is_missing.then(|| cause.clone())
+    }
+
+    /// Removes the code that has caused `error` when `before` was compiled.
+    fn leave_out(
+        &mut self,
+        before: &Copy<'_>,
+        error: &CompileError,
+        cause: Option<String>,
+        all: &mut Built,
+    ) {
+        let Some((file, item)) = before.locate(error) else {
+            return;
+        };
+        let code = item.clone().map(|item| words(&before.sources[&file][item]));
+        // The error about a file that is missing, or is not UTF-8, points to its declaration.
+        let declared = match code.as_deref() {
+            Some([.., "mod", name, ";"]) => Some(name.to_string()),
+            _ => None,
+        };
+        let is_owner = |module: &&Module| match &declared {
+            Some(name) if *name == module.name => true,
+            _ => module.owns(&file),
+        };
+        let modules = self.package.independent.iter();
+        let mut owners: Vec<&Module> = modules.clone().filter(is_owner).collect();
+        if owners.is_empty() && item.is_none() {
+            // A test of several stages misses something.
+            let is_named = |it: &&Module| error.text.contains(&format!("::{}", it.name));
+            owners.extend(modules.filter(is_named));
+            owners.retain(|it| !all.programs.contains_key(&it.target));
+        }
+        owners.retain(|it| !before.causes.contains_key(&it.name));
+        let is_everyones = file == Path::new(LIBRARY) && declared.is_none() && cause.is_none();
+        let reason = cause.unwrap_or_else(|| error.told());
+        for module in &owners {
+            let reason = self
+                .causes
+                .entry(module.name.clone())
+                .or_insert_with(|| reason.clone());
+            all.left_out
+                .entry(module.target.clone())
+                .or_insert_with(|| reason.clone());
+            self.restore(module);
+        }
+        if let (Some(item), Some(text)) = (item, self.sources.get_mut(&file))
+            && owners.is_empty()
+            && !is_everyones
+            && text.get(item.clone()).is_some()
+        {
+            let blank = |byte: u8| if byte == b'\n' { '\n' } else { ' ' };
+            let blanks: String = text.as_bytes()[item.clone()]
+                .iter()
+                .copied()
+                .map(blank)
+                .collect();
+            text.replace_range(item, &blanks);
+            let module = declared.unwrap_or_else(|| module_of(&file));
+            self.causes.entry(module).or_insert(reason);
+        }
+    }
+
+    /// Puts the skeleton in the place of a stage's files.
+    fn restore(&mut self, module: &Module) {
+        self.sources.retain(|file, _| !module.owns(file));
+        let own = self.skeleton.iter().filter(|(file, _)| module.owns(file));
+        self.sources
+            .extend(own.map(|(file, text)| (file.clone(), text.clone())));
+        let declares = |text: &String| words(text).windows(2).any(|it| it == ["mod", &module.name]);
+        if self.skeleton.get(Path::new(LIBRARY)).is_some_and(declares)
+            && let Some(library) = self.sources.get_mut(Path::new(LIBRARY))
+            && !declares(library)
+        {
+            library.push_str(&format!("\npub mod {};\n", module.name));
+        }
+    }
+}
+
+/// `queue` of `src/queue.rs` and of `src/queue/mod.rs`.
+pub fn module_of(file: &Path) -> String {
+    let file = file.with_extension("");
+    let name = file.iter().rfind(|part| *part != "mod");
+    name.unwrap_or_default().to_string_lossy().into_owned()
+}
+
+fn words(text: &str) -> Vec<&str> {
+    tokens(text).into_iter().map(|at| &text[at]).collect()
+}
+
+/// The outermost items that touch a line, with their comments. The whole text if there is none.
+fn items_at(text: &str, line: usize) -> Range<usize> {
+    let lines = text.split_inclusive('\n');
+    let start: usize = lines.clone().take(line - 1).map(str::len).sum();
+    let end: usize = lines.take(line).map(str::len).sum();
+    let (tokens, mut depth, mut from) = (tokens(text), 0_usize, 0);
+    for (index, at) in tokens.iter().enumerate() {
+        let word = &text[at.clone()];
+        match word {
+            "{" | "(" | "[" => depth += 1,
+            "}" | ")" | "]" => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        let next = tokens.get(index + 1);
+        let goes_on = next.is_some_and(|next| &text[next.clone()] == ";");
+        if depth > 0 || goes_on || ![";", "}"].contains(&word) {
+            continue;
+        }
+        if at.end <= start {
+            from = at.end;
+        } else if next.is_none_or(|next| next.start >= end) {
+            return from..at.end;
+        }
+    }
+    match tokens.last() {
+        Some(last) if last.end > from => from..text.len(),
+        _ => 0..text.len(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::items_at;
+
+    #[test]
+    fn an_item_is_found_by_any_of_its_lines() {
+        let text = "use a::{b};\n/// é\nfn c() {\n    d(\"}\");\n}\nmod e; mod f;\nfn open() {\n\n";
+        let at = |line| text[items_at(text, line)].trim();
+        assert_eq!(at(1), "use a::{b};");
+        for line in 3..=5 {
+            assert_eq!(at(line), "/// é\nfn c() {\n    d(\"}\");\n}");
+        }
+        assert_eq!(at(6), "mod e; mod f;");
+        assert_eq!(at(8), "fn open() {");
+    }
+}
