@@ -26,6 +26,7 @@ fn the_header_has_the_points_of_the_run_below_it() {
     for said in ["1 of 3 stages done · 10/45 points", "4 tests: 4 passed"] {
         assert!(screen.contains(said), "{screen}");
     }
+    assert!(!screen.contains("Finished"), "{screen}");
 }
 
 #[test]

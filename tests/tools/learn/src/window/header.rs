@@ -91,7 +91,9 @@ impl Window<'_> {
             return Ok(());
         }
         self.show_place()?;
-        style::put(&format!("\n{}", built.said));
+        let said = built.said.split_inclusive('\n');
+        let said = said.filter(|line| !line.trim_start().starts_with("Finished `"));
+        style::put(&format!("\n{}", said.collect::<String>()));
         for result in results {
             style::put(&screen::stage_with(Detail::Short, &self.lab.name, result));
         }
