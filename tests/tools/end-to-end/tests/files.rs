@@ -237,3 +237,12 @@ fn without_file_locks_everything_works_and_that_is_said_once() {
             .contains("\"hints_used\": 1")
     );
 }
+
+#[test]
+fn a_damaged_record_is_not_taken_for_a_missing_one() {
+    let copy = Copy::of_the_workbook("damaged_records");
+    copy.write(".lab/last_failure.json", "{");
+    copy.lab("replay").has("last_failure.json is damaged");
+    copy.write(".lab/regressions/toy.json", "{");
+    copy.lab("replay toy path-1").has("toy.json is damaged");
+}
