@@ -11,6 +11,7 @@ mod layout;
 mod links;
 mod mutants;
 mod recorded;
+mod release;
 mod scopes;
 mod stages;
 mod traces;
@@ -28,7 +29,6 @@ use lab_core::source::backup;
 use lab_core::source::learner_sources;
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
-use lab_core::workbook::checksums;
 use lab_core::workbook::manifest::{self, Lab, Stage};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
@@ -46,7 +46,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Labs(args) => check_labs(workbook, &args),
         Check::Links => links::check(workbook),
         Check::Generated { write } => generated::check_all(workbook, write),
-        Check::Release { write } => release_is_up_to_date(workbook, write),
+        Check::Release { write } => release::check(workbook, write),
         Check::Stages { words } => stages::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Mutants { words } => mutants::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Further { words, seeds } => {
@@ -77,7 +77,7 @@ fn check_labs(workbook: &Workbook, args: &Labs) -> Result<bool, Error> {
     }
     if only.is_none() {
         good &= links::check(workbook)?;
-        tell_stale_release(workbook)?;
+        good &= release::check_between_releases(workbook)?;
     }
     Ok(good)
 }
@@ -307,38 +307,6 @@ fn ends(tests: &[&TestResult]) -> String {
         format!("{}{others}: {verdict} {}", first.name, first.message)
     });
     each.collect::<Vec<String>>().join("; ")
-}
-
-/// Only prints a note, because authors write the list once, just before a release.
-fn tell_stale_release(workbook: &Workbook) -> Result<(), Error> {
-    let changed = checksums::changed(workbook)?;
-    if !changed.is_empty() {
-        let word = style::paint(style::Color::Yellow, "stale ");
-        let text = differing_from_release(&changed);
-        style::put(&format!("{word}  {:<10} {text}\n", "release"));
-    }
-    Ok(())
-}
-
-fn release_is_up_to_date(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    if write {
-        checksums::write(workbook)?;
-    }
-    let changed = checksums::changed(workbook)?;
-    let text = match changed.is_empty() {
-        true => "the list of released files is up to date".to_string(),
-        false => differing_from_release(&changed),
-    };
-    Ok(say(changed.is_empty(), "release", &text))
-}
-
-fn differing_from_release(changed: &[String]) -> String {
-    let first: Vec<&str> = changed.iter().take(3).map(String::as_str).collect();
-    format!(
-        "{} files differ from tests/release.sha256 ({}); `cargo lab check release --write` writes it in an issue's last commit",
-        changed.len(),
-        first.join(", ")
-    )
 }
 
 /// A page's text, for the checks that read the book.

@@ -37,7 +37,7 @@ const JUDGING: [&str; 3] = ["lab/src", "core/src", "check/src"];
 /// In these folders, the modules that judge nothing, but show, serve or store: by the name of their file or folder.
 const NOT_JUDGING: &str = "anchors args backup browser bundle checksums chosen command_line commands diff diffs first_screen \
     front_door further generated installed layout links main merge_base mutants new position program progress recorded regressions \
-    report results stages standing waiting_page waiting_page.html wrong";
+    release report results stages standing waiting_page waiting_page.html wrong";
 
 /// Each part of what a lab's check depends on, as a hash.
 #[derive(Clone, PartialEq, Eq, Deserialize, Serialize)]
