@@ -42,12 +42,14 @@ impl Shop {
 
     /// Carries out a request. An error of a service becomes the answer `Unknown`.
     async fn serve(&self, request: &Request) -> Answer {
+        let services = &self.services;
         let answer = match request {
             Request::Pay(order) => self.pay(order).await,
             Request::Buy(ticket) => self.buy(ticket).await,
             Request::Seats { show } => self.seats(self.show(show)).await.map(Answer::Seats),
             Request::List { show } => self.list(self.show(show)).await.map(Answer::Seats),
         };
+        let answer = services.or_warn(format_args!("serve {request:?}"), answer);
         answer.unwrap_or(Answer::Unknown)
     }
 }
@@ -67,7 +69,10 @@ impl services::shop::Shop for Shop {
         };
         // At the deadline your function is dropped, at whichever `await` it has reached.
         let answer = tokio::time::timeout(ANSWER_WITHIN, work).await;
-        answer.unwrap_or(Answer::Unknown)
+        answer.unwrap_or_else(|_| {
+            self.services.warn(format!("{request:?} has timed out"));
+            Answer::Unknown
+        })
     }
 
     async fn work(&self) {

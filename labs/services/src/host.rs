@@ -29,12 +29,17 @@ impl Add<Duration> for Timestamp {
     }
 }
 
-/// The wall clock and the randomness of a process. In the simulator both follow from the seed, so that a run can be
-/// replayed. The shop uses them through the methods of [`crate::Services`].
+/// The wall clock, the randomness and the error output of a process. In the simulator the first two follow from the seed, so
+/// that a run can be replayed. The shop uses them through the methods of [`crate::Services`].
 pub trait Host: Send + Sync {
     /// The time on the wall clock.
     fn now(&self) -> Timestamp;
 
     /// 64 random bits, independent of those of other processes and of earlier starts.
     fn random(&self) -> u64;
+
+    /// Writes one line for the operator.
+    fn warn(&self, line: &str) {
+        eprintln!("warning: {line}");
+    }
 }

@@ -49,6 +49,7 @@ pub use log::{Log, Offset, Record};
 pub use registry::{Instance, Registry};
 pub use store::Store;
 
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -67,7 +68,7 @@ pub struct Services {
     pub cache: Arc<dyn Cache>,
     /// Lists the processes that are alive.
     pub registry: Arc<dyn Registry>,
-    /// The process's own wall clock and randomness.
+    /// The process's own wall clock, randomness and error output.
     pub host: Arc<dyn Host>,
 }
 
@@ -87,6 +88,18 @@ impl Services {
     /// An id that no other call returns, in any process, before or after a restart. It has 16 hexadecimal digits.
     pub fn unique_id(&self) -> String {
         format!("{:016x}", self.host.random())
+    }
+
+    /// Writes a line to the process's error output. The simulator discards it, because a replay shows each failed call.
+    pub fn warn(&self, line: impl Display) {
+        self.host.warn(&line.to_string());
+    }
+
+    /// The value of `result`, for a caller that goes on after an error. An error becomes `None`, and the warning
+    /// "cannot `action`: error".
+    pub fn or_warn<T>(&self, action: impl Display, result: Result<T>) -> Option<T> {
+        let warn = |error| self.warn(format_args!("cannot {action}: {error}"));
+        result.map_err(warn).ok()
     }
 }
 

@@ -15,7 +15,7 @@ mod request;
 pub use config::{
     ANSWER_WITHIN, Config, Features, HOLD, LEASE, LIST_AGE, REGISTRY_TTL, SERVICE, SETTLE, Show,
 };
-pub use formats::{REPORT_KEY, REPORT_LOCK, Report, from_json, to_json};
+pub use formats::{REPORT_KEY, REPORT_LOCK, Report, from_json, to_json, try_from_json};
 pub use request::{Answer, MAX_ID_BYTES, Order, Request, Seat, Ticket, is_id};
 
 use crate::{Services, async_trait};

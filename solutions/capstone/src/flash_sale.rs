@@ -84,10 +84,12 @@ impl Shop {
                 return;
             }
             if known {
-                known = registry.beat(&instance.id).await != Ok(false);
+                let beat = registry.beat(&instance.id).await;
+                known = self.services.or_warn("send a heartbeat", beat) != Some(false);
             }
             if !known {
-                known = registry.register(&instance, REGISTRY_TTL).await.is_ok();
+                let registered = registry.register(&instance, REGISTRY_TTL).await;
+                known = self.services.or_warn("register", registered).is_some();
             }
             drop(left);
             sleep(BEAT_EVERY).await;
@@ -101,6 +103,7 @@ impl Shop {
         *self.admission.left.lock().await = true;
         let (registry, id) = (&self.services.registry, &self.config.name);
         // If every attempt fails, the registration expires.
-        let _ = self.retry(|| registry.deregister(id)).await;
+        let left = self.retry(|| registry.deregister(id)).await;
+        self.services.or_warn("leave the registry", left);
     }
 }

@@ -14,6 +14,8 @@ mod sell;
 mod sweep;
 
 use flash_sale::Admission;
+// lab: yours
+use services::shop::to_json;
 use services::shop::{ANSWER_WITHIN, Answer, Config, Request, Show};
 use services::{Services, async_trait};
 use std::sync::Arc;
@@ -42,14 +44,42 @@ impl Shop {
 
     /// Carries out a request. An error of a service becomes the answer `Unknown`.
     async fn serve(&self, request: &Request) -> Answer {
+        let services = &self.services;
+        // lab: yours begin
+        let bound = self.bind(request).await;
+        match services.or_warn(format_args!("record {request:?}"), bound) {
+            Some(true) => {}
+            Some(false) => return Answer::Invalid("This id belongs to another order.".into()),
+            None => return Answer::Unknown,
+        }
+        // lab: yours end
         let answer = match request {
             Request::Pay(order) => self.pay(order).await,
             Request::Buy(ticket) => self.buy(ticket).await,
             Request::Seats { show } => self.seats(self.show(show)).await.map(Answer::Seats),
             Request::List { show } => self.list(self.show(show)).await.map(Answer::Seats),
         };
+        let answer = services.or_warn(format_args!("serve {request:?}"), answer);
         answer.unwrap_or(Answer::Unknown)
     }
+    // lab: yours begin
+
+    /// Binds an order's id to the first request that has it, and returns whether this request equals that one.
+    ///
+    /// The buyer chooses the id, and the ledger compares only keys. Without this record, the id of a paid order would buy
+    /// any other seat for nothing.
+    async fn bind(&self, request: &Request) -> services::Result<bool> {
+        let Some(id) = request.order() else {
+            return Ok(true);
+        };
+        let store = &self.services.store;
+        let (key, ours) = (format!("order/{id}"), to_json(request));
+        if self.retry(|| store.swap(&key, None, &ours)).await? {
+            return Ok(true);
+        }
+        Ok(self.retry(|| store.get(&key)).await? == Some(ours))
+    }
+    // lab: yours end
 }
 
 #[async_trait]
@@ -67,7 +97,10 @@ impl services::shop::Shop for Shop {
         };
         // At the deadline your function is dropped, at whichever `await` it has reached.
         let answer = tokio::time::timeout(ANSWER_WITHIN, work).await;
-        answer.unwrap_or(Answer::Unknown)
+        answer.unwrap_or_else(|_| {
+            self.services.warn(format!("{request:?} has timed out"));
+            Answer::Unknown
+        })
     }
 
     async fn work(&self) {

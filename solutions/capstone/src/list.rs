@@ -2,7 +2,9 @@
 
 use crate::Shop;
 use serde::{Deserialize, Serialize};
-use services::shop::{LIST_AGE, Seat, Show, from_json, to_json};
+// lab: starter use services::shop::{LIST_AGE, Seat, Show, from_json, to_json};
+// lab: yours
+use services::shop::{LIST_AGE, Seat, Show, to_json, try_from_json};
 use services::{MAX_CLOCK_SKEW, Mode, Result, Timestamp};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -39,10 +41,12 @@ impl Shop {
     ///   request still gets its list.
     pub(crate) async fn list(&self, show: &Show) -> Result<Vec<Seat>> {
         for _ in 0..LOOKS {
-            let Ok(cached) = self.services.cache.get(&list_key(show)).await else {
+            let cached = self.services.cache.get(&list_key(show)).await;
+            let Some(cached) = self.services.or_warn("read the cache", cached) else {
                 break;
             };
-            let snapshot = cached.map(|item| from_json::<Snapshot>(&item.value));
+            // A malformed item is a miss, so the next refresh replaces it.
+            let snapshot = cached.and_then(|item| try_from_json::<Snapshot>(&item.value));
             let now = self.services.now();
             let age = |snapshot: &Snapshot| now.since(snapshot.taken) + MAX_CLOCK_SKEW;
             let usable = snapshot.filter(|snapshot| age(snapshot) < LIST_AGE);
@@ -62,7 +66,8 @@ impl Shop {
     /// Chooses one request of all processes. The marker expires, because that request's process may crash.
     async fn may_refresh(&self, show: &Show) -> bool {
         let (cache, key) = (&self.services.cache, format!("refresh/{}", show.name));
-        cache.put(&key, "", REFRESH_AFTER, Mode::Add).await != Ok(false)
+        let added = cache.put(&key, "", REFRESH_AFTER, Mode::Add).await;
+        self.services.or_warn("mark a refresh", added) != Some(false)
     }
 
     async fn refresh(&self, show: &Show) -> Result<Vec<Seat>> {
@@ -71,9 +76,10 @@ impl Shop {
         let snapshot = Snapshot { taken, seats };
         let (cache, value) = (&self.services.cache, to_json(&snapshot));
         // If the cache does not take the list, a later request reads the store again.
-        let _ = cache
+        let filled = cache
             .put(&list_key(show), &value, LIST_AGE, Mode::Set)
             .await;
+        self.services.or_warn("fill the cache", filled);
         Ok(snapshot.seats)
     }
     // lab: yours end

@@ -1,7 +1,9 @@
 //! Stage 4: each sale is published in the log, and earns exactly one loyalty point.
 
 use crate::Shop;
-use services::shop::{Show, Ticket, accounts, from_json, to_json};
+// lab: starter use services::shop::{Show, Ticket, accounts, from_json, to_json};
+// lab: yours
+use services::shop::{Show, Ticket, accounts, is_id, to_json, try_from_json};
 use services::{Offset, Posted, Record, Result};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -11,6 +13,8 @@ use tokio::time::sleep;
 const ROUND: Duration = Duration::from_millis(300);
 /// The store has the offset of the first record whose point may be missing.
 const OFFSET_KEY: &str = "points/offset";
+/// The number of rounds for which a point waits for the buyer's account.
+const ROUNDS_FOR_AN_ACCOUNT: u32 = 20;
 // lab: yours end
 
 impl Shop {
@@ -26,7 +30,8 @@ impl Shop {
         loop {
             for show in &self.config.shows {
                 // After an error, the sales are still in the outbox.
-                let _ = self.empty_outbox(show).await;
+                let emptied = self.empty_outbox(show).await;
+                self.services.or_warn("publish the sales", emptied);
             }
             self.wait_a_round().await;
         }
@@ -42,7 +47,8 @@ impl Shop {
     pub(crate) async fn award_points(&self) {
         loop {
             // After an error, the next round starts at the stored offset again.
-            if self.award_next().await != Ok(true) {
+            let awarded = self.award_next().await;
+            if self.services.or_warn("award the points", awarded) != Some(true) {
                 self.wait_a_round().await;
             }
         }
@@ -73,7 +79,7 @@ impl Shop {
     async fn award_next(&self) -> Result<bool> {
         let store = &self.services.store;
         let stored = store.get(OFFSET_KEY).await?;
-        let from: Offset = stored.as_deref().map_or(0, from_json);
+        let from: Offset = self.decode(OFFSET_KEY, stored.as_deref())?;
         let records = self.services.log.fetch(from).await?;
         let Some(last) = records.last() else {
             return Ok(false);
@@ -88,17 +94,32 @@ impl Shop {
     }
 
     async fn award(&self, record: &Record) -> Result<()> {
-        let ticket: Ticket = from_json(&record.value);
+        let is_valid = |ticket: &Ticket| is_id(&ticket.order) && is_id(&ticket.buyer);
+        let Some(ticket) = try_from_json(&record.value).filter(is_valid) else {
+            return self.set_aside(record, "it is not a ticket").await;
+        };
         let key = format!("point/{}", ticket.order);
         let point = accounts::one_point(&ticket.buyer);
-        match self
-            .retry(|| self.services.ledger.post(&key, &point))
-            .await?
-        {
-            Posted::Now | Posted::Before => Ok(()),
-            // A new account can take a moment to show.
-            Posted::Refused => Err(services::Error::NotDone),
+        let ledger = &self.services.ledger;
+        for _ in 0..ROUNDS_FOR_AN_ACCOUNT {
+            match self.retry(|| ledger.post(&key, &point)).await? {
+                Posted::Now | Posted::Before => return Ok(()),
+                // A new account can take a moment to show.
+                Posted::Refused => self.wait_a_round().await,
+            }
         }
+        self.set_aside(record, "the ledger refuses its point").await
+    }
+
+    /// Gives up on a record, which would otherwise hold up all later ones. The log keeps the record, and the store keeps the
+    /// reason, so the operator can award the point later.
+    async fn set_aside(&self, record: &Record, reason: &str) -> Result<()> {
+        let key = format!("points/set-aside/{}", record.offset);
+        self.services.store.put(&key, reason).await?;
+        self.services.warn(format_args!(
+            "a record of the log is set aside under {key}: {reason}"
+        ));
+        Ok(())
     }
     // lab: yours end
 }

@@ -4,7 +4,9 @@
 
 use crate::Shop;
 use serde::{Deserialize, Serialize};
-use services::shop::{Answer, Order, Seat, Show, Ticket, from_json, to_json};
+// lab: starter use services::shop::{Answer, Order, Seat, Show, Ticket, from_json, to_json};
+// lab: yours
+use services::shop::{Answer, Order, Seat, Show, Ticket, to_json, try_from_json};
 use services::{Result, Timestamp};
 use std::collections::BTreeMap;
 
@@ -111,7 +113,21 @@ impl Shop {
     pub(crate) async fn read(&self, show: &str) -> Result<ShowRecord> {
         let key = show_key(show);
         let text = self.retry(|| self.services.store.get(&key)).await?;
-        Ok(text.as_deref().map(from_json).unwrap_or_default())
+        self.decode(&key, text.as_deref())
+    }
+
+    /// The value that the store has under `key`, or the default if it has none. A malformed value fails only the work that
+    /// needs it, and stays for the operator to repair: the default in its place would free seats that are sold.
+    pub(crate) fn decode<T>(&self, key: &str, text: Option<&str>) -> Result<T>
+    where
+        T: Default + serde::de::DeserializeOwned,
+    {
+        text.map_or(Some(T::default()), try_from_json)
+            .ok_or_else(|| {
+                self.services
+                    .warn(format_args!("the store has a malformed value under {key}"));
+                services::Error::NotDone
+            })
     }
 
     /// Applies `change` to the show's current record. A swap whose answer was lost may have succeeded, so `change` must
@@ -124,7 +140,7 @@ impl Shop {
         let (store, key) = (&self.services.store, show_key(show));
         loop {
             let text = self.retry(|| store.get(&key)).await?;
-            let old: ShowRecord = text.as_deref().map(from_json).unwrap_or_default();
+            let old: ShowRecord = self.decode(&key, text.as_deref())?;
             let mut new = old.clone();
             let result = change(&mut new);
             if new == old {

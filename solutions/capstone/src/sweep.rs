@@ -1,9 +1,11 @@
 //! Stage 3: abandoned holds end, and a process that has lost its lease cannot overwrite a newer sales report.
 
 use crate::Shop;
-use services::shop::{
-    Answer, HOLD, LEASE, REPORT_KEY, REPORT_LOCK, Report, Show, from_json, to_json,
-};
+// lab: starter use services::shop::{
+// lab: starter     Answer, HOLD, LEASE, REPORT_KEY, REPORT_LOCK, Report, Show, from_json, to_json,
+// lab: starter };
+// lab: yours
+use services::shop::{Answer, HOLD, LEASE, REPORT_KEY, REPORT_LOCK, Report, Show, to_json};
 use services::{MAX_CLOCK_SKEW, Result, Token};
 use std::time::Duration;
 use tokio::time::sleep;
@@ -24,7 +26,8 @@ impl Shop {
         loop {
             for show in &self.config.shows {
                 // After an error, the next round finds the same holds.
-                let _ = self.sweep(show).await;
+                let swept = self.sweep(show).await;
+                self.services.or_warn("end the abandoned holds", swept);
             }
             sleep(ROUND).await;
         }
@@ -38,14 +41,13 @@ impl Shop {
     /// - `SETTLE` after the last request and the last fault, the report has the right numbers, even if the process that
     ///   held the lock never returns.
     pub(crate) async fn write_reports(&self) {
-        let (locks, owner) = (&self.services.locks, self.services.unique_id());
+        let owner = self.services.unique_id();
         loop {
-            // The holder gets its own token again.
-            if let Ok(Some(token)) = locks.acquire(REPORT_LOCK, &owner, LEASE).await
-                && locks.renew(REPORT_LOCK, token, LEASE).await == Ok(true)
-            {
+            let lease = self.keep_lease(&owner).await;
+            if let Some(Some(token)) = self.services.or_warn("get the report's lock", lease) {
                 // After an error, the next round writes the report.
-                let _ = self.write_report(token).await;
+                let written = self.write_report(token).await;
+                self.services.or_warn("write the report", written);
             }
             sleep(ROUND).await;
         }
@@ -64,10 +66,21 @@ impl Shop {
         Ok(())
     }
 
+    /// Acquires or renews the report's lock. Returns `None` if another process holds it.
+    async fn keep_lease(&self, owner: &str) -> Result<Option<Token>> {
+        let locks = &self.services.locks;
+        // The holder gets its own token again.
+        let Some(token) = locks.acquire(REPORT_LOCK, owner, LEASE).await? else {
+            return Ok(None);
+        };
+        let renewed = locks.renew(REPORT_LOCK, token, LEASE).await?;
+        Ok(renewed.then_some(token))
+    }
+
     async fn write_report(&self, token: Token) -> Result<()> {
         let store = &self.services.store;
         let text = store.get(REPORT_KEY).await?;
-        let old: Report = text.as_deref().map(from_json).unwrap_or_default();
+        let old: Report = self.decode(REPORT_KEY, text.as_deref())?;
         if old.token > token {
             return Ok(());
         }

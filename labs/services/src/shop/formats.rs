@@ -44,3 +44,8 @@ pub fn from_json<T: DeserializeOwned>(text: &str) -> T {
         ),
     }
 }
+
+/// As [`from_json`], for text that another program may have written: `None` if `text` is not the JSON of a `T`.
+pub fn try_from_json<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_str(text).ok()
+}

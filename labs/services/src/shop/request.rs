@@ -92,6 +92,6 @@ pub enum Answer {
     Busy,
     /// The answer to `Seats` and `List`: every seat of the show, in the order of their numbers.
     Seats(Vec<Seat>),
-    /// [`super::Config::check`] has refused the request, for this reason.
+    /// The request is wrong, for this reason: [`super::Config::check`] has refused it, or its id belongs to another order.
     Invalid(String),
 }

@@ -103,6 +103,9 @@ macro_rules! call {
 }
 
 impl Host for Client {
+    /// A test makes thousands of calls fail, and its replay shows the ones that matter.
+    fn warn(&self, _line: &str) {}
+
     fn now(&self) -> Timestamp {
         Timestamp(self.wall.load(Relaxed))
     }
