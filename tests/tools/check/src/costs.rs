@@ -1,14 +1,20 @@
 //! Measures what the reference and the right variants cost, and compares that with the lab's `costs.toml`.
+//!
+//! A design that needs other crates than the lab cannot be a variant. It is a file `solutions/<lab>/tests/NAME.rs` with a test of
+//! the graded test's name.
 
 use super::say;
 use lab::error::Error;
 use lab_core::build::cargo::{Built, Package};
-use lab_core::run::testing::{self, Filter, Settings};
-use lab_core::workbook::design_costs::{DesignCosts, FILE};
-use lab_core::workbook::manifest::Lab;
+use lab_core::run::protocol::Cost;
+use lab_core::run::testing::{self, Filter, Settings, Side};
+use lab_core::workbook::checksums::files_below;
+use lab_core::workbook::design_costs::{DesignCosts, FILE, Figures, REFERENCE};
+use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::StageResult;
 use lab_core::workbook::{Workbook, durable};
 use std::collections::BTreeSet;
+use std::fs;
 use std::sync::atomic::AtomicBool;
 
 const HEAD: &str = "# What each design costs with the public seeds. `cargo lab check LAB --write` measures it and writes this file.";
@@ -29,7 +35,7 @@ impl<'l> Measured<'l> {
             costs,
             designs,
         };
-        measured.note("reference", results);
+        measured.note(REFERENCE, results);
         measured
     }
 
@@ -59,19 +65,64 @@ impl<'l> Measured<'l> {
         Ok(())
     }
 
+    /// Measures the designs that are test programs of the solution.
+    fn add_programs(&mut self, workbook: &Workbook) -> Result<(), Error> {
+        let (lab, never) = (self.lab, AtomicBool::new(false));
+        let stages: Vec<&Stage> = lab.stages.iter().collect();
+        let mut package = testing::package(workbook, lab, Side::Reference);
+        (package.together, package.compiler) = (false, package.compiler.times(10));
+        for file in files_below(&[package.folder.join("tests")])? {
+            let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
+            let text = String::from_utf8_lossy(&bytes);
+            if self
+                .costs
+                .0
+                .keys()
+                .any(|test| text.contains(&format!("fn {test}()")))
+            {
+                let name = file.file_stem().unwrap_or_default().to_string_lossy();
+                let built = testing::build_together(&package, &name, &stages, &never)?;
+                if built.programs.is_empty() {
+                    return Err(Error::Environment(format!(
+                        "{}: {}",
+                        file.display(),
+                        built.first_error()
+                    )));
+                }
+                self.add(&name, &(package.clone(), built))?;
+            }
+        }
+        Ok(())
+    }
+
     fn note(&mut self, design: &str, results: &[StageResult]) {
         self.designs.insert(design.into());
         for test in results.iter().flat_map(|stage| &stage.tests) {
-            for cost in &test.costs {
+            let rounded = |cost: &Cost| (cost.name.clone(), (cost.seen * 1e3).round() / 1e3);
+            let figures: Figures = test.costs.iter().map(rounded).collect();
+            let known = self
+                .costs
+                .0
+                .get(&test.name)
+                .and_then(|designs| designs.get(REFERENCE));
+            // A variant that changes nothing in this test is no second design.
+            if !figures.is_empty() && known != Some(&figures) {
                 let designs = self.costs.0.entry(test.name.clone()).or_default();
-                let figures = designs.entry(design.into()).or_default();
-                figures.insert(cost.name.clone(), (cost.seen * 1e3).round() / 1e3);
+                designs.insert(design.into(), figures);
             }
         }
     }
 
-    /// Whether the file has these figures. Unless `is_whole` is set, some variants have not run, and their figures are not compared.
-    pub fn check(self, workbook: &Workbook, is_whole: bool, write: bool) -> Result<bool, Error> {
+    /// Whether the file has these figures. Unless `is_whole` is set, some designs have not run, and their figures are not compared.
+    pub fn check(
+        mut self,
+        workbook: &Workbook,
+        is_whole: bool,
+        write: bool,
+    ) -> Result<bool, Error> {
+        if is_whole {
+            self.add_programs(workbook)?;
+        }
         let (name, mut stored) = (&self.lab.name, self.lab.costs.clone());
         let file = workbook.graded_folder(name).join(FILE);
         for designs in stored.0.values_mut() {

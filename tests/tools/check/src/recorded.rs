@@ -35,8 +35,8 @@ const NOT_BUILT: &str = "members default-members alias build-dir book";
 const JUDGING: [&str; 3] = ["lab/src", "core/src", "check/src"];
 
 /// In these folders, the modules that judge nothing, but show, serve or store: by the name of their file or folder.
-const NOT_JUDGING: &str = "anchors args backup browser bundle checksums chosen command_line commands diff diffs first_screen \
-    front_door further generated installed layout links main merge_base mutants new position program progress recorded regressions \
+const NOT_JUDGING: &str = "anchors args backup browser bundle checksums chosen command_line commands costs diff diffs \
+    first_screen front_door further generated installed layout links main merge_base mutants new position program progress recorded regressions \
     release report results stages standing waiting_page waiting_page.html wrong";
 
 /// Each part of what a lab's check depends on, as a hash.

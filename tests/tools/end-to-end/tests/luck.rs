@@ -34,15 +34,19 @@ fn costs_are_measured_and_only_a_green_solution_gets_a_star() {
     let check = "t.check(toy::sum(&[]) == 0, \"nothing\")";
     let counting = format!("{{ t.cost(toy::sum(&[40, 40])); {check} }}");
     copy.edit("tests/graded/toy/s1_sum.rs", check, &counting);
+    let dear = format!("if numbers == [40, 40] {{ 90 }} else {{ {SUM} }}");
+    let dear = copy.read("solutions/toy/src/lib.rs").replace(SUM, &dear);
+    copy.write("tests/graded/toy/variants/dear/lib.rs", &dear);
     copy.lab("check toy --write").ends_with(0);
     let file = "tests/graded/toy/costs.toml";
     let measured = copy.read(file);
-    assert_eq!(measured.matches("steps = 80.0").count(), 2, "{measured}");
+    assert!(measured.contains(".reference]\nsteps = 80.0"), "{measured}");
+    assert!(measured.contains(".dear]\nsteps = 90.0"), "{measured}");
 
     copy.write(file, &measured.replacen("80.0", "8.0", 1));
     copy.lab("check toy")
         .ends_with(1)
-        .has("costs.toml differs from what was measured for fold, reference");
+        .has("costs.toml differs from what was measured for dear, fold, reference");
     copy.write(file, &measured);
 
     solve_with(
@@ -51,10 +55,10 @@ fn costs_are_measured_and_only_a_green_solution_gets_a_star() {
     );
     copy.lab("test toy 1")
         .ends_with(0)
-        .has("yours  fold  reference  budget")
+        .has("yours  reference  dear  budget")
         .has("★");
     solve_with(&copy, "0 * numbers.len() as u64");
     let red = copy.lab("test toy 1");
-    red.ends_with(1).has("yours  fold  reference  budget");
+    red.ends_with(1).has("yours  reference  dear  budget");
     assert!(!red.out.contains('★'), "{}", red.out);
 }

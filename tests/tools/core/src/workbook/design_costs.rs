@@ -7,6 +7,9 @@ use std::collections::BTreeMap;
 /// The file's name in a lab's graded folder. `cargo lab check --write` writes it.
 pub const FILE: &str = "costs.toml";
 
+/// The name of the reference among the designs.
+pub const REFERENCE: &str = "reference";
+
 /// The figures of one design in one test, by the name of the cost.
 pub type Figures = BTreeMap<String, f64>;
 
@@ -24,6 +27,7 @@ impl DesignCosts {
                 cost.designs
                     .extend(figure.map(|figure| (design.clone(), *figure)));
             }
+            cost.designs.sort_by_key(|(design, _)| design != REFERENCE);
         }
     }
 }
