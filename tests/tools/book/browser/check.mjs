@@ -14,7 +14,7 @@ import { THEMES, accessible, check, done, finish, must, open } from './harness.m
 const given = {};
 for (let i = 2; i < process.argv.length; i += 2) given[process.argv[i].replace(/^--/, '')] = process.argv[i + 1];
 const pageOf = (folder, name) => pathToFileURL(path.resolve(folder, name)).href;
-const pagesOf = (folder) => fs.readdirSync(folder, { recursive: true }).map(String).filter((name) => name.endsWith('.html') && !['404.html', 'toc.html', 'print.html', 'index.html'].includes(name)).sort();
+const pagesOf = (folder) => fs.readdirSync(folder, { recursive: true }).map(String).filter((name) => name.endsWith('.html') && !['404.html', 'toc.html', 'print.html', 'index.html'].includes(path.basename(name))).sort();
 const figuresIn = (folder, name) => /<(trace-player|lab-chart|lab-quiz)/.test(fs.readFileSync(path.join(folder, name), 'utf8'));
 const at = (page) => page.locator('.tp-when').first().textContent().then((text) => parseInt(text.match(/\d+/)[0], 10));
 const figures = pageOf(given.fixture, 'lock/1-figures.html');
@@ -272,6 +272,13 @@ async function served() {
     must(await strip.getByText('<Ownership>: B freed A', { exact: true }).isVisible(), 'no message');
     write('.lab/results.json', report(test('a_free_lock_is_granted', 'passed'), test('an_owner_releases', 'passed')));
     await strip.getByText('2 passed').waitFor({ timeout: 60_000 });
+  });
+  await check('served: the first page of a lab shows its points, at each of its addresses', async () => {
+    for (const address of ['lock/README.html', 'lock/index.html', 'lock/', 'lock']) {
+      const first = await open(new URL(address, url).href);
+      await first.getByText('3 of 90').waitFor({ timeout: 60_000 });
+      await done(first);
+    }
   });
   await check('served: the hints of a finished stage are free, and one press shows them', async () => {
     const button = page.getByRole('button', { name: 'All hints (free now)' });

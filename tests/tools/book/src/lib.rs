@@ -7,6 +7,9 @@
 //! them. The only thing that this crate adds to mdBook's output is data: the JSON of each trace is put into the page
 //! beside its list, so that the player works from `file://`, where nothing can be fetched.
 //!
+//! Every page `NAME.md` becomes `NAME.html`, also a lab's `README.md`, so one link works on a git host and in the book. This
+//! crate also writes that page as its folder's `index.html`; in the stock book, a small file of this name leads to it.
+//!
 //! # How to write a figure
 //!
 //! **A run**, or two runs as tabs. The simulator's trace command writes `book/src/assets/traces/<lab>/<name>.json` and,

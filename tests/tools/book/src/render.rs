@@ -46,6 +46,7 @@ pub fn build(book: &Path, out: &Path) -> Result<(), String> {
             Err(fault) => faults.push(format!("{name}: {fault}")),
         }
     }
+    index_pages(book, out)?;
     if faults.is_empty() {
         Ok(())
     } else {
@@ -58,7 +59,9 @@ fn render(book: &Path, out: &Path) -> Result<(), Error> {
     let out = std::path::absolute(out)?;
     let driver = MDBook::load(book)?;
     let html = HtmlHandlebars::new();
-    let (pages, preprocessed) = driver.preprocess_book(&html)?;
+    let (mut pages, preprocessed) = driver.preprocess_book(&html)?;
+    // Links to a README.md lead to README.html, also if an instructor's own book.toml lets mdBook rename the page.
+    pages.for_each_chapter_mut(|page| page.path = page.source_path.clone().or(page.path.take()));
     let mut config = driver.config.clone();
     // mdBook would copy every file beside the pages and stop at the first that it cannot read, such as an editor's lock. It
     // copies nothing where source and destination are one folder.
@@ -67,6 +70,29 @@ fn render(book: &Path, out: &Path) -> Result<(), Error> {
     let titles = preprocessed.chapter_titles.take();
     context.chapter_titles.extend(titles);
     html.render(&context)
+}
+
+/// Shows the page's own address in place of its folder's, because the sidebar finds the open page by its address.
+const OWN_ADDRESS: &str = r#"<head><script>
+if (location.protocol !== "file:") history.replaceState(null, "",
+    location.pathname.replace(/\/(index(\.html)?)?$/, "") + "/README.html" + location.search + location.hash);
+</script>"#;
+
+/// Makes each folder's README its `index.html` too, so that the folder's address shows the page.
+fn index_pages(book: &Path, out: &Path) -> Result<(), String> {
+    for page in pages(out)? {
+        let index = page.with_file_name("index.html");
+        let inside = index.strip_prefix(out).unwrap_or(&index);
+        let source = book.join("src").join(inside).with_extension("md");
+        // The book's own index is its first chapter.
+        let is_taken = inside == Path::new("index.html") || source.exists();
+        if page.ends_with("README.html") && !is_taken {
+            fs::read_to_string(&page)
+                .and_then(|html| fs::write(&index, html.replacen("<head>", OWN_ADDRESS, 1)))
+                .map_err(|error| format!("{}: {error}", index.display()))?;
+        }
+    }
+    Ok(())
 }
 
 /// Copies what pages show and link to: everything but the pages themselves and what editors leave beside them.

@@ -108,6 +108,19 @@ fn the_lists_of_the_book_are_those_of_its_traces() {
 }
 
 #[test]
+fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder() {
+    let fixture = Fixture::new();
+    let out = fixture.0.path().join("out");
+    // The fixture's book.toml leaves mdBook's preprocessor `index` on, as an instructor's own may.
+    render::build(&fixture.book(), &out).expect("it builds");
+    let main = |page: &str| {
+        let html = fs::read_to_string(out.join(page)).expect("the page is there");
+        html.split_once("<main>").expect("a text").1.to_owned()
+    };
+    assert_eq!(main("lock/README.html"), main("lock/index.html"));
+}
+
+#[test]
 fn a_built_page_holds_the_list_and_the_data_of_its_figure() {
     let fixture = Fixture::new();
     let traces = fixture.book().join("src/assets/traces");

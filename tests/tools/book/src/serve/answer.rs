@@ -24,7 +24,8 @@ pub fn answer(request: &Request, site: &Site) -> Response {
     let known = site.live.now();
     let mut response = route(request, site);
     response.head_only = request.method == "HEAD";
-    if response.kind == HTML {
+    // The error page has none of the book's scripts, which ours needs.
+    if response.kind == HTML && response.status == 200 {
         response.body = alive(&String::from_utf8_lossy(&response.body), known).into_bytes();
     }
     response

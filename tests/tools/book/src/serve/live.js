@@ -17,7 +17,7 @@
   const chapter = location.pathname.match(/\/([a-z-]+)\/(\d+)-[^/]*\.html$/);
   const here = chapter && { lab: chapter[1], stage: +chapter[2] };
   const main = find(document, 'main');
-  const lobby = !chapter && (location.pathname.match(/\/([a-z-]+)\/(?:index\.html)?$/) || [])[1];
+  const lobby = !chapter && (location.pathname.match(/\/([a-z-]+)\/README\.html$/) || [])[1];
   /** @type {HTMLElement} */
   let strip;
   /** The percentage of the points that is left after the next hint. @type {number | null} */
