@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The book of the last commit: its lists are those of its traces, lab-book's own tests pass, it builds with our builder
-# and with the stock one of the same version, and it works in a real browser.
+# and with the stock one of the same version, every link of the stock book leads somewhere, and it works in a real browser.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 . tests/scripts/clone.sh

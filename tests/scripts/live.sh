@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # The live pictures of the last commit: `cargo lab site` writes the site, every puzzle's solution works, no scene lets a reader
 # break a reference, WebAssembly gives the native runs, and all of it works in a browser, also through the book's server.
+# Every link leads somewhere: in the site, in a handout's site, and from the book's server.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 browser=$PWD/tests/tools/book/browser
@@ -12,6 +13,8 @@ trap '[ -z "$server" ] || kill "$server" 2>/dev/null || true; rm -rf "$work"' EX
 
 rustup target list --installed | grep -qx wasm32-unknown-unknown || rustup target add wasm32-unknown-unknown
 (cd "$browser" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
+# Outside of the clone, because `course.sh` has compiled this command here.
+cargo --quiet lab course handout "$work/handout" lock --hints 1
 reset_clone
 enter_clone
 # No package of the workspace contains the scenes, so `cargo fmt` and clippy do not see them.
@@ -19,6 +22,12 @@ rustfmt --edition 2024 --check tests/graded/*/live.rs
 build_lab_book
 cargo --quiet lab site "$work/site" 2>&1 | tee "$work/site.log"
 if grep -q '^warning' "$work/site.log"; then echo "error: the scenes compile with warnings"; exit 1; fi
+node "$browser/links.mjs" --name site --site "$work/site"
+
+# The clone's programs do the work; they find the handout by the folder that they are called in.
+(cd "$work/handout" &&
+  LAB_BOOK=$lab_book cargo --quiet run --profile runner --manifest-path "$clone/Cargo.toml" --package lab -- site "$work/handout-site")
+node "$browser/links.mjs" --name handout --site "$work/handout-site"
 
 for scenes in tests/graded/*/live.rs; do
   lab=$(basename "$(dirname "$scenes")")
@@ -28,4 +37,8 @@ done
 
 "$lab_book" serve --book "$clone/book" --out "$work/served" --port 0 >"$work/serve.log" &
 server=$!
-node "$browser/live.mjs" --site "$work/site" --url "$(address "$work/serve.log" "$server")"
+url=$(address "$work/serve.log" "$server")
+explorers=()
+for scenes in tests/graded/*/explore.rs; do explorers+=("explore-$(basename "$(dirname "$scenes")").html"); done
+node "$browser/links.mjs" --name server --site "$work/served" --url "$url" replay.html "${explorers[@]}"
+node "$browser/live.mjs" --site "$work/site" --url "$url"

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Builds the book and the fixture, serves the fixture, and lets a browser look at all of it.
-# Needs node, npm and chromium (CHROMIUM=path). With MDBOOK=path of the stock mdbook the two books are compared too.
+# Needs node, npm and chromium (CHROMIUM=path). With MDBOOK=path of the stock mdbook the two books are compared too,
+# and the stock book is crawled.
 # LAB_BOOK=path names a lab-book that is built already.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -35,4 +36,6 @@ LAB_RUNNER=$work/runner "$lab_book" serve --book "$work/site/book" --out "$work/
 server=$!
 url=$(address "$work/serve.log" "$server")
 
+node --test "$here/crawl.test.mjs"
+[ -z "${MDBOOK:-}" ] || node "$here/links.mjs" --name stock --site "$work/stock"
 node "$here/check.mjs" --fixture "$work/fixture" --book "$work/book" "${stock[@]}" --url "$url" --site "$work/site"
