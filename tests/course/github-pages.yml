@@ -1,6 +1,7 @@
 # Publishes the book of this repository on GitHub Pages, after each push to the branch `main`.
 # In the repository's settings, under Pages, choose the source "GitHub Actions".
-# In a handout, the site has recorded runs only. In the full workbook, it has the live pictures, and so the compiled references.
+# A handout's site has recorded runs only. The full workbook's site has the compiled references and their designs, so it is
+# published only if you set PUBLISH_REFERENCES to true.
 name: Book
 on:
   push:
@@ -9,12 +10,17 @@ on:
 permissions:
   contents: read
 concurrency: pages
+env:
+  PUBLISH_REFERENCES: false
 jobs:
   build:
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
+      - name: Check that this is a handout
+        run: |
+          [ -f solutions/README.md ] || [ "$PUBLISH_REFERENCES" = true ] || { echo "This is the full workbook. Publish a handout, or set PUBLISH_REFERENCES."; exit 1; }
       - run: rustup toolchain install && rustup target add wasm32-unknown-unknown
       - run: cargo lab site "$RUNNER_TEMP/site"
       - uses: actions/upload-pages-artifact@v5

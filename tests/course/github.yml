@@ -25,6 +25,11 @@ jobs:
       matrix:
         part: [1, 2, 3, 4]
     steps:
+      - name: Check that the repository is private
+        env:
+          VISIBILITY: ${{ github.event.repository.visibility }}
+        run: |
+          [ "$VISIBILITY" = private ] || { echo "Make this repository private: it has the reference solutions, and will have the grades."; exit 1; }
       - uses: actions/checkout@v7
       - name: Install the sandbox
         run: |
@@ -52,12 +57,12 @@ jobs:
           printf %s "$SEED_KEY" >"$RUNNER_TEMP/seed.key"
           unset SEED_KEY
           # 1 says that a student needs a look: the table has the reason.
-          cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} --shard "$PART/$PARTS" --seed-key "$RUNNER_TEMP/seed.key" || [ $? -eq 1 ]
+          cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} --shard "$PART/$PARTS" --seed-key "$RUNNER_TEMP/seed.key" --out "parts/$PART" || [ $? -eq 1 ]
       - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: part-${{ matrix.part }}
-          path: results
+          path: parts
   merge:
     needs: grade
     if: always()
@@ -67,8 +72,12 @@ jobs:
       - uses: actions/download-artifact@v8
         with:
           pattern: part-*
+          # Each artifact has a folder for its part, so one artifact is unpacked like several.
+          merge-multiple: true
           path: parts
-      - run: cargo lab course merge parts/part-* || [ $? -eq 1 ]
+      - name: Merge the parts
+        run: |
+          cargo lab course merge parts/* || [ $? -eq 1 ]
       - uses: actions/upload-artifact@v7
         with:
           name: results

@@ -13,7 +13,11 @@ stages: [grade, merge]
 grade:
   stage: grade
   parallel: 4
+  # The most that GitLab's own runners allow. If a part takes longer, choose more parts.
+  timeout: 3h
   before_script:
+    - |
+      [ "$CI_PROJECT_VISIBILITY" = private ] || { echo "Make this project private: it has the reference solutions, and will have the grades."; exit 2; }
     - apt-get update -qq && apt-get install -y -qq bubblewrap
   script:
     - cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --seed-key "$SEED_KEY" --out "parts/$CI_NODE_INDEX"

@@ -8,6 +8,8 @@ apt-get install -y -qq curl gcc libc6-dev
 curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs | sh -s -- -y --profile minimal --default-toolchain none
 . "$HOME/.cargo/env"
 cd /autograder/source/workbook
-stages=$(cat ../stages 2>/dev/null || true)
+# An editor may have added a byte order mark, a carriage return or spaces.
+word() { [ ! -f "$1" ] || LC_ALL=C tr -cd 'A-Za-z0-9_,-' <"$1"; }
+lab=$(word ../lab) stages=$(word ../stages)
 mkdir -p /tmp/nobody
-cargo lab course grade /tmp/nobody "$(cat ../lab)" ${stages:+--stages "$stages"} --no-sandbox --out /tmp/none
+cargo lab course grade /tmp/nobody "${lab:?the file lab is missing or empty}" ${stages:+--stages "$stages"} --no-sandbox --seed-key ../seed.key --out /tmp/none

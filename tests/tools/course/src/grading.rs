@@ -3,6 +3,7 @@
 //! The [`grader`] runs `cargo lab grade` on one copy of the lab, in a [`clean_copy`] of the release. The student's code runs in the
 //! [`sandbox`](lab_core::run::sandbox) or in a [`container`]. The clean copy has all stages and the [`hidden`] tests as one
 //! [`program`]. [`copied_tests`] removes graded tests from the student's own, and [`assessment`] turns the report into a status.
+//! The [`reference`] is graded before the first student.
 
 mod assessment;
 mod clean_copy;
@@ -11,9 +12,12 @@ mod copied_tests;
 mod dry_run;
 mod grader;
 pub mod hidden;
+mod log;
 mod program;
+mod reference;
 
 use crate::options::Grade;
+use crate::results::conditions::Conditions;
 use crate::results::record::{self, Graded, Record, Status};
 use crate::results::{self, Course, sources};
 use crate::roster::{self, matching};
@@ -33,7 +37,11 @@ use std::path::Path;
 pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     let lab = workbook.lab(&options.lab)?;
     let out = &options.output.folder;
-    let stages = options.stages.clone().unwrap_or_else(|| StageSet::all(lab));
+    reference::check_workbook(workbook, options)?;
+    let stages = options
+        .stages
+        .clone()
+        .unwrap_or_else(|| workbook.assigned(lab));
     let stages = stages.within(lab)?;
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
     results::refuse_another_assignment(out, &lab.name, some_stages.as_ref())?;
@@ -71,6 +79,7 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
         lab: lab.name.clone(),
         stages: some_stages,
         seed_key_id: grader.key_id().to_string(),
+        conditions: Conditions::of(workbook, options)?,
         shard: options.shard,
         students: class.iter().map(|student| student.name.clone()).collect(),
         identities: identities.collect(),
@@ -85,7 +94,14 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     let mut by_inputs = BTreeMap::new();
     for (number, student) in (1..).zip(&class) {
         let selection = selection::select(student, &skeleton, options.tries);
-        let line = grade(&grader, student, selection, options, &mut by_inputs)?;
+        let line = grade(
+            &grader,
+            &course,
+            student,
+            selection,
+            options,
+            &mut by_inputs,
+        )?;
         let line = format!("{number} of {}  {}  {line}\n", class.len(), student.name);
         style::put(&style::visible(&line));
         results::write_table(out, &course.records(out))?;
@@ -97,13 +113,19 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
 /// student's own, or that of another member of the group, whom `by_inputs` names.
 fn grade(
     grader: &Grader,
+    course: &Course,
     student: &Student,
     selection: Selection,
     options: &Grade,
     by_inputs: &mut BTreeMap<String, String>,
 ) -> Result<String, Error> {
     let out = &options.output.folder;
-    let inputs = fingerprint(student, &selection, &grader.inputs());
+    let conditions = course.conditions.id(&course.seed_key_id);
+    let inputs = fingerprint(
+        student,
+        &selection,
+        &format!("{} {conditions:?}", grader.release),
+    );
     let copies: BTreeMap<String, Files> = match &selection.outcome {
         Outcome::Grade(copies) => BTreeMap::from_iter(
             copies
@@ -120,7 +142,7 @@ fn grade(
         )
     };
     let is_settled = |old: &Record| old.inputs == inputs && old.is_settled(options.time_limit);
-    if let Some(old) = Record::read(out, &student.name).filter(is_settled) {
+    if let Some(old) = Record::read(out, &student.name).ok().filter(is_settled) {
         keep_sources(&old)?;
         old.write_reports(&options.output)?;
         by_inputs.insert(inputs, student.name.clone());
@@ -137,6 +159,7 @@ fn grade(
     record.student.clone_from(&student.name);
     record.uploads = student.uploads.iter().map(|it| it.label.clone()).collect();
     record.inputs.clone_from(&inputs);
+    record.conditions = conditions;
     keep_sources(record)?;
     graded.write(&options.output)?;
     by_inputs.insert(inputs, student.name.clone());
@@ -202,7 +225,7 @@ fn fingerprint(student: &Student, selection: &Selection, grader: &str) -> String
     let mut all = format!("{grader} {about:?}").into_bytes();
     if let Outcome::Grade(copies) = &selection.outcome {
         for (name, work) in copies {
-            all.extend(format!("\n{name} {:?}", selection::notes_on(work)).bytes());
+            all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
             for (path, bytes) in &work.files {
                 all.extend(format!("\n{} {}\n", path.display(), bytes.len()).bytes());
                 all.extend(bytes);

@@ -38,6 +38,7 @@ Blackboard or Gradescope. It may also be that download's zip file.
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: the lab's name)
   --no-sandbox        run students' code with your user's rights
+  --in-handout        grade in a handout, without the points for students' own tests
 
 exit     0 done   1 a row needs a look   2 usage   3 environment
 ";
@@ -90,7 +91,7 @@ const WITH_VALUE: [&str; 11] = [
     "hints",
     "stages",
 ];
-const FLAGS: [&str; 4] = ["no-sandbox", "dry-run", "free-hints", "yes"];
+const FLAGS: [&str; 5] = ["no-sandbox", "dry-run", "in-handout", "free-hints", "yes"];
 
 pub enum Command {
     Help(&'static str),
@@ -114,6 +115,7 @@ pub struct Grade {
     pub time_limit: Duration,
     pub no_sandbox: bool,
     pub dry_run: bool,
+    pub in_handout: bool,
 }
 
 pub struct Merge {
@@ -282,6 +284,7 @@ impl Line {
             time_limit: Duration::from_secs(60 * minutes.unwrap_or(30).clamp(1, 24 * 60)),
             no_sandbox: self.take("no-sandbox").is_some(),
             dry_run: self.take("dry-run").is_some(),
+            in_handout: self.take("in-handout").is_some(),
         })
     }
 

@@ -2,9 +2,10 @@
 //!
 //! `course.json` lists the class, and each student has a [`record`]. All other files are written from these two: the [`table`]
 //! and the [`gradebook`] for the instructor, and the [`feedback`] and the files of [`autograders`] for each student. The counted
-//! [`sources`] lie beside them. [`merge`] puts several such folders together.
+//! [`sources`] lie beside them. [`merge`] puts several such folders together, if their [`conditions`] are equal.
 
 mod autograders;
+pub mod conditions;
 mod feedback;
 mod gradebook;
 pub mod merge;
@@ -15,6 +16,7 @@ mod table;
 use crate::options::{Output, ReportKind, Shard};
 use crate::submissions::inventory::Skipped;
 use crate::submissions::{Identity, listed};
+use conditions::Conditions;
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::durable;
@@ -34,6 +36,9 @@ pub struct Course {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stages: Option<StageSet>,
     pub seed_key_id: String,
+    /// Empty in the results of release 0.1.0.
+    #[serde(default)]
+    pub conditions: Conditions,
     pub shard: Shard,
     /// The names of the rows.
     pub students: Vec<String>,
@@ -68,15 +73,24 @@ impl Course {
     pub fn records(&self, results: &Path) -> Vec<Record> {
         let students = self.students.iter();
         students
-            .filter_map(|name| Record::read(results, name))
+            .filter_map(|name| self.record(results, name).ok())
             .collect()
+    }
+
+    /// A student's record, or why there is none. A run that was stopped leaves records of the run before, which may not count.
+    fn record(&self, results: &Path, student: &str) -> Result<Record, String> {
+        let record = Record::read(results, student)?;
+        match record.conditions == self.conditions.id(&self.seed_key_id) {
+            true => Ok(record),
+            false => Err("graded in an earlier run, with other tests or options".into()),
+        }
     }
 
     /// Writes the table and the gradebooks, and prints the totals. Returns true if no row needs a look, and if each gradebook has
     /// all students.
     pub fn finish(&self, output: &Output) -> Result<bool, Error> {
         let mut records = self.records(&output.folder);
-        for group in sources::equal(&output.folder, &records) {
+        for group in sources::equal(&output.folder, &records)? {
             style::put(&style::visible(&format!(
                 "equal hand-ins: {}\n",
                 group.join(", ")
@@ -90,6 +104,17 @@ impl Course {
             totals(&records),
             table.display()
         ));
+        for (kind, name) in [
+            (ReportKind::Canvas, "canvas"),
+            (ReportKind::Moodle, "moodle"),
+        ] {
+            if !output.reports.contains(&kind) && output.folder.join(format!("{name}.csv")).exists()
+            {
+                style::put(&format!(
+                    "{name}.csv is from an earlier run: `--report {name}` writes it again\n"
+                ));
+            }
+        }
         let mut is_complete = true;
         for kind in &output.reports {
             let title = output.assignment.as_ref().unwrap_or(&self.lab);
@@ -125,8 +150,7 @@ fn note_equal(records: &mut [Record], group: &[String]) {
         .filter(|one| group.contains(&one.student))
     {
         let others = Vec::from_iter(group.iter().filter(|name| **name != record.student));
-        let separator = if record.note.is_empty() { "" } else { "; " };
-        record.note += &format!("{separator}the same code as {}", listed(&others));
+        record.add_note(&format!("the same code as {}", listed(&others)));
     }
 }
 

@@ -3,7 +3,7 @@
 //! [`encoding`] turns the file into text. This module finds the header and reads the students. [`matching`] assigns the
 //! submissions to them.
 
-mod encoding;
+pub mod encoding;
 pub mod matching;
 
 use crate::submissions::Identity;

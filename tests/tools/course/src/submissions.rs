@@ -3,12 +3,14 @@
 //! [`inventory`] assigns each entry of the folder to a sender, by the names that a course system ([`download`], [`gradescope`])
 //! or a [`pattern`] gives to files. This module groups the entries by student. For one student, [`tree`] reads the files,
 //! [`copies`] and [`loose`] find each copy of the lab in them, and [`selection`] decides by their [`order`] which copy counts.
+//! [`left_out`] accounts for the code that is then not compiled.
 
 mod archive;
 mod copies;
 mod download;
 mod gradescope;
 pub mod inventory;
+mod left_out;
 mod loose;
 mod order;
 pub mod pattern;

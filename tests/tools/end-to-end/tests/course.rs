@@ -4,8 +4,6 @@ use crate::support::class::{Class, zip};
 use crate::support::formats;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::Path;
 
 fn told(
     name: &str,
@@ -32,6 +30,7 @@ fn each_student_is_found_and_judged_on_their_own() {
         "broken/src/lib.rs",
         &full.replace("left + right", "left + wrong"),
     );
+    class.hand_in("broken/old/src/lib.rs", &empty);
     std::fs::create_dir(class.copy.path("in/empty")).unwrap();
     class.hand_in("renamed/src/lib.rs", &full.replace("largest", "biggest"));
     class.hand_in("same/src/lib.rs", &empty.replace('\n', "\r\n"));
@@ -92,10 +91,12 @@ fn the_pages_say_what_there_is_to_know(class: &Class) {
         "{half}"
     );
     let broken = page("broken", "feedback.html");
-    assert!(
-        broken.contains("does not compile") && broken.contains("cannot find value `wrong`"),
-        "{broken}"
-    );
+    for text in [
+        "<pre>as handed out, so not counted: broken/old</pre>",
+        "first error is:</p>\n<pre>error[E0425]: cannot find value `wrong`",
+    ] {
+        assert!(broken.contains(text), "{broken}");
+    }
     assert!(page("broken", "log.txt").contains("cannot find value `wrong`"));
     let junit = page("ann", "junit.xml");
     assert!(junit.contains("classname=\"ann.toy.s1\""), "{junit}");
@@ -111,36 +112,6 @@ fn the_pages_say_what_there_is_to_know(class: &Class) {
         junit.contains("classname=\"torn.toy\"") && junit.contains("needs a look"),
         "{junit}"
     );
-}
-
-#[test]
-fn parts_of_a_class_are_put_together() {
-    let class = Class::new("course_parts");
-    for name in ["a", "b", "c"] {
-        class.hand_in(&format!("{name}/src/lib.rs"), &class.reference());
-    }
-    for part in 1..=2 {
-        class
-            .grade(&format!("--no-sandbox --shard {part}/2 --out part{part}"))
-            .ends_with(0);
-    }
-    let names = |results: &str| -> Vec<String> {
-        class
-            .table(results)
-            .into_iter()
-            .map(|line| line.0)
-            .collect()
-    };
-    assert_eq!(
-        (names("part1"), names("part2")),
-        (vec!["a".into(), "b".into()], vec!["c".into()])
-    );
-    let merge = |parts: &str| class.copy.lab(&format!("course merge {parts} --out all"));
-    merge("part1").ends_with(1).has("missing: part 2/2");
-    merge("part1 part2")
-        .ends_with(0)
-        .has("3 students: 3 graded");
-    assert_eq!(names("all"), ["a", "b", "c"]);
 }
 
 #[test]
@@ -228,83 +199,4 @@ fn each_subcommand_has_its_own_help_and_names_what_it_ignores() {
         .grade("--hnits 2")
         .ends_with(2)
         .has("`cargo lab course grade --help` lists the options");
-}
-
-#[test]
-fn results_of_the_previous_release_are_merged() {
-    let class = Class::new("course_stored");
-    let course = r#"{"version":1,"lab":"toy","seed_key_id":"public","shard":{"number":1,"of":1},"students":["ann"]}"#;
-    let result = r#"{"version":1,"student":"ann","status":"graded","note":"","lab":"toy","points":27,"max":30,"stages":[
-        {"stage":1,"title":"Sums","points":10,"max":10},{"stage":2,"title":"Largest","points":17,"max":20}],
-        "tries":["ann"],"counted":"ann","seconds":2.1,"inputs":"00","is_final":true,"stopped_after":null,"report":null}"#;
-    class.copy.write("old/course.json", course);
-    class.copy.write("old/students/ann/result.json", result);
-    class.copy.lab("course merge old").ends_with(0);
-    assert_eq!(
-        class.copy.read("results/course.csv"),
-        "\u{feff}student,status,points,max,stage 1,stage 2,tries,counted,note\r\n\"ann\",graded,27,30,10,17,1,\"ann\",\"\"\r\n"
-    );
-}
-
-#[test]
-fn the_results_of_another_lab_are_not_replaced() {
-    let class = Class::new("course_another");
-    let course = |lab: &str| {
-        format!(
-            r#"{{"version": 1, "lab": "{lab}", "seed_key_id": "public", "shard": {{"number": 1, "of": 1}}, "students": []}}"#
-        )
-    };
-    class.copy.write("results/course.json", &course("raft"));
-    class.copy.write("part/course.json", &course("toy"));
-    for line in [
-        "course grade in toy --no-sandbox",
-        "course merge part --out results",
-    ] {
-        class
-            .copy
-            .lab(line)
-            .ends_with(2)
-            .has("results has the results of the lab `raft`");
-    }
-    assert_eq!(class.copy.read("results/course.json"), course("raft"));
-    class.copy.lab("course merge part --out all").ends_with(0);
-}
-
-#[test]
-fn the_ready_files_use_options_that_exist() {
-    let help = Class::new("course_ready")
-        .copy
-        .lab("course grade --help")
-        .out;
-    let ready = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../course");
-    let read = |name: &str| fs::read_to_string(ready.join(name)).unwrap();
-    let mut count = 0;
-    for name in [
-        "github.yml",
-        "gitlab-ci.yml",
-        "gradescope/setup.sh",
-        "gradescope/run_autograder",
-        "classroom50/autograder.py",
-    ] {
-        let text = read(name);
-        let calls = text
-            .lines()
-            .filter(|line| line.contains("cargo lab course") || line.starts_with("grade "));
-        let words = calls.flat_map(|line| line.split([' ', '"', ',']));
-        for option in words.filter(|word| word.starts_with("--")) {
-            assert!(help.contains(&format!("  {option} ")), "{name}: {option}");
-            count += 1;
-        }
-    }
-    assert!(count > 10, "{count}");
-    // As many jobs as parts, and no more than GitLab allows.
-    let github = read("github.yml");
-    let after = |text: &str, name: &str| {
-        let line = text.lines().find_map(|line| line.trim().strip_prefix(name));
-        line.unwrap().trim().to_string()
-    };
-    let parts: usize = after(&github, "PARTS:").parse().unwrap();
-    assert_eq!(after(&github, "part:").split(',').count(), parts);
-    let parallel: usize = after(&read("gitlab-ci.yml"), "parallel:").parse().unwrap();
-    assert!((1..=200).contains(&parallel));
 }

@@ -9,6 +9,9 @@ fn hidden_tests_earn_points_and_stay_secret() {
     let class = Class::new("hidden_graded");
     class.copy.lab("check release --write").ends_with(0);
     class.hide_tests();
+    let rows = "tests/graded/toy/hidden/tests.toml";
+    let typed = class.copy.read(rows).replace('\n', " \r\n\r\n");
+    class.copy.write(rows, &format!("\u{feff}{typed}"));
     class.hand_in("ann/src/lib.rs", &class.reference());
     let wrong = "if left == 4711 { panic!(\"secret {left}\") }";
     class.hand_in("bo/src/lib.rs", &class.doing(wrong));
@@ -18,11 +21,10 @@ fn hidden_tests_earn_points_and_stay_secret() {
     );
     class
         .grade("--no-sandbox --report gradescope")
-        .ends_with(0)
+        .ends_with(1)
         .has("ann  32 of 35 points")
         .has("bo  30 of 35 points")
-        .has("cy  27 of 35 points")
-        .has("the hidden tests do not compile with this code");
+        .has("cy  needs a look: the hidden tests do not compile with this code");
     assert_eq!(class.table("results")[0].3, ["12", "20"]);
     for student in ["ann", "bo", "cy"] {
         for file in fs::read_dir(class.copy.path("results/students").join(student)).unwrap() {

@@ -150,7 +150,7 @@ fn the_work_is_found_beside_what_is_no_work() {
         ("w/target/out/workbook.tar", Vec::new()),
         ("w/target/out/large.rs", vec![b' '; 5 << 20]),
         ("w/labs/toy/src/demo.mp4", vec![0; 5 << 20]),
-        ("w/notes/pictures.rar", b"Rar!".to_vec()),
+        ("w/tests/live/src/lib.rs", other.clone().into()),
         ("w/hello/src/lib.rs", b"fn hello() {}".to_vec()),
     ];
     class.hand_in_bytes("ann.zip", &zip(&workbook, false));
@@ -164,7 +164,7 @@ fn the_work_is_found_beside_what_is_no_work() {
         .grade("--dry-run")
         .ends_with(0)
         .has("ann: would grade ann.zip/w/labs/toy\n")
-        .has("pictures.rar was not read")
+        .has("not the lab, so not graded: ann.zip/w/hello")
         .has("cy: would grade cy.zip/a.zip/b.zip/toy\n")
         .has("4 students: 4 to grade");
 }

@@ -7,6 +7,10 @@ mod course;
 mod course_assignment;
 mod course_handout;
 mod course_hidden;
+mod course_left_out;
+mod course_merge;
+#[cfg(unix)]
+mod course_ready;
 mod course_roster;
 mod course_sandbox;
 mod course_submissions;

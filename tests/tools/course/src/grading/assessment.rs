@@ -47,14 +47,19 @@ fn status(report: &Report, notes: &mut Vec<String>) -> Status {
             .filter(|test| !test.is_own() && !is_hidden(test));
         public.any(|test| test.verdict != Verdict::NotBuilt)
     };
-    if tests().all(|test| test.verdict == Verdict::NotBuilt) {
+    let mut all = stages().flat_map(|stage| &stage.tests);
+    let undecided = all.find(|test| test.verdict == Verdict::Unknown || may_be_the_machine(test));
+    if undecided.is_none() && tests().all(|test| test.verdict == Verdict::NotBuilt) {
         notes.extend(tests().next().map(|test| test.message.clone()));
         return Status::DoesNotCompile;
     }
     for stage in stages().filter(|stage| !is_built(stage)) {
         notes.push(format!("stage {} does not compile", stage.stage));
     }
-    if tests().any(|test| is_hidden(test) && test.verdict == Verdict::NotBuilt) {
+    // The hidden tests are one program. One that does not compile keeps the others from running, which might pass.
+    let mut of_built = stages().filter(is_built).flat_map(|stage| &stage.tests);
+    let lacks_hidden = of_built.any(|test| is_hidden(test) && test.verdict == Verdict::NotBuilt);
+    if lacks_hidden {
         notes.push("the hidden tests do not compile with this code".into());
     }
     for (verdict, what) in STOPPED {
@@ -69,21 +74,35 @@ fn status(report: &Report, notes: &mut Vec<String>) -> Status {
             notes.push(format!("{count} {what} (stage {numbers})"));
         }
     }
-    match tests().find(|test| is_undecided(test)) {
+    match undecided {
         Some(test) => {
             notes.push(format!(
                 "the test {} came to no result: {}",
-                test.name, test.message
+                test.name,
+                shortened(&test.message, MAX_OWN_MESSAGE)
             ));
             Status::NeedsALook
         }
+        None if lacks_hidden => Status::NeedsALook,
         None => Status::Graded,
     }
 }
 
-/// Whether the verdict may be the fault of the grader's machine.
-fn is_undecided(test: &TestResult) -> bool {
-    test.verdict == Verdict::Unknown || test.was_machine_busy()
+/// The message of a hidden test in place of one that blames the machine.
+pub const MACHINE: &str = "the grader's machine may be the cause";
+
+/// Whether the verdict may be the fault of the grader's machine. A system that runs out of memory ends a process with signal 9.
+pub fn may_be_the_machine(test: &TestResult) -> bool {
+    let signs = [
+        MACHINE,
+        "ended by signal 9 ",
+        "the compiler was stopped: signal 9 ",
+        "the compiler was stopped: it was not done",
+    ];
+    // A student's own test that runs out of time is reported as failed.
+    let was_busy = test.was_machine_busy() || test.is_own() && test.message.contains("too busy");
+    was_busy
+        || test.verdict != Verdict::Passed && signs.iter().any(|sign| test.message.contains(sign))
 }
 
 #[cfg(test)]
@@ -117,6 +136,21 @@ mod tests {
         for (verdict, message, status) in [
             (Verdict::Timeout, busy.as_str(), Status::NeedsALook),
             (Verdict::Unknown, "", Status::NeedsALook),
+            (
+                Verdict::Crashed,
+                "ended by signal 9 (killed)",
+                Status::NeedsALook,
+            ),
+            (
+                Verdict::NotBuilt,
+                "the compiler was stopped: signal 9 ended it",
+                Status::NeedsALook,
+            ),
+            (
+                Verdict::Crashed,
+                "ended by signal 6 (abort)",
+                Status::Graded,
+            ),
             (Verdict::Timeout, late, Status::Graded),
             (Verdict::NotBuilt, "", Status::DoesNotCompile),
         ] {

@@ -194,7 +194,7 @@ mod tests {
         let mut work = Work {
             files: [(OWN_TESTS.into(), own_tests.into())].into(),
             handed_in: BTreeSet::new(),
-            notes: Vec::new(),
+            doubts: Vec::new(),
         };
         let note = graded.remove_from(&mut work);
         let text = work.files.into_values().next().unwrap();

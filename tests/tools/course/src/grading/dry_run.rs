@@ -15,7 +15,7 @@ pub fn print(class: &[Student], skeleton: &Skeleton, tries: Tries) -> bool {
             Outcome::Grade(copies) => {
                 let notes = copies
                     .iter()
-                    .flat_map(|(_, work)| selection::notes_on(work));
+                    .filter_map(|(_, work)| selection::note_on(work));
                 selection.notes.extend(notes);
                 let names: Vec<&str> = copies.iter().map(|(name, _)| name.as_str()).collect();
                 Some(format!("would grade {}", names.join(" and ")))

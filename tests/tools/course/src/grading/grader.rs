@@ -4,13 +4,12 @@ use super::clean_copy::{self, CleanCopy};
 use super::container::Engine;
 use super::copied_tests::GradedTests;
 use super::hidden::Hidden;
-use super::{assessment, program};
+use super::{assessment, log, program, reference};
 use crate::options::Grade;
 use crate::results::record::{Graded, Record, StagePoints, Status};
-use crate::submissions::selection::{self, Tries};
+use crate::submissions::selection;
 use crate::submissions::skeleton::{OWN_TESTS, Skeleton, Work};
 use lab::error::Error;
-use lab::style;
 use lab_core::report::grade::{self, Report};
 use lab_core::report::seed_key::SeedKey;
 use lab_core::run::sandbox::{self, Sandbox};
@@ -19,7 +18,6 @@ use lab_core::source::learner_sources;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::verdict::Verdict;
 use lab_core::workbook::{Workbook, checksums};
 use std::fs::{self, File};
 use std::io::Read;
@@ -29,8 +27,6 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
-
-const MAX_LOG_BYTES: usize = 512 << 10;
 
 pub struct Grader<'a> {
     pub lab: &'a Lab,
@@ -42,11 +38,11 @@ pub struct Grader<'a> {
     graded_tests: GradedTests,
     copy: CleanCopy,
     /// A hash of everything that is compiled for all students.
-    release: String,
+    pub release: String,
     /// The file of the seed key, and the key.
     key: Option<(PathBuf, SeedKey)>,
     isolation: Isolation,
-    tries: Tries,
+    in_handout: bool,
     time_limit: Duration,
     /// The files that differ from the release only because the grader has added to them.
     added: Vec<String>,
@@ -115,7 +111,7 @@ impl<'a> Grader<'a> {
                 workbook,
                 &[&toolchain, &lab.name, &assigned, &place],
             )?,
-            tries: options.tries,
+            in_handout: options.in_handout,
             time_limit: options.time_limit,
             lab,
             stages,
@@ -133,11 +129,6 @@ impl<'a> Grader<'a> {
         self.key.as_ref().map_or("public", |(_, key)| key.id())
     }
 
-    /// Everything that decides a result, apart from the student's files.
-    pub fn inputs(&self) -> String {
-        format!("{} {} {:?}", self.release, self.key_id(), self.tries)
-    }
-
     /// A record without points.
     pub fn record(&self, status: Status, note: String) -> Record {
         let stages = self.lab.stages.iter();
@@ -147,7 +138,10 @@ impl<'a> Grader<'a> {
                 stage: stage.number(),
                 title: stage.title.clone(),
                 points: Points::default(),
-                max: stage.points() + self.hidden.points_of(stage.number()),
+                max: match self.in_handout {
+                    true => stage.points() - stage.own_points(),
+                    false => stage.points(),
+                } + self.hidden.points_of(stage.number()),
             });
         Record::new(&self.lab.name, stages.collect(), status, note)
     }
@@ -158,8 +152,11 @@ impl<'a> Grader<'a> {
         if self.copy.is_ready(&self.release) {
             return Ok(());
         }
-        eprintln!("compiling what all students share, and grading the reference, once …");
         self.copy.create(self.workbook, &self.hidden)?;
+        if self.in_handout {
+            return self.copy.save_as_template(&self.release);
+        }
+        eprintln!("compiling what all students share, and grading the reference, once …");
         let reference =
             lab::skeleton::read_sources(&self.workbook.solution_folder(&self.lab.name))?;
         let mut files = learner_sources::files(&reference);
@@ -168,12 +165,19 @@ impl<'a> Grader<'a> {
         self.copy.put(&files)?;
         let run = self.run()?;
         let failure = match &run.report {
-            None => Some(last_line(&run.log).to_string()),
-            Some(report) => first_failure(report),
+            None if run.was_stopped => Some(format!(
+                "the reference was stopped after {:.0} s; --minutes gives more time",
+                run.seconds
+            )),
+            None => Some(format!(
+                "the reference could not be graded: {}",
+                log::last_line(&run.log)
+            )),
+            Some(report) => reference::failure(report, self.lab),
         };
         if let Some(why) = failure {
             return Err(Error::Environment(format!(
-                "the reference does not pass its own tests on this machine, so no student was graded: {why}. The log is {}",
+                "no student was graded, because {why}. The log is {}",
                 self.copy.log().display()
             )));
         }
@@ -184,7 +188,7 @@ impl<'a> Grader<'a> {
     /// Grades the copy of the lab that was found at `name`.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
         self.prepare()?;
-        let mut notes = selection::notes_on(&work);
+        let mut notes = Vec::from_iter(selection::note_on(&work));
         notes.extend(self.graded_tests.remove_from(&mut work));
         self.copy.reset()?;
         let run = self.copy.put(&work.files).map(|()| self.run());
@@ -211,6 +215,9 @@ impl<'a> Grader<'a> {
         let mut details = String::new();
         match run.report {
             Some(mut report) => {
+                if self.in_handout {
+                    reference::remove_own_tests(&mut report);
+                }
                 details = self.hidden.conceal(&mut report);
                 assessment::assess(&mut record, report);
             }
@@ -223,7 +230,7 @@ impl<'a> Grader<'a> {
             }
             None => {
                 let why = if self.hidden.is_empty() {
-                    last_line(&run.log)
+                    log::last_line(&run.log)
                 } else {
                     "see the log"
                 };
@@ -285,7 +292,7 @@ impl<'a> Grader<'a> {
         }
         Ok(Run {
             report,
-            log: self.without_key(&read_log(&path)),
+            log: self.without_key(&log::read(&path)?),
             seconds: (start.elapsed().as_secs_f64() * 10.0).round() / 10.0,
             was_stopped: too_late.load(Ordering::Relaxed),
         })
@@ -337,40 +344,4 @@ fn not_written(error: Error) -> String {
         }
         other => other.to_string(),
     }
-}
-
-fn first_failure(report: &Report) -> Option<String> {
-    let stages = report.labs.iter().flat_map(|lab| &lab.stages);
-    let mut tests = stages.flat_map(|stage| &stage.tests);
-    let test = tests.find(|test| !test.is_own() && test.verdict != Verdict::Passed)?;
-    Some(format!("{}: {}", test.name, test.message))
-}
-
-fn last_line(log: &str) -> &str {
-    let mut lines = log.lines().rev().map(str::trim);
-    lines
-        .find(|line| !line.is_empty())
-        .unwrap_or("the log is empty")
-}
-
-/// The log as text. Of a long log, only the beginning and the end are kept.
-fn read_log(path: &Path) -> String {
-    let bytes = fs::read(path).unwrap_or_default();
-    let text = style::visible(&style::without_colors(&String::from_utf8_lossy(&bytes)));
-    if text.len() <= MAX_LOG_BYTES {
-        return text;
-    }
-    let (mut head, mut tail) = (MAX_LOG_BYTES / 2, text.len() - MAX_LOG_BYTES / 2);
-    while !text.is_char_boundary(head) {
-        head -= 1;
-    }
-    while !text.is_char_boundary(tail) {
-        tail += 1;
-    }
-    let left_out = tail - head;
-    format!(
-        "{}\n… ({left_out} bytes left out) …\n{}",
-        &text[..head],
-        &text[tail..]
-    )
 }

@@ -3,7 +3,8 @@
 //! In the clean copy they are one more stage, so `cargo lab grade` runs them like any other. Afterwards each result is stripped of
 //! everything but its verdict, and is added to the stage that its row names.
 
-use super::copied_tests;
+use super::{assessment, copied_tests};
+use crate::roster::encoding;
 use lab::error::Error;
 use lab_core::report::grade::Report;
 use lab_core::workbook::Workbook;
@@ -41,13 +42,16 @@ impl Hidden {
         if !source.parent().is_some_and(|folder| folder.is_dir()) {
             return Ok(Hidden::default());
         }
-        let (Ok(code), Ok(text)) = (fs::read_to_string(&source), fs::read_to_string(&path)) else {
+        if !source.exists() || !path.exists() {
             return Err(Error::Usage(format!(
-                "hidden tests need two files in UTF-8: {} and {}",
+                "hidden tests need two files: {} and {}",
                 source.display(),
                 path.display()
             )));
-        };
+        }
+        let code = fs::read_to_string(&source).map_err(Error::file("read", &source))?;
+        let text = encoding::decode(&fs::read(&path).map_err(Error::file("read", &path))?);
+        let text = text.map_err(|_| Error::Usage(format!("{} is no text file", path.display())))?;
         let complaint = |offset: usize, message: String| Error::Manifest {
             file: path.clone(),
             line: 1 + text[..offset].matches('\n').count(),
@@ -161,8 +165,8 @@ impl Hidden {
                 verdict.name(),
                 result.message
             );
-            let message = if result.was_machine_busy() {
-                "the machine was too busy"
+            let message = if assessment::may_be_the_machine(&result) {
+                assessment::MACHINE
             } else {
                 ""
             };

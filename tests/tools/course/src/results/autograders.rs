@@ -9,8 +9,17 @@ use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use serde_json::{Value, json};
 
-/// `results.json` for Gradescope: one entry for each test.
+/// `results.json` for Gradescope: one entry for each test. A row that needs a look has one entry with the reason, and no score.
 pub fn gradescope(record: &Record) -> String {
+    if !record.has_points() {
+        return json!({
+            "output": "This submission has no score, because the grader cannot decide. Correct it and hand it in again, or ask your instructor.",
+            "output_format": "text",
+            "stdout_visibility": "hidden",
+            "tests": [{ "name": record.status.words(), "status": "failed", "output": record.note }],
+        })
+        .to_string();
+    }
     let stages = record.report.iter().flat_map(|report| &report.labs);
     let stages = stages.flat_map(|lab| &lab.stages);
     let tests: Vec<Value> = stages
@@ -30,7 +39,6 @@ pub fn gradescope(record: &Record) -> String {
         Status::Graded => format!("{} of {} points", record.points, record.max),
         status => format!("{}: {}", status.words(), record.note),
     };
-    // Hints cost points of a stage, not of a test, so the sum of the tests may be higher than `score`.
     json!({
         "score": record.points,
         "execution_time": record.seconds,

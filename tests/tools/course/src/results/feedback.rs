@@ -41,32 +41,38 @@ pub fn page(record: &Record) -> String {
 }
 
 fn summary(record: &Record) -> String {
-    let note = format!(
-        "<pre>{}</pre>\n",
-        escape(&shortened(&record.note, MAX_MESSAGE))
-    );
-    let lab = escape(&record.lab);
+    let block = |text: &str| match text {
+        "" => String::new(),
+        _ => format!("<pre>{}</pre>\n", escape(&shortened(text, MAX_MESSAGE))),
+    };
+    let (lab, note) = (escape(&record.lab), block(&record.note));
     match record.status {
-        Status::Graded | Status::NeedsALook if record.report.is_some() => {
-            let mut text = format!(
-                "<p>You reached <strong>{} of {} points</strong>.</p>\n",
-                record.points, record.max
-            );
-            if record.status == Status::NeedsALook {
-                text.push_str("<p>Your instructor will look at this result once more, for the reason below.</p>\n");
-            }
-            if !record.note.is_empty() {
-                text.push_str(&note);
-            }
-            text
-        }
-        Status::Graded | Status::NeedsALook => format!(
+        Status::Graded => format!(
+            "<p>You reached <strong>{} of {} points</strong>.</p>\n{note}",
+            record.points, record.max
+        ),
+        Status::NeedsALook if record.report.is_some() => format!(
+            "<p>Your work has no grade yet. Your instructor will look at it. The grader said:</p>\n{note}\
+             <p>The results below are only about the code that was tested.</p>\n"
+        ),
+        Status::NeedsALook => format!(
             "<p>Your work could not be graded. Your instructor will look at it. The grader said:</p>\n{note}"
         ),
-        Status::DoesNotCompile => format!(
-            "<p>Your code does not compile, so no test could run. The compiler's first error is:</p>\n{note}\
-             <p>Run <code>cargo lab test {lab}</code> in your workbook. It shows all errors. If your code compiles there, files may be missing in what you handed in.</p>\n"
-        ),
+        Status::DoesNotCompile => {
+            let labs = record.report.iter().flat_map(|report| &report.labs);
+            let first = labs
+                .flat_map(|lab| &lab.stages)
+                .flat_map(|stage| &stage.tests)
+                .next();
+            let error = first.map_or(record.note.as_str(), |test| &test.message);
+            let notes = record.note.strip_suffix(error).unwrap_or(&record.note);
+            format!(
+                "{}<p>Your code does not compile, so no test could run. The compiler's first error is:</p>\n{}\
+                 <p>Run <code>cargo lab test {lab}</code> in your workbook. It shows all errors. If your code compiles there, files may be missing in what you handed in.</p>\n",
+                block(notes.trim_end_matches("; ")),
+                block(error)
+            )
+        }
         Status::NothingHandedIn => format!(
             "<p>No work of yours on this lab was found. Hand in the folder <code>labs/{lab}</code>, with its folder <code>src</code>. The grader said:</p>\n{note}"
         ),

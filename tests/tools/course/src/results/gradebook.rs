@@ -1,7 +1,7 @@
 //! The points of a class as the gradebooks of Canvas and Moodle import them. The grade of a row that needs a look is empty.
 
 use super::Course;
-use super::record::{Record, Status};
+use super::record::Record;
 use super::table::without_formula;
 use crate::submissions::Identity;
 use lab::error::Error;
@@ -92,9 +92,9 @@ fn write(
     let mut rows: Vec<Vec<String>> = head.iter().map(owned).collect();
     let mut left_out = Vec::new();
     for record in records {
-        let grade = match record.status {
-            Status::NeedsALook => String::new(),
-            _ => record.points.to_string(),
+        let grade = match record.has_points() {
+            true => record.points.to_string(),
+            false => String::new(),
         };
         let identity = course.identities.get(&record.student);
         match identity.and_then(|identity| row(identity, grade)) {

@@ -10,10 +10,14 @@ use lab_core::workbook::durable;
 use lab_core::workbook::points::Points;
 use serde::{Deserialize, Serialize};
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 const LOG: &str = "log.txt";
+const GRADESCOPE: &str = "gradescope.json";
+const CLASSROOM50: &str = "classroom50.json";
+pub const RESULT: &str = "result.json";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -57,6 +61,9 @@ pub struct Record {
     pub seconds: f64,
     /// A hash of everything that decides the result. While it is the same, the student is not graded again.
     pub inputs: String,
+    /// The id of the [`Conditions`](super::conditions::Conditions) under which the student was graded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub conditions: Option<String>,
     /// False if the machine may have caused the result. The next run then grades the student again.
     #[serde(default)]
     pub is_final: bool,
@@ -92,6 +99,7 @@ impl Record {
             counted: None,
             seconds: 0.0,
             inputs: String::new(),
+            conditions: None,
             is_final: true,
             stopped_after: None,
             report: None,
@@ -116,26 +124,40 @@ impl Record {
         self.is_final && !self.stopped_after.is_some_and(is_less)
     }
 
-    /// False if the row needs a look and no test has run. Such a row's points are empty, not 0.
+    /// False if the row needs a look. No table, gradebook or autograder gets a number for such a row.
     pub fn has_points(&self) -> bool {
-        self.status != Status::NeedsALook || self.report.is_some()
+        self.status != Status::NeedsALook
     }
 
-    /// The student's record in `results`, if there is a readable one.
-    pub fn read(results: &Path, student: &str) -> Option<Record> {
-        let path = folder(results, student).join("result.json");
-        serde_json::from_slice(&fs::read(path).ok()?).ok()
+    pub fn add_note(&mut self, more: &str) {
+        let separator = if self.note.is_empty() { "" } else { "; " };
+        self.note += &format!("{separator}{more}");
+    }
+
+    /// The student's record in `results`, or why there is none.
+    pub fn read(results: &Path, student: &str) -> Result<Record, String> {
+        let bytes = fs::read(folder(results, student).join(RESULT)).map_err(|error| match error
+            .kind()
+        {
+            ErrorKind::NotFound => "not graded yet".to_string(),
+            _ => format!("{RESULT} cannot be read: {error}"),
+        })?;
+        serde_json::from_slice(&bytes).map_err(|error| format!("{RESULT} is damaged: {error}"))
     }
 
     /// Writes the result for the autograders that `output` asks for.
     pub fn write_reports(&self, output: &Output) -> Result<(), Error> {
+        let folder = folder(&output.folder, &self.student);
         for kind in &output.reports {
-            let (name, text) = match kind {
-                ReportKind::Gradescope => ("gradescope.json", autograders::gradescope(self)),
-                ReportKind::Classroom50 => ("classroom50.json", autograders::classroom50(self)),
-                ReportKind::Canvas | ReportKind::Moodle => continue,
-            };
-            put(&folder(&output.folder, &self.student), name, &text)?;
+            match kind {
+                ReportKind::Gradescope => put(&folder, GRADESCOPE, &autograders::gradescope(self))?,
+                // Its format has no result without a score.
+                ReportKind::Classroom50 if !self.has_points() => remove(&folder.join(CLASSROOM50))?,
+                ReportKind::Classroom50 => {
+                    put(&folder, CLASSROOM50, &autograders::classroom50(self))?
+                }
+                ReportKind::Canvas | ReportKind::Moodle => {}
+            }
         }
         Ok(())
     }
@@ -164,7 +186,7 @@ impl Graded {
         let log = |folder: PathBuf| fs::read_to_string(folder.join(LOG)).ok();
         let private = log(private_folder(results, student));
         Some(Graded {
-            record: Record::read(results, student)?,
+            record: Record::read(results, student).ok()?,
             is_log_private: private.is_some(),
             log: private.or_else(|| log(folder(results, student)))?,
         })
@@ -181,23 +203,24 @@ impl Graded {
             put(&folder, LOG, text)?;
         } else {
             // An earlier run may have left one.
-            let _ = fs::remove_file(private.join(LOG));
+            remove(&private.join(LOG))?;
             put(&folder, LOG, &self.log)?;
         }
         put(&folder, "feedback.html", &feedback::page(record))?;
         let tests = match &record.report {
-            Some(report) => junit::of_student(report, student),
-            None => {
+            Some(report) if record.has_points() => junit::of_student(report, student),
+            _ => {
                 let is_error = record.status == Status::NeedsALook;
                 let why = format!("{}: {}", record.status.words(), record.note);
                 junit::without_tests(&record.lab, student, is_error, &why)
             }
         };
         put(&folder, "junit.xml", &tests)?;
+        remove_reports(&folder)?;
         record.write_reports(output)?;
         let text = serde_json::to_string(record)
             .map_err(|error| Error::Environment(format!("cannot write the result: {error}")))?;
-        durable::replace(&folder.join("result.json"), text.as_bytes())
+        durable::replace(&folder.join(RESULT), text.as_bytes())
     }
 }
 
@@ -207,16 +230,38 @@ fn put(folder: &Path, name: &str, text: &str) -> Result<(), Error> {
     fs::write(&path, text).map_err(Error::file("write", &path))
 }
 
-/// The better of two tries, or the later one if they are equal. If either try must be graded again, so must the result.
+/// Removes the autograders' files of an earlier run from a student's folder, because their points may no longer hold.
+pub fn remove_reports(folder: &Path) -> Result<(), Error> {
+    remove(&folder.join(GRADESCOPE))?;
+    remove(&folder.join(CLASSROOM50))
+}
+
+/// Removes a file of an earlier run, if there is one.
+pub fn remove(path: &Path) -> Result<(), Error> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() != ErrorKind::NotFound => {
+            Err(Error::file("remove", path)(error))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// The better of two tries, or the later one if they are equal. If either try must be graded again, so must the result. A try that
+/// needs a look may be the better one, unless the other has all points.
 pub fn better(earlier: Graded, later: Graded) -> Graded {
     let rank = |one: &Graded| (one.record.points, one.record.status == Status::Graded);
     let is_final = earlier.record.is_final && later.record.is_final;
     let stopped_after = earlier.record.stopped_after.max(later.record.stopped_after);
-    let mut best = if rank(&later) >= rank(&earlier) {
-        later
-    } else {
-        earlier
+    let (mut best, other) = match rank(&later) >= rank(&earlier) {
+        true => (later, earlier.record),
+        false => (earlier, later.record),
     };
+    let record = &mut best.record;
+    if !other.has_points() && record.has_points() && record.points < record.max {
+        record.status = Status::NeedsALook;
+        let name = other.counted.unwrap_or_default();
+        record.add_note(&format!("{name} may be the better try: {}", other.note));
+    }
     best.record.is_final = is_final;
     best.record.stopped_after = stopped_after;
     best
@@ -281,7 +326,7 @@ mod tests {
     #[test]
     fn a_try_that_the_machine_has_spoilt_stays_open_beside_a_better_one() {
         let (mut good, mut spoilt) = (record(), record());
-        good.points = Points::from_thousandths(1_000);
+        (good.status, good.points) = (Status::Graded, Points::from_thousandths(1_000));
         spoilt.is_final = false;
         for (earlier, later) in [(&good, &spoilt), (&spoilt, &good)] {
             let copy = |record: &Record| {
@@ -289,7 +334,10 @@ mod tests {
                 Graded::from(serde_json::from_str::<Record>(&text).unwrap())
             };
             let best = better(copy(earlier), copy(later)).record;
-            assert_eq!(best.points, good.points);
+            assert_eq!(
+                (best.status, best.points),
+                (Status::NeedsALook, good.points)
+            );
             assert!(!best.is_settled(Duration::from_secs(60)));
         }
     }

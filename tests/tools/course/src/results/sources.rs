@@ -10,6 +10,7 @@ use lab_core::workbook::checksums;
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// The folder of a student's counted sources.
@@ -23,43 +24,67 @@ pub fn skeleton_folder(results: &Path) -> PathBuf {
 }
 
 /// The files that [`write`] has put into the folder, by name.
-fn written(folder: &Path) -> Vec<PathBuf> {
-    let is_ours = |name: &str| name.contains('+') && name.ends_with(".rs");
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    let entries = entries.filter(|entry| is_ours(&entry.file_name().to_string_lossy()));
-    let mut paths: Vec<PathBuf> = entries.map(|entry| entry.path()).collect();
+fn written(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+    let entries = match fs::read_dir(folder) {
+        Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
+        entries => entries.map_err(Error::file("read", folder))?,
+    };
+    let mut paths = Vec::new();
+    for entry in entries {
+        let entry = entry.map_err(Error::file("read", folder))?;
+        let name = entry.file_name().to_string_lossy().into_owned();
+        if name.contains('+') && name.ends_with(".rs") && entry.path().is_file() {
+            paths.push(entry.path());
+        }
+    }
     paths.sort();
-    paths
+    Ok(paths)
 }
 
 /// Removes the files of an earlier run, and the folder unless it holds other files.
 pub fn remove(folder: &Path) -> Result<(), Error> {
-    for path in written(folder) {
+    for path in written(folder)? {
         fs::remove_file(&path).map_err(Error::file("remove", &path))?;
     }
-    let _ = fs::remove_dir(folder);
-    Ok(())
+    match fs::remove_dir(folder) {
+        Err(error)
+            if ![ErrorKind::NotFound, ErrorKind::DirectoryNotEmpty].contains(&error.kind()) =>
+        {
+            Err(Error::file("remove", folder)(error))
+        }
+        _ => Ok(()),
+    }
 }
 
-/// Replaces the folder's content with the Rust files among `files`. `src/table.rs` becomes `src+table.rs`.
+/// Replaces the folder's content with the Rust files among `files`.
 pub fn write(folder: &Path, files: &Files) -> Result<(), Error> {
     remove(folder)?;
     let is_rust = |path: &Path| path.extension().is_some_and(|ending| ending == "rs");
     for (path, bytes) in files.iter().filter(|(path, _)| is_rust(path)) {
-        let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
         fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-        // A name that this system refuses also fails in the grader, and the student's row says so.
-        let _ = fs::write(folder.join(parts.join("+")), bytes);
+        let to = folder.join(flat_name(path));
+        fs::write(&to, bytes).map_err(Error::file("write", &to))?;
     }
     Ok(())
 }
 
+/// `src+table.rs` for `src/table.rs`. A hash replaces a name that some file system would refuse.
+fn flat_name(path: &Path) -> String {
+    let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
+    let name = parts.join("+");
+    let is_refused = |letter: char| letter.is_control() || "\"*:<>?|\\".contains(letter);
+    match name.len() > 200 || name.contains(is_refused) {
+        true => format!("src+{}.rs", &checksums::hash_of(name.as_bytes())[..12]),
+        false => name,
+    }
+}
+
 /// The groups of students whose `src` is equal, apart from comments and white space. The members of a team, who share their upload,
 /// are no such group.
-pub fn equal(results: &Path, records: &[Record]) -> Vec<Vec<String>> {
+pub fn equal(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
     let mut by_code: BTreeMap<String, Vec<&Record>> = BTreeMap::new();
     for record in records {
-        if let Some(hash) = hash_of_code(&folder(results, &record.student)) {
+        if let Some(hash) = hash_of_code(&folder(results, &record.student))? {
             by_code.entry(hash).or_default().push(record);
         }
     }
@@ -69,22 +94,22 @@ pub fn equal(results: &Path, records: &[Record]) -> Vec<Vec<String>> {
         .map(|group| group.iter().map(|one| one.student.clone()).collect())
         .collect();
     groups.sort();
-    groups
+    Ok(groups)
 }
 
 /// A hash of the tokens of the files from `src`. `None` if the student has no counted sources.
-fn hash_of_code(folder: &Path) -> Option<String> {
+fn hash_of_code(folder: &Path) -> Result<Option<String>, Error> {
     let is_source = |name: &OsStr| name.to_string_lossy().starts_with("src+");
-    let mut paths = written(folder);
+    let mut paths = written(folder)?;
     paths.retain(|path| path.file_name().is_some_and(is_source));
     let mut code = Vec::new();
     for path in paths {
-        let bytes = fs::read(path).ok()?;
+        let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         let text = String::from_utf8_lossy(&bytes).replace(['\r', '\u{feff}'], "");
         for token in rust_text::tokens(&text) {
             code.extend(&text.as_bytes()[token]);
             code.push(b' ');
         }
     }
-    (!code.is_empty()).then(|| checksums::hash_of(&code))
+    Ok((!code.is_empty()).then(|| checksums::hash_of(&code)))
 }

@@ -31,7 +31,11 @@ pub fn csv(records: &[Record]) -> String {
         }
         let counted = record.counted.as_deref().unwrap_or_default();
         let _ = write!(text, ",{},", record.tries.len());
-        let _ = write!(text, "{},{}\r\n", cell(counted), cell(&record.note));
+        let mut note = record.note.clone();
+        if !record.has_points() && record.report.is_some() {
+            let _ = write!(note, "; what was tested has {} points", record.points);
+        }
+        let _ = write!(text, "{},{}\r\n", cell(counted), cell(&note));
     }
     text
 }

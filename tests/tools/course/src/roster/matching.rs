@@ -65,6 +65,7 @@ fn add(row: &mut Student, sender: Student) {
         }
     }
     row.uploads.extend(sender.uploads);
+    row.doubt = row.doubt.take().or(sender.doubt);
 }
 
 fn describe(student: &Identity) -> String {

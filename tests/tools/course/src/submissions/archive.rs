@@ -1,5 +1,5 @@
-//! Reads the files of a zip, tar or tar.gz archive as streams. Checksums are verified. Links, devices and paths that lead out of
-//! the archive are skipped.
+//! Reads the files of a zip, tar or gzip archive as streams. Checksums are verified. A link, or a path that leads out of the
+//! archive, becomes an empty file whose name ends with the reason, so that it is accounted for.
 
 use super::text_of;
 use flate2::read::MultiGzDecoder;
@@ -27,6 +27,10 @@ const MAX_TAR_HEADERS: u64 = 1 << 20;
 
 /// The number of bytes that [`has_signature`] needs.
 pub const SIGNATURE_BYTES: u64 = 262;
+
+/// The ends of the names of entries that are not read.
+pub const LINK: &str = " (a link, which is not followed)";
+pub const OUTSIDE: &str = " (its path leads out of the archive)";
 
 const DAMAGED: &str = "the archive is damaged";
 
@@ -71,12 +75,16 @@ pub fn head(content: impl Read) -> Vec<u8> {
 }
 
 /// Shows each file to the visitor. The error says what is wrong with the archive.
-pub fn visit(mut archive: impl Read + Seek, visitor: &mut dyn Visitor) -> Result<(), String> {
+pub fn visit(
+    mut archive: impl Read + Seek,
+    name: &str,
+    visitor: &mut dyn Visitor,
+) -> Result<(), String> {
     let head = head(&mut archive);
-    archive.rewind().map_err(damaged)?;
+    archive.rewind().map_err(failed)?;
     match format_of(&head) {
         Some(Format::Zip) => visit_zip(archive, visitor),
-        Some(Format::Gzip) => visit_tar(MultiGzDecoder::new(archive), visitor),
+        Some(Format::Gzip) => visit_gzip(archive, name, visitor),
         Some(Format::Tar) => visit_tar(archive, visitor),
         None if head.is_empty() => Err("the archive is empty".into()),
         None => Err("it is no zip, tar or tar.gz archive, or it is damaged".into()),
@@ -89,15 +97,25 @@ pub fn zip_index(archive: impl Read + Seek) -> Vec<Parts> {
         return Vec::new();
     };
     let names = archive.file_names_raw();
-    names.filter_map(|name| parts(&text_of(name))).collect()
+    names
+        .filter_map(|name| parts(&text_of(name), false))
+        .collect()
 }
 
 /// Copies a file of the declared size. Reading to its end verifies the checksum.
 pub fn copy(content: &mut dyn Read, size: u64, to: &mut dyn io::Write) -> Result<(), String> {
     match io::copy(&mut content.take(size + 1), to) {
         Ok(copied) if copied == size => Ok(()),
-        Err(error) if error.kind() == io::ErrorKind::StorageFull => Err(error.to_string()),
-        _ => Err(DAMAGED.into()),
+        Ok(_) => Err(DAMAGED.into()),
+        Err(error) => Err(failed(error)),
+    }
+}
+
+/// An error of the operating system, such as a full disk, is not the archive's fault.
+fn failed(error: io::Error) -> String {
+    match error.raw_os_error() {
+        Some(_) => error.to_string(),
+        None => DAMAGED.into(),
     }
 }
 
@@ -114,8 +132,8 @@ fn visit_zip(archive: impl Read + Seek, visitor: &mut dyn Visitor) -> Result<(),
             Ok(name) => text_of(name.as_bytes()),
             Err(_) => text_of(entry.name().map_err(damaged)?.as_bytes()),
         };
-        let is_file = !entry.is_symlink() && !name.ends_with(['/', '\\']);
-        let Some(path) = parts(&name).filter(|path| is_file && visitor.wants(path)) else {
+        let path = parts(&name, entry.is_symlink()).filter(|_| !name.ends_with(['/', '\\']));
+        let Some(path) = to_read(path, visitor)? else {
             continue;
         };
         if entry.encrypted() {
@@ -147,6 +165,51 @@ impl<R: Read> Read for Limited<'_, R> {
     }
 }
 
+/// A gzip file holds a tar archive, or a single file such as `run.log`.
+fn visit_gzip(
+    mut archive: impl Read + Seek,
+    name: &str,
+    visitor: &mut dyn Visitor,
+) -> Result<(), String> {
+    let mut header = tar::Header::new_old();
+    let is_whole = MultiGzDecoder::new(&mut archive)
+        .read_exact(header.as_mut_bytes())
+        .is_ok();
+    let declared = header.cksum().ok();
+    header.set_cksum();
+    archive.rewind().map_err(failed)?;
+    if is_whole && declared == header.cksum().ok() {
+        return visit_tar(MultiGzDecoder::new(archive), visitor);
+    }
+    let mut content = MultiGzDecoder::new(&mut archive).take(MAX_TAR_BYTES);
+    let size = io::copy(&mut content, &mut io::sink()).map_err(failed)?;
+    if size == MAX_TAR_BYTES {
+        return Err("the archive holds more than 4 GiB".into());
+    }
+    archive.rewind().map_err(failed)?;
+    match to_read(parts(stem(name).unwrap_or(name), false), visitor)? {
+        Some(path) => visitor.file(path, size, &mut MultiGzDecoder::new(archive)),
+        None => Ok(()),
+    }
+}
+
+/// The path, if the visitor wants the entry's content. An entry that is not read is shown to the visitor as an empty file.
+fn to_read(path: Option<Parts>, visitor: &mut dyn Visitor) -> Result<Option<Parts>, String> {
+    match path.filter(|path| visitor.wants(path)) {
+        Some(path) if path.last().and_then(|name| unread(name)).is_some() => {
+            visitor.file(path, 0, &mut io::empty()).map(|()| None)
+        }
+        path => Ok(path),
+    }
+}
+
+/// The name of an entry that is not read, and the reason.
+pub fn unread(name: &str) -> Option<(&str, &str)> {
+    let split =
+        |end: &'static str| Some((name.strip_suffix(end)?, end.trim_matches([' ', '(', ')'])));
+    split(LINK).or(split(OUTSIDE))
+}
+
 fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> {
     let allowance = &Cell::new(MAX_TAR_HEADERS);
     let mut archive = tar::Archive::new(Limited { inner, allowance });
@@ -159,9 +222,11 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
             return Err("the archive holds more than 4 GiB or a million files".into());
         }
         allowance.set(size + MAX_TAR_HEADERS);
-        let is_file = entry.header().entry_type().is_file();
-        let path = parts(&text_of(&entry.path_bytes()));
-        if let Some(path) = path.filter(|path| is_file && visitor.wants(path)) {
+        let kind = entry.header().entry_type();
+        let is_link = kind.is_symlink() || kind.is_hard_link();
+        let is_file = kind.is_file() || kind.is_contiguous() || kind.is_gnu_sparse();
+        let path = parts(&text_of(&entry.path_bytes()), is_link).filter(|_| is_file || is_link);
+        if let Some(path) = to_read(path, visitor)? {
             visitor.file(path, size, &mut entry)?;
         }
     }
@@ -170,13 +235,18 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
     Ok(())
 }
 
-/// The parts of a path, or `None` if it leads out of its folder. A colon is replaced, because it would name a drive on Windows.
-fn parts(name: &str) -> Option<Parts> {
-    let parts = name.split(['/', '\\']);
-    let parts = parts.filter(|part| !part.is_empty() && *part != ".");
-    let parts: Parts = parts.map(|part| part.replace(':', "_")).collect();
-    let leads_out = |part: &String| part == ".." || part.contains('\0');
-    (!parts.is_empty() && !parts.iter().any(leads_out)).then_some(parts)
+/// The parts of a path, none of which leads out of its folder. A colon is replaced, because it would name a drive on Windows.
+fn parts(name: &str, is_link: bool) -> Option<Parts> {
+    let all = || name.split(['/', '\\']);
+    let parts = all().filter(|part| !["", ".", ".."].contains(part));
+    let mut parts: Parts = parts.map(|part| part.replace([':', '\0'], "_")).collect();
+    let last = parts.last_mut()?;
+    if is_link {
+        last.push_str(LINK);
+    } else if all().any(|part| part == "..") {
+        last.push_str(OUTSIDE);
+    }
+    Some(parts)
 }
 
 #[cfg(test)]
@@ -198,7 +268,7 @@ mod tests {
     }
 
     fn read(bytes: &[u8]) -> Result<(), String> {
-        visit(Cursor::new(bytes), &mut ReadAll)
+        visit(Cursor::new(bytes), "a.gz", &mut ReadAll)
     }
 
     /// A tar archive with one entry, whose header declares `size` bytes.
@@ -213,12 +283,13 @@ mod tests {
 
     #[test]
     fn paths_stay_in_their_folder() {
-        let joined = |name| parts(name).unwrap().join("/");
+        let joined = |name| parts(name, false).unwrap().join("/");
         assert_eq!(joined("./lock//src\\lib.rs"), "lock/src/lib.rs");
         assert_eq!(joined("/etc/passwd"), "etc/passwd");
         assert_eq!(joined("C:\\x"), "C_/x");
-        for outside in ["../x", "a/../../x", "", "/"] {
-            assert_eq!(parts(outside), None, "{outside}");
+        assert_eq!(joined("a/../../x"), format!("a/x{OUTSIDE}"));
+        for empty in ["..", "", "/"] {
+            assert_eq!(parts(empty, false), None, "{empty}");
         }
     }
 

@@ -1,10 +1,10 @@
 //! Finds every copy of the lab in a student's uploads.
 
-use super::archive::Parts;
+use super::left_out::{self, Kind, LeftOut};
 use super::order::Position;
 use super::skeleton::{OWN_TESTS, Skeleton, Work, is_same_text};
 use super::tree::{self, SourceFile, Tree};
-use super::{Sequence, Upload, loose};
+use super::{Sequence, Upload, listed, loose};
 use lab_core::source::learner_sources::Files;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -17,14 +17,15 @@ pub struct Copy {
     /// The files, or why they cannot be read.
     pub work: Result<Work, String>,
     /// An unreadable archive inside an upload. It may have nothing to do with the lab.
-    pub may_be_unrelated: bool,
+    pub is_inner_archive: bool,
 }
 
 #[derive(Default)]
 pub struct Found {
     pub copies: Vec<Copy>,
-    /// Rust files that belong to no copy.
-    pub stray: Vec<String>,
+    pub left_out: Vec<LeftOut>,
+    /// Archives and packages that hold something else than the lab.
+    pub unrelated: Vec<String>,
     /// Some of the files that are no source code.
     pub others: Vec<String>,
 }
@@ -67,22 +68,11 @@ impl Found {
                 .concat()
                 .join("/")
         };
-        let copy = |path: &[String], work, may_be_unrelated| {
-            let download = upload
-                .label
-                .rsplit_once('/')
-                .map_or("", |(folder, _)| folder);
-            let outer = [download.to_string(), upload.file_name.clone()];
-            Copy {
-                name: name(path),
-                position: Position {
-                    sequence: upload.sequence,
-                    is_late: upload.is_late,
-                    path: [&outer, path].concat(),
-                },
-                work,
-                may_be_unrelated,
-            }
+        let copy = |path: &[String], work, is_inner_archive| Copy {
+            name: name(path),
+            position: position(upload, path),
+            work,
+            is_inner_archive,
         };
         tree.sources.sort_by(|a, b| a.path.cmp(&b.path));
         let (packages, rest) = by_package(&tree.sources);
@@ -90,38 +80,120 @@ impl Found {
         let packages =
             packages.map(|(root, files)| (root.to_vec(), in_package(root, &files, skeleton)));
         let (flat, stray) = loose::copies(&rest, skeleton);
-        let places: Vec<(Parts, Result<Work, String>)> = packages.chain(flat).collect();
-        let is_lab = |(root, work): &(Parts, Result<Work, String>)| {
-            let is_named = root
-                .last()
-                .is_some_and(|name| name.eq_ignore_ascii_case(&skeleton.lab));
-            let is_own_tests = |work: &Work| work.handed_in.iter().eq([Path::new(OWN_TESTS)]);
-            let is_like = |work: &Work| skeleton.resembles(work) || is_own_tests(work);
-            is_named || work.as_ref().map_or(true, is_like)
-        };
-        // Code that does not look like the lab is graded only if there is nothing better, and if its folder is not another lab's.
-        let has_lab = places.iter().any(is_lab);
-        for place in places {
-            let is_other = place
-                .0
-                .last()
-                .is_some_and(|name| skeleton.is_other_lab(name));
-            let has_known_file = place.1.as_ref().is_ok_and(|work| {
-                let mut handed_in = work.handed_in.iter();
-                handed_in.any(|path| skeleton.files.contains_key(path))
-            });
-            match is_lab(&place) || (!has_lab && !is_other && has_known_file) {
-                true => self.copies.push(copy(&place.0, place.1, false)),
-                false => self.others.push(name(&place.0)),
+        let places = packages.chain(flat).map(|(root, work)| {
+            let likeness = likeness(&root, &work, skeleton);
+            (root, work, likeness)
+        });
+        let places: Vec<_> = places.collect();
+        // Code that does not look like the lab is graded only if there is nothing better.
+        let has_lab = places.iter().any(|place| place.2 >= Likeness::Likely);
+        for (root, mut work, likeness) in places {
+            if likeness >= Likeness::Likely || (likeness >= Likeness::FileName && !has_lab) {
+                if let Ok(work) = &mut work {
+                    let why = format!(
+                        "{} may be something else than the lab `{}`",
+                        name(&root),
+                        skeleton.lab
+                    );
+                    work.doubts
+                        .extend((likeness != Likeness::Certain).then_some(why));
+                    work.doubts.extend(left_out::undeclared(work, skeleton));
+                }
+                self.copies.push(copy(&root, work, false));
+            } else if likeness == Likeness::Code {
+                tree.left_out.push((root, Kind::Source(None)));
+            } else {
+                self.unrelated.push(name(&root));
+                self.others.push(name(&root));
             }
         }
         for (path, why) in tree.unreadable {
             self.copies.push(copy(&path, Err(why), !path.is_empty()));
         }
-        self.stray.extend(stray.iter().map(|path| name(path)));
+        for file in stray {
+            match &file.content {
+                Ok(bytes) if left_out::is_own_program(&file.path, bytes, skeleton) => {
+                    tree.others.push(file.path.clone())
+                }
+                content => tree
+                    .left_out
+                    .push((file.path.clone(), Kind::Source(content.clone().ok()))),
+            }
+        }
+        tree.left_out.sort_by(|a, b| a.0.cmp(&b.0));
+        self.left_out
+            .extend(tree.left_out.into_iter().map(|(path, kind)| LeftOut {
+                name: name(&path),
+                position: position(upload, &path),
+                kind,
+            }));
+        tree.without_code.sort();
+        self.unrelated
+            .extend(tree.without_code.iter().map(|path| name(path)));
         tree.others.sort();
         self.others
             .extend(tree.others.iter().map(|path| name(path)));
+    }
+}
+
+fn position(upload: &Upload, path: &[String]) -> Position {
+    let download = upload
+        .label
+        .rsplit_once('/')
+        .map_or("", |(folder, _)| folder);
+    let outer = [download.to_string(), upload.file_name.clone()];
+    Position {
+        sequence: upload.sequence,
+        is_late: upload.is_late,
+        path: [&outer, path].concat(),
+    }
+}
+
+/// How much a folder with Rust code looks like the lab.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Likeness {
+    None,
+    /// It has a `lib.rs`, as any package has.
+    FileName,
+    /// One of its files has the name or the functions of one of the lab's.
+    Code,
+    /// It has the lab's name and none of its files, or the lab's functions among mostly other files.
+    Likely,
+    Certain,
+}
+
+fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -> Likeness {
+    // The reason why it cannot be read makes the row need a look.
+    let Ok(work) = work else {
+        return Likeness::Certain;
+    };
+    let folder = root.last().map_or("", String::as_str);
+    let (is_named, is_other) = (
+        folder.eq_ignore_ascii_case(&skeleton.lab),
+        skeleton.is_other_lab(folder),
+    );
+    let sources = work
+        .handed_in
+        .iter()
+        .filter(|path| tree::is_rust(&path.to_string_lossy()));
+    let (known, unknown): (Vec<_>, Vec<_>) =
+        sources.partition(|path| skeleton.files.contains_key(*path));
+    let is_like = skeleton.resembles(work) || known == [Path::new(OWN_TESTS)] && unknown.is_empty();
+    let has_code = |path: &PathBuf| skeleton.may_be_work(&work.files[path]);
+    if is_named && !known.is_empty() || is_like && !is_other && known.len() >= unknown.len() {
+        Likeness::Certain
+    } else if is_named || is_like {
+        Likeness::Likely
+    } else if is_other {
+        Likeness::None
+    } else if known.iter().any(|path| !path.ends_with("lib.rs"))
+        || work.handed_in.iter().any(has_code)
+    {
+        Likeness::Code
+    } else if known.is_empty() {
+        Likeness::None
+    } else {
+        Likeness::FileName
     }
 }
 
@@ -151,7 +223,7 @@ fn by_package(sources: &[SourceFile]) -> (Packages<'_>, Vec<&SourceFile>) {
 
 /// The files of a package that are graded: `src` and the student's own tests.
 fn in_package(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Result<Work, String> {
-    let mut files = Files::new();
+    let (mut files, mut tests) = (Files::new(), Vec::new());
     for file in all {
         let mut path: PathBuf = file.path[root.len()..].iter().collect();
         if path.to_string_lossy().ends_with(".rs.txt") {
@@ -159,7 +231,18 @@ fn in_package(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Resu
         }
         if path.starts_with("src") || path == Path::new(OWN_TESTS) {
             let bytes = file.content.clone()?;
-            files.entry(path).or_insert(bytes);
+            // An archive can hold one path twice, and `table.rs.txt` may lie beside `table.rs`.
+            if !is_same_text(
+                files.entry(path.clone()).or_insert_with(|| bytes.clone()),
+                &bytes,
+            ) {
+                return Err(format!(
+                    "two files for {} differ, and nothing says which is the later one",
+                    path.display()
+                ));
+            }
+        } else if path.starts_with("tests") && may_be_own_tests(file) {
+            tests.push(path.display().to_string());
         }
     }
     // The compiler would ignore `table (1).rs`, although it may be the later version of `table.rs`.
@@ -177,5 +260,24 @@ fn in_package(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Resu
             return Err(loose::conflict(&base, &name));
         }
     }
-    Ok(skeleton.complete(files))
+    let mut work = skeleton.complete(files);
+    let own = Path::new(OWN_TESTS);
+    if skeleton.files.contains_key(own) {
+        let is_written = skeleton.is_changed(&work, own);
+        tests.retain(|name| !is_written || name.to_lowercase().contains("mine"));
+        let why = format!(
+            "left out, because only {OWN_TESTS} counts: {}",
+            listed(&tests)
+        );
+        work.doubts.extend((!tests.is_empty()).then_some(why));
+    }
+    Ok(work)
+}
+
+/// Whether a file in `tests` has tests, and is not named like a stage's graded tests (`s1_table.rs`).
+fn may_be_own_tests(file: &SourceFile) -> bool {
+    let name = file.path.last().map_or("", String::as_str);
+    let has_tests = |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).contains("#[test]");
+    !matches!(name.as_bytes(), [b's', b'0'..=b'9', b'_', ..])
+        && file.content.as_ref().map_or(true, has_tests)
 }

@@ -80,7 +80,11 @@ struct Scan<'a> {
 impl Scan<'_> {
     fn folder(&mut self, folder: &Path, prefix: &str, depth: usize) -> Result<(), Error> {
         let entries = entries(folder)?;
-        let metadata = fs::read(folder.join(gradescope::METADATA)).unwrap_or_default();
+        let list = folder.join(gradescope::METADATA);
+        let metadata = match list.exists() {
+            true => fs::read(&list).map_err(Error::file("read", &list))?,
+            false => Vec::new(),
+        };
         let submitters = gradescope::submitters(&String::from_utf8_lossy(&metadata));
         let false_ids = false_canvas_ids(&entries);
         for (name, path) in entries {
@@ -197,7 +201,8 @@ impl Scan<'_> {
         };
         fs::create_dir(&unpacker.to).map_err(Error::file("create", &unpacker.to))?;
         let file = File::open(path).map_err(Error::file("read", path))?;
-        archive::visit(BufReader::new(file), &mut unpacker).map_err(|why| {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        archive::visit(BufReader::new(file), &name, &mut unpacker).map_err(|why| {
             Error::Usage(format!(
                 "cannot unpack {}: {why}. Download it again, or unpack it yourself and name the folder",
                 path.display()
@@ -230,7 +235,13 @@ fn read_receipt(student: &mut Student) {
     let Some(receipt) = student.uploads.iter().find(is_receipt) else {
         return;
     };
-    let text = text_of(&fs::read(&receipt.path).unwrap_or_default());
+    let text = match fs::read(&receipt.path) {
+        Ok(bytes) => text_of(&bytes),
+        Err(error) => {
+            student.doubt = Some(format!("{} cannot be read ({error})", receipt.label));
+            return;
+        }
+    };
     let named = download::receipt(&text);
     if let Some((name, login)) = named.filter(|(_, login)| receipt.label.contains(login)) {
         student.identity.name = name.to_string();

@@ -4,7 +4,7 @@ use super::archive::Parts;
 use super::order::without_counter;
 use super::skeleton::{Skeleton, Work, is_same_text};
 use super::tree::{self, SourceFile, Tree};
-use super::{Sequence, Upload, listed};
+use super::{Sequence, Upload};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
@@ -27,14 +27,15 @@ pub fn conflict(one: &str, other: &str) -> String {
 /// Reads files that were uploaded one by one, as if they were in one folder. They are sorted by their [`Sequence`].
 pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
     let mut all = Tree::default();
-    for upload in uploads {
+    for (at, upload) in uploads.iter().enumerate() {
+        // Canvas's later file replaces an earlier one of the same name.
+        let is_same =
+            |later: &&Upload| base_name(&later.file_name).0 == base_name(&upload.file_name).0;
+        if matches!(upload.sequence, Sequence::FileId(_)) && uploads[at + 1..].iter().any(is_same) {
+            continue;
+        }
         let name = without_prefix(&upload.file_name, skeleton);
         let mut tree = tree::read(&upload.path, name, skeleton);
-        if matches!(upload.sequence, Sequence::FileId(_)) {
-            // Canvas's later file replaces the earlier one.
-            let is_same = |file: &SourceFile| base_name(&file.path[0]).0 == base_name(name).0;
-            all.sources.retain(|file| !is_same(file));
-        }
         all.sources.append(&mut tree.sources);
         all.unreadable.append(&mut tree.unreadable);
     }
@@ -53,7 +54,7 @@ fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
 }
 
 /// One copy for each folder that has files of the lab. Also returns the files that belong to no copy.
-pub fn copies(files: &[&SourceFile], skeleton: &Skeleton) -> (Copies, Vec<Parts>) {
+pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec<&'f SourceFile>) {
     let name = |file: &SourceFile| base_name(file.path.last().map_or("", String::as_str)).0;
     let libraries = files.iter().filter(|file| name(file) == "lib.rs");
     let libraries: Vec<&[String]> = libraries.map(|file| folder(file)).collect();
@@ -78,25 +79,15 @@ pub fn copies(files: &[&SourceFile], skeleton: &Skeleton) -> (Copies, Vec<Parts>
             (_, Some(known)) => known,
             (Some(root), None) => (*root, in_src(&file.path[root.len()..])),
             (None, None) => {
-                stray.push(file.path.clone());
+                stray.push(*file);
                 continue;
             }
         };
         placed.entry(root).or_default().push((path, file));
     }
-    let mut copies = Copies::new();
-    for (root, files) in placed {
-        let beside = stray.iter().filter(|path| path.starts_with(root));
-        let beside: Vec<String> = beside.map(|path| path[root.len()..].join("/")).collect();
-        let mut work = assemble(files, skeleton);
-        if let (Ok(work), false) = (&mut work, beside.is_empty()) {
-            let names = listed(&beside);
-            let note = format!("left out, because the place in the lab is not known: {names}");
-            work.notes.push(note);
-        }
-        copies.push((root.to_vec(), work));
-    }
-    (copies, stray)
+    let copies = placed.into_iter();
+    let copies = copies.map(|(root, files)| (root.to_vec(), assemble(files, skeleton)));
+    (copies.collect(), stray)
 }
 
 fn folder(file: &SourceFile) -> &[String] {

@@ -2,7 +2,11 @@
 
 use lab::error::Error;
 
-pub struct Pattern(Vec<Part>);
+pub struct Pattern {
+    /// As the instructor has written it.
+    pub text: String,
+    parts: Vec<Part>,
+}
 
 enum Part {
     Student,
@@ -40,7 +44,10 @@ impl Pattern {
         let count = |is: fn(&Part) -> bool| parts.iter().filter(|part| is(part)).count();
         let students = count(|part| matches!(part, Part::Student));
         match students == 1 && count(|part| matches!(part, Part::Try)) <= 1 {
-            true => Ok(Pattern(parts)),
+            true => Ok(Pattern {
+                text: text.to_string(),
+                parts,
+            }),
             false => Err(wrong()),
         }
     }
@@ -48,7 +55,7 @@ impl Pattern {
     /// The student and the number of the try, if the name fits the pattern.
     pub(super) fn read(&self, name: &str) -> Option<(String, Option<u64>)> {
         let mut found = (String::new(), None);
-        fits(&self.0, name, &mut found).then_some(found)
+        fits(&self.parts, name, &mut found).then_some(found)
     }
 }
 

@@ -1,8 +1,10 @@
 //! Decides which of a student's copies counts. Where the names do not decide it, the row needs a look.
 
 use super::copies::{self, Copy, Found};
+use super::left_out::{Kind, LeftOut};
 use super::skeleton::{OWN_TESTS, Skeleton, Work};
-use super::{Student, archive, listed};
+use super::{Student, listed};
+use lab_core::source::learner_sources::Files;
 use std::path::PathBuf;
 
 /// Which of several tries counts.
@@ -35,14 +37,27 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
     let mut found = copies::find(&student.uploads, skeleton);
     let mut notes = Vec::new();
     attach_own_tests(&mut found.copies, skeleton);
-    let is_unchanged = |copy: &Copy| copy.work.as_ref().is_ok_and(|it| skeleton.is_unchanged(it));
-    drop_unrelated(&mut found.copies, &is_unchanged, skeleton, &mut notes);
+    let is_unchanged = |copy: &Copy| {
+        copy.work
+            .as_ref()
+            .is_ok_and(|it| skeleton.is_unchanged(it) && it.doubts.is_empty())
+    };
+    if found
+        .copies
+        .iter()
+        .any(|copy| copy.work.is_ok() && !is_unchanged(copy))
+    {
+        leave_out_inner_archives(&mut found);
+    }
     sort(&mut found.copies);
     let names = found.copies.iter().map(|copy| copy.name.clone()).collect();
     let all = std::mem::take(&mut found.copies).into_iter();
     let (unchanged, changed): (Vec<Copy>, Vec<Copy>) = all.partition(is_unchanged);
-    let decided = if changed.is_empty() {
-        without_work(&found, unchanged, skeleton)
+    let mut doubts = Vec::from_iter(student.doubt.clone());
+    let outcome = if changed.is_empty() {
+        let (outcome, doubt) = without_work(&found, unchanged, skeleton);
+        doubts.extend(doubt);
+        outcome
     } else {
         let ignored: Vec<&str> = unchanged.iter().map(|copy| copy.name.as_str()).collect();
         if !ignored.is_empty() {
@@ -51,16 +66,31 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
                 listed(&ignored)
             ));
         }
-        match tries {
-            Tries::Last => last(changed, &mut notes),
-            Tries::Best => all_of(changed, &mut notes),
+        if !found.unrelated.is_empty() {
+            notes.push(format!(
+                "not the lab, so not graded: {}",
+                listed(&found.unrelated)
+            ));
         }
+        let written = written_files(&changed, skeleton);
+        let (outcome, doubt) = match tries {
+            Tries::Last => {
+                found
+                    .left_out
+                    .retain(|file| !changed.iter().any(|copy| file.is_replaced_by(copy)));
+                last(changed, &mut notes)
+            }
+            Tries::Best => all_of(changed, &mut notes),
+        };
+        doubts.extend(doubt);
+        if let Outcome::Grade(copies) = &outcome {
+            doubts.extend(doubts_about(copies, &found.left_out, &written, skeleton));
+        }
+        outcome
     };
     if student.uploads.iter().any(|upload| upload.is_late) {
         notes.insert(0, "late".to_string());
     }
-    let (outcome, doubt) = decided;
-    let doubts: Vec<String> = student.doubt.iter().cloned().chain(doubt).collect();
     let is_empty = matches!(outcome, Outcome::NoFiles | Outcome::Unchanged(_));
     Selection {
         outcome: match is_empty && !doubts.is_empty() {
@@ -71,6 +101,51 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
         notes,
         doubt: (!doubts.is_empty()).then(|| doubts.join("; ")),
     }
+}
+
+/// The files of the lab that the student has changed in any copy.
+fn written_files<'s>(copies: &[Copy], skeleton: &'s Skeleton) -> Vec<&'s PathBuf> {
+    let works = || copies.iter().filter_map(|copy| copy.work.as_ref().ok());
+    let is_written = |path: &&PathBuf| {
+        works().any(|work| work.handed_in.contains(*path) && skeleton.is_changed(work, path))
+    };
+    skeleton.files.keys().filter(is_written).collect()
+}
+
+/// Why the graded copies may not be all of the student's work.
+fn doubts_about(
+    copies: &[(String, Work)],
+    left_out: &[LeftOut],
+    written: &[&PathBuf],
+    skeleton: &Skeleton,
+) -> Vec<String> {
+    let works = || copies.iter().map(|(_, work)| work);
+    let mut doubts: Vec<String> = works().flat_map(|work| work.doubts.clone()).collect();
+    let missed = left_out
+        .iter()
+        .filter(|file| works().all(|work| file.may_add_to(work, skeleton)));
+    let missed: Vec<String> = missed.map(LeftOut::describe).collect();
+    if !missed.is_empty() {
+        doubts.push(format!("left out: {}", listed(&missed)));
+    }
+    // A later upload of single files may be meant as an addition to the earlier one.
+    let lacking = |work: &Work| -> Vec<String> {
+        let lacks =
+            |path: &&&PathBuf| !work.handed_in.contains(**path) && !skeleton.is_changed(work, path);
+        written
+            .iter()
+            .filter(lacks)
+            .map(|path| path.display().to_string())
+            .collect()
+    };
+    let least = works().map(lacking).min_by_key(Vec::len);
+    if let Some(files) = least.filter(|files| !files.is_empty()) {
+        doubts.push(format!(
+            "left out, because only another copy has it: {}",
+            listed(&files)
+        ));
+    }
+    doubts
 }
 
 /// An outcome, and the doubt about it.
@@ -98,36 +173,15 @@ fn attach_own_tests(copies: &mut Vec<Copy>, skeleton: &Skeleton) {
     }
 }
 
-/// Drops an unreadable archive if the student's work was found elsewhere, and nothing suggests that the archive is a version of it.
-fn drop_unrelated(
-    copies: &mut Vec<Copy>,
-    is_unchanged: &dyn Fn(&Copy) -> bool,
-    skeleton: &Skeleton,
-    notes: &mut Vec<String>,
-) {
-    let works = copies
-        .iter()
-        .filter(|copy| copy.work.is_ok() && !is_unchanged(copy));
-    let works: Vec<Vec<String>> = works.map(|copy| copy.position.path.clone()).collect();
-    copies.retain(|copy| {
-        let (Err(why), Some((name, folder))) = (&copy.work, copy.position.path.split_last()) else {
-            return true;
-        };
-        let words = [skeleton.lab.as_str(), "src", "lab", "workbook", "final"];
-        let is_named = words.iter().any(|word| name.to_lowercase().contains(word));
-        let is_sibling = |work: &Vec<String>| {
-            let next = work.strip_prefix(folder).and_then(<[String]>::first);
-            next.is_some_and(|next| {
-                archive::stem(next).is_some() || archive::stem(name) == Some(next)
-            })
-        };
-        let counts = !copy.may_be_unrelated || works.is_empty() || is_named;
-        let counts = counts || works.iter().any(is_sibling);
-        if !counts {
-            notes.push(format!("{} was not read: {why}", copy.name));
-        }
-        counts
-    });
+/// An unreadable archive beside the student's work does not keep that work from being graded.
+fn leave_out_inner_archives(found: &mut Found) {
+    for copy in found.copies.extract_if(.., |copy| copy.is_inner_archive) {
+        found.left_out.extend(copy.work.err().map(|why| LeftOut {
+            name: copy.name,
+            position: copy.position,
+            kind: Kind::Unread(why),
+        }));
+    }
 }
 
 /// Sorts by the number of copies that come before each. The order is partial, so it cannot be the sort key itself.
@@ -142,14 +196,17 @@ fn sort(copies: &mut [Copy]) {
 }
 
 fn without_work(found: &Found, mut unchanged: Vec<Copy>, skeleton: &Skeleton) -> Decided {
-    let all = [&found.stray[..], &found.others].concat();
-    let unplaced = if unchanged.is_empty() {
-        &all
-    } else {
-        &found.stray
-    };
+    let given = skeleton.complete(Files::new());
+    let left_out = found.left_out.iter();
+    let left_out =
+        left_out.filter(|file| unchanged.is_empty() || file.may_add_to(&given, skeleton));
+    let mut unplaced: Vec<&String> = left_out.map(|file| &file.name).collect();
+    if unchanged.is_empty() {
+        let others = found.others.iter().filter(|name| !unplaced.contains(name));
+        unplaced.extend(others.collect::<Vec<_>>());
+    }
     if !unplaced.is_empty() {
-        let (lab, names) = (&skeleton.lab, listed(unplaced));
+        let (lab, names) = (&skeleton.lab, listed(&unplaced));
         let why = format!("no work on the lab `{lab}` was found in what was handed in: {names}");
         return (Outcome::Undecided, Some(why));
     }
@@ -213,13 +270,10 @@ fn all_of(copies: Vec<Copy>, notes: &mut Vec<String>) -> Decided {
     (outcome, (!doubts.is_empty()).then(|| doubts.join("; ")))
 }
 
-/// The remarks on a copy that is graded.
-pub fn notes_on(work: &Work) -> Vec<String> {
-    let mut notes = work.notes.clone();
-    if work.is_partial() {
-        let names = work.handed_in.iter().map(|path| path.display().to_string());
-        let names = listed(&names.collect::<Vec<_>>());
-        notes.insert(0, format!("only {names} was handed in"));
-    }
-    notes
+/// The remark on a copy that is graded.
+pub fn note_on(work: &Work) -> Option<String> {
+    let names = work.handed_in.iter().map(|path| path.display().to_string());
+    let names = listed(&names.collect::<Vec<_>>());
+    work.is_partial()
+        .then(|| format!("only {names} was handed in"))
 }

@@ -1,5 +1,6 @@
 //! The lab as students received it, with which their files are compared.
 
+use crate::roster::matching::folded;
 use lab::error::Error;
 use lab::rust_text;
 use lab_core::source::learner_sources::{self, Files};
@@ -14,7 +15,7 @@ pub const OWN_TESTS: &str = "tests/mine.rs";
 const KIT: [(&str, &[&str]); 3] = [
     (
         "tests",
-        &["graded", "sim", "tools", "real", "bench", "scripts"],
+        &["graded", "sim", "tools", "real", "bench", "scripts", "live"],
     ),
     ("labs", &["node", "servers", "services"]),
     ("book", &["src", "book"]),
@@ -34,7 +35,8 @@ pub struct Work {
     pub files: Files,
     /// The files that come from the student.
     pub handed_in: BTreeSet<PathBuf>,
-    pub notes: Vec<String>,
+    /// Why the row needs a look if this copy counts.
+    pub doubts: Vec<String>,
 }
 
 impl Skeleton {
@@ -87,6 +89,36 @@ impl Skeleton {
         found > 0 && 2 * found >= expected
     }
 
+    /// Whether a file of any name defines at least half of the functions of one of the lab's files.
+    pub fn may_be_work(&self, bytes: &[u8]) -> bool {
+        let defined = function_names(&String::from_utf8_lossy(bytes));
+        self.functions.values().any(|given| {
+            let found = given.intersection(&defined).count();
+            found > 0 && 2 * found >= given.len()
+        })
+    }
+
+    /// The file with tasks that a text file may be meant as: `src/table.rs` for `Table.txt` and `table.rs.bak`.
+    pub fn meant_by(&self, name: &str) -> Option<&PathBuf> {
+        let name = name.to_lowercase();
+        let (stem, ending) = name.split_once('.').unwrap_or((&name, ""));
+        let texts = ["", "txt", "rust", "rtf", "doc", "docx", "odt", "pdf"];
+        if !ending.starts_with("rs") && !texts.contains(&ending) {
+            return None;
+        }
+        let is_meant = |(path, bytes): &(&PathBuf, &Vec<u8>)| {
+            let own = path.file_stem().unwrap_or_default().to_string_lossy();
+            folded(stem).starts_with(&folded(&own))
+                && (path.ends_with(OWN_TESTS) || String::from_utf8_lossy(bytes).contains("todo!("))
+        };
+        self.files.iter().find(is_meant).map(|(path, _)| path)
+    }
+
+    /// Whether the student has changed more than white space in this file of the lab.
+    pub fn is_changed(&self, work: &Work, path: &Path) -> bool {
+        !is_same_file(&work.files, &self.files, path)
+    }
+
     /// Whether the student has changed nothing but white space.
     pub fn is_unchanged(&self, work: &Work) -> bool {
         let mut sources = work.files.keys().filter(|path| is_compiled(path));
@@ -115,7 +147,7 @@ impl Skeleton {
         Work {
             files,
             handed_in,
-            notes: Vec::new(),
+            doubts: Vec::new(),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! Build folders, the workbook's own code and unrelated files are not read, so they count for no limit.
 
 use super::archive::{self, Parts, Visitor};
+use super::left_out::Kind;
 use super::skeleton::Skeleton;
 use super::text_of;
 use std::fs::{self, File};
@@ -35,6 +36,10 @@ pub struct Tree {
     pub sources: Vec<SourceFile>,
     /// Archives and folders that cannot be read, with the reason. The path of the upload itself is empty.
     pub unreadable: Vec<(Parts, String)>,
+    /// Files that are not read, although they may be a part of the lab.
+    pub left_out: Vec<(Parts, Kind)>,
+    /// Archives without source code.
+    pub without_code: Vec<Parts>,
     /// Some of the other files, for a message.
     pub others: Vec<Parts>,
 }
@@ -48,6 +53,7 @@ pub fn is_generated(path: &[String]) -> bool {
 
 /// Whether the name is that of a Rust file. Some course systems accept one only as `table.rs.txt`.
 pub fn is_rust(name: &str) -> bool {
+    let name = name.to_ascii_lowercase();
     name.ends_with(".rs") || name.ends_with(".rs.txt")
 }
 
@@ -70,7 +76,7 @@ pub fn read(path: &Path, file_name: &str, skeleton: &Skeleton) -> Tree {
         reader.disk_file(path, vec![file_name.to_string()])
     } else {
         let file = File::open(path).map_err(|error| format!("it cannot be read ({error})"));
-        file.map(|file| reader.disk_archive(file, file_name, Vec::new()))
+        file.and_then(|file| reader.disk_archive(file, file_name, Vec::new()))
     };
     if let Err(why) = read {
         reader.tree.sources.clear();
@@ -107,8 +113,8 @@ impl Reader<'_> {
                 } else if kind.is_dir() {
                     open.push((entry.path(), path));
                 } else if !kind.is_file() {
-                    let link = format!("{} (a link, which is not followed)", path.join("/"));
-                    self.other(vec![link]);
+                    let name = format!("{}{}", path[parts.len()], archive::LINK);
+                    self.other(&name, [&parts[..], std::slice::from_ref(&name)].concat());
                 } else if self.wants(&path) {
                     self.disk_file(&entry.path(), path)?;
                 }
@@ -125,40 +131,56 @@ impl Reader<'_> {
             return self.source(path, size, &mut file);
         }
         let name = path.last().cloned().unwrap_or_default();
-        self.disk_archive(file, &name, path);
-        Ok(())
+        self.disk_archive(file, &name, path)
     }
 
     /// Reads a file as an archive if its name or its first bytes say that it is one.
-    fn disk_archive(&mut self, mut file: File, name: &str, path: Parts) {
-        let head = archive::head(&mut file);
-        if file.rewind().is_ok() && (archive::stem(name).is_some() || archive::has_signature(&head))
-        {
-            self.archive(BufReader::new(file), path);
-        } else {
-            self.other(path);
+    fn disk_archive(&mut self, mut file: File, name: &str, path: Parts) -> Result<(), String> {
+        let mut head = Vec::new();
+        let read = (&mut file)
+            .take(archive::SIGNATURE_BYTES)
+            .read_to_end(&mut head);
+        read.and_then(|_| file.rewind())
+            .map_err(|error| format!("{name} cannot be read ({error})"))?;
+        match archive::stem(name).is_some() || archive::has_signature(&head) {
+            true => self.archive(BufReader::new(file), name, path),
+            false => self.other(name, path),
         }
+        Ok(())
     }
 
     /// Nothing is kept of a damaged archive.
-    fn archive(&mut self, content: impl Read + Seek, path: Parts) {
+    fn archive(&mut self, content: impl Read + Seek, name: &str, path: Parts) {
+        let (unreadable, left_out) = (self.tree.unreadable.len(), self.tree.left_out.len());
         let (sources, bytes) = (self.tree.sources.len(), self.source_bytes);
         let outer = std::mem::replace(&mut self.prefix, path);
         self.nesting += 1;
-        let visited = archive::visit(content, self);
+        let visited = archive::visit(content, name, self);
         self.nesting -= 1;
         let path = std::mem::replace(&mut self.prefix, outer);
         if let Err(why) = visited {
             self.tree.sources.truncate(sources);
             self.source_bytes = bytes;
             self.tree.unreadable.push((path, why));
-        } else if self.tree.sources.len() == sources && self.tree.others.is_empty() {
-            self.other(path);
+        } else if self.tree.sources.len() == sources {
+            let is_read =
+                (self.tree.unreadable.len(), self.tree.left_out.len()) == (unreadable, left_out);
+            if is_read && archive::stem(name).is_some() {
+                self.tree.without_code.push(path.clone());
+            }
+            if self.tree.others.is_empty() || self.skeleton.meant_by(name).is_some() {
+                self.other(name, path);
+            }
         }
     }
 
     fn source(&mut self, path: Parts, size: u64, content: &mut dyn Read) -> Result<(), String> {
         let name = path.last().map_or("", String::as_str);
+        if let Some(meant) = self.skeleton.meant_by(name).filter(|_| !is_rust(name)) {
+            self.tree
+                .left_out
+                .push((path.clone(), Kind::InPlaceOf(meant.clone())));
+        }
         if size > MAX_FILE_BYTES {
             if is_rust(name) {
                 let content = Err(format!("{name} is larger than 4 MiB"));
@@ -177,7 +199,22 @@ impl Reader<'_> {
         Ok(())
     }
 
-    fn other(&mut self, path: Parts) {
+    /// Records a file that is not read. The path of the upload itself is empty, so the name is given too.
+    fn other(&mut self, name: &str, path: Parts) {
+        if !self.skeleton.is_kit(&path) && self.tree.left_out.len() < MAX_OTHERS {
+            if let Some((name, why)) = archive::unread(name) {
+                let mut path = path.clone();
+                path.splice(path.len().saturating_sub(1).., [name.to_string()]);
+                let folders = ["src", "tests", "labs", self.skeleton.lab.as_str()];
+                if is_source(&path) || folders.contains(&name) || archive::stem(name).is_some() {
+                    self.tree.left_out.push((path, Kind::Unread(why.into())));
+                }
+            } else if let Some(meant) = self.skeleton.meant_by(name) {
+                self.tree
+                    .left_out
+                    .push((path.clone(), Kind::InPlaceOf(meant.clone())));
+            }
+        }
         if self.tree.others.len() < MAX_OTHERS {
             self.tree.others.push(path);
         }
@@ -199,9 +236,10 @@ impl Visitor for Reader<'_> {
         }
         let name = path.last().map_or("", String::as_str);
         let may_be_archive = || archive::stem(name).is_some() || !name.contains('.');
-        let is_wanted = !self.skeleton.is_kit(path) && (is_source(path) || may_be_archive());
-        if !is_wanted && self.tree.others.len() < MAX_OTHERS {
-            self.other([&self.prefix, path].concat());
+        let is_read = !self.skeleton.is_kit(path) && archive::unread(name).is_none();
+        let is_wanted = is_read && (is_source(path) || may_be_archive());
+        if !is_wanted {
+            self.other(name, [&self.prefix, path].concat());
         }
         is_wanted
     }
@@ -212,9 +250,9 @@ impl Visitor for Reader<'_> {
             return self.source(whole, size, content);
         }
         let head = archive::head(&mut *content);
-        let is_named = path.last().and_then(|name| archive::stem(name)).is_some();
-        if !is_named && !archive::has_signature(&head) {
-            self.other(whole);
+        let name = path.last().map_or("", String::as_str);
+        if archive::stem(name).is_none() && !archive::has_signature(&head) {
+            self.other(name, whole);
         } else if size > MAX_INNER_BYTES || self.inner_bytes + size > MAX_INNER_TOTAL {
             let why = "an archive inside an archive may have 256 MiB, and all together 1 GiB";
             self.tree.unreadable.push((whole, why.into()));
@@ -225,7 +263,7 @@ impl Visitor for Reader<'_> {
             self.inner_count += 1;
             let mut bytes = Vec::new();
             archive::copy(&mut head.as_slice().chain(content), size, &mut bytes)?;
-            self.archive(Cursor::new(bytes), whole);
+            self.archive(Cursor::new(bytes), name, whole);
         }
         Ok(())
     }

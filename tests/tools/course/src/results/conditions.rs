@@ -1,0 +1,100 @@
+//! What decides a class's points, apart from the lab, the stages and the seed key. It is the same on every machine that has the same
+//! workbook, so `merge` can compare it.
+
+use crate::options::Grade;
+use lab::archive;
+use lab::error::Error;
+use lab_core::report::grade;
+use lab_core::workbook::{Workbook, checksums};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{Path, PathBuf};
+
+const RELEASE: &str = "the release";
+
+/// The code that runs and judges the tests.
+const KIT: [&str; 5] = [
+    "labs/node",
+    "labs/services",
+    "tests/sim",
+    "tests/tools/core/src",
+    "tests/tools/course/src",
+];
+
+/// The name of each condition, and its value or a hash of its files.
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Conditions(BTreeMap<String, String>);
+
+impl Conditions {
+    /// The time limit is no condition, because a student who reaches it gets no points but a look.
+    pub fn of(workbook: &Workbook, options: &Grade) -> Result<Conditions, Error> {
+        let root = &workbook.root;
+        let kit = checksums::files_below(&KIT.map(|folder| root.join(folder)))?;
+        let solutions = checksums::files_below(&[root.join("solutions")])?;
+        let tests = checksums::files_below(&[workbook.graded_folder(&options.lab)])?;
+        let is_hidden =
+            |file: &PathBuf| archive::is_hidden_test(file.strip_prefix(root).unwrap_or(file));
+        let (hidden, graded) = tests.into_iter().partition(is_hidden);
+        let names = options.names.as_ref().map_or("none", |names| &names.text);
+        let roster = options.roster.as_ref().map_or("none", |_| "a roster");
+        let all = [
+            (RELEASE, workbook.version()),
+            ("the compiler", grade::toolchain()),
+            ("the simulator or the grader", hash(root, kit)?),
+            ("the reference solutions", hash(root, solutions)?),
+            ("the graded tests", hash(root, graded)?),
+            ("the hidden tests", hash(root, hidden)?),
+            ("--tries", format!("{:?}", options.tries).to_lowercase()),
+            ("--names", names.to_string()),
+            ("--roster", roster.to_string()),
+        ];
+        Ok(Conditions(
+            all.map(|(name, value)| (name.to_string(), value)).into(),
+        ))
+    }
+
+    /// A hash of all conditions and the seed key's id. Results of release 0.1.0 have none.
+    pub fn id(&self, seed_key_id: &str) -> Option<String> {
+        let all = self
+            .0
+            .iter()
+            .flat_map(|(name, value)| [name, "\n", value, "\n"]);
+        let all: String = all.chain([seed_key_id]).collect();
+        (!self.0.is_empty()).then(|| checksums::hash_of(all.as_bytes())[..12].to_string())
+    }
+
+    /// Each condition that differs, with both values. If the release differs, most others do too, so it is named alone.
+    pub fn differences(&self, other: &Conditions) -> Vec<String> {
+        let differs = |name: &str| {
+            let unknown = if name == RELEASE { "0.1.0" } else { "unknown" };
+            let (one, two) = (self.0.get(name), other.0.get(name));
+            let [a, b] = [one, two].map(|value| value.map_or(unknown, String::as_str));
+            (one != two).then(|| format!("{name} ({a} and {b})"))
+        };
+        match differs(RELEASE) {
+            Some(release) => vec![release],
+            None => self.0.keys().filter_map(|name| differs(name)).collect(),
+        }
+    }
+}
+
+/// A hash of the files' names and contents, which does not depend on the operating system.
+fn hash(root: &Path, files: Vec<PathBuf>) -> Result<String, Error> {
+    let mut lines = Vec::new();
+    for file in files {
+        let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
+        let name = file.strip_prefix(root).unwrap_or(&file).to_string_lossy();
+        lines.push(format!(
+            "{} {}\n",
+            name.replace('\\', "/"),
+            checksums::hash_of(&bytes)
+        ));
+    }
+    lines.sort();
+    Ok(match lines.is_empty() {
+        true => "none".into(),
+        false => checksums::hash_of(lines.concat().as_bytes())[..12].to_string(),
+    })
+}

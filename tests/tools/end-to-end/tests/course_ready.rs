@@ -1,0 +1,193 @@
+//! The ready files of `tests/course`: their own commands run on the small workbook.
+
+use crate::support::class::Class;
+use crate::support::{Copy, Said, formats};
+use serde_json::Value;
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+
+fn read(name: &str) -> String {
+    let ready = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../course");
+    fs::read_to_string(ready.join(name)).unwrap()
+}
+
+/// Runs a script in the workbook, where `cargo lab` is the runner under test. No sandbox is needed, because the tests write the
+/// submissions.
+fn run(copy: &Copy, script: &str, variables: &[(&str, &str)]) -> Said {
+    let (runner, cargo) = (env!("CARGO_BIN_EXE_lab-end-to-end"), env!("CARGO"));
+    let shim = format!(
+        "#!/bin/sh\n[ \"$1\" = lab ] || exec '{cargo}' \"$@\"\nshift\nexec '{runner}' \"$@\" --no-sandbox\n"
+    );
+    copy.write(".bin/cargo", &shim);
+    fs::set_permissions(copy.path(".bin/cargo"), fs::Permissions::from_mode(0o755)).unwrap();
+    let mut shell = Command::new("bash");
+    shell.args(["-ec", &format!("PATH=$PWD/.bin:$PATH\n{script}")]);
+    shell
+        .current_dir(&copy.root)
+        .envs(variables.iter().copied());
+    Said::of(
+        shell
+            .env("CARGO_TARGET_DIR", copy.path("target"))
+            .output()
+            .unwrap(),
+    )
+}
+
+/// The script of the workflow's step with this name.
+fn step(workflow: &str, name: &str) -> String {
+    let text = read(workflow);
+    let (_, step) = text.split_once(&format!("- name: {name}")).unwrap();
+    let lines = step.split_once("run: |\n").unwrap().1.lines();
+    Vec::from_iter(lines.map_while(|line| line.strip_prefix("          "))).join("\n")
+}
+
+#[test]
+fn githubs_and_gitlabs_jobs_merge_a_single_part() {
+    let gitlab = read("gitlab-ci.yml");
+    let lines = gitlab
+        .lines()
+        .filter_map(|line| line.strip_prefix("    - "));
+    let gitlab = Vec::from_iter(lines.filter(|line| line.starts_with("cargo")));
+    let github = ["Grade one part", "Merge the parts"].map(|name| step("github.yml", name));
+    for script in [github.join("\n"), gitlab.join("\n")] {
+        let class = Class::new("ready_parts");
+        class
+            .copy
+            .write("handed-in/ann/src/lib.rs", &class.skeleton());
+        class.copy.write("the secret", "12345678\n");
+        let ones = ["PART", "PARTS", "CI_NODE_INDEX", "CI_NODE_TOTAL"].map(|name| (name, "1"));
+        let others = [
+            ("LAB", "toy"),
+            ("SEED_KEY", "the secret"),
+            ("RUNNER_TEMP", "."),
+        ];
+        run(&class.copy, &script, &[&ones[..], &others].concat()).ends_with(0);
+        assert_eq!(class.table("results")[0].1, "nothing handed in");
+    }
+    // Only then does one artifact get the same paths as several.
+    let github = read("github.yml");
+    assert!(
+        github.contains("merge-multiple: true") && github.matches("path: parts\n").count() == 2
+    );
+}
+
+#[test]
+fn no_workflow_shows_the_references_to_the_public() {
+    let copy = Copy::of_the_workbook("ready_public");
+    let pages = step("github-pages.yml", "Check that this is a handout");
+    run(&copy, &pages, &[("PUBLISH_REFERENCES", "false")]).ends_with(1);
+    run(&copy, &pages, &[("PUBLISH_REFERENCES", "true")]).ends_with(0);
+    let github = step("github.yml", "Check that the repository is private");
+    let gitlab = read("gitlab-ci.yml");
+    let gitlab = gitlab.lines().find(|line| line.contains("VISIBILITY"));
+    for (script, name) in [
+        (&*github, "VISIBILITY"),
+        (gitlab.unwrap(), "CI_PROJECT_VISIBILITY"),
+    ] {
+        run(&copy, script, &[(name, "private")]).ends_with(0);
+        assert_ne!(run(&copy, script, &[(name, "public")]).code, 0);
+    }
+}
+
+#[test]
+fn gradescope_reads_files_that_were_typed_on_windows() {
+    let class = Class::new("ready_gradescope");
+    let root = class.copy.root.display().to_string();
+    for (file, text) in [("lab", "toy"), ("stages", "1"), ("seed.key", "12345678")] {
+        class.copy.write(file, &format!("\u{feff}{text} \r\n\r\n"));
+    }
+    class.copy.write("submission/lib.rs", &class.skeleton());
+    let script = read("gradescope/run_autograder")
+        .replace(". \"$HOME/.cargo/env\"", "mkdir results")
+        .replace("/tmp/", "tmp-")
+        .replace("/autograder/source/workbook", "/autograder")
+        .replace("/autograder", &root)
+        .replace(" ../", " ./");
+    run(&class.copy, &script, &[]).ends_with(0);
+    let result = serde_json::from_str(&class.copy.read("results/results.json")).unwrap();
+    formats::check_gradescope(&result);
+    assert_eq!(class.result("tmp-results", "student")["max"], 10);
+}
+
+#[test]
+fn classroom_50_grades_in_a_handout_and_nowhere_else() {
+    let class = Class::new("ready_classroom");
+    let root = class.copy.root.with_file_name("ready_classroom_out");
+    let _ = fs::remove_dir_all(&root);
+    class
+        .copy
+        .lab("course handout ../ready_classroom_out toy")
+        .ends_with(0);
+    let student = Copy { root };
+    student
+        .lab("course grade labs toy --no-sandbox")
+        .ends_with(2)
+        .has("a handout has no reference");
+    assert!(!student.path("target/course").exists());
+    student.write("labs/toy/src/lib.rs", &class.reference());
+    let script = read("classroom50/autograder.py").replace("\"lock\"", "\"toy\"");
+    let names = "CLASSROOM ASSIGNMENT SUBMISSION_TAG COMMIT_URL RELEASE_URL".split(' ');
+    let variables = Vec::from_iter(names.map(|name| (name, "x")));
+    let grade = |copy: &Copy| {
+        run(
+            copy,
+            "mkdir -p .tmp; TMPDIR=$PWD/.tmp python3 autograder.py",
+            &variables,
+        )
+    };
+    for copy in [&student, &class.copy] {
+        copy.write("autograder.py", &script);
+        copy.commit("Hand in");
+    }
+    grade(&class.copy).ends_with(2).has("needs a handout");
+    grade(&student).ends_with(0);
+    let result: Value = serde_json::from_str(&student.read("result.json")).unwrap();
+    formats::check_classroom50(&result);
+    assert!(
+        result["score"] == 27 && result["max-score"] == 27,
+        "{result}"
+    );
+    student.edit("tests/graded/toy/s1_sum.rs", "== 4", "> 0");
+    grade(&student)
+        .ends_with(2)
+        .has("s1_sum.rs is not as it was handed out");
+}
+
+#[test]
+fn the_ready_files_use_options_that_exist() {
+    let help = Class::new("course_ready")
+        .copy
+        .lab("course grade --help")
+        .out;
+    let mut count = 0;
+    for name in [
+        "github.yml",
+        "gitlab-ci.yml",
+        "gradescope/setup.sh",
+        "gradescope/run_autograder",
+        "classroom50/autograder.py",
+    ] {
+        let text = read(name);
+        let calls = text
+            .lines()
+            .filter(|line| line.contains("cargo lab course") || line.starts_with("grade "));
+        let words = calls.flat_map(|line| line.split([' ', '"', ',']));
+        for option in words.filter(|word| word.starts_with("--")) {
+            assert!(help.contains(&format!("  {option} ")), "{name}: {option}");
+            count += 1;
+        }
+    }
+    assert!(count > 10, "{count}");
+    // As many jobs as parts, and no more than GitLab allows.
+    let github = read("github.yml");
+    let after = |text: &str, name: &str| {
+        let line = text.lines().find_map(|line| line.trim().strip_prefix(name));
+        line.unwrap().trim().to_string()
+    };
+    let parts: usize = after(&github, "PARTS:").parse().unwrap();
+    assert_eq!(after(&github, "part:").split(',').count(), parts);
+    let parallel: usize = after(&read("gitlab-ci.yml"), "parallel:").parse().unwrap();
+    assert!((1..=200).contains(&parallel));
+}
