@@ -92,3 +92,41 @@ fn own_tests_that_are_uploaded_alone_go_with_the_last_try() {
     assert_eq!(read("src+lib.rs"), class.reference());
     assert_eq!(read("tests+mine.rs"), "// Ann's tests.\n");
 }
+
+#[test]
+fn an_independent_stage_that_does_not_compile_costs_only_its_own_points() {
+    let class = Class::new("assignment_independent");
+    for (from, to) in [
+        ("order = 1", "order = 1\nindependent = true"),
+        ("src/lib.rs", "src/sums.rs"),
+        ("src/lib.rs", "src/big.rs"),
+    ] {
+        class.copy.edit("tests/graded/toy/lab.toml", from, to);
+    }
+    // The hidden test of stage 2 passes on the skeleton too.
+    class.hide_tests();
+    let reference = class.reference();
+    let (sums, big) = reference.split_at(reference.find("/// **Task 2.1").unwrap());
+    let library = "mod big;\nmod sums;\npub use {big::*, sums::*};\n";
+    for (file, text) in [("lib", library), ("sums", sums), ("big", big)] {
+        class
+            .copy
+            .write(&format!("solutions/toy/src/{file}.rs"), text);
+    }
+    class.hand_in("ann/sums.rs", sums);
+    class.hand_in("ann/big.rs", &big.replace("    best\n", "    7\n"));
+    class
+        .grade("--no-sandbox --stages 1 --out first")
+        .ends_with(0)
+        .has("ann  12 of 12 points");
+    class
+        .grade("--no-sandbox")
+        .ends_with(0)
+        .has("ann  12 of 35 points")
+        .has("stage 2 does not compile");
+    let feedback = class.copy.read("results/students/ann/feedback.html");
+    assert!(
+        feedback.contains("mismatched types (labs/toy/src/big.rs:"),
+        "{feedback}"
+    );
+}

@@ -218,7 +218,7 @@ impl<'a> Grader<'a> {
                 if self.in_handout {
                     reference::remove_own_tests(&mut report);
                 }
-                details = self.hidden.conceal(&mut report);
+                details = self.hidden.conceal(&mut report, self.lab.independent);
                 assessment::assess(&mut record, report);
             }
             None if run.was_stopped => {

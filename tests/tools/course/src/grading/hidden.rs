@@ -139,7 +139,7 @@ impl Hidden {
     }
 
     /// Moves the results of the extra stage into the lab's stages. Returns their names and messages, for the instructor.
-    pub fn conceal(&self, report: &mut Report) -> String {
+    pub fn conceal(&self, report: &mut Report, is_independent: bool) -> String {
         let mut details = String::new();
         let Some(lab) = report.labs.first_mut().filter(|_| !self.is_empty()) else {
             return details;
@@ -156,7 +156,13 @@ impl Hidden {
                 test.message = "the tests do not compile with this code".into();
             }
         }
-        for (number, (row, result)) in (1..).zip(self.tests.iter().zip(results)) {
+        for (number, (row, mut result)) in (1..).zip(self.tests.iter().zip(results)) {
+            // In the place of an independent stage that does not compile, the test has run on the skeleton.
+            let stages = lab.stages.iter().filter(|it| it.stage == row.stage);
+            let first = stages.flat_map(|stage| &stage.tests).next();
+            if is_independent && first.is_some_and(|test| test.verdict == Verdict::NotBuilt) {
+                (result.verdict, result.points) = (Verdict::NotBuilt, Points::default());
+            }
             let (name, verdict) = (format!("{PREFIX}{number}"), result.verdict);
             let _ = writeln!(
                 details,
