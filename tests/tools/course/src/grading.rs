@@ -46,15 +46,7 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
     results::refuse_another_assignment(out, &lab.name, some_stages.as_ref())?;
     let roster = options.roster.as_deref().map(roster::read).transpose()?;
-    let mut own_files: Vec<(&Path, &str)> = vec![(out, "it is the folder of the results")];
-    own_files.extend(options.roster.as_deref().map(|it| (it, "it is the roster")));
-    own_files.extend(
-        options
-            .seed_key
-            .as_deref()
-            .map(|it| (it, "it is the seed key")),
-    );
-    let mut inventory = inventory::take(&options.submissions, options.names.as_ref(), &own_files)?;
+    let mut inventory = take_inventory(options)?;
     let mut class = std::mem::take(&mut inventory.students);
     if let Some(roster) = roster {
         class = matching::merge(roster, class, &lab.name);
@@ -107,6 +99,23 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
         results::write_table(out, &course.records(out))?;
     }
     course.finish(&options.output)
+}
+
+/// Reads the folder of the class, without the instructor's own files in it.
+fn take_inventory(options: &Grade) -> Result<inventory::Inventory, Error> {
+    let own_files = [
+        (
+            Some(&options.output.folder),
+            "it is the folder of the results",
+        ),
+        (options.roster.as_ref(), "it is the roster"),
+        (options.seed_key.as_ref(), "it is the seed key"),
+    ];
+    let own_files = own_files
+        .into_iter()
+        .filter_map(|(path, why)| Some((path?.as_path(), why)));
+    let own_files: Vec<(&Path, &str)> = own_files.collect();
+    inventory::take(&options.submissions, options.names.as_ref(), &own_files)
 }
 
 /// Writes the result of one student, and returns it as a line for the screen. A stored result for the same inputs is reused: the

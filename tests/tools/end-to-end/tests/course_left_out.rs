@@ -123,6 +123,7 @@ fn what_holds_no_work_needs_no_look() {
         ("src/helper/inner.rs", "fn inner() {}"),
         ("src/x/y.rs", "fn y() {}"),
         ("src/main.rs", "fn main() {}"),
+        ("src/balance.rs", "fn main() {}"),
         ("build.rs", "fn main() {}"),
         ("tests/s1_sum.rs", "#[test]\nfn easy() {}"),
     ] {

@@ -42,16 +42,7 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
         for (student, record) in records {
             match record {
                 Ok(record) => {
-                    if !is_same_folder(part, out) {
-                        record::remove_reports(&record::folder(out, student))?;
-                    }
-                    for folder in [record::folder, record::private_folder] {
-                        copy(&folder(part, student), &folder(out, student))?;
-                    }
-                    copy_sources(
-                        &sources::folder(part, student),
-                        &sources::folder(out, student),
-                    )?;
+                    copy_student(part, out, student)?;
                     record.write_reports(&options.output)?;
                 }
                 Err(_) if shards.iter().any(|other| other.record(student).is_some()) => {}
@@ -185,6 +176,20 @@ impl<'a> Part<'a> {
 
 fn is_same_folder(one: &Path, other: &Path) -> bool {
     matches!((fs::canonicalize(one), fs::canonicalize(other)), (Ok(one), Ok(other)) if one == other)
+}
+
+fn copy_student(part: &Path, out: &Path, student: &str) -> Result<(), Error> {
+    if is_same_folder(part, out) {
+        return Ok(());
+    }
+    record::remove_reports(&record::folder(out, student))?;
+    for folder in [record::folder, record::private_folder] {
+        copy(&folder(part, student), &folder(out, student))?;
+    }
+    copy_sources(
+        &sources::folder(part, student),
+        &sources::folder(out, student),
+    )
 }
 
 /// The sources of an earlier merge go, because the student may have renamed a file.

@@ -59,7 +59,9 @@ pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> boo
     let names = [
         "main.rs", "build.rs", "mine.rs", "bin", "examples", "benches",
     ];
-    path.iter().any(|part| names.contains(&part.as_str())) && !skeleton.may_be_work(bytes)
+    let is_program = path.iter().any(|part| names.contains(&part.as_str()))
+        || String::from_utf8_lossy(bytes).contains("fn main(");
+    is_program && !skeleton.may_be_work(bytes)
 }
 
 /// Why the row needs a look if `work` has Rust files that the compiler would not read, such as `src/vouchers_final.rs`.
