@@ -4,14 +4,16 @@ use crate::support::class::{Class, zip};
 use serde_json::Value;
 use std::process::Command;
 
-/// A class whose lab has the file `src/price_tag.rs` too, and that file as a student has solved it.
-fn two_files(name: &str) -> (Class, &'static str) {
+/// `src/price_tag.rs`, solved.
+const PRICE: &str = "/// **Task 2.2**: the price.\npub fn price() -> u64 {\n    7\n}\n";
+
+/// A class whose lab has the file `src/price_tag.rs` too.
+fn two_files(name: &str) -> Class {
     let class = Class::new(name);
-    let solved = "/// **Task 2.2**: the price.\npub fn price() -> u64 {\n    7\n}\n";
-    class.copy.write("solutions/toy/src/price_tag.rs", solved);
+    class.copy.write("solutions/toy/src/price_tag.rs", PRICE);
     let library = class.reference() + "pub mod price_tag;\n";
     class.copy.write("solutions/toy/src/lib.rs", &library);
-    (class, solved)
+    class
 }
 
 fn run(class: &Class, folder: &str, line: &str) {
@@ -22,72 +24,74 @@ fn run(class: &Class, folder: &str, line: &str) {
     assert!(shell.status().unwrap().success(), "{line}");
 }
 
+/// A file beside the lab, its content, and why the row needs a look.
+const LEFT_OUT: [(&str, &str, &str); 12] = [
+    (
+        "toy/src/Price_Tag.rs",
+        PRICE,
+        "declares it: src/Price_Tag.rs",
+    ),
+    (
+        "toy/src/price_tag_final.rs",
+        PRICE,
+        "declares it: src/price_tag_final.rs",
+    ),
+    (
+        "toy/src/price_tag.RS",
+        PRICE,
+        "declares it: src/price_tag.RS",
+    ),
+    (
+        "toy/src/new/price_tag.rs",
+        PRICE,
+        "declares it: src/new/price_tag.rs",
+    ),
+    ("toy/src/main.rs", PRICE, "declares it: src/main.rs"),
+    (
+        "toy/src/price_tag.txt",
+        PRICE,
+        "may be meant as src/price_tag.rs",
+    ),
+    ("Price Tag.pdf", "%PDF", "may be meant as src/price_tag.rs"),
+    (
+        "tag_final.rs",
+        PRICE,
+        "tag_final.rs (its place in the lab is not known)",
+    ),
+    (
+        "fix/src/tag.rs",
+        PRICE,
+        "fix (its place in the lab is not known)",
+    ),
+    ("fix.7z", "7z", "fix.7z (it is no zip"),
+    (
+        "toy/tests/my_tests.rs",
+        "#[test]\nfn mine() {}",
+        "only tests/mine.rs counts: tests/my_tests.rs",
+    ),
+    (
+        "toy/src/lib.rs.txt",
+        PRICE,
+        "two files for src/lib.rs differ",
+    ),
+];
+
 #[test]
 fn code_that_is_left_out_needs_a_look() {
-    let (class, price) = two_files("left_out_code");
+    let class = two_files("left_out_code");
     let library = class.reference();
-    let (nested, own) = ("toy/src/lib.rs", "#[test]\nfn mine() {}");
-    let cases = [
-        (
-            "toy/src/Price_Tag.rs",
-            price,
-            "declares it: src/Price_Tag.rs",
-        ),
-        (
-            "toy/src/price_tag_final.rs",
-            price,
-            "declares it: src/price_tag_final.rs",
-        ),
-        (
-            "toy/src/price_tag.RS",
-            price,
-            "declares it: src/price_tag.RS",
-        ),
-        (
-            "toy/src/new/price_tag.rs",
-            price,
-            "declares it: src/new/price_tag.rs",
-        ),
-        ("toy/src/main.rs", price, "declares it: src/main.rs"),
-        (
-            "toy/src/price_tag.txt",
-            price,
-            "may be meant as src/price_tag.rs",
-        ),
-        ("Price Tag.pdf", "%PDF", "may be meant as src/price_tag.rs"),
-        (
-            "tag_final.rs",
-            price,
-            "tag_final.rs (its place in the lab is not known)",
-        ),
-        (
-            "fix/src/tag.rs",
-            price,
-            "fix (its place in the lab is not known)",
-        ),
-        ("fix.7z", "7z", "fix.7z (it is no zip"),
-        (
-            "toy/tests/my_tests.rs",
-            own,
-            "only tests/mine.rs counts: tests/my_tests.rs",
-        ),
-        (
-            "toy/src/lib.rs.txt",
-            price,
-            "two files for src/lib.rs differ",
-        ),
-    ];
-    for (number, (file, text, _)) in cases.iter().enumerate() {
+    let nested = "toy/src/lib.rs";
+    for (number, (file, text, _)) in LEFT_OUT.iter().enumerate() {
         class.hand_in(&format!("s{number}/{nested}"), &library);
         class.hand_in(&format!("s{number}/{file}"), text);
     }
-    let outside = [(nested, &*library), ("../price_tag.rs", price)];
+    let outside = [(nested, &*library), ("../price_tag.rs", PRICE)];
     class.hand_in_bytes("outside.zip", &zip(&outside, true));
-    class.hand_in("single/price_tag.rs", price);
+    class.hand_in("single/price_tag.rs", PRICE);
     class.hand_in("single/Lib_final.rs", &library);
     class.hand_in("unknown/x/src/lib.rs", "pub fn hello() {}");
     class.hand_in_bytes("added_1_10_toy.zip", &zip(&[(nested, &library)], true));
-    class.hand_in("added_LATE_1_11_price_tag.rs", price);
+    class.hand_in("added_LATE_1_11_price_tag.rs", PRICE);
     class.hand_in("older_2_12_lib.rs", &library);
     class.hand_in("older_2_13_old_lib.rs", &class.doing("let _ = 1;"));
     class.hand_in(&format!("link/{nested}"), &library);
@@ -100,7 +104,7 @@ fn code_that_is_left_out_needs_a_look() {
     let said = class.grade("--dry-run");
     said.ends_with(1)
         .has("19 students: 0 to grade, 0 nothing handed in, 19 needs a look");
-    for (.., why) in cases {
+    for (.., why) in LEFT_OUT {
         said.has(why);
     }
     said.has("price_tag.rs (its path leads out of the archive)")
@@ -112,12 +116,12 @@ fn code_that_is_left_out_needs_a_look() {
 
 #[test]
 fn what_holds_no_work_needs_no_look() {
-    let (class, price) = two_files("left_out_nothing");
+    let class = two_files("left_out_nothing");
     let library = class.reference() + "mod helper;\n#[path = \"x/y.rs\"]\nmod other;\n";
     for (file, text) in [
         ("src/lib.rs", &*library),
-        ("src/price_tag.rs", price),
-        ("src/price_tag_copy.rs", price),
+        ("src/price_tag.rs", PRICE),
+        ("src/price_tag_copy.rs", PRICE),
         ("src/price_tag.rs.bak", "older"),
         ("src/helper.rs", "mod inner;"),
         ("src/helper/inner.rs", "fn inner() {}"),
