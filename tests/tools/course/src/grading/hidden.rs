@@ -3,7 +3,8 @@
 //! In the clean copy they are one more stage, so `cargo lab grade` runs them like any other. Afterwards each result is stripped of
 //! everything but its verdict, and is added to the stage that its row names.
 
-use super::copied_tests;
+use super::{assessment, copied_tests};
+use crate::roster::encoding;
 use lab::error::Error;
 use lab_core::report::grade::Report;
 use lab_core::workbook::Workbook;
@@ -41,13 +42,16 @@ impl Hidden {
         if !source.parent().is_some_and(|folder| folder.is_dir()) {
             return Ok(Hidden::default());
         }
-        let (Ok(code), Ok(text)) = (fs::read_to_string(&source), fs::read_to_string(&path)) else {
+        if !source.exists() || !path.exists() {
             return Err(Error::Usage(format!(
-                "hidden tests need two files in UTF-8: {} and {}",
+                "hidden tests need two files: {} and {}",
                 source.display(),
                 path.display()
             )));
-        };
+        }
+        let code = fs::read_to_string(&source).map_err(Error::file("read", &source))?;
+        let text = encoding::decode(&fs::read(&path).map_err(Error::file("read", &path))?);
+        let text = text.map_err(|_| Error::Usage(format!("{} is no text file", path.display())))?;
         let complaint = |offset: usize, message: String| Error::Manifest {
             file: path.clone(),
             line: 1 + text[..offset].matches('\n').count(),
@@ -135,7 +139,7 @@ impl Hidden {
     }
 
     /// Moves the results of the extra stage into the lab's stages. Returns their names and messages, for the instructor.
-    pub fn conceal(&self, report: &mut Report) -> String {
+    pub fn conceal(&self, report: &mut Report, is_independent: bool) -> String {
         let mut details = String::new();
         let Some(lab) = report.labs.first_mut().filter(|_| !self.is_empty()) else {
             return details;
@@ -152,7 +156,13 @@ impl Hidden {
                 test.message = "the tests do not compile with this code".into();
             }
         }
-        for (number, (row, result)) in (1..).zip(self.tests.iter().zip(results)) {
+        for (number, (row, mut result)) in (1..).zip(self.tests.iter().zip(results)) {
+            // In the place of an independent stage that does not compile, the test has run on the skeleton.
+            let stages = lab.stages.iter().filter(|it| it.stage == row.stage);
+            let first = stages.flat_map(|stage| &stage.tests).next();
+            if is_independent && first.is_some_and(|test| test.verdict == Verdict::NotBuilt) {
+                (result.verdict, result.points) = (Verdict::NotBuilt, Points::default());
+            }
             let (name, verdict) = (format!("{PREFIX}{number}"), result.verdict);
             let _ = writeln!(
                 details,
@@ -161,8 +171,8 @@ impl Hidden {
                 verdict.name(),
                 result.message
             );
-            let message = if result.was_machine_busy() {
-                "the machine was too busy"
+            let message = if assessment::may_be_the_machine(&result) {
+                assessment::MACHINE
             } else {
                 ""
             };
