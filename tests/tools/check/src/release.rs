@@ -1,22 +1,30 @@
-//! `cargo lab check release`.
+//! `cargo lab check release`: a release has a number of its own, and its two lists of files are current.
+//!
+//! `tests/release.sha256` follows from the files here. `tests/earlier-files.txt` follows from the released commits, so only a
+//! clone with their history can write or verify it.
 
 use super::say;
+use lab::archive::{self, Files};
 use lab::error::Error;
 use lab::style;
-use lab_core::workbook::{Workbook, checksums};
+use lab_core::report::grade;
+use lab_core::workbook::checksums::earlier::{self, Earlier};
+use lab_core::workbook::checksums::version::Version;
+use lab_core::workbook::{Workbook, checksums, durable};
+use std::process::Command;
 
-/// Only prints a note, because authors write the list once, just before a release.
-pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
-    let changed = checksums::changed(workbook)?;
-    if !changed.is_empty() {
-        let word = style::paint(style::Color::Yellow, "stale ");
-        let text = differing_from_release(&changed);
-        style::put(&format!("{word}  {:<10} {text}\n", "release"));
-    }
-    Ok(true)
+/// The only place that names the released commits.
+const RELEASES: &str = "tests/releases.txt";
+
+struct Released {
+    commit: String,
+    version: Version,
 }
 
+/// `cargo lab check release`; true if nothing is wrong.
 pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
+    // First, because `tests/release.sha256` has the hash of what this writes.
+    let good = check_earlier_releases(workbook, write)?;
     if write {
         checksums::write(workbook)?;
     }
@@ -25,7 +33,21 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
         true => "the list of released files is up to date".to_string(),
         false => differing_from_release(&changed),
     };
-    Ok(say(changed.is_empty(), "release", &text))
+    Ok(good & say(changed.is_empty(), "release", &text))
+}
+
+/// The part of `cargo lab check`. A stale `tests/release.sha256` is only noted, because authors write it just before a release.
+pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
+    let changed = checksums::changed(workbook)?;
+    if !changed.is_empty() {
+        note("stale", &differing_from_release(&changed));
+    }
+    check_earlier_releases(workbook, false)
+}
+
+fn note(word: &str, text: &str) {
+    let word = style::paint(style::Color::Yellow, &format!("{word:<8}"));
+    style::put(&format!("{word}{:<10} {text}\n", "release"));
 }
 
 fn differing_from_release(changed: &[String]) -> String {
@@ -35,4 +57,130 @@ fn differing_from_release(changed: &[String]) -> String {
         changed.len(),
         first.join(", ")
     )
+}
+
+fn check_earlier_releases(workbook: &Workbook, write: bool) -> Result<bool, Error> {
+    let releases = releases(workbook)?;
+    match releases.iter().max_by_key(|release| &release.version) {
+        Some(last) => Ok(check_number(workbook, last) & check_history(workbook, &releases, write)?),
+        None => Ok(true),
+    }
+}
+
+/// No commit can name itself, so the files here differ from those of every commit in [`RELEASES`].
+fn check_number(workbook: &Workbook, last: &Released) -> bool {
+    let (here, Released { commit, version }) = (workbook.version(), last);
+    let is_new = Version::parse(&here).is_some_and(|here| here > *version);
+    let text = match is_new {
+        true => format!("{here} follows release {version}"),
+        false => format!(
+            "the version is {here}, but commit {commit} was released as {version} with other files: raise the version in Cargo.toml"
+        ),
+    };
+    say(is_new, "release", &text)
+}
+
+fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Result<bool, Error> {
+    let is_there = |release: &&Released| {
+        git(
+            workbook,
+            &["cat-file", "-e", &format!("{}^{{tree}}", release.commit)],
+        )
+        .is_ok()
+    };
+    let (there, missing): (Vec<_>, Vec<_>) = releases.iter().partition(is_there);
+    let is_clone = grade::commit(workbook).is_some();
+    if let Some(Released { commit, .. }) = missing.first().filter(|_| is_clone && !there.is_empty())
+        && git(workbook, &["rev-parse", "--is-shallow-repository"])?.starts_with(b"false")
+    {
+        let text = format!("{RELEASES} names {commit}, which is no commit of this repository");
+        return Ok(say(false, "release", &text));
+    }
+    if !is_clone || !missing.is_empty() {
+        let why = "this workbook does not have the git history of all released commits";
+        note(
+            "NOT RUN",
+            &format!("{} is neither verified nor written: {why}", earlier::FILE),
+        );
+        return Ok(true);
+    }
+    let mut expected = Earlier::default();
+    for Released { commit, version } in releases {
+        let files = files_of(workbook, commit)?;
+        let manifest = files.get("Cargo.toml");
+        if manifest
+            .and_then(|file| Version::of_manifest(&file.bytes))
+            .as_ref()
+            != Some(version)
+        {
+            let text = format!("{RELEASES}: commit {commit} does not have the version {version}");
+            return Ok(say(false, "release", &text));
+        }
+        expected.add(&files)?;
+    }
+    if write {
+        durable::replace(
+            &workbook.root.join(earlier::FILE),
+            expected.text().as_bytes(),
+        )?;
+    }
+    let is_current = Earlier::read(&workbook.root)? == expected;
+    let text = match is_current {
+        true => "follows from the released commits",
+        false => "differs from the released commits; `cargo lab check release --write` writes it",
+    };
+    Ok(say(
+        is_current,
+        "release",
+        &format!("{} {text}", earlier::FILE),
+    ))
+}
+
+fn releases(workbook: &Workbook) -> Result<Vec<Released>, Error> {
+    let file = workbook.root.join(RELEASES);
+    let mut releases = Vec::new();
+    for (index, line) in checksums::read_if_there(&file)?.lines().enumerate() {
+        let line = line.trim_start_matches('\u{feff}').trim();
+        if line.is_empty() || line.starts_with('#') {
+            continue;
+        }
+        let release = line
+            .split_once(char::is_whitespace)
+            .and_then(|(commit, version)| {
+                let version = Version::parse(version.trim())?;
+                let is_hash = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
+                is_hash.then(|| Released {
+                    commit: commit.to_string(),
+                    version,
+                })
+            });
+        releases.push(release.ok_or_else(|| Error::Manifest {
+            file: file.clone(),
+            line: index + 1,
+            message:
+                "a line needs the hash of a commit and its version, as in `40ba3967 0.1.0`".into(),
+        })?);
+    }
+    Ok(releases)
+}
+
+fn files_of(workbook: &Workbook, commit: &str) -> Result<Files, Error> {
+    let tar = git(workbook, &["archive", "--format=tar", commit])?;
+    archive::read(&tar, |_| true).ok_or_else(|| {
+        Error::Environment(format!("git wrote a damaged archive of commit {commit}"))
+    })
+}
+
+/// What git prints.
+fn git(workbook: &Workbook, words: &[&str]) -> Result<Vec<u8>, Error> {
+    let failed = |why: &str| Error::Environment(format!("git {}: {why}", words.join(" ")));
+    let output = Command::new("git")
+        .current_dir(&workbook.root)
+        .args(words)
+        .output();
+    let output = output.map_err(|error| failed(&error.to_string()))?;
+    match output.status.success() {
+        true => Ok(output.stdout),
+        false => Err(failed(String::from_utf8_lossy(&output.stderr).trim())),
+    }
 }

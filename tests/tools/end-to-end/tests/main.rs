@@ -23,6 +23,7 @@ mod machine;
 mod new_lab;
 mod own_tests;
 mod progress;
+mod release;
 #[cfg(unix)]
 mod site;
 mod submissions;

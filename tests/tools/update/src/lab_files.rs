@@ -2,23 +2,20 @@
 
 use crate::base;
 use crate::merge::{Conflict, merge};
+use crate::originals::Originals;
 use crate::plan::{self, Action, Plan, Step, is_same};
 use lab::archive::{self, File, Files};
 use lab::bundle::{GENERATED, Release};
 use lab::error::Error;
-use lab_core::workbook::checksums::{hash_of, is_earlier_manifest, listed};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The first `tests/mine.rs` of each lab in release 0.1.0, which has no other copy of them.
-const EARLIER_OWN_TESTS: [&str; 4] = [
-    "5dd9d9a31b15ccc74a8740c2811f06466c1e363cd2a2eb889c5676a7cb552829",
-    "c30ab4922f4053656da8b079b6bd0f79686fbb0176f738575f866f92ec177115",
-    "c382a4b70d5adaaff3a2fa934e6424067c838ac2b02f62be4ceae139bd482504",
-    "ab567fb164d4b66679270935a6466f510b435b2d6df574550e692592e1fb8d22",
-];
-
-pub fn plan(root: &Path, release: &Release, lab: &str) -> Result<Plan, Error> {
+pub fn plan(
+    root: &Path,
+    release: &Release,
+    originals: &Originals,
+    lab: &str,
+) -> Result<Plan, Error> {
     let folder = format!("labs/{lab}");
     if let Some(link) = link(root, release, &folder) {
         let kept = Step::new(Action::Kept, None).because(format!(
@@ -35,12 +32,13 @@ pub fn plan(root: &Path, release: &Release, lab: &str) -> Result<Plan, Error> {
     let mut files = Lab {
         root,
         release,
+        originals,
         lab,
         plan: Plan::new(),
         yours,
     };
     files.own_tests()?;
-    files.generated()?;
+    files.generated();
     files.sources()?;
     Ok(files.plan)
 }
@@ -60,6 +58,7 @@ fn link(root: &Path, release: &Release, folder: &str) -> Option<String> {
 struct Lab<'u> {
     root: &'u Path,
     release: &'u Release,
+    originals: &'u Originals,
     lab: &'u str,
     plan: Plan,
     /// What stands in the lab's folder.
@@ -80,7 +79,7 @@ impl Lab<'_> {
                 if first
                     .as_ref()
                     .is_some_and(|first| is_same(first, &own.bytes))
-                    || EARLIER_OWN_TESTS.contains(&&*hash_of(&own.bytes)) =>
+                    || self.originals.have(&path, &own.bytes) =>
             {
                 Step::new(Action::Replaced, Some(new.clone()))
             }
@@ -90,9 +89,8 @@ impl Lab<'_> {
         Ok(())
     }
 
-    /// The manifest, the lock file and the README come from the release. Release 0.1.0 had another manifest in this place.
-    fn generated(&mut self) -> Result<(), Error> {
-        let listed = listed(self.root)?;
+    /// The manifest, the lock file and the README come from the release.
+    fn generated(&mut self) {
         for name in GENERATED {
             let path = format!("labs/{}/{name}", self.lab);
             let Some(new) = self.release.files.get(&path) else {
@@ -105,20 +103,12 @@ impl Lab<'_> {
                 Some(own) if name == "README.md" && !own.bytes.starts_with(b"# [") => {
                     Step::new(Action::Kept, None).because("yours")
                 }
-                Some(own) => {
-                    let step = Step::new(Action::Replaced, Some(new.clone()));
-                    let is_ours = name == "Cargo.lock"
-                        || is_earlier_manifest(&own.bytes)
-                        || listed.get(&path) == Some(&hash_of(&own.bytes));
-                    match is_ours {
-                        true => step,
-                        false => step.because("you had changed it: your version is in the backup"),
-                    }
-                }
+                // Cargo writes it too.
+                Some(_) if name == "Cargo.lock" => Step::new(Action::Replaced, Some(new.clone())),
+                Some(own) => self.originals.replace(&path, &own.bytes, new),
             };
             self.plan.insert(path, step);
         }
-        Ok(())
     }
 
     fn sources(&mut self) -> Result<(), Error> {

@@ -1,14 +1,15 @@
 //! `lab update`: a workbook takes this program's release, and its learner loses no line.
 //!
 //! The workbook's files are replaced, the learner's files stay, and files that both have changed are merged. `plan` decides
-//! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `base` is the skeleton that the
-//! learner began with. `record` backs up each file before it changes, so that the update can be undone. `points` keeps the
-//! earned points.
+//! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `originals` recognises the files
+//! that a release has brought, and `base` is the skeleton that the learner began with. `record` backs up each file before it
+//! changes, so that the update can be undone. `points` keeps the earned points.
 
 mod base;
 mod declarations;
 mod lab_files;
 mod merge;
+mod originals;
 mod own_labs;
 mod plan;
 mod points;
@@ -19,11 +20,9 @@ use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::root;
 use lab::style::{self, Color, paint};
-use lab_core::workbook::checksums;
+use lab_core::workbook::checksums::{self, version::Version};
 use record::Records;
-use std::fs;
 use std::path::{Path, PathBuf};
-use toml::{Table, Value};
 
 /// What `update` reads from its command line.
 struct Args {
@@ -86,21 +85,12 @@ fn workbook(args: &Args) -> Result<PathBuf, Error> {
 
 /// Refuses a release that is older than the workbook, because it would remove files.
 fn refuse_older(root: &Path, release: &Release) -> Result<(), Error> {
-    let here = fs::read_to_string(root.join("Cargo.toml")).unwrap_or_default();
+    let here = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
     let new = release.files.get("Cargo.toml");
-    let new = new.map(|file| String::from_utf8_lossy(&file.bytes).into_owned());
-    match (version(&here), version(&new.unwrap_or_default())) {
-        (Some(here), Some(new)) if here > new => {
-            let shown = |version: &[u64]| {
-                let parts: Vec<String> = version.iter().map(u64::to_string).collect();
-                parts.join(".")
-            };
-            Err(Error::Usage(format!(
-                "the workbook has release {}, and this program brings {}, which is older: update the program first",
-                shown(&here),
-                shown(&new)
-            )))
-        }
+    match (here, new.and_then(|file| Version::of_manifest(&file.bytes))) {
+        (Some(here), Some(new)) if here > new => Err(Error::Usage(format!(
+            "the workbook has release {here}, and this program brings {new}, which is older: update the program first"
+        ))),
         _ => Ok(()),
     }
 }
@@ -128,13 +118,6 @@ fn take_back_half(records: &Records, record: &Path) -> Result<(), Error> {
         plan.remove(&path);
     }
     records.apply(&plan, || Ok(())).map(drop)
-}
-
-fn version(manifest: &str) -> Option<Vec<u64>> {
-    let manifest: Table = manifest.parse().ok()?;
-    let package = manifest.get("workspace")?.get("package")?;
-    let parts = package.get("version").and_then(Value::as_str)?.split('.');
-    parts.map(|part| part.parse().ok()).collect()
 }
 
 fn undo(root: &Path, records: &Records) -> Result<(), Error> {

@@ -1,11 +1,12 @@
 //! What an update does with each file, before any is touched.
 
 use crate::lab_files;
+use crate::originals::Originals;
 use crate::own_labs::OwnLabs;
-use lab::archive::{self, File};
+use lab::archive::File;
 use lab::bundle::Release;
 use lab::error::Error;
-use lab_core::workbook::checksums::{self, hash_of};
+use lab_core::workbook::checksums::hash_of;
 use lab_core::workbook::generated::contents;
 use std::collections::BTreeMap;
 use std::fs;
@@ -59,61 +60,32 @@ impl Step {
     }
 }
 
-const TRACES: &str = "book/src/assets/traces";
-
-/// Release 0.1.0 listed neither its traces nor these other files, which only our programs write.
-const UNLISTED: [&str; 4] = [
-    TRACES,
-    "book/src/assets/player.png",
-    "book/src/assets/tables/raft-pipeline.md",
-    "book/src/assets/tables/raft-pipeline-all.md",
-];
-
 pub fn of(root: &Path, release: &Release) -> Result<Plan, Error> {
-    let listed = checksums::listed(root)?;
-    let own_labs = OwnLabs::of(root, release, &listed)?;
+    let originals = Originals::of(root, release)?;
+    let own_labs = OwnLabs::of(root, release, &originals.listed)?;
     let mut plan = Plan::new();
     let ours = |path: &String| !release.is_learners(path) && !own_labs.have(path);
     for (path, file) in release.files.iter().filter(|(path, _)| ours(path)) {
         let step = match read(root, path)? {
             None => Step::new(Action::Added, Some(file.clone())),
             Some(old) if is_same(&old, &file.bytes) => continue,
-            Some(old) => replaced(Action::Replaced, Some(file), &old, listed.get(path)),
+            Some(old) => originals.replace(path, &old, file),
         };
         plan.insert(path.clone(), step);
     }
-    for (path, hash) in listed.iter().filter(|(path, _)| ours(path)) {
-        if let (false, Some(old)) = (release.files.contains_key(path), read(root, path)?) {
-            plan.insert(
-                path.clone(),
-                replaced(Action::Removed, None, &old, Some(hash)),
-            );
+    let is_dropped = |path: &&String| ours(path) && !release.files.contains_key(*path);
+    for path in originals.paths().filter(is_dropped) {
+        if let Some(old) = read(root, path)? {
+            plan.insert(path.clone(), originals.remove(path, &old));
         }
-    }
-    if !listed.keys().any(|path| path.starts_with(TRACES)) {
-        let unlisted = archive::below(root, &UNLISTED).map_err(Error::file("read", root))?;
-        let is_gone = |path: &String| ours(path) && !release.files.contains_key(path);
-        let gone = unlisted.into_keys().filter(is_gone);
-        plan.extend(gone.map(|path| (path, Step::new(Action::Removed, None))));
     }
     if let Some(step) = own_labs.contents(root, release)? {
         plan.insert(contents::FILE.to_string(), step);
     }
     for lab in &release.labs {
-        plan.extend(lab_files::plan(root, release, lab)?);
+        plan.extend(lab_files::plan(root, release, &originals, lab)?);
     }
     Ok(plan)
-}
-
-/// The step for a file that belongs to the workbook. `listed` is its hash in the learner's release, if that release lists it.
-fn replaced(did: Action, file: Option<&File>, old: &[u8], listed: Option<&String>) -> Step {
-    let step = Step::new(did, file.cloned());
-    match listed {
-        Some(hash) if *hash != hash_of(old) => {
-            step.because("you had changed it: your version is in the backup")
-        }
-        _ => step,
-    }
 }
 
 pub fn read(root: &Path, path: &str) -> Result<Option<Vec<u8>>, Error> {

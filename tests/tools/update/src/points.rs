@@ -66,7 +66,7 @@ fn workbook(root: &Path) -> Result<Workbook, Error> {
     })
 }
 
-/// Release 0.1.0 called a stage's list of tests `test`.
+/// The first release called a stage's list of tests `test`.
 fn read_lab(file: &Path) -> Result<Lab, Error> {
     let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
     let told = |message: &str| Error::Manifest {

@@ -3,9 +3,13 @@
 //! The list detects accidents, not cheating, because a student who changes a test can also change the list. An instructor's
 //! grading uses the instructor's own copy.
 
+pub mod earlier;
+pub mod version;
+
 use crate::report::seed_key::hex;
 use crate::workbook::Workbook;
 use crate::workbook::durable;
+use earlier::Earlier;
 use lab::archive;
 use lab::error::Error;
 pub use lab::root::{HANDED_OUT, is_handed_out};
@@ -30,15 +34,8 @@ const SETTINGS: [&str; 4] = [
     ".cargo/config.toml",
 ];
 
-/// The hashes of the manifests that release 0.1.0 had in the labs' folders. They do not count as changes in a submission.
-const EARLIER: [&str; 4] = [
-    "72e9052beb74205d6c783203a4143101dbf23e116e3e6a91d5c24b3371f68124",
-    "3b906d8783d196c6e44d7a517100493b373124eec3226e5b39cc404e3d0ab411",
-    "2710ea375c07fb0fa3f981cb96ae2db2a8c2de98fef8a89baed390f13f3e6737",
-    "5071040796f8253011a3c09e85c7a872a6672c4c3ca0b90272bf283ccb0e247d",
-];
-
-const LIST: &str = "tests/release.sha256";
+/// The files of the release, each with its hash.
+pub const LIST: &str = "tests/release.sha256";
 
 /// The record of `cargo lab check`. It affects no verdict, so it is not listed.
 pub const RECORDED: &str = "tests/graded/recorded.toml";
@@ -66,18 +63,15 @@ fn is_covered(path: &str) -> bool {
 /// Path → hash, as the release of the workbook at `root` lists its files; nothing where it has no list.
 pub fn listed(root: &Path) -> Result<BTreeMap<String, String>, Error> {
     let path = root.join(LIST);
-    match path.is_file() {
-        true => parse(
-            &path,
-            &fs::read_to_string(&path).map_err(Error::file("read", &path))?,
-        ),
-        false => Ok(BTreeMap::new()),
-    }
+    parse(&path, &read_if_there(&path)?)
 }
 
-/// Whether a lab's manifest is as release 0.1.0 had it.
-pub fn is_earlier_manifest(bytes: &[u8]) -> bool {
-    EARLIER.contains(&&*hash_of(bytes))
+/// The text of a file; empty if the file does not exist.
+pub fn read_if_there(path: &Path) -> Result<String, Error> {
+    match path.is_file() {
+        true => fs::read_to_string(path).map_err(Error::file("read", path)),
+        false => Ok(String::new()),
+    }
 }
 
 /// The paths that were changed, added or removed, in order.
@@ -89,24 +83,24 @@ pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
     let mut released = listed(&workbook.root)?;
     released.retain(|path, _| is_covered(path));
     let here = hashes(&workbook.root)?;
+    let earlier = Earlier::read(&workbook.root)?;
     // A lab's folder from an earlier release has another manifest, or none.
     let is_earlier_hand_in = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
-        ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => here
-            .get(path)
-            .is_none_or(|hash| EARLIER.contains(&hash.as_str())),
+        ["labs", lab, "Cargo.toml"] if workbook.lab(lab).is_ok() => {
+            here.get(path).is_none_or(|hash| earlier.has(path, hash))
+        }
         _ => false,
     };
     let mut changed: Vec<String> = released
         .iter()
         .filter(|(path, hash)| here.get(*path) != Some(hash))
-        .filter(|(path, _)| !is_earlier_hand_in(path))
         .map(|(path, _)| path.clone())
         .chain(
             here.keys()
                 .filter(|path| !released.contains_key(*path))
-                .filter(|path| !EARLIER.contains(&here[*path].as_str()))
                 .cloned(),
         )
+        .filter(|path| !is_earlier_hand_in(path))
         .collect();
     changed.sort();
     Ok(changed)
@@ -126,8 +120,9 @@ pub fn write(workbook: &Workbook) -> Result<(), Error> {
     durable::replace(&workbook.root.join(LIST), lines.concat().as_bytes())
 }
 
-fn parse(path: &Path, text: &str) -> Result<BTreeMap<String, String>, Error> {
-    let mut released = BTreeMap::new();
+/// The lines of a list, as pairs of a path and a hash.
+fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T, Error> {
+    let mut released = Vec::new();
     for (index, line) in text.lines().enumerate() {
         let Some((hash, name)) = line.split_once("  ") else {
             return Err(Error::Manifest {
@@ -136,9 +131,9 @@ fn parse(path: &Path, text: &str) -> Result<BTreeMap<String, String>, Error> {
                 message: "a hash, two spaces and a path are due; `cargo lab check release --write` writes the list".into(),
             });
         };
-        released.insert(name.to_string(), hash.to_string());
+        released.push((name.to_string(), hash.to_string()));
     }
-    Ok(released)
+    Ok(T::from_iter(released))
 }
 
 fn hashes(root: &Path) -> Result<BTreeMap<String, String>, Error> {

@@ -1,0 +1,81 @@
+//! The files of earlier releases that a workbook's own list of hashes cannot identify.
+//!
+//! A workbook lists its files in `tests/release.sha256`, and so an update sees which of them a new release has dropped. This
+//! second list has only the rest: the files that a released commit did not list, and each lab's manifest, because a student
+//! hands in a lab's folder without any list. It does not grow when a release moves or removes files.
+
+use super::hash_of;
+use lab::archive::Files;
+use lab::error::Error;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// `cargo lab check release --write` writes it from the git history.
+pub const FILE: &str = "tests/earlier-files.txt";
+
+/// The digits of a hash that the list keeps: enough to notice a change.
+const DIGITS: usize = 16;
+
+/// Pairs of a path and a hash. A path can have one hash for each release.
+#[derive(Default, PartialEq, Eq)]
+pub struct Earlier(BTreeSet<(String, String)>);
+
+impl Earlier {
+    /// The list of the workbook at `root`; empty if the workbook has none.
+    pub fn read(root: &Path) -> Result<Earlier, Error> {
+        let path = root.join(FILE);
+        Earlier::parse(&path, &super::read_if_there(&path)?)
+    }
+
+    /// The list among the files of a release; empty if the release has none.
+    pub fn of(release: &Files) -> Result<Earlier, Error> {
+        let bytes = release.get(FILE).map_or(&[][..], |file| &file.bytes);
+        Earlier::parse(Path::new(FILE), &String::from_utf8_lossy(bytes))
+    }
+
+    fn parse(path: &Path, text: &str) -> Result<Earlier, Error> {
+        super::parse(path, text).map(Earlier)
+    }
+
+    /// Adds what the list needs of a released commit, which has these files.
+    pub fn add(&mut self, files: &Files) -> Result<(), Error> {
+        let list = files.get(super::LIST).map_or(&[][..], |file| &file.bytes);
+        let listed: Vec<_> = super::parse(Path::new(super::LIST), &String::from_utf8_lossy(list))?;
+        let listed: BTreeSet<String> = listed.into_iter().map(|(path, _)| path).collect();
+        let is_lab = |lab: &str| files.contains_key(&format!("tests/graded/{lab}/lab.toml"));
+        for (path, file) in files {
+            let is_needed = match path.split('/').collect::<Vec<_>>()[..] {
+                ["labs", lab, "Cargo.toml"] if is_lab(lab) => true,
+                // An update derives the skeleton from the workbook's reference.
+                ["labs", lab, "src", ..] if is_lab(lab) => false,
+                _ => !listed.contains(path),
+            };
+            if is_needed {
+                self.0.insert(entry(path, &hash_of(&file.bytes)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether an earlier release had a file with this hash at this path.
+    pub fn has(&self, path: &str, hash: &str) -> bool {
+        self.0.contains(&entry(path, hash))
+    }
+
+    /// The paths in order. A path with several hashes is repeated.
+    pub fn paths(&self) -> impl Iterator<Item = &String> {
+        self.0.iter().map(|(path, _)| path)
+    }
+
+    /// The content of [`FILE`].
+    pub fn text(&self) -> String {
+        let lines = self.0.iter();
+        lines
+            .map(|(path, hash)| format!("{hash}  {path}\n"))
+            .collect()
+    }
+}
+
+fn entry(path: &str, hash: &str) -> (String, String) {
+    (path.to_string(), hash.chars().take(DIGITS).collect())
+}

@@ -1,0 +1,30 @@
+//! The number of a release.
+
+use std::fmt;
+
+/// Such as 0.2.0. A later release compares as greater.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Version(Vec<u64>);
+
+impl Version {
+    /// Ignores a suffix, such as that of `0.2.0-fall` or `0.2.0+course`.
+    pub fn parse(text: &str) -> Option<Version> {
+        let parts = text.split(['-', '+']).next()?.split('.');
+        let parts: Option<Vec<u64>> = parts.map(|part| part.parse().ok()).collect();
+        parts.map(Version)
+    }
+
+    /// The version in the text of a workbook's `Cargo.toml`.
+    pub fn of_manifest(bytes: &[u8]) -> Option<Version> {
+        let manifest: toml::Table = String::from_utf8_lossy(bytes).parse().ok()?;
+        let package = manifest.get("workspace")?.get("package")?;
+        Version::parse(package.get("version")?.as_str()?)
+    }
+}
+
+impl fmt::Display for Version {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let parts: Vec<String> = self.0.iter().map(u64::to_string).collect();
+        out.write_str(&parts.join("."))
+    }
+}

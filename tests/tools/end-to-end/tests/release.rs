@@ -1,0 +1,173 @@
+//! What a release knows of earlier ones: `cargo lab check release` derives it from their commits, and `lab update` uses it.
+
+use crate::support::Copy;
+use std::fs;
+use std::process::Command;
+
+const OLD_FILES: [&str; 4] = [
+    "dropped.md",
+    "dropped-changed.md",
+    "stays.md",
+    "stays-changed.md",
+];
+
+fn git(copy: &Copy, words: &[&str]) -> String {
+    let output = Command::new("git")
+        .current_dir(&copy.root)
+        .args(words)
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{words:?}: {output:?}");
+    String::from_utf8(output.stdout).unwrap().trim().to_string()
+}
+
+/// Release 0.1.0. Its list of hashes lacks the [`OLD_FILES`].
+fn first(name: &str) -> Copy {
+    let copy = Copy::of_the_workbook(name);
+    copy.write("labs/toy/tests/mine.rs", "//! The first example.\n");
+    copy.write("tests/listed/a.txt", "Listed.\n");
+    copy.write("tests/listed/b.txt", "Listed.\n");
+    copy.lab("check release --write").ends_with(0);
+    for file in OLD_FILES {
+        copy.write(&format!("book/{file}"), "Old.\n");
+    }
+    copy
+}
+
+/// Release 0.2.0, with the commit of the first release in its history.
+fn second(name: &str) -> Copy {
+    let copy = first(name);
+    copy.commit("Release");
+    let commit = git(&copy, &["rev-parse", "HEAD"]);
+    copy.write(
+        "tests/releases.txt",
+        &format!("\u{feff}# Released.\r\n\r\n{commit}  0.1.0 \r\n"),
+    );
+    for file in ["Cargo.toml", "labs/toy/Cargo.toml"] {
+        copy.edit(file, "version = \"0.1.0\"", "version = \"0.2.0\"");
+    }
+    for file in &OLD_FILES[..2] {
+        fs::remove_file(copy.path(&format!("book/{file}"))).unwrap();
+    }
+    for file in ["stays.md", "stays-changed.md", "added.md"] {
+        copy.write(&format!("book/{file}"), "New.\n");
+    }
+    copy.write("labs/toy/tests/mine.rs", "//! The second example.\n");
+    fs::rename(copy.path("tests/listed"), copy.path("tests/moved")).unwrap();
+    copy.lab("check release --write").ends_with(0);
+    copy
+}
+
+#[test]
+fn an_update_removes_what_a_release_has_dropped_and_nothing_of_the_learner() {
+    let (old, new) = (first("release_old"), second("release_new"));
+    assert!(!new.read("tests/earlier-files.txt").contains("tests/listed"));
+    // As a download.
+    fs::remove_dir_all(new.path(".git")).unwrap();
+    let mine = [
+        "book/dropped-changed.md",
+        "book/src/assets/traces/mine.json",
+        "tests/listed/mine.txt",
+    ];
+    let backed_up = [
+        "book/stays-changed.md",
+        "book/added.md",
+        "tests/listed/b.txt",
+    ];
+    for file in mine.iter().chain(&backed_up) {
+        old.write(file, "Mine.\n");
+    }
+    let said = new.lab("update ../release_old");
+    said.ends_with(0)
+        .has("kept      book/dropped-changed.md: yours")
+        .has("replaced  book/stays-changed.md: you had changed it")
+        .has("replaced  book/added.md: the release has a file of this name")
+        .has("removed   tests/listed/b.txt: you had changed it");
+    assert_eq!(said.out.matches("in the backup").count(), 3, "{}", said.out);
+    assert!(!old.path("book/dropped.md").exists() && !old.path("tests/listed/a.txt").exists());
+    assert_eq!(
+        old.read("labs/toy/tests/mine.rs"),
+        "//! The second example.\n"
+    );
+    for file in mine {
+        assert_eq!(old.read(file), "Mine.\n", "{file}");
+    }
+    old.lab("update --undo").ends_with(0);
+    for file in backed_up {
+        assert_eq!(old.read(file), "Mine.\n", "{file}");
+    }
+}
+
+#[test]
+fn a_labs_manifest_from_an_earlier_release_is_no_change() {
+    let copy = second("release_manifest");
+    let manifest = "labs/toy/Cargo.toml";
+    copy.edit(manifest, "version = \"0.2.0\"", "version = \"0.1.0\"");
+    copy.lab("check release").ends_with(0);
+    copy.edit(manifest, "version = \"0.1.0\"", "version = \"0.1.1\"");
+    copy.lab("check release").ends_with(1).has(manifest);
+}
+
+#[test]
+fn a_release_needs_a_number_of_its_own() {
+    let copy = second("release_number");
+    copy.edit("Cargo.toml", "version = \"0.2.0\"", "version = \"0.1.0\"");
+    copy.lab("check release --write")
+        .ends_with(1)
+        .has("raise the version");
+}
+
+#[test]
+fn an_older_release_is_refused() {
+    let (old, new) = (first("release_older"), second("release_newer"));
+    for version in ["0.2.0", "0.2.0-fall"] {
+        new.edit("Cargo.toml", "\"0.2.0\"", &format!("\"{version}\""));
+        old.lab("update ../release_newer")
+            .ends_with(2)
+            .has("has release 0.2.0, and this program brings 0.1.0");
+        assert_eq!(new.read("book/stays.md"), "New.\n");
+    }
+}
+
+#[test]
+fn the_history_verifies_the_list_of_earlier_files() {
+    let copy = second("release_history");
+    let (file, releases) = ("tests/earlier-files.txt", "tests/releases.txt");
+    let (list, released) = (copy.read(file), copy.read(releases));
+    copy.edit(file, "book/dropped.md", "book/other.md");
+    copy.lab("check release")
+        .ends_with(1)
+        .has("differs from the released commits");
+    copy.write(file, &list);
+    copy.edit(releases, "0.1.0", "0.0.9");
+    copy.lab("check release")
+        .ends_with(1)
+        .has("does not have the version 0.0.9");
+    copy.write(releases, &format!("{released}abcdef123 0.1.0\n"));
+    copy.lab("check release")
+        .ends_with(1)
+        .has("abcdef123, which is no commit");
+    copy.write(releases, &released);
+
+    copy.commit("Release again");
+    let shallow = Copy {
+        root: copy.path("shallow"),
+    };
+    git(
+        &copy,
+        &[
+            "clone",
+            "--quiet",
+            "--no-local",
+            "--depth",
+            "1",
+            ".",
+            "shallow",
+        ],
+    );
+    shallow
+        .lab("check release --write")
+        .ends_with(0)
+        .has("is neither verified nor written");
+    assert_eq!(shallow.read(file), list);
+}
