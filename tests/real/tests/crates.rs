@@ -4,13 +4,14 @@
 use std::collections::BTreeSet;
 use std::process::Command;
 
-/// What the exercise has besides the lab: itself, the reference, and the few crates for processes, temporary folders and
-/// random numbers.
-const OWN: [&str; 12] = [
+/// What the exercise has besides the lab: itself, the reference, and the few crates for options, processes, temporary
+/// folders and random numbers.
+const OWN: [&str; 13] = [
     "bitflags",
     "errno",
     "fastrand",
     "getrandom",
+    "lexopt",
     "libc",
     "linux-raw-sys",
     "once_cell",
@@ -40,12 +41,24 @@ fn crates(words: &[&str], edges: &str) -> BTreeSet<String> {
 
 #[test]
 fn an_exercise_builds_its_lab_and_nothing_else() {
-    for lab in ["lock", "cache", "hash-ring", "two-phase-commit", "raft"] {
+    for lab in [
+        "lock",
+        "cache",
+        "hash-ring",
+        "two-phase-commit",
+        "raft",
+        "message-log",
+        "rpc",
+    ] {
         let exercise = ["-p", "real", "--no-default-features", "--features", lab];
         let built = crates(&exercise, "normal,build");
         let package = format!("{lab}-lab");
         // gRPC has a part of its own for clients.
-        let feature = if lab == "raft" { "client" } else { "server" };
+        let feature = match lab {
+            "raft" => "client",
+            "rpc" => "net",
+            _ => "server",
+        };
         let known = ["-p", &package, "--features", feature];
         let known = crates(&known, "normal,build,dev");
         let reference = [format!("{lab}-solution"), format!("{lab}-server")];
@@ -54,7 +67,7 @@ fn an_exercise_builds_its_lab_and_nothing_else() {
             .filter(|name| !OWN.contains(&name.as_str()) && !reference.contains(name))
             .collect();
         // Of the others the learner's program is built when the exercise begins.
-        let links = ["lock", "cache", "two-phase-commit"].contains(&lab);
+        let links = !["hash-ring", "raft"].contains(&lab);
         assert_eq!(built.contains(&package), links, "{lab}");
         assert!(more.is_empty(), "{lab}: {more:?}");
         assert_eq!(built.contains("tonic"), lab == "raft", "{lab}");
