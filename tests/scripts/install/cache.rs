@@ -1,4 +1,4 @@
-//! Tests of a learner of release 0.1.0, for stages 3 and 4 of the cache lab. They catch each bug that has points.
+//! Tests of a learner of the first release, for stages 3 and 4 of the cache lab. They catch each bug that has points.
 
 use cache::{
     Cast, CastConfig, DatabaseConfig, Eviction, FlightError, FrontendConfig, Key, LeaseConfig, Lru,

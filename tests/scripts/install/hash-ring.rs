@@ -1,4 +1,4 @@
-//! Tests of a learner of release 0.1.0, for stage 1 of the hash-ring lab. They catch each bug that has points.
+//! Tests of a learner of the first release, for stage 1 of the hash-ring lab. They catch each bug that has points.
 
 use hash_ring::{Member, Ring, Space, hash_key, slot};
 use sim::grade;

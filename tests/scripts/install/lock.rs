@@ -1,4 +1,4 @@
-//! Tests of a learner of release 0.1.0, for stage 3 of the lock lab. They catch each bug that has points.
+//! Tests of a learner of the first release, for stage 3 of the lock lab. They catch each bug that has points.
 
 use dist_lock::{
     Cast, CastConfig, Name, Op, Ret, ServerConfig, SessionConfig, StorageConfig, Token, Value, View,

@@ -1,4 +1,4 @@
-//! Tests of a learner of release 0.1.0, for stage 2 of the Raft lab. They catch each bug that has points.
+//! Tests of a learner of the first release, for stage 2 of the Raft lab. They catch each bug that has points.
 
 use dist_raft::{Command, Config, Entry, Index, Op, Payload, Raft, Term, Timer, View};
 use node::Addr;
