@@ -15,6 +15,7 @@ mod course_roster;
 mod course_sandbox;
 mod course_submissions;
 mod doctor;
+mod every_test;
 mod evidence;
 mod explore;
 mod files;
@@ -29,6 +30,7 @@ mod machine;
 mod new_lab;
 mod own_tests;
 mod progress;
+mod release;
 #[cfg(unix)]
 mod site;
 mod submissions;
