@@ -1,4 +1,4 @@
-//! Two databases for a test: of a PostgreSQL, if one is installed, or two of our own banks.
+//! Two databases for a test: of a PostgreSQL, or two of our own banks.
 
 use crate::client::Client;
 use crate::postgresql::PostgreSql;
@@ -17,7 +17,7 @@ pub fn folder() -> TempDir {
 /// Which databases a test runs on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Kind {
-    /// The banks if none is installed.
+    /// The test fails if none is installed.
     PostgreSql,
     Banks,
 }
@@ -39,12 +39,13 @@ const ACCOUNTS: [(&str, &str); 2] = [("bank_a", "alice"), ("bank_b", "bob")];
 
 impl Databases {
     pub fn new(kind: Kind) -> Databases {
-        match PostgreSql::find() {
-            Some(programs) if kind == Kind::PostgreSql => {
+        match kind {
+            Kind::PostgreSql => {
+                let programs = PostgreSql::find().expect("this test needs PostgreSQL: install it");
                 let server = PostgreSql::shared(&programs);
                 Databases::on([Arc::clone(&server), server])
             }
-            _ => {
+            Kind::Banks => {
                 let banks = ACCOUNTS.map(|(schema, account)| Bank::start(schema, account));
                 let places =
                     [0, 1].map(|n| (banks[n].program.at.clone(), ACCOUNTS[n].0.to_string()));
@@ -73,15 +74,6 @@ impl Databases {
             places,
             servers: Servers::PostgreSql(servers),
         }
-    }
-
-    /// Whether they are PostgreSQL's. What a bank cannot do is not run without it, and says so.
-    pub fn are_postgresql(&self) -> bool {
-        let are = matches!(self.servers, Servers::PostgreSql(_));
-        if !are {
-            println!("not run: PostgreSQL is not installed");
-        }
-        are
     }
 
     /// A connection to one of them, without the coordinator.

@@ -142,10 +142,7 @@ fn a_long_value_reaches_its_statement() {
 
 #[test]
 fn a_copy_in_a_series_has_one_end() {
-    let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
+    let (_folder, _databases, _program, mut client) = start(Kind::PostgreSql);
     // As client libraries do it: one `Sync` behind the statement, which PostgreSQL ignores, and one behind the rows.
     client.start_series(&[
         parse("", "copy bank_b.accounts from stdin"),
@@ -242,24 +239,19 @@ fn a_flush_neither_commits_nor_begins_a_block() {
     requests.extend(each(&["select * from accounts"]));
     assert_eq!(kinds(&client.series(&synced(requests))), "12CEZ");
     assert_eq!(databases.balances(), [100, 100]);
-    if databases.are_postgresql() {
-        let vacuum = [
-            parse("", "vacuum bank_b.accounts"),
-            bind("", &[]),
-            Request::Flush,
-            RUN,
-            Request::Flush,
-        ];
-        assert_eq!(kinds(&client.series(&synced(vacuum.into()))), "12CZ");
-    }
+    let vacuum = [
+        parse("", "vacuum bank_b.accounts"),
+        bind("", &[]),
+        Request::Flush,
+        RUN,
+        Request::Flush,
+    ];
+    assert_eq!(kinds(&client.series(&synced(vacuum.into()))), "12CZ");
 }
 
 #[test]
 fn a_series_goes_on_behind_a_rollback_to_a_savepoint() {
     let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
     client.run(&format!("begin; {FROM_ALICE}; savepoint s"));
     client.refusal("insert into bank_b.accounts values ('bob', 1)");
     let rest = each(&["rollback to s", "release s", TO_BOB, "commit"]);
@@ -269,10 +261,7 @@ fn a_series_goes_on_behind_a_rollback_to_a_savepoint() {
 
 #[test]
 fn a_parameter_can_name_the_schema_of_a_question_to_the_catalog() {
-    let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
+    let (_folder, _databases, _program, mut client) = start(Kind::PostgreSql);
     let tables = "select table_name from information_schema.tables where table_schema = $1";
     client.series(&[parse("tables", tables), Request::Sync]);
     for (schema, answers) in [("bank_b", "2DCZ"), ("bank_a", "2DCZ"), ("other", "EZ")] {
@@ -283,10 +272,7 @@ fn a_parameter_can_name_the_schema_of_a_question_to_the_catalog() {
 
 #[test]
 fn a_copy_passes_notices_on_while_the_rows_come() {
-    let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
+    let (_folder, _databases, _program, mut client) = start(Kind::PostgreSql);
     client.run(
         "create table bank_b.lines (line text);
          create function bank_b.say() returns trigger language plpgsql as
@@ -316,9 +302,6 @@ fn a_copy_passes_notices_on_while_the_rows_come() {
 #[test]
 fn a_commit_passes_warnings_on_and_can_be_cancelled() {
     let (_folder, databases, program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
     client.run(
         "create function bank_b.say() returns trigger language plpgsql as
            $$ begin raise warning 'look'; perform pg_advisory_xact_lock(1); return null; end $$;

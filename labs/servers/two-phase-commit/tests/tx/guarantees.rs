@@ -96,9 +96,6 @@ fn a_bank_takes_the_options_of_a_client_or_refuses_them() {
 #[test]
 fn a_session_ends_if_its_setting_outlives_an_aborted_commit() {
     let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
     client.run("create table bank_b.once (n int unique deferrable initially deferred)");
     client.run(&format!(
         "begin; set app.who = 'ann'; {FROM_ALICE}; insert into bank_b.once values (1), (1)"

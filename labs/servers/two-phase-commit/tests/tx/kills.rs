@@ -161,10 +161,7 @@ fn a_bank_that_crashes_keeps_its_promise() {
     ignore = "finds the processes of PostgreSQL in /proc"
 )]
 fn a_postgresql_that_crashes_keeps_its_promise() {
-    let Some(programs) = PostgreSql::find() else {
-        println!("not run: PostgreSQL is not installed");
-        return;
-    };
+    let programs = PostgreSql::find().expect("this test needs PostgreSQL: install it");
     let servers = [0, 1].map(|_| Arc::new(PostgreSql::start(&programs)));
     for number in [0, 1] {
         for point in BEFORE.iter().chain(&AFTER) {

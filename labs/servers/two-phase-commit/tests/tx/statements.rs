@@ -129,9 +129,6 @@ fn the_outcome_can_be_asked_for_later() {
 #[test]
 fn savepoints_and_settings_are_everywhere() {
     let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
     assert_eq!(client.value("show lock_timeout"), "1min");
     client.run("begin isolation level serializable");
     let level = "select current_setting('transaction_isolation') from bank_b.accounts limit 1";
@@ -171,9 +168,6 @@ pub fn cancel(program: &Program, client: &Client) {
 #[test]
 fn a_waiting_statement_can_be_cancelled() {
     let (folder, databases) = (folder(), Databases::new(Kind::PostgreSql));
-    if !databases.are_postgresql() {
-        return;
-    }
     // The coordinator is full, and still takes the connection that cancels.
     let program = Program::start_with(&folder, &databases.places, &["--max-clients=1"]);
     let mut client = program.client();
@@ -212,9 +206,6 @@ fn prepared_transactions_of_all_databases_are_one_list() {
 #[test]
 fn copies_pass_through() {
     let (_folder, databases, _program, mut client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
     let answer = client.copy("copy bank_b.accounts from stdin", "carol\t5\ndora\t6\n");
     assert_eq!(answer.expect("the rows are taken").tags, ["COPY 2"]);
     assert_eq!(

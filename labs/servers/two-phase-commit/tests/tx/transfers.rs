@@ -87,9 +87,6 @@ fn the_total_on_banks() {
 #[test]
 fn a_row_lock_in_one_database_guards_a_change_in_another() {
     let (_folder, databases, program, _client) = start(Kind::PostgreSql);
-    if !databases.are_postgresql() {
-        return;
-    }
     thread::scope(|scope| {
         for mut client in [program.client(), program.client(), program.client()] {
             scope.spawn(move || {
