@@ -8,7 +8,7 @@ use crate::error::Error;
 use crate::{notes, style};
 use std::cell::Cell;
 use std::ffi::{OsStr, OsString};
-use std::path::PathBuf;
+use std::path::{Component, Path, PathBuf};
 use std::str::FromStr;
 
 /// A command with its words and options, not yet checked against the workbook.
@@ -131,6 +131,24 @@ impl CommandLine {
         }
         value
     }
+}
+
+/// Where a path from the command line leads: the absolute path without links and `..`. The path need not exist.
+pub fn resolved(path: &Path) -> Result<PathBuf, Error> {
+    let absolute = std::path::absolute(path).map_err(Error::file("find", path))?;
+    let mut resolved = PathBuf::new();
+    for part in absolute.components() {
+        match part {
+            Component::ParentDir => {
+                resolved.pop();
+            }
+            part => resolved.push(part),
+        }
+        if resolved.is_symlink() {
+            resolved = std::fs::canonicalize(&resolved).map_err(Error::file("find", &resolved))?;
+        }
+    }
+    Ok(resolved)
 }
 
 fn utf8(argument: &OsStr) -> Result<&str, Error> {

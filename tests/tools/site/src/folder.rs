@@ -1,8 +1,10 @@
 //! [`SiteFolder`]: the folder that a user has named for a site. Only files of an earlier site are ever removed from it.
 
+use lab::archive::{self, Files};
+use lab::command_line::resolved;
 use lab::error::Error;
-use std::fs;
 use std::path::{Component, Path, PathBuf};
+use std::{fs, io};
 
 /// The file that lists the files of a site, one a line. Other files in the folder, such as `CNAME`, are the user's.
 const LIST: &str = ".lab-site";
@@ -17,19 +19,8 @@ impl SiteFolder {
     /// Accepts a new folder, an earlier site, or a folder that is empty except for git's.
     pub fn check(named: &Path, workbook: &Path) -> Result<SiteFolder, Error> {
         let refuse = |why: &str| Err(Error::Usage(format!("{} {why}", named.display())));
-        let path = std::path::absolute(named).map_err(Error::file("find", named))?;
-        let existing = path.ancestors().find(|folder| folder.exists());
-        let new = existing.and_then(|folder| path.strip_prefix(folder).ok());
-        // Such a path seems to be new, and leads to another folder once its first part exists.
-        if new.is_some_and(|new| new.components().any(|part| part == Component::ParentDir)) {
-            return refuse("has `..` behind a folder that does not exist: leave both out");
-        }
-        let existing = existing.and_then(|folder| folder.canonicalize().ok());
-        let book = workbook.join("book").canonicalize().ok();
-        if existing
-            .zip(book)
-            .is_some_and(|(folder, book)| folder.starts_with(book))
-        {
+        let path = resolved(named)?;
+        if path.starts_with(resolved(&workbook.join("book"))?) {
             return refuse("is among the book's sources: name a folder outside of `book`");
         }
         if path.is_file() {
@@ -57,7 +48,7 @@ impl SiteFolder {
 
     /// Removes the earlier site, and copies the one in `from`.
     pub fn replace_with(&self, from: &Path) -> Result<(), Error> {
-        let files = files_below(from, Path::new(""))?;
+        let files = rendered(from).map_err(Error::file("read", from))?;
         for file in &self.earlier {
             // The user may have removed the file. A folder goes only if it is empty.
             let _ = fs::remove_file(self.path.join(file));
@@ -70,38 +61,23 @@ impl SiteFolder {
             }
         }
         // The list comes first, so that the command can run again after a failure.
-        let list: String = files
-            .iter()
-            .map(|file| format!("{}\n", file.display()))
-            .collect();
+        let list: String = files.keys().map(|name| format!("{name}\n")).collect();
         let listed =
             fs::create_dir_all(&self.path).and_then(|()| fs::write(self.path.join(LIST), list));
         listed.map_err(Error::file("write", &self.path))?;
-        for file in files {
-            let to = self.path.join(&file);
-            let folder = fs::create_dir_all(to.parent().unwrap_or(&self.path));
-            let copied = folder.and_then(|()| fs::copy(from.join(&file), &to));
-            copied.map_err(Error::file("write", &to))?;
+        for (name, file) in files {
+            let to = self.path.join(name);
+            file.put(&to).map_err(Error::file("write", &to))?;
         }
         Ok(())
     }
 }
 
-/// The files below `root/inside`, as paths from `root`.
-fn files_below(root: &Path, inside: &Path) -> Result<Vec<PathBuf>, Error> {
-    let (folder, mut files) = (root.join(inside), Vec::new());
-    for entry in fs::read_dir(&folder)
-        .map_err(Error::file("read", &folder))?
-        .flatten()
-    {
-        let file = inside.join(entry.file_name());
-        match entry.path().is_dir() {
-            true => files.extend(files_below(root, &file)?),
-            false => files.push(file),
-        }
-    }
-    files.sort();
-    Ok(files)
+/// The files of a site. Each entry of the folder is named, because [`archive::below`] leaves out hidden ones such as `.nojekyll`.
+fn rendered(folder: &Path) -> io::Result<Files> {
+    let names = fs::read_dir(folder)?.map(|entry| Ok(entry?.file_name().display().to_string()));
+    let names: Vec<String> = names.collect::<io::Result<_>>()?;
+    archive::below(folder, &Vec::from_iter(names.iter().map(String::as_str)))
 }
 
 #[cfg(test)]
@@ -124,6 +100,7 @@ mod tests {
             &[
                 "first/index.html",
                 "first/old/page.html",
+                "second/.nojekyll",
                 "second/index.html",
                 "site/.git/HEAD",
             ],
@@ -137,8 +114,8 @@ mod tests {
             .unwrap()
             .replace_with(&root.join("second"))
             .unwrap();
-        let left = [".git/HEAD", LIST, "CNAME", "index.html"].map(PathBuf::from);
-        assert_eq!(files_below(&site, Path::new("")).unwrap(), left);
+        let left = [".git/HEAD", LIST, ".nojekyll", "CNAME", "index.html"];
+        assert_eq!(Vec::from_iter(rendered(&site).unwrap().keys()), left);
         assert!(!site.join("old").exists());
     }
 
@@ -148,7 +125,8 @@ mod tests {
         put(root.path(), &["notes/todo.txt", "book/book.toml"]);
         let refusals = [
             ("notes", "other files"),
-            ("missing/../notes", "does not exist"),
+            ("missing/../notes", "other files"),
+            ("missing/../book/site", "sources"),
             ("notes/todo.txt", "is a file"),
             ("book/src/site", "sources"),
         ];
