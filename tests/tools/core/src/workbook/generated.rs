@@ -51,7 +51,7 @@ fn in_learners_folder(
     let path = |file: &str| format!("labs/{}/{file}", lab.name);
     Ok([
         (path("Cargo.toml"), graded.for_learner(&root)),
-        (path("README.md"), readme(lab)),
+        (path("README.md"), readme(workbook, lab)),
     ])
 }
 
@@ -101,7 +101,7 @@ fn all_stages(lab: &Lab, graded: &Path) -> String {
     text
 }
 
-fn readme(lab: &Lab) -> String {
+fn readme(workbook: &Workbook, lab: &Lab) -> String {
     let (name, title) = (&lab.name, &lab.title);
     let mut text = format!("# [{title}](../../book/src/{name}/README.md)\n\n");
     for stage in &lab.stages {
@@ -112,11 +112,17 @@ fn readme(lab: &Lab) -> String {
     }
     let first = lab.stages.first().map(|stage| stage.target());
     let first = first.unwrap_or_default();
+    let has_own_tests = workbook.graded_folder(name).join("mine.rs").is_file()
+        || lab.stages.iter().any(|stage| stage.own_tests);
+    let own_tests = match has_own_tests {
+        true => " Your own tests are in `tests/mine.rs`.",
+        false => "",
+    };
     let _ = write!(
         text,
         "
 `cargo lab goto {name}` chooses this lab. Then `cargo lab` opens the chapter, and tests your code whenever you save.
-In this folder, `cargo check`, `cargo test --test {first}` and your editor work on your code. Your own tests are in `tests/mine.rs`.
+In this folder, `cargo check`, `cargo test --test {first}` and your editor work on your code.{own_tests}
 If `Cargo.toml` is broken or missing, run `cd ../..` and then `cargo lab reset {name} --manifest`. Grading never reads that file.
 "
     );
