@@ -8,6 +8,9 @@ mod shared;
 #[path = "../../graded/lock/support.rs"]
 mod support;
 
+#[cfg(feature = "mine")]
+extern crate mine as dist_lock;
+
 use dist_lock::{Cast, Op, Ret, View};
 use node::Addr;
 use shared::{Findings, Table};

@@ -4,6 +4,9 @@
 
 mod shared;
 
+#[cfg(feature = "mine")]
+extern crate mine_log as dist_message_log;
+
 use dist_message_log::{Batch, Record};
 use shared::{Findings, Table};
 use std::process::ExitCode;

@@ -13,9 +13,7 @@ use hash_ring as measured;
 #[cfg(feature = "mine")]
 use mine_ring as measured;
 
-// Always ours: after stage 1 nobody has a `jump` yet.
-use hash_ring::jump;
-use measured::{Member, Ring, Space, hash_key, hash_point};
+use measured::{Member, Ring, Space, hash_key, hash_point, jump};
 use shared::{Findings, Table};
 use std::num::NonZeroU32;
 use std::process::ExitCode;
@@ -127,9 +125,12 @@ fn lamping_veach(found: &mut Findings) {
         let here = format!("{low:.digits$}–{high:.2}");
         intervals.row(&[&points, &interval, &here]);
     }
-    let (seen, noise) = jump_deviation();
-    println!("jump hash: deviation {seen:.4}, of which the counting alone makes {noise:.4}");
-    found.near("jump hash: the deviation", seen, noise, 0.1);
+    // After stage 1, the learner has no `jump` yet.
+    if !cfg!(feature = "mine") {
+        let (seen, noise) = jump_deviation();
+        println!("jump hash: deviation {seen:.4}, of which the counting alone makes {noise:.4}");
+        found.near("jump hash: the deviation", seen, noise, 0.1);
+    }
     found.table("ring-standard-error", errors);
     found.table("ring-interval", intervals);
 }

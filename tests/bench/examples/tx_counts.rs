@@ -9,6 +9,9 @@ mod shared;
 #[path = "../../graded/two-phase-commit/support.rs"]
 mod support;
 
+#[cfg(feature = "mine")]
+extern crate mine_commit as dist_commit;
+
 use dist_commit::{Action, Cast, CastConfig, Msg, Op, Reply};
 use node::Addr;
 use shared::{Findings, Table};

@@ -4,14 +4,17 @@
 //! keeps its reference: the other lab is compiled with it. What was built with a reference that is gone, such as the servers and the
 //! exercises with real systems, is built with the student's own lab.
 
+mod bench;
 mod packages;
 mod pages;
 mod profiles;
 mod readme;
 mod spoilers;
+mod withheld;
 
 use crate::options::Handout as Options;
 use lab::archive;
+use lab::command_line::resolved;
 use lab::error::Error;
 use lab::skeleton;
 use lab::style;
@@ -22,15 +25,16 @@ use lab_core::workbook::{LAB_PLACES, Workbook};
 use packages::Packages;
 use std::collections::BTreeSet;
 use std::fs;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
-/// Files that only authors need. Some of them quote references and hints.
-const AUTHORS: [&str; 6] = [
+/// Files that only authors and instructors need. Some of them quote references and hints.
+const AUTHORS: [&str; 7] = [
+    "book/src/teaching.md",
+    "book/src/writing-a-lab.md",
     "tests/README.md",
     "tests/docs",
     "tests/scripts",
-    "tests/bench",
     "tests/tools/end-to-end",
     "tests/release.sha256",
 ];
@@ -99,24 +103,6 @@ fn ask_about(references: &BTreeSet<String>) -> Result<(), Error> {
     }))
 }
 
-/// The absolute path without links and `..`. The path need not exist.
-fn resolved(path: &Path) -> Result<PathBuf, Error> {
-    let absolute = std::path::absolute(path).map_err(Error::file("find", path))?;
-    let mut resolved = PathBuf::new();
-    for part in absolute.components() {
-        match part {
-            Component::ParentDir => {
-                resolved.pop();
-            }
-            part => resolved.push(part),
-        }
-        if resolved.is_symlink() {
-            resolved = fs::canonicalize(&resolved).map_err(Error::file("find", &resolved))?;
-        }
-    }
-    Ok(resolved)
-}
-
 impl Handout<'_> {
     fn write(&self, options: &Options, mut packages: Packages) -> Result<(), Error> {
         for file in files(&self.workbook.root)? {
@@ -128,8 +114,6 @@ impl Handout<'_> {
                 copied.map_err(Error::file("copy", &file))?;
             }
         }
-        let gone = |folder: &Path| !self.has(&folder.join("Cargo.toml"));
-        packages.write(&self.to, &gone)?;
         for lab in &self.labs {
             self.write_lab(lab, options.hints)?;
         }
@@ -141,8 +125,12 @@ impl Handout<'_> {
         let chosen = self.workbook.labs.iter().filter(|lab| is_chosen(&lab.name));
         let chosen: Vec<&Lab> = chosen.collect();
         pages::adapt(&self.workbook.root, &self.to)?;
+        let gone = |folder: &Path| !self.has(&folder.join("Cargo.toml"));
+        packages.write(&self.to, &gone)?;
+        let absent: Vec<&str> = self.all_labs().filter(|lab| !is_chosen(lab)).collect();
+        withheld::remove(&self.to, options.designs, &absent)?;
         spoilers::remove(self.workbook, &self.to, &self.kept, options.hints)?;
-        let readme = readme::text(&chosen, options.stages.as_ref());
+        let readme = readme::text(&self.to, &chosen, options.stages.as_ref());
         put(&self.to.join("README.md"), &readme)?;
         let handout = Workbook::at(self.to.clone())?;
         // The instructor may have worked in a lab's folder.
@@ -154,6 +142,9 @@ impl Handout<'_> {
         checksums::write(&handout)?;
         let labs: Vec<&str> = self.labs.iter().map(String::as_str).collect();
         style::put(&format!("{} has {}\n", self.to.display(), labs.join(", ")));
+        if options.designs {
+            style::put("note: its pages describe the designs of the reference solutions\n");
+        }
         for lab in &self.kept {
             style::put(&format!(
                 "note: the reference of `{lab}` is in it, because another lab is compiled with it\n"
@@ -170,6 +161,9 @@ impl Handout<'_> {
     fn has(&self, path: &Path) -> bool {
         if AUTHORS.iter().any(|part| path.starts_with(part)) || archive::is_hidden_test(path) {
             return false;
+        }
+        if path.starts_with(bench::FOLDER) {
+            return bench::has(&self.workbook.root, &self.labs, path);
         }
         let of_lab = |place: &str, lab: &str| path.starts_with(Path::new(place).join(lab));
         for lab in self.all_labs() {

@@ -62,6 +62,7 @@ Writes the workbook for students into a new folder: these labs, without referenc
   --stages 1-3        the assignment is only these stages of one lab
   --hints N           how many of a stage's three hints students get (default: 3)
   --free-hints        hints cost no points
+  --designs           keep the book's descriptions of the reference solutions
   --yes               include the references that the capstone runs on, without asking
 
 exit     0 done   2 usage   3 environment
@@ -90,7 +91,7 @@ const WITH_VALUE: [&str; 11] = [
     "hints",
     "stages",
 ];
-const FLAGS: [&str; 4] = ["no-sandbox", "dry-run", "free-hints", "yes"];
+const FLAGS: [&str; 5] = ["no-sandbox", "dry-run", "free-hints", "designs", "yes"];
 
 pub enum Command {
     Help(&'static str),
@@ -127,6 +128,7 @@ pub struct Handout {
     pub stages: Option<StageSet>,
     pub hints: u8,
     pub free_hints: bool,
+    pub designs: bool,
     pub yes: bool,
 }
 
@@ -321,6 +323,7 @@ impl Line {
             stages,
             hints: hints.unwrap_or(3),
             free_hints: self.take("free-hints").is_some(),
+            designs: self.take("designs").is_some(),
             yes: self.take("yes").is_some(),
         })
     }

@@ -1,8 +1,9 @@
 //! `cargo lab course handout`: students work with the copy as with the workbook, and the reference is not in it.
 
-use crate::support::Copy;
+use crate::support::{Copy, Said};
+use lab_core::workbook::{Workbook, standing};
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Writes the toy lab as students get it into the folder `to` beside the workbook.
 fn hand_out(copy: &Copy, to: &str, options: &str) -> Copy {
@@ -233,4 +234,99 @@ fn a_hand_written_comparison_is_treated_alike_in_the_handout_and_by_the_grader()
     student.lab("test toy 1").ends_with(0);
     class.hand_in("ann/src/lib.rs", &student.read("labs/toy/src/lib.rs"));
     class.grade("--no-sandbox").has("ann  27 of 30 points");
+}
+
+#[test]
+fn text_about_a_reference_is_withheld_unless_the_instructor_asks_for_it() {
+    let copy = Copy::of_the_workbook("handout_designs");
+    let page = "# Sums\n\nThe task.\n\n<details><summary>Our solution</summary>It folds.</details>\n\n<!-- design -->\n\n\
+                ## Two designs\n\n<!-- /design -->\n\nTry it<!-- reference --> beside ours<!-- /reference -->:\n\n\
+                ```sh\ncargo lab test nasty\ncargo lab solution toy    # the reference\n```\n";
+    copy.write("book/src/sums.md", page);
+    copy.write("book/src/teaching.md", "# For instructors\n");
+    for (options, has_designs) in [("", false), ("--designs", true)] {
+        let student = hand_out(&copy, "handout_designs_out", options);
+        let left = student.read("book/src/sums.md");
+        for design in ["It folds.", "Two designs"] {
+            assert_eq!(left.contains(design), has_designs, "{left}");
+        }
+        for words in ["The task.", "Try it:", "does not have: `nasty`"] {
+            assert!(left.contains(words), "{left}");
+        }
+        assert!(!left.contains("cargo lab solution"), "{left}");
+        assert!(!student.path("book/src/teaching.md").exists());
+    }
+}
+
+#[test]
+fn a_readme_names_own_tests_only_if_the_lab_has_them() {
+    let copy = Copy::of_the_workbook("handout_readme");
+    for (lab, has_own_tests) in [("toy", true), ("nasty", false)] {
+        let root = copy.root.with_file_name(format!("handout_readme_{lab}"));
+        let _ = fs::remove_dir_all(&root);
+        copy.lab(&format!("course handout ../handout_readme_{lab} {lab}"))
+            .ends_with(0);
+        let student = Copy { root };
+        for readme in ["README.md", &format!("labs/{lab}/README.md")] {
+            let text = student.read(readme);
+            assert_eq!(text.contains("tests/mine.rs"), has_own_tests, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_student_runs_the_benchmark_without_the_reference() {
+    let copy = Copy::of_the_workbook("handout_bench");
+    copy.lab("bench toy").ends_with(2).has("has no benchmark");
+    let manifest = r#"
+        package = { name = "lab-bench", edition = "2024" }
+        bench = [{ name = "toy", path = "toy/main.rs", harness = false }]
+        [features]
+        toy-yours = ["dep:yours"]
+        toy-reference = ["dep:reference"]
+        [dependencies]
+        yours = { package = "toy-lab", path = "../../graded/toy", optional = true }
+        reference = { package = "toy-solution", path = "../../../solutions/toy", optional = true }
+    "#;
+    copy.write("tests/bench/labs/Cargo.toml", manifest);
+    let main = r#"fn main() { println!("sum {}", yours::sum(&[2, 3])); }"#;
+    copy.write("tests/bench/labs/toy/main.rs", main);
+    copy.write("tests/bench/labs/toy/faster.rs", "// Another solution.");
+    let members = "\nmembers = [\"tests/bench/labs\", ";
+    copy.edit("Cargo.toml", "\nmembers = [", members);
+    let student = hand_out(&copy, "handout_bench_out", "");
+    assert!(!student.path("tests/bench/labs/toy/faster.rs").exists());
+    let solved = copy.read("solutions/toy/src/lib.rs");
+    student.write("labs/toy/src/lib.rs", &solved);
+    student.lab("bench toy").ends_with(0).has("sum 5");
+    fs::remove_file(student.path("tests/bench/labs/Cargo.toml")).unwrap();
+    student
+        .lab("bench toy")
+        .ends_with(3)
+        .has("tests/bench/labs/Cargo.toml");
+}
+
+#[test]
+fn the_real_chapters_have_their_first_hint_and_no_design() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let workbook = Workbook::at(root.clone()).unwrap();
+    let labs = Vec::from_iter(workbook.labs.iter().map(|lab| lab.name.as_str()));
+    let to = std::env::temp_dir().join(format!("real-handout-{}", std::process::id()));
+    let mut command = Copy { root }.command("course handout --yes --hints 1");
+    Said::of(command.arg(&to).args(labs).output().unwrap()).ends_with(0);
+    let student = Copy { root: to };
+    let designs = ["Two designs", "<summary>Our solution", "Another shop"];
+    for lab in &workbook.labs {
+        for stage in &lab.stages {
+            let name = standing::page(lab, stage);
+            let page = student.read(&name);
+            let compact = |text: &str| String::from_iter(text.split_whitespace());
+            let hint = format!("First hint</summary>{}</details>", stage.hints()[0]);
+            assert!(compact(&page).contains(&compact(&hint)), "{name}");
+            assert!(!designs.iter().any(|it| page.contains(it)), "{name}");
+        }
+    }
+    let design = student.read("book/src/capstone/design.md");
+    assert!(!design.contains("outbox"), "{design}");
+    fs::remove_dir_all(student.root).unwrap();
 }

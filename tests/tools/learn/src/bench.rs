@@ -4,14 +4,14 @@ use crate::args;
 use crate::real::has_feature;
 use lab::error::{Error, GOOD};
 use lab_core::build::cargo;
-use lab_core::workbook::Workbook;
+use lab_core::workbook::{Workbook, checksums};
 use std::fs;
 
 const MANIFEST: &str = "tests/bench/labs/Cargo.toml";
 
 pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let name = &workbook.lab(&args.lab)?.name;
-    let manifest = fs::read_to_string(workbook.root.join(MANIFEST)).unwrap_or_default();
+    let manifest = manifest(workbook)?;
     let features = features(&manifest, name);
     if features.is_empty() {
         let names = workbook.labs.iter().map(|lab| lab.name.as_str());
@@ -19,7 +19,7 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
             .filter(|lab| has_feature(&manifest, &format!("{lab}-yours")))
             .collect();
         return Err(Error::Usage(format!(
-            "`{name}` has no benchmark, because its speed does not depend on your code. Labs with a benchmark: {}",
+            "`{name}` has no benchmark of single functions. Labs in this workbook that have one: {}",
             if others.is_empty() {
                 "none".into()
             } else {
@@ -46,6 +46,15 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
         Some(_) => Err(Error::Environment(
             "the benchmark did not compile, or has stopped early; the reason stands above".into(),
         )),
+    }
+}
+
+/// The manifest of the benchmarks. It is empty in a workbook that was released without one, because none of its labs has a benchmark.
+fn manifest(workbook: &Workbook) -> Result<String, Error> {
+    let path = workbook.root.join(MANIFEST);
+    match path.exists() || checksums::listed(&workbook.root)?.contains_key(MANIFEST) {
+        true => fs::read_to_string(&path).map_err(Error::file("read", &path)),
+        false => Ok(String::new()),
     }
 }
 

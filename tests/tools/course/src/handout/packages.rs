@@ -1,6 +1,6 @@
 //! Rewrites the manifests of a handout. A package, feature or target that needs a removed package is removed too.
 
-use super::profiles;
+use super::{bench, profiles};
 use lab::error::Error;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -140,6 +140,9 @@ impl Packages {
 
     /// Writes the manifests into the copy at `root`, without the packages whose folder is `gone`.
     pub fn write(&mut self, root: &Path, gone: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
+        if let Some(manifest) = self.0.get_mut(Path::new(bench::FOLDER)) {
+            bench::measure_own_code(manifest, gone);
+        }
         self.use_own_labs(gone);
         let mut removed: BTreeSet<PathBuf> = BTreeSet::new();
         loop {
@@ -252,12 +255,14 @@ fn without(folder: &Path, table: &mut Table, removed: &BTreeSet<PathBuf>) -> boo
 }
 
 /// Removes the features that need a removed dependency, and returns their names. A removed default feature is replaced by its
-/// remaining parts.
+/// remaining parts, which also stand in for it where another feature asks for it.
 fn without_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<String> {
     let mut removed = BTreeSet::new();
     let Some(Value::Table(features)) = table.get_mut("features") else {
         return removed;
     };
+    let defaults = features.get("default").and_then(Value::as_array);
+    let defaults = defaults.cloned().unwrap_or_default();
     loop {
         let needs = |item: &Value| {
             let item = item.as_str().unwrap_or_default();
@@ -294,6 +299,10 @@ fn without_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<Strin
                 .cloned()
                 .collect();
             items.splice(at..=at, new);
+        }
+        if defaults.contains(&broken.as_str().into()) {
+            let others = features.iter_mut().filter_map(|(_, it)| it.as_array_mut());
+            others.for_each(|items| items.retain(|item| item.as_str() != Some(&broken)));
         }
         removed.insert(broken);
     }

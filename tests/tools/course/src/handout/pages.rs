@@ -1,7 +1,7 @@
 //! Adapts the pages of a handout, so that every included file exists and no link leads to a missing page.
 
 use super::packages::joined;
-use super::{put, read, without_diff};
+use super::{bench, put, read, without_diff};
 use lab::error::Error;
 use lab_core::workbook::checksums;
 use std::fs;
@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 
 /// Adapts the pages of the copy at `to`, which come from the workbook at `from`.
 pub fn adapt(from: &Path, to: &Path) -> Result<(), Error> {
-    let mut pages = checksums::files_below(&["book/src", "tests"].map(|place| to.join(place)))?;
+    let mut pages =
+        checksums::files_below(&["book/src", "labs", "tests"].map(|place| to.join(place)))?;
     pages.retain(|page| page.extension().is_some_and(|ending| ending == "md"));
     // Included files are copied first, because another page may link to one of them.
     let mut open = pages.clone();
@@ -43,7 +44,7 @@ pub fn adapt(from: &Path, to: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// The files of the workbook that a page includes, and the traces that it plays.
+/// The files of the workbook that a page includes, the traces that it plays, and the measurements that it runs.
 fn shown(page: &Path, text: &str) -> Vec<PathBuf> {
     let folder = page.parent().unwrap_or(page);
     let included = includes(text).map(|one| {
@@ -53,7 +54,14 @@ fn shown(page: &Path, text: &str) -> Vec<PathBuf> {
     let traces = Path::new("book/src/assets/traces");
     let played =
         between(text, "data-trace=\"", "\"").map(|name| traces.join(format!("{name}.json")));
-    included.chain(played).collect()
+    let measured = [("--example ", "examples"), ("--bench ", "benches")].map(|(option, folder)| {
+        let is_end = |letter: char| letter == '`' || letter.is_whitespace();
+        let names = text.split(option).skip(1);
+        let names = names.filter_map(move |rest| rest.split(is_end).next());
+        names.map(move |name| Path::new(bench::FOLDER).join(format!("{folder}/{name}.rs")))
+    });
+    let measured = measured.into_iter().flatten();
+    included.chain(played).chain(measured).collect()
 }
 
 /// What stands between each `start` and the next `end`.

@@ -2,8 +2,10 @@
 
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
+use std::path::Path;
 
-pub fn text(labs: &[&Lab], stages: Option<&StageSet>) -> String {
+/// The README of the handout at `root`.
+pub fn text(root: &Path, labs: &[&Lab], stages: Option<&StageSet>) -> String {
     let first = labs.first().map_or("lock", |lab| lab.name.as_str());
     let rows: String = labs
         .iter()
@@ -16,6 +18,13 @@ pub fn text(labs: &[&Lab], stages: Option<&StageSet>) -> String {
 shows its points. The other stages earn no points, but a stage may need the code of earlier ones.\n\n"
         )
     });
+    let own_tests = format!("labs/{first}/tests/mine.rs");
+    let own_tests = match root.join(&own_tests).is_file() {
+        true => format!(
+            "\nYour own tests are in `{own_tests}`. They are tried when your instructor grades them."
+        ),
+        false => String::new(),
+    };
     format!(
         "# Distributed systems patterns: a workbook in Rust
 
@@ -40,8 +49,8 @@ The first start downloads the crates that the workbook is built with and compile
 
 ## Hand in
 
-{assignment}You write your code in `labs/{first}/src`, and your own tests in `labs/{first}/tests/mine.rs`. Hand in the folder `labs/{first}`, unless your
-instructor asks for something else. Your own tests are tried when your instructor grades them.
+{assignment}You write your code in `labs/{first}/src`. Hand in the folder `labs/{first}`, unless your
+instructor asks for something else.{own_tests}
 
 ## Take a new copy
 

@@ -12,6 +12,7 @@ fn what_needs_a_removed_package_goes_with_it() {
             all = ["one", "plain"]
             one = ["dep:a"]
             plain = []
+            client = ["all", "plain"]
             [[test]]
             name = "clients"
             required-features = ["all"]
@@ -21,7 +22,7 @@ fn what_needs_a_removed_package_goes_with_it() {
     assert!(without(Path::new("tests/real"), &mut table, &removed));
     assert_eq!(
         table["features"].to_string(),
-        "{ default = [\"plain\"], plain = [] }"
+        "{ client = [\"plain\"], default = [\"plain\"], plain = [] }"
     );
     assert_eq!(table["test"].as_array().unwrap().len(), 0);
     let mut needs: Table = "[dependencies]\na = { path = \"../gone\" }"

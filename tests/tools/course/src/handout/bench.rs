@@ -1,0 +1,51 @@
+//! The benchmarks in a handout: those of its labs, which measure the student's code.
+
+use super::packages::joined;
+use std::collections::BTreeSet;
+use std::path::Path;
+use toml::{Table, Value};
+
+/// The package with the measurements of the book's pages.
+pub const FOLDER: &str = "tests/bench";
+
+/// The package of `cargo lab bench`, with a folder for each lab.
+const OF_LABS: &str = "tests/bench/labs";
+
+/// Whether students get this file below [`FOLDER`]. `pages` adds the measurements that their pages name.
+pub fn has(root: &Path, labs: &BTreeSet<String>, path: &Path) -> bool {
+    let Ok(inside) = path.strip_prefix(OF_LABS) else {
+        let shared = ["Cargo.toml", "src", "examples/shared"];
+        let is_in = |part: &&str| path.starts_with(Path::new(FOLDER).join(part));
+        return shared.iter().any(is_in);
+    };
+    // Cargo refuses a package without a target.
+    let has_benchmark = |lab: &String| root.join(OF_LABS).join(lab).is_dir();
+    let is_shared = inside.iter().count() == 1 && labs.iter().any(has_benchmark);
+    let is_of = |lab: &String| {
+        let folder = Path::new(lab);
+        inside == folder.join("main.rs") || inside == folder.join("cases.rs")
+    };
+    is_shared || labs.iter().any(is_of)
+}
+
+/// Changes the manifest of [`FOLDER`]: it loses the packages that are `gone`, and the feature `mine` is its default.
+pub fn measure_own_code(manifest: &mut Table, gone: &dyn Fn(&Path) -> bool) {
+    let mut lost = Vec::new();
+    for kind in ["dependencies", "dev-dependencies"] {
+        let Some(Value::Table(dependencies)) = manifest.get_mut(kind) else {
+            continue;
+        };
+        dependencies.retain(|name, dependency| {
+            let path = dependency.get("path").and_then(Value::as_str);
+            let is_gone = path.is_some_and(|path| gone(&joined(Path::new(FOLDER), path)));
+            lost.extend(is_gone.then(|| Value::from(format!("dep:{name}"))));
+            !is_gone
+        });
+    }
+    if let Some(Value::Table(features)) = manifest.get_mut("features")
+        && let Some(Value::Array(mine)) = features.get_mut("mine")
+    {
+        mine.retain(|part| !lost.contains(part));
+        features.insert("default".into(), vec!["mine"].into());
+    }
+}
