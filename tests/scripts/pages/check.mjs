@@ -19,6 +19,7 @@ const PLACEHOLDERS = [
   [/\[?\bLAB\b\]?|<lab>/g, 'lock'],
   [/\bTEST\b/g, 'no_bad_write_under_any_pause'],
   [/\bFILE\b/g, 'schedule.json'],
+  [/(?<=cargo lab )…/g, 'list'],
 ];
 
 /** A word of a command or of inline code is a path if it has this form. */

@@ -27,7 +27,7 @@ is_absent() { for word in "$@"; do [[ " $ABSENT " == *" ${word%-lab} "* ]] && re
 judge() {
   local said ended=0 reached=$SCRATCH/reached-$BASHPID-$((++count))
   said=$(REACHED=$reached system timeout 120 sh -c 'COMMAND=$$ exec "$@"' - "${@:2}" 2>&1 </dev/null) || ended=$?
-  [[ -e $reached || $ended -eq 0 || -n $1 && $said == *"$1"* ]] && [[ $said != *"is ignored"* && $said != *"ignores --"* ]] && return
+  [[ -e $reached || $ended -eq 0 || -n $1 && $said == *"$1"* ]] && [[ $said != *"no effect here and is ignored"* && $said != *"\` ignores --"* ]] && return
   fail "\`${*:3}\` ends with $ended: $(system tail -n 5 <<<"$said")"
 }
 count=0
