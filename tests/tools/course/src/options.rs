@@ -63,6 +63,7 @@ Writes the workbook for students into a new folder: these labs, without referenc
   --stages 1-3        the assignment is only these stages of one lab
   --hints N           how many of a stage's three hints students get (default: 3)
   --free-hints        hints cost no points
+  --designs           keep the book's descriptions of the reference solutions
   --yes               include the references that the capstone runs on, without asking
 
 exit     0 done   2 usage   3 environment
@@ -91,7 +92,14 @@ const WITH_VALUE: [&str; 11] = [
     "hints",
     "stages",
 ];
-const FLAGS: [&str; 5] = ["no-sandbox", "dry-run", "in-handout", "free-hints", "yes"];
+const FLAGS: [&str; 6] = [
+    "no-sandbox",
+    "dry-run",
+    "in-handout",
+    "free-hints",
+    "designs",
+    "yes",
+];
 
 pub enum Command {
     Help(&'static str),
@@ -129,6 +137,7 @@ pub struct Handout {
     pub stages: Option<StageSet>,
     pub hints: u8,
     pub free_hints: bool,
+    pub designs: bool,
     pub yes: bool,
 }
 
@@ -324,6 +333,7 @@ impl Line {
             stages,
             hints: hints.unwrap_or(3),
             free_hints: self.take("free-hints").is_some(),
+            designs: self.take("designs").is_some(),
             yes: self.take("yes").is_some(),
         })
     }
