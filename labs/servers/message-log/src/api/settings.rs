@@ -2,6 +2,7 @@
 
 use super::topics::{Why, missing};
 use super::{Answered, Request, text};
+use crate::cluster::Topic;
 use crate::logs::Settings;
 use kafka_protocol::ResponseError::{InvalidConfig, InvalidRequest};
 use kafka_protocol::messages::create_topics_request::CreatableTopicConfig;
@@ -71,7 +72,7 @@ pub async fn describe(
         match topic {
             Ok(topic) => {
                 let keys = resource.configuration_keys.unwrap_or_default();
-                let all = all(&topic.settings, asked.include_synonyms);
+                let all = all(topic, asked.include_synonyms);
                 let named = all.filter(|config| keys.is_empty() || keys.contains(&config.name));
                 answer.with_configs(named.collect())
             }
@@ -83,12 +84,17 @@ pub async fn describe(
     Ok(DescribeConfigsResponse::default().with_results(results.collect()))
 }
 
-/// All settings of a topic, with their values.
-fn all(settings: &Settings, synonyms: bool) -> impl Iterator<Item = DescribeConfigsResourceResult> {
+/// All settings of a topic, with the values that are in effect. These can be smaller than the ones that were asked for.
+fn all(topic: &Topic, synonyms: bool) -> impl Iterator<Item = DescribeConfigsResourceResult> {
+    let settings = &topic.settings;
     let retention = settings.retention.map(|kept| kept.as_millis().to_string());
     let bytes = settings.retention_bytes.map(|kept| kept.to_string());
-    let segment = settings.segment_bytes.map(|size| size.to_string());
-    let insync = settings.min_insync.map(|least| least.to_string());
+    let segment = settings
+        .segment_bytes
+        .map(|_| settings.segment().to_string());
+    let insync = settings
+        .min_insync
+        .map(|least| least.min(topic.replication).to_string());
     let all = [
         ("cleanup.policy", None, "delete".to_string()),
         ("compression.type", None, "producer".to_string()),

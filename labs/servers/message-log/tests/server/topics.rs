@@ -135,10 +135,17 @@ fn settings_are_chosen_at_the_beginning_and_can_be_read() {
             let why = create(&mut client, 1, &[setting]).await;
             assert_eq!(why, ResponseError::InvalidConfig.code(), "{setting:?}");
         }
-        let settings = [("retention.ms", "60000"), ("retention.bytes", "-1")];
-        assert_eq!(create(&mut client, 1, &settings).await, 0);
+        // Each setting, the value that is asked for, and the value that is in effect.
+        let settings = [
+            ("min.insync.replicas", "2", "1"),
+            ("retention.ms", "60000", "60000"),
+            ("retention.bytes", "-1", "-1"),
+            ("segment.bytes", "1073741824", "33554432"),
+        ];
+        let asked = settings.map(|(name, asked, _)| (name, asked));
+        assert_eq!(create(&mut client, 1, &asked).await, 0);
         let name = StrBytes::from_static_str("orders");
-        let keys = ["retention.ms", "retention.bytes"].map(StrBytes::from_static_str);
+        let keys = settings.map(|(name, ..)| StrBytes::from_static_str(name));
         let resource = DescribeConfigsResource::default()
             .with_resource_type(2)
             .with_resource_name(name)
@@ -148,7 +155,7 @@ fn settings_are_chosen_at_the_beginning_and_can_be_read() {
             client.call(ApiKey::DescribeConfigs, 1, &request).await;
         let configs = answer.results[0].configs.iter();
         let found: Vec<_> = configs.map(|c| (c.name.as_str(), c.value.as_deref())).collect();
-        assert_eq!(found, [("retention.ms", Some("60000")), ("retention.bytes", Some("-1"))]);
+        assert_eq!(found, settings.map(|(name, _, in_effect)| (name, Some(in_effect))));
     });
 }
 

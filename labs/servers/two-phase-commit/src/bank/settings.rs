@@ -37,6 +37,9 @@ const OTHERS: [(&str, &str, bool); 11] = [
     ("transaction_read_only", "off", false),
 ];
 
+/// A client may set these, but the server cannot follow them. So they keep their values, which are the ones in effect.
+const IGNORED: [&str; 2] = ["client_min_messages", "synchronous_commit"];
+
 /// The settings of a session.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
@@ -118,9 +121,12 @@ impl Settings {
                 Report::error("22023", message)
             })?;
         }
-        if can_change && local {
+        if !can_change || IGNORED.contains(&name) {
+            return Ok(());
+        }
+        if local {
             self.local.insert(name, value.into());
-        } else if can_change {
+        } else {
             self.local.remove(name);
             self.session.insert(name, value.into());
         }

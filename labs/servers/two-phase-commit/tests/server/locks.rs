@@ -9,6 +9,26 @@ use tx_server::bank::{BankConfig, Server};
 use tx_server::wire::{Opening, Request};
 
 #[test]
+fn a_setting_shows_the_value_that_is_in_effect() {
+    paused(async {
+        let server = server();
+        let mut client = connect(&server).await;
+        for (name, asked, in_effect) in [
+            ("lock_timeout", "2s", "2s"),
+            ("synchronous_commit", "off", "on"),
+            ("client_min_messages", "error", "notice"),
+        ] {
+            assert_eq!(
+                client.ask(&format!("set {name} = '{asked}'")).await,
+                "SET | idle"
+            );
+            let shown = client.ask(&format!("show {name}")).await;
+            assert!(shown.contains(&format!("({in_effect})")), "{shown}");
+        }
+    });
+}
+
+#[test]
 fn a_statement_waits_for_a_locked_account() {
     paused(async {
         let server = server();
