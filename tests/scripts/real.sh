@@ -4,10 +4,11 @@
 #   real.sh [LAB…]             every check of these labs, or of all
 #   real.sh --write [LAB…]     the same, and records each lab whose checks all held in tests/real/recorded.txt
 #   real.sh --recorded [LAB…]  a server whose inputs are as recorded meets one real client; all others get every check
+#   real.sh --inputs LAB…      lists the files that are inputs of these labs' servers
 set -uo pipefail
 cd "$(dirname "$0")/../.." || exit 1
 mode=all record=tests/real/recorded.txt status=0
-case ${1-} in --write | --recorded) mode=${1#--} && shift ;; esac
+case ${1-} in --write | --recorded | --inputs) mode=${1#--} && shift ;; esac
 labs=${*:-$(bash tests/scripts/labs.sh)} || exit 1
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
@@ -36,18 +37,33 @@ run() { # NAME COMMAND…: a check of the lab $lab
 real() { cargo run --locked --quiet -p real --features "$features" -- "$@"; }
 has_server() { [ -d "labs/servers/$1" ]; }
 
-# A hash of everything that the checks of a server depend on: its sources and tests, its core, the checks, and the crates' versions.
+tree() { cargo tree --locked --quiet --prefix none --format '{p}' "$@"; }
+
+# The files that the checks of a server depend on: each package of the workbook that cargo builds for the server, its core or its
+# exercise, and what configures the build. Of the checks' own package, only the modules of other labs are left out.
+input_files() { # LAB
+  local -A module=([hash-ring]=ring [message-log]=log [two-phase-commit]=tx [capstone]=shop)
+  local packages other paths=(Cargo.toml .cargo/config.toml rust-toolchain.toml ':(glob)labs/servers/*.rs' tests/scripts/real.sh)
+  packages=$(tree -p "$1-server" -p "$1-solution" --all-features && tree -p real --no-default-features --features "$1") || return
+  mapfile -t -O ${#paths[@]} paths < <(sed -n 's|^[^(]*(\(/.*\))$|\1|p' <<<"$packages")
+  for other in $(bash tests/scripts/labs.sh); do
+    [ "$other" = "$1" ] || paths+=(":!tests/real/src/${module[$other]:-$other}"{/,.rs})
+  done
+  git ls-files --cached --others --exclude-standard -- "${paths[@]}" ':!*/README.md' ":!$record" | LC_ALL=C sort -u
+}
+
+# A hash of these files, and of the versions of all other crates.
 inputs() { # LAB
-  local -A module=([hash-ring]=ring [message-log]=log [two-phase-commit]=tx)
-  local own=${module[$1]:-$1} shared=(labs/node labs/servers/transcript.rs tests/real/{clients,examples,tests} rust-toolchain.toml)
-  shared+=(tests/real/src/{block_on,draw,main,measure,outcome,recording,servers,tools}.rs tests/scripts/real.sh)
-  [ "$1" != cache ] || shared+=(solutions/hash-ring/src)
   {
-    git ls-files -z --cached --others --exclude-standard -- "labs/servers/$1" "solutions/$1/src" "tests/real/src/$own"{,.rs} \
-      "${shared[@]}" ':!*/README.md' | LC_ALL=C sort -zu | xargs -0 sha256sum
-    cargo tree --locked --quiet -p "$1-server" -p real --all-features --prefix none --no-dedupe | grep -v '(/' | LC_ALL=C sort -u
+    input_files "$1" | tr '\n' '\0' | xargs -0 sha256sum &&
+      tree -p "$1-server" -p real --all-features --no-dedupe | grep -v '(/' | LC_ALL=C sort -u
   } | sha256sum | cut -c 1-16
 }
+
+if [ "$mode" = inputs ]; then
+  for lab in $labs; do input_files "$lab" || exit 1; done
+  exit
+fi
 
 one_client() {
   local -A client=([lock]="clients redis-cli" [cache]="cache memccapable" [hash-ring]="hash-ring python-consul"
@@ -67,7 +83,7 @@ every_check() {
     run "the shop's page" bash tests/scripts/shop.sh --features "$features"
     return
   fi
-  run "the exercise" real "$lab" --solution
+  run "the exercise" real "$lab" --solution --yes
   has_server "$lab" || return
   [ "$lab" = raft ] || run "the exercise on our server" real "$lab" --solution --ours
   if [ "$lab" = lock ]; then run "clients and kills" real clients; else run "clients and kills" real "$lab" checks; fi

@@ -60,3 +60,43 @@ fn an_exercise_builds_its_lab_and_nothing_else() {
         assert_eq!(built.contains("tonic"), lab == "raft", "{lab}");
     }
 }
+
+/// A change of such a file must not let `real.sh --recorded` skip the server's checks.
+#[test]
+fn a_servers_record_covers_the_packages_that_it_is_built_from() {
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/real.sh");
+    for (lab, input, other) in [
+        (
+            "message-log",
+            "solutions/raft/src/lib.rs",
+            "tests/real/src/tx.rs",
+        ),
+        (
+            "lock",
+            "tests/sim/src/lib.rs",
+            "tests/real/src/shop/wire.rs",
+        ),
+        (
+            "cache",
+            "solutions/hash-ring/src/lib.rs",
+            "solutions/raft/src/lib.rs",
+        ),
+    ] {
+        let mut list = Command::new("bash");
+        let output = list
+            .args([script, "--inputs", lab])
+            .output()
+            .expect("bash starts");
+        assert!(
+            output.status.success(),
+            "{}",
+            String::from_utf8_lossy(&output.stderr)
+        );
+        let files = String::from_utf8_lossy(&output.stdout);
+        let has = |file| files.lines().any(|line| line == file);
+        assert!(
+            has(input) && has("tests/real/Cargo.toml") && !has(other),
+            "{lab}: {files}"
+        );
+    }
+}
