@@ -45,7 +45,11 @@ pub fn run(words: &[String]) -> ExitCode {
         Some((&"member", setup)) => member(setup),
         _ if words.iter().all(flag) => {
             let (solution, ours) = (words.contains(&"--solution"), words.contains(&"--ours"));
-            run_all([("exercise", || exercise::run(Options { solution, ours }))])
+            let exercise = || {
+                let ours = ours || kafka::is_refused()?;
+                exercise::run(Options { solution, ours })
+            };
+            run_all([("exercise", exercise)])
         }
         _ => checks::run(&words),
     }

@@ -33,6 +33,8 @@
 //! cargo run -p real --example first_contact_two_phase_commit  thirty lines: money between two databases
 //! ```
 //!
+//! An exercise asks before it downloads Kafka or builds Consul, and `--yes` agrees. The checks get what they need without asking.
+//!
 //! Exit codes: 0 it showed what it should, 1 it did not, 2 usage, 3 something that it needs is not
 //! here; it says what, and how to get it. What was not run is never counted as passed.
 //!
@@ -49,9 +51,11 @@
 mod block_on;
 #[cfg(feature = "cache")]
 mod cache;
+mod consent;
 mod draw;
 #[cfg(feature = "lock")]
 mod lock;
+mod locked;
 #[cfg(feature = "message-log")]
 mod log;
 mod measure;
@@ -89,7 +93,8 @@ const USAGE: &str = "usage: real rpc [--solution] \
                      | capstone [OPTION…|checks|NAME…] | shop [OPTION…]";
 
 fn main() -> ExitCode {
-    let words: Vec<String> = std::env::args().skip(1).collect();
+    let mut words: Vec<String> = std::env::args().skip(1).collect();
+    consent::take_option(&mut words);
     let (first, rest) = match words.split_first() {
         Some((first, rest)) => (first.as_str(), rest),
         None => ("", &[][..]),

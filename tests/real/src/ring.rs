@@ -41,5 +41,9 @@ pub fn run(words: &[String]) -> ExitCode {
     }
     let solution = words.iter().any(|word| *word != "--ours");
     let ours = words.contains(&"--ours");
-    run_all([("exercise", || exercise::run(Options { solution, ours }))])
+    let exercise = || {
+        let ours = ours || registry::is_refused()?;
+        exercise::run(Options { solution, ours })
+    };
+    run_all([("exercise", exercise)])
 }

@@ -1,12 +1,13 @@
 //! Servers as processes of their own, killed when they are dropped.
 
+use crate::locked::locked;
 use crate::outcome::{Outcome, fail};
 use std::ffi::{OsStr, OsString};
 use std::io::{BufRead, BufReader};
 use std::net::{TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 /// How to get Redis.
@@ -167,7 +168,7 @@ pub fn built_with(
     build: Build,
 ) -> Result<PathBuf, Outcome> {
     static BUILT: Mutex<Vec<(&str, Build, PathBuf)>> = Mutex::new(Vec::new());
-    let mut built = BUILT.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut built = locked(&BUILT);
     if let Some((.., path)) = built.iter().find(|(n, b, _)| *n == bin && *b == build) {
         return Ok(path.clone());
     }
@@ -269,7 +270,7 @@ fn executable(line: &str) -> Option<PathBuf> {
 /// A port that nobody listens on, and that was not given out before.
 pub fn free_port() -> std::io::Result<u16> {
     static GIVEN: Mutex<Vec<u16>> = Mutex::new(Vec::new());
-    let mut given = GIVEN.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut given = locked(&GIVEN);
     loop {
         let port = TcpListener::bind("127.0.0.1:0")?.local_addr()?.port();
         if !given.contains(&port) {

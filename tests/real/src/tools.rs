@@ -42,6 +42,12 @@ pub fn tool(command: &mut Command, get: &str) -> Result<Output, Outcome> {
     }
 }
 
+/// Whether a program is installed, and succeeds with this argument.
+pub fn runs(program: &str, argument: &str) -> bool {
+    let output = Command::new(program).arg(argument).output();
+    output.is_ok_and(|output| output.status.success())
+}
+
 /// The last lines of what a tool printed.
 pub fn text(bytes: &[u8]) -> String {
     let text = String::from_utf8_lossy(bytes);

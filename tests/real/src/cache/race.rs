@@ -7,10 +7,11 @@ use super::lab;
 use super::solution;
 use crate::block_on::block_on;
 use crate::draw::Draw;
+use crate::locked::locked;
 use crate::outcome::{Checked, Outcome, ensure, fail};
 use crate::servers::{Build, memcached};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::TcpStream;
@@ -57,7 +58,7 @@ struct State {
 
 impl Row {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.state)
     }
 
     /// What stands in it. That was so when the question came; the answer takes its time.

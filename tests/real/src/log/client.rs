@@ -8,6 +8,8 @@ use tokio::net::TcpStream;
 
 /// The name by which brokers know this client.
 const NAME: &str = "workbook";
+/// The longest answer. The first bytes of another protocol's answer look like a far greater length.
+const MAX_ANSWER: usize = 128 << 20;
 
 /// A connection to a broker, opened with the first request.
 pub struct Client {
@@ -28,9 +30,8 @@ impl Client {
 
     /// Sends a request in a version without tagged fields, and returns the answer.
     pub async fn ask<R: Request>(&mut self, version: i16, request: &R) -> io::Result<R::Response> {
-        let answer = self.try_ask(version, request).await?;
-        answer
-            .ok_or_else(|| io::Error::other(format!("{} has closed the connection", self.address)))
+        let answer = self.send(version, request).await?;
+        answer.map_err(|why| io::Error::other(format!("no answer from {}: {why}", self.address)))
     }
 
     /// The same; `None` if the answer is lost because the connection has ended. The next request opens another one.
@@ -39,6 +40,15 @@ impl Client {
         version: i16,
         request: &R,
     ) -> io::Result<Option<R::Response>> {
+        Ok(self.send(version, request).await?.ok())
+    }
+
+    /// The inner error says why the answer is lost.
+    async fn send<R: Request>(
+        &mut self,
+        version: i16,
+        request: &R,
+    ) -> io::Result<io::Result<R::Response>> {
         self.sent += 1;
         let mut frame = BytesMut::new();
         frame.put_i32(0);
@@ -52,15 +62,18 @@ impl Client {
             .map_err(io::Error::other)?;
         let length = frame.len() as i32 - 4;
         frame[..4].copy_from_slice(&length.to_be_bytes());
-        let Ok(mut answer) = self.exchange(&frame).await else {
-            self.stream = None;
-            return Ok(None);
+        let mut answer = match self.exchange(&frame).await {
+            Ok(answer) => answer,
+            Err(why) => {
+                self.stream = None;
+                return Ok(Err(why));
+            }
         };
         if answer.len() < 4 || answer.get_i32() != self.sent {
             return Err(io::Error::other("the broker has answered another request"));
         }
         let answer = R::Response::decode(&mut answer, version);
-        answer.map(Some).map_err(io::Error::other)
+        answer.map(Ok).map_err(io::Error::other)
     }
 
     async fn exchange(&mut self, frame: &[u8]) -> io::Result<Bytes> {
@@ -71,8 +84,11 @@ impl Client {
         stream.set_nodelay(true)?;
         let stream = self.stream.insert(stream);
         stream.write_all(frame).await?;
-        let length = stream.read_i32().await?;
-        let mut answer = vec![0; usize::try_from(length).map_err(io::Error::other)?];
+        let length = stream.read_u32().await? as usize;
+        if length > MAX_ANSWER {
+            return Err(io::Error::other("it does not speak Kafka's protocol"));
+        }
+        let mut answer = vec![0; length];
         stream.read_exact(&mut answer).await?;
         Ok(answer.into())
     }

@@ -1,8 +1,9 @@
 //! A real Kafka 4.1. Maven fetches it once, and it runs as one process that is broker and controller (KRaft).
 
+use crate::consent::refuses;
 use crate::outcome::{Outcome, fail};
 use crate::servers::{Folder, free_port};
-use crate::tools::{folder, text, tool};
+use crate::tools::{folder, runs, text, tool};
 use std::fs::{self, File};
 use std::net::TcpStream;
 use std::path::{Path, PathBuf};
@@ -114,13 +115,23 @@ pub fn java(class: &str) -> Result<Command, Outcome> {
     Ok(command)
 }
 
+/// Whether Kafka would have to be downloaded first, and the user refuses that.
+pub fn is_refused() -> Result<bool, Outcome> {
+    let is_there = has_kafka(&folder("kafka-server")?.join("jars"));
+    let work = "download it with Maven (54 MB)";
+    Ok(!is_there && runs("mvn", "--version") && refuses("Kafka", work, "log-server"))
+}
+
+/// The project's file is among the jars, so a folder of another version is recognised.
+fn has_kafka(jars: &Path) -> bool {
+    fs::read_to_string(jars.join("pom.xml")).is_ok_and(|pom| pom == POM)
+}
+
 /// The folder with Kafka's jars. Maven fetches them once.
 pub fn jars() -> Result<PathBuf, Outcome> {
     let place = folder("kafka-server")?;
     let jars = place.join("jars");
-    // The file is in the folder, so a whole folder of another version is recognised.
-    let there = || fs::read_to_string(jars.join("pom.xml")).is_ok_and(|pom| pom == POM);
-    if there() {
+    if has_kafka(&jars) {
         return Ok(jars);
     }
     println!("fetching Kafka with Maven, once: 54 MB");
@@ -134,7 +145,7 @@ pub fn jars() -> Result<PathBuf, Outcome> {
     }
     let _moved = fs::remove_dir_all(&new);
     fetched?;
-    match there() {
+    match has_kafka(&jars) {
         true => Ok(jars),
         false => fail(format!("Kafka cannot be kept in {}", jars.display())),
     }

@@ -1,8 +1,9 @@
 //! A registry as a process of its own, ours or a real Consul: started, killed, started again.
 
+use crate::consent::refuses;
 use crate::outcome::{Outcome, fail};
 use crate::servers::{Build, Folder, built_with, free_port};
-use crate::tools::{folder, install, sources};
+use crate::tools::{folder, install, runs, sources, tool};
 use hash_ring_server::client::{Client, Told};
 use std::path::PathBuf;
 use std::process::{Child, Command, Stdio};
@@ -32,17 +33,21 @@ pub struct Registry {
     _folder: Folder,
 }
 
+/// Whether Consul would have to be built first, and the user refuses that.
+pub fn is_refused() -> Result<bool, Outcome> {
+    let is_there = runs("consul", "version") || folder("consul")?.join("consul").exists();
+    let work = "download its sources and build it with Go, which takes several minutes";
+    Ok(!is_there && runs("go", "version") && refuses("Consul", work, "ring-server"))
+}
+
 /// The program `consul`: that of the system, or else built from its module, once.
 pub fn consul() -> Result<PathBuf, Outcome> {
-    let found = Command::new("consul")
-        .arg("version")
-        .stdout(Stdio::null())
-        .status();
-    if found.is_ok_and(|status| status.success()) {
+    if runs("consul", "version") {
         return Ok("consul".into());
     }
     let program = folder("consul")?.join("consul");
     if !program.exists() {
+        tool(Command::new("go").arg("version"), GET_CONSUL)?;
         println!("building Consul from its module, once: some minutes");
         let mut build = Command::new("go");
         build.args(["build", "-o"]).arg(&program).arg(".");

@@ -1,7 +1,6 @@
 //! The six services over their real protocols. Each adapter works with the workbook's server and with the real system.
 //!
 //! An adapter sends a call once. If it fails before anything was sent, the error is `NotDone`; otherwise it is `Unknown`.
-//! There is one exception: `rskafka` sends a record again if a broker with a quota throttles it.
 
 mod consul;
 mod etcd;
@@ -10,20 +9,29 @@ mod memcached;
 mod pool;
 mod postgres;
 mod redis;
+mod suitable;
 
-pub use pool::with_cause;
-pub use postgres::Postgres;
+pub use postgres::{Postgres, place};
+pub use suitable::check;
 
+use super::systems::System;
+use crate::locked::locked;
 use pool::Limits;
 use serde::{Deserialize, Serialize};
 use services::{Bank, Host, Services, Timestamp};
+use std::collections::BTreeMap;
 use std::hash::{BuildHasher, RandomState};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use tokio::time::{Instant, sleep};
 
 /// The time limit of a call that no buyer waits for.
 pub const PATIENT: Duration = Duration::from_secs(20);
+/// How long a service is retried if it runs already, and if it is starting.
+pub const RUNNING: Duration = Duration::from_secs(10);
+pub const STARTING: Duration = Duration::from_secs(180);
+/// A process prints the same warning at most once in this time.
+const WARN_AGAIN: Duration = Duration::from_secs(5);
 
 /// Where the services are. Each address is `HOST:PORT`; the store and the log may have several, separated by commas.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -43,6 +51,19 @@ impl Addresses {
     /// A name that no other run has, and that all six systems accept.
     pub fn new_name() -> String {
         format!("shop{:016x}", Machine.random())
+    }
+
+    /// For a caller that uses only one of the services.
+    pub fn all_at(name: &str, address: &str) -> Addresses {
+        Addresses {
+            name: name.into(),
+            store: address.into(),
+            ledger: address.into(),
+            locks: address.into(),
+            log: address.into(),
+            cache: address.into(),
+            registry: address.into(),
+        }
     }
 
     /// The schemas of the buyers' bank and of the shop's bank, in a run with this name.
@@ -146,24 +167,32 @@ impl Waiting<'_> {
         service: &str,
         call: impl Fn() -> F,
     ) -> Result<(), String> {
-        let seconds = if self.running.contains(&service) {
-            10
-        } else {
-            180
+        let patience = match self.running.contains(&service) {
+            true => RUNNING,
+            false => STARTING,
         };
-        let until = Instant::now() + Duration::from_secs(seconds);
-        while call().await.is_err() {
-            if Instant::now() > until {
-                let why = self.limits.last_failure();
-                return Err(format!("cannot use the {service}: {why}"));
-            }
-            sleep(Duration::from_millis(100)).await;
-        }
-        Ok(())
+        let done = until_done(&self.limits, patience, call).await;
+        done.map_err(|why| format!("cannot use the {service}: {why}"))
     }
 }
 
-/// This machine's clock and randomness.
+/// Retries `call` until it succeeds, the system is refused, or `patience` has run out. The error is the last failure's reason.
+async fn until_done<T, F: Future<Output = services::Result<T>>>(
+    limits: &Limits,
+    patience: Duration,
+    call: impl Fn() -> F,
+) -> Result<(), String> {
+    let until = Instant::now() + patience;
+    while call().await.is_err() {
+        if limits.is_refused() || Instant::now() > until {
+            return Err(limits.last_failure());
+        }
+        sleep(Duration::from_millis(100)).await;
+    }
+    Ok(())
+}
+
+/// This machine's clock and randomness, and this process's error output.
 pub struct Machine;
 
 impl Host for Machine {
@@ -175,5 +204,16 @@ impl Host for Machine {
     fn random(&self) -> u64 {
         // Each `RandomState` has other keys, which come from the operating system's randomness.
         RandomState::new().hash_one(())
+    }
+
+    /// During an outage, each job fails several times a second.
+    fn warn(&self, line: &str) {
+        static RECENT: Mutex<BTreeMap<String, Instant>> = Mutex::new(BTreeMap::new());
+        let mut recent = locked(&RECENT);
+        recent.retain(|_, printed| printed.elapsed() < WARN_AGAIN);
+        if !recent.contains_key(line) {
+            recent.insert(line.into(), Instant::now());
+            eprintln!("warning: {line}");
+        }
     }
 }

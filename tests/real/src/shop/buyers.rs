@@ -2,11 +2,12 @@
 
 use super::adapters::{self, Addresses, Machine, Postgres};
 use super::wire::{Client, NoAnswer};
+use crate::locked::locked;
 use services::promises::Exchange;
 use services::shop::{Answer, Request, Show, Ticket, accounts, is_id};
 use services::{Account, Host, Services};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::sleep;
@@ -84,7 +85,7 @@ impl Buyers {
     }
 
     pub fn memory(&self) -> MutexGuard<'_, Memory> {
-        self.memory.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.memory)
     }
 
     /// Sends a request once.

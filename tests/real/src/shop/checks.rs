@@ -1,8 +1,11 @@
 //! The checks of `tests/scripts/real.sh`: `capstone checks`, or `capstone NAME…`. A missing system is not replaced here.
 
+mod asks;
 mod errors;
 mod given;
+mod mocks;
 mod options;
+mod unsuitable;
 
 use super::adapters::{PATIENT, connect};
 use super::exercise::exercise;
@@ -15,8 +18,10 @@ use crate::outcome::{Check, Checked, Outcome, fail, run_named};
 use services::contract;
 use std::process::ExitCode;
 
-const CHECKS: [(&str, Check); 6] = [
+const CHECKS: [(&str, Check); 8] = [
     ("options", options::options),
+    ("asks", asks::asks),
+    ("unsuitable", unsuitable::unsuitable),
     ("contract-ours", || contract(&Choice::ours())),
     ("errors", errors::errors),
     ("contract", || contract(&Choice::real())),

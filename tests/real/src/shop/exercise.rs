@@ -242,7 +242,7 @@ impl Run<'_> {
 
     fn no_panic(&self, buyers: &Buyers) -> Result<(), Outcome> {
         let in_background = SHOPS.iter().find_map(|shop| {
-            let output = self.systems.supervisor.output(shop);
+            let output = self.systems.supervisor.whole_output(shop);
             process::panic_in(&output).map(String::from)
         });
         match buyers.memory().panic.clone().or(in_background) {

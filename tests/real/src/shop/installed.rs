@@ -3,13 +3,13 @@
 
 #[path = "../log/kafka.rs"]
 #[allow(dead_code)] // the labs' exercises use the rest of these four files
-mod kafka;
+pub mod kafka;
 #[path = "../tx/postgres.rs"]
 #[allow(dead_code)]
 pub mod postgres;
 #[path = "../ring/registry.rs"]
 #[allow(dead_code)]
-mod registry;
+pub mod registry;
 #[path = "../tx/sql.rs"]
 #[allow(dead_code)]
 mod sql;
@@ -35,11 +35,13 @@ pub fn etcd(supervisor: &Supervisor) -> Result<String, Outcome> {
     for (name, peer) in members {
         let port = free_port()?;
         let words = format!(
-            "--name {name} --initial-cluster {cluster} --logger zap --log-level error \
+            "--name {name} --initial-cluster {cluster} \
              --listen-client-urls http://127.0.0.1:{port} --advertise-client-urls http://127.0.0.1:{port} \
              --listen-peer-urls {peer} --initial-advertise-peer-urls {peer}"
         );
         let mut etcd = command("etcd", &words);
+        // Versions before 3.4 refuse these two as options, but not as variables.
+        etcd.envs([("ETCD_LOGGER", "zap"), ("ETCD_LOG_LEVEL", "error")]);
         etcd.arg("--data-dir").arg(supervisor.folder(&name));
         addresses.push(start(supervisor, &name, etcd, port)?);
     }
@@ -71,7 +73,7 @@ pub fn redis(supervisor: &Supervisor) -> Result<String, Outcome> {
 }
 
 /// One broker. It does not sync its log, so the log survives a kill of the process, but not a power failure.
-pub fn kafka(supervisor: &Supervisor) -> Result<String, Outcome> {
+pub fn kafka(supervisor: &Supervisor, more: &[&str]) -> Result<String, Outcome> {
     tool(Command::new("java").arg("-version"), kafka::GET_KAFKA)?;
     let (folder, port) = (supervisor.folder("kafka"), free_port()?);
     create_dir(&folder)?;
@@ -80,7 +82,7 @@ pub fn kafka(supervisor: &Supervisor) -> Result<String, Outcome> {
         "broker.session.timeout.ms=4000",
         "broker.heartbeat.interval.ms=500",
     ];
-    let mut broker = kafka::broker(&folder, port, &settings)?;
+    let mut broker = kafka::broker(&folder, port, &[&settings, more].concat())?;
     // The process lives for less than a minute, and Java's optimising compiler would take most of its processor time.
     broker.env("JDK_JAVA_OPTIONS", "-XX:TieredStopAtLevel=1");
     start(supervisor, "kafka", broker, port)

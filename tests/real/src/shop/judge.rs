@@ -7,10 +7,11 @@
 use super::audit;
 use super::buyers::Buyers;
 use super::supervisor::{State, Supervisor};
+use crate::locked::locked;
 use serde::Serialize;
 use services::promises::{self, Finding};
 use services::shop::{Features, SETTLE};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 /// How many breaches of one promise are quoted.
@@ -52,12 +53,8 @@ pub struct Activity(Arc<Mutex<Instant>>);
 
 impl Drop for Activity {
     fn drop(&mut self) {
-        *lock(&self.0) = Instant::now();
+        *locked(&self.0) = Instant::now();
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Judge {
@@ -69,18 +66,18 @@ impl Judge {
     }
 
     pub fn activity(&self) -> Activity {
-        lock(&self.findings).settled = false;
+        locked(&self.findings).settled = false;
         Activity(Arc::clone(&self.last_activity))
     }
 
     pub fn findings(&self) -> Findings {
-        lock(&self.findings).clone()
+        locked(&self.findings).clone()
     }
 
     /// When the last activity ended, if that was at least [`SETTLE`] ago.
     pub fn at_rest_since(&self) -> Option<Instant> {
         let is_active = Arc::strong_count(&self.last_activity) > 1;
-        Some(*lock(&self.last_activity)).filter(|last| !is_active && last.elapsed() >= SETTLE)
+        Some(*locked(&self.last_activity)).filter(|last| !is_active && last.elapsed() >= SETTLE)
     }
 
     /// Checks once a second. When a shop at rest has kept all promises, the checks wait for the next activity.
@@ -93,8 +90,8 @@ impl Judge {
             let last = self.findings();
             if !last.settled || last.promises.iter().any(|one| one.breaches > 0) {
                 match self.check(buyers, features).await {
-                    Ok(findings) => *lock(&self.findings) = findings,
-                    Err(why) => lock(&self.findings).error = Some(why),
+                    Ok(findings) => *locked(&self.findings) = findings,
+                    Err(why) => locked(&self.findings).error = Some(why),
                 }
             }
             tokio::time::sleep(Duration::from_secs(1)).await;

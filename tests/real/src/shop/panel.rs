@@ -9,6 +9,7 @@ use super::ours::SHOPS;
 use super::process::{Setup, panic_in};
 use super::supervisor::{Action, Supervisor};
 use super::wire::{Client, NoAnswer};
+use crate::locked::locked;
 use crate::outcome::Outcome;
 use axum::extract::{Path, State};
 use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
@@ -18,7 +19,7 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 use services::shop::{Answer, Request, Seat, Ticket};
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 const SCRIPT: &str = "text/javascript";
 /// The path, the type and the content of each of the page's files.
@@ -63,7 +64,7 @@ pub struct Notes {
 
 impl Panel {
     fn notes(&self) -> MutexGuard<'_, Notes> {
-        self.notes.lock().unwrap_or_else(PoisonError::into_inner)
+        locked(&self.notes)
     }
 }
 
@@ -101,7 +102,7 @@ async fn state(State(panel): Shared) -> Json<Value> {
         process["mine"] = panel.own_processes.contains(&status.name.as_str()).into();
         processes.push(process);
     }
-    let outputs = SHOPS.map(|name| panel.supervisor.output(name));
+    let outputs = SHOPS.map(|name| panel.supervisor.whole_output(name));
     let mut panics: Vec<&str> = outputs.iter().filter_map(|one| panic_in(one)).collect();
     panics.dedup();
     let notes = panel.notes();

@@ -4,14 +4,15 @@ use super::adapters::{self, Addresses};
 use super::guard::local_only;
 use super::wire::{ROUTE, Reply};
 use crate::block_on::block_on;
+use crate::locked::locked;
 use crate::outcome::{Outcome, exit_code, fail};
 use axum::http::StatusCode;
 use axum::{Json, Router, body::Bytes, middleware, routing::put};
 use serde::{Deserialize, Serialize};
 use services::shop::{Config, Features, REGISTRY_TTL, SERVICE, Shop, Show, Start};
-use services::{Instance, Registry};
+use services::{Instance, Services};
 use std::process::ExitCode;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 /// What all processes of a shop are started with.
 #[derive(Clone, Serialize, Deserialize)]
@@ -70,7 +71,7 @@ async fn serve(name: &str, setup: &str, address: &str) -> Result<(), Outcome> {
     let worker = Arc::clone(&shop);
     tokio::spawn(async move { worker.work().await });
     if !config.features.register {
-        tokio::spawn(stay_registered(services.registry, config.clone()));
+        tokio::spawn(stay_registered(services, config.clone()));
     }
     let (answering, name) = (Arc::clone(&shop), config.name);
     let answer = move |body| answer(Arc::clone(&answering), name.clone(), body);
@@ -98,20 +99,21 @@ async fn answer(
     let request = request.map_err(|why| (StatusCode::BAD_REQUEST, why.to_string()))?;
     // In a task of its own, the request goes on when the buyer goes away.
     let answer = tokio::spawn(async move { shop.answer(request).await }).await;
-    let last = || LAST_PANIC.lock().unwrap_or_else(PoisonError::into_inner);
+    let last = || locked(&LAST_PANIC);
     let answer = answer.map_err(|_| last().clone());
     Ok(Json(Reply { shop: name, answer }))
 }
 
 /// Until stage 6 is done, the process does this for the shop, because `balance` finds only what is registered.
-async fn stay_registered(registry: Arc<dyn Registry>, config: Config) {
+async fn stay_registered(services: Services, config: Config) {
     let instance = Instance {
         id: config.name,
         service: SERVICE.into(),
         address: config.address,
     };
     loop {
-        let _repeated = registry.register(&instance, REGISTRY_TTL).await;
+        let registered = services.registry.register(&instance, REGISTRY_TTL).await;
+        services.or_warn("register", registered);
         tokio::time::sleep(REGISTRY_TTL / 3).await;
     }
 }
@@ -125,7 +127,7 @@ fn note_panics() {
         });
         let message = panic.payload_as_str().unwrap_or("a panic");
         let line = format!("{PANIC}{}: {message}", place.unwrap_or_default()).replace('\n', " ");
-        let mut last = LAST_PANIC.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = locked(&LAST_PANIC);
         if *last != line {
             eprintln!("{line}");
             *last = line;

@@ -3,6 +3,7 @@
 //! No process outlives the supervisor. A second process, the keeper, learns each process id through a pipe. The pipe closes
 //! however the supervisor ends, also by `kill -9`. The keeper then kills the processes and removes their folder.
 
+use crate::locked::locked;
 use crate::outcome::{Outcome, ensure, fail};
 use crate::servers::Folder;
 use rustix::process::{Pid, Signal, kill_process_group};
@@ -14,7 +15,7 @@ use std::net::TcpStream;
 use std::os::unix::process::CommandExt;
 use std::path::PathBuf;
 use std::process::{Child, Command, ExitCode, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 /// A process that does not listen after this time never will.
@@ -158,14 +159,19 @@ impl Supervisor {
         tail().unwrap_or_default()
     }
 
+    /// All that a process has printed.
+    pub fn whole_output(&self, name: &str) -> String {
+        let bytes = std::fs::read(self.log(name)).unwrap_or_default();
+        String::from_utf8_lossy(&bytes).into_owned()
+    }
+
     fn log(&self, name: &str) -> PathBuf {
         self.folder(&format!("{name}.log"))
     }
 
     /// Also notes the processes that have ended by themselves.
     fn lock(&self) -> MutexGuard<'_, Vec<Process>> {
-        let processes = self.processes.lock();
-        let mut processes = processes.unwrap_or_else(PoisonError::into_inner);
+        let mut processes = locked(&self.processes);
         for process in processes.iter_mut() {
             let ended = |child: &mut Child| matches!(child.try_wait(), Ok(Some(_)));
             if let Some(child) = process.child.take_if(ended) {

@@ -1,6 +1,6 @@
 //! Chooses what provides each service: a system that the user has named, an installed one, or our server.
 
-use super::adapters::{self, Addresses};
+use super::adapters::{self, Addresses, RUNNING, STARTING};
 use super::installed;
 use super::ours::Servers;
 use super::supervisor::Supervisor;
@@ -46,6 +46,18 @@ impl System {
         }
     }
 
+    /// The oldest version that the adapter works with. The book's page `capstone/real.md` gives the reasons.
+    pub fn least_version(self) -> &'static str {
+        match self {
+            System::Etcd => "3.1",
+            System::Postgres => "10",
+            System::Redis => "2.8",
+            System::Kafka => "2.4",
+            System::Memcached => "1.6.10",
+            System::Consul => "1.0.7",
+        }
+    }
+
     /// The option that gives its address.
     pub fn option(self) -> String {
         format!("--{self:?}").to_lowercase()
@@ -60,8 +72,25 @@ pub struct Choice {
     pub given: BTreeMap<System, String>,
     /// Whether our servers provide the other services, whatever is installed.
     pub ours: bool,
-    /// Whether a missing system ends the run, instead of being replaced.
+    /// Whether a missing system ends the run, instead of being replaced. Then Kafka and Consul are fetched without asking.
     pub all_real: bool,
+    /// Further settings of a Kafka that is started here.
+    pub kafka_settings: &'static [&'static str],
+}
+
+impl Choice {
+    /// The systems that would have to be downloaded or built, and that the user does not want.
+    fn unwanted(&self) -> Result<Vec<System>, Outcome> {
+        let is_open = |system| !self.ours && !self.all_real && !self.given.contains_key(&system);
+        let mut unwanted = Vec::new();
+        if is_open(System::Kafka) && installed::kafka::is_refused()? {
+            unwanted.push(System::Kafka);
+        }
+        if is_open(System::Consul) && installed::registry::is_refused()? {
+            unwanted.push(System::Consul);
+        }
+        Ok(unwanted)
+    }
 }
 
 impl Default for Choice {
@@ -71,6 +100,7 @@ impl Default for Choice {
             given: BTreeMap::new(),
             ours: false,
             all_real: false,
+            kafka_settings: &[],
         }
     }
 }
@@ -83,14 +113,19 @@ pub struct Systems {
     /// The address of each system; for PostgreSQL the URL of the first bank.
     pub provided: BTreeMap<System, String>,
     pub given: Vec<System>,
+    /// The real systems that were started here.
+    installed: Vec<System>,
 }
 
 impl Systems {
-    /// Starts what `choice` does not give, and prints a line for each service. Nothing is created in the systems yet.
+    /// Starts what `choice` does not give, and prints a line for each service. It fails if a real system is not suitable.
+    /// Nothing is created in the systems yet.
     pub fn start(choice: &Choice) -> Result<Systems, Outcome> {
-        if let Some(url) = choice.given.get(&System::Postgres) {
-            block_on(allows_prepared_transactions(url))?;
+        // Refusals and questions come before the minutes of compiling.
+        for (system, address) in &choice.given {
+            block_on(adapters::check(*system, address, &choice.name, RUNNING)).or_else(fail)?;
         }
+        let unwanted = choice.unwanted()?;
         let (servers, name) = (Servers::build(&[])?, choice.name.clone());
         let mut systems = Systems {
             supervisor: Supervisor::new()?,
@@ -101,10 +136,12 @@ impl Systems {
             },
             provided: BTreeMap::new(),
             given: choice.given.keys().copied().collect(),
+            installed: Vec::new(),
         };
         println!("The services:\n");
         for system in System::ALL {
-            let (addresses, provider) = systems.provide(system, choice)?;
+            let (addresses, provider) =
+                systems.provide(system, choice, unwanted.contains(&system))?;
             println!("  {:<9} {provider}", system.names().1);
             let first = addresses[0].clone();
             systems.provided.insert(system, first.clone());
@@ -117,32 +154,47 @@ impl Systems {
                 System::Consul => systems.addresses.registry = first,
             }
         }
+        for system in &systems.installed {
+            let address = &systems.provided[system];
+            let checked = block_on(adapters::check(*system, address, &choice.name, STARTING));
+            checked.or_else(|why| {
+                fail(format!(
+                    "{why}\nWith --ours, the workbook's servers run instead."
+                ))
+            })?;
+        }
         Ok(systems)
     }
 
     /// The address of a system, or of each bank, and words that say what runs there.
-    fn provide(&self, system: System, choice: &Choice) -> Result<(Vec<String>, String), Outcome> {
+    fn provide(
+        &mut self,
+        system: System,
+        choice: &Choice,
+        is_unwanted: bool,
+    ) -> Result<(Vec<String>, String), Outcome> {
         let (real, _, ours) = system.names();
         if let Some(address) = choice.given.get(&system) {
-            // A URL may have a password.
-            let place = address.rsplit('@').next().unwrap_or(address);
-            let place = place.split('?').next().unwrap_or(place);
+            let place = adapters::place(address);
             let provider = format!("your {real} at {place}, which is never killed");
             return Ok((vec![address.clone()], provider));
         }
-        if choice.ours {
+        if choice.ours || is_unwanted {
             return Ok((self.our_server(system)?, format!("our {ours}")));
         }
-        match self.installed(system) {
+        match self.start_installed(system, choice) {
             Err(Outcome::NotRun { missing, get }) if !choice.all_real => {
                 let provider = format!("our {ours}, because {missing} is missing; {get}");
                 Ok((self.our_server(system)?, provider))
             }
-            started => Ok((started?, real.into())),
+            started => {
+                self.installed.push(system);
+                Ok((started?, real.into()))
+            }
         }
     }
 
-    fn installed(&self, system: System) -> Result<Vec<String>, Outcome> {
+    fn start_installed(&self, system: System, choice: &Choice) -> Result<Vec<String>, Outcome> {
         let start = match system {
             System::Postgres => {
                 let bank = |name| installed::postgres(&self.supervisor, name);
@@ -150,7 +202,12 @@ impl Systems {
             }
             System::Etcd => installed::etcd,
             System::Redis => installed::redis,
-            System::Kafka => installed::kafka,
+            System::Kafka => {
+                return Ok(vec![installed::kafka(
+                    &self.supervisor,
+                    choice.kafka_settings,
+                )?]);
+            }
             System::Memcached => installed::memcached,
             System::Consul => installed::consul,
         };
@@ -199,30 +256,6 @@ impl Systems {
             let left = left.concat();
             format!("data whose name begins with {name} may be left in these systems:{left}")
         })
-    }
-}
-
-/// PostgreSQL's default is to allow none, and then every payment would fail.
-async fn allows_prepared_transactions(url: &str) -> Result<(), Outcome> {
-    let ask = async {
-        let (client, connection) = tokio_postgres::connect(url, tokio_postgres::NoTls).await?;
-        tokio::spawn(connection);
-        let sql = "select current_setting('max_prepared_transactions')::int";
-        client.query_one(sql, &[]).await?.try_get::<_, i32>(0)
-    };
-    match tokio::time::timeout(adapters::PATIENT, ask).await {
-        // A payment prepares one in each bank.
-        Ok(Ok(allowed)) => ensure(allowed >= 2, || {
-            format!(
-                "your PostgreSQL has max_prepared_transactions = {allowed}, but two-phase commit needs more: \
-                 set it to 64, and restart the server"
-            )
-        }),
-        Ok(Err(why)) => fail(format!(
-            "cannot use your PostgreSQL: {}",
-            adapters::with_cause(&why)
-        )),
-        Err(_) => fail("your PostgreSQL does not answer"),
     }
 }
 

@@ -172,6 +172,8 @@ await check('a flash sale with a killed shop keeps every promise', async () => {
     must(!broken.length, JSON.stringify(broken));
     return settled && promises.every((one) => one.verdict === 'kept');
   });
+  const note = (await page.locator('#tally-note').innerText()).toLowerCase();
+  for (const counter of await page.locator('#tally dt').allInnerTexts()) must(note.includes(counter), `nothing explains the counter ${counter}`);
   await until('the page shows the eight promises as kept', async () => (await page.locator('[data-verdict="kept"]').count()) === 8);
 });
 
@@ -183,7 +185,7 @@ for (const [width, height] of [[1366, 768], [390, 844]]) {
       await other.locator('input[data-seat="yours"]').first().waitFor();
       if (options.pictures) await other.screenshot({ path: path.join(options.pictures, `shop-${width}-${colorScheme}.png`), fullPage: true });
       await other.locator('summary').click();
-      await other.locator('pre', { hasText: 'shop-1 is listening' }).waitFor();
+      await other.locator('pre', { hasText: "warning: cannot get the report's lock" }).waitFor();
       await accessible(other);
       await press(other, 'Resume', 'locks', 'running');
       await done(other);

@@ -243,8 +243,9 @@ pub static COMMANDS: &[Command] = &[
         words: "LAB",
         program: Program::Learn,
         summary: "run the lab's exercise against the real system",
-        details: "The options are for the capstone. A system that an option names is never killed.",
+        details: "All options but --yes are for the capstone. A system that an option names is never killed.",
         options: &[
+            ("yes", "download Kafka or build Consul without asking"),
             ("solution", "run the reference's shop instead of yours"),
             ("ours", "use the workbook's servers, not the installed ones"),
             ("seconds", "how long the buyers buy (default: 30)"),

@@ -251,7 +251,7 @@ impl Reset {
 pub struct Real {
     pub lab: String,
     pub solution: bool,
-    /// The options, as the exercise takes them. Only the capstone's has any.
+    /// The options, as the exercise takes them. All but `--yes` are the capstone's.
     pub options: Vec<String>,
 }
 
@@ -259,10 +259,11 @@ impl Real {
     pub fn of(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(1)?;
         let lab = lab(line, "lock")?;
+        let is_for_lab = |(name, _): &&(&str, &str)| lab == "capstone" || *name == "yes";
         let mut options = Vec::new();
-        for (name, _) in line.command.options.iter().filter(|_| lab == "capstone") {
+        for (name, _) in line.command.options.iter().filter(is_for_lab) {
             match line.text(name) {
-                Some(_) if matches!(*name, "solution" | "ours") => {
+                Some(_) if matches!(*name, "solution" | "ours" | "yes") => {
                     options.push(format!("--{name}"));
                 }
                 Some(value) => options.extend([format!("--{name}"), value]),

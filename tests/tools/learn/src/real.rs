@@ -2,11 +2,13 @@
 
 use crate::{args, doctor, shop};
 use lab::error::Error;
+use lab::style;
 use lab_core::build::build_folder::{self, PROFILE};
 use lab_core::build::cargo;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
 use std::fs;
+use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
 /// The exercise's own exit code: 0 it showed what it should, 1 it did not, 3 the real system is not here.
@@ -42,6 +44,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         command.arg(workbook.root.join("Cargo.toml"));
         cargo::build_in(&mut command, &folder);
         command.args(["--package", "real"]).args(of_lab).args(words);
+        questions_if_interactive(&mut command);
         let status = command.current_dir(&workbook.root).status();
         status.map_err(|error| {
             Error::Environment(format!(
@@ -59,12 +62,21 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
             "the exercise could not be compiled; what cargo said stands above".into(),
         ));
     }
-    match cargo("run", &["--", name])?.code() {
+    let options = args.options.iter().map(String::as_str);
+    let words: Vec<&str> = ["--", name].into_iter().chain(options).collect();
+    match cargo("run", &words)?.code() {
         Some(code @ 0..=3) => Ok(code as u8),
         Some(130) | None => Err(Error::Interrupted),
         Some(_) => Err(Error::Environment(
             "the exercise did not come to its end; what it said stands above".into(),
         )),
+    }
+}
+
+/// An exercise asks only if its input is a terminal, and `--plain` promises no questions.
+pub fn questions_if_interactive(command: &mut Command) {
+    if !style::interactive() {
+        command.stdin(Stdio::null());
     }
 }
 

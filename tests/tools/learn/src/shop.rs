@@ -55,7 +55,7 @@ pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, 
     let folder = resolved.map_err(Error::file("create", &folder))?;
     if !folder.join("debug/real").is_file() {
         eprintln!(
-            "note: the first start compiles the shop, the clients of its six services, and their servers: about 230 crates.\n\
+            "note: the first start compiles the shop, the clients of its six services, and their servers: about 220 crates.\n\
              This takes several minutes. Later starts compile only what you have changed."
         );
     }
@@ -67,6 +67,7 @@ pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, 
     }
     let mut command = cargo_for(workbook, "run", feature, &folder);
     command.args(["--quiet", "--"]).args(words);
+    real::questions_if_interactive(&mut command);
     hand_over(command)
 }
 

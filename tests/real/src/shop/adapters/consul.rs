@@ -1,11 +1,19 @@
 //! The registry on Consul's HTTP interface, with the workbook's client.
 
+use super::System;
 use super::pool::{Call, Limits, Pool, Refusal};
-use hash_ring_server::client::{Client, ClientError, Told};
+use hash_ring_server::client::{Client, Told};
 use serde_json::{Value, json};
-use services::{Instance, Registry, Result, assert_name, async_trait};
+use services::{Error, Instance, Registry, Result, assert_name, async_trait};
 use std::net::SocketAddr;
 use std::time::Duration;
+
+/// Older versions of Consul answer with the status 500, and one of these texts, where newer ones answer with 404.
+const UNKNOWN: [&str; 3] = [
+    "does not have associated TTL",
+    "Unknown check",
+    "Unknown service",
+];
 
 pub struct Consul {
     name: String,
@@ -37,11 +45,27 @@ impl Consul {
         Ok(client)
     }
 
-    /// A call that is one request without a body.
-    async fn ask(&self, method: &str, path: &str) -> Result<Option<Value>> {
+    /// A call that reads a document.
+    async fn get(&self, path: &str) -> Result<Value> {
         let (mut client, call) = self.pool.begin(self.connect()).await?;
-        let answer = read(&call, client.ask(method, path, "")).await?;
-        call.end(client, answer)
+        let answer = call.answer(client.ask("GET", path, "")).await?;
+        match serde_json::from_slice(&answer.body) {
+            Ok(document) if answer.status == 200 => call.end(client, document),
+            _ => Err(unexpected(&call, &answer)),
+        }
+    }
+
+    /// A call that changes an instance or its check. Returns `false` if Consul does not know it.
+    async fn change(&self, path: &str) -> Result<bool> {
+        let (mut client, call) = self.pool.begin(self.connect()).await?;
+        let answer = call.answer(client.ask("PUT", path, "")).await?;
+        let is_known = match answer.status {
+            200 => true,
+            404 => false,
+            500 if UNKNOWN.iter().any(|words| answer.text().contains(words)) => false,
+            _ => return Err(unexpected(&call, &answer)),
+        };
+        call.end(client, is_known)
     }
 
     fn heartbeat_path(&self, id: &str) -> String {
@@ -50,13 +74,36 @@ impl Consul {
 
     async fn forget(&self, qualified_id: &str) -> Result<()> {
         let path = format!("/v1/agent/service/deregister/{qualified_id}");
-        self.ask("PUT", &path).await.map(drop)
+        self.change(&path).await.map(drop)
+    }
+
+    /// Asks for the version, and registers an instance, which must then be passing.
+    pub async fn check(&self) -> Result<()> {
+        let (mut client, call) = self.pool.begin(self.connect()).await?;
+        let agent = call.answer(client.ask("GET", "/v1/agent/self", "")).await?;
+        // The shop's token need not be allowed to read this.
+        if agent.status != 403 {
+            let agent: Value = serde_json::from_slice(&agent.body).unwrap_or_default();
+            let version = agent["Config"]["Version"].as_str().unwrap_or_default();
+            self.pool.require_version(System::Consul, version)?;
+        }
+        let instance = Instance {
+            id: "check".into(),
+            service: "check".into(),
+            address: SocketAddr::from(([127, 0, 0, 1], 1)),
+        };
+        self.register(&instance, Duration::from_secs(60)).await?;
+        if self.passing("check").await? != [instance] {
+            let why = "it does not list an instance that has registered. With ACLs, the token must also read nodes";
+            return Err(self.pool.not_yet(why));
+        }
+        let why = "it takes a heartbeat of an instance that has not registered";
+        self.pool.require(!self.beat("unknown").await?, why)
     }
 
     /// Deregisters this run's instances.
     pub async fn remove(&self) -> Result<()> {
-        let all = self.ask("GET", "/v1/agent/services").await?;
-        let all = all.unwrap_or_default();
+        let all = self.get("/v1/agent/services").await?;
         let prefix = format!("{}-", self.name);
         for id in all.as_object().into_iter().flat_map(|all| all.keys()) {
             if id.starts_with(&prefix) {
@@ -67,19 +114,9 @@ impl Consul {
     }
 }
 
-/// The JSON of an answer, which is null for an empty one; `None` if Consul does not know what the request names.
-async fn read(
-    call: &Call<'_, Client>,
-    request: impl Future<Output = Result<Told, ClientError>>,
-) -> Result<Option<Value>> {
-    let answer = call.answer(request).await?;
-    match answer.status {
-        200 => Ok(Some(
-            serde_json::from_slice(&answer.body).unwrap_or_default(),
-        )),
-        404 => Ok(None),
-        status => Err(call.unexpected(format!("status {status}, {}", answer.text()))),
-    }
+fn unexpected(call: &Call<'_, Client>, answer: &Told) -> Error {
+    let (status, text) = (answer.status, answer.text());
+    call.unexpected(format!("status {status}, {:.200}", text.trim()))
 }
 
 fn instance(service: &str, entry: &Value) -> Option<Instance> {
@@ -103,17 +140,21 @@ impl Registry for Consul {
             "Meta": { "id": instance.id },
             "Check": { "TTL": format!("{}ms", ttl.as_millis().max(1)), "Status": "passing" },
         });
-        let path = "/v1/agent/service/register";
-        let (mut client, call) = self.pool.begin(self.connect()).await?;
-        read(&call, client.ask("PUT", path, body.to_string())).await?;
+        let register = ("/v1/agent/service/register".into(), body.to_string());
         // An instance that is registered again keeps the status of its check, also a failed one.
-        let pass = self.heartbeat_path(&instance.id);
-        read(&call, client.ask("PUT", &pass, "")).await?;
+        let pass = (self.heartbeat_path(&instance.id), String::new());
+        let (mut client, call) = self.pool.begin(self.connect()).await?;
+        for (path, body) in [register, pass] {
+            let answer = call.answer(client.ask("PUT", &path, body)).await?;
+            if answer.status != 200 {
+                return Err(unexpected(&call, &answer));
+            }
+        }
         call.end(client, ())
     }
 
     async fn beat(&self, id: &str) -> Result<bool> {
-        Ok(self.ask("PUT", &self.heartbeat_path(id)).await?.is_some())
+        self.change(&self.heartbeat_path(id)).await
     }
 
     async fn deregister(&self, id: &str) -> Result<()> {
@@ -123,8 +164,7 @@ impl Registry for Consul {
     async fn passing(&self, service: &str) -> Result<Vec<Instance>> {
         let name = qualified(&self.name, service);
         let path = format!("/v1/health/service/{name}?passing=1");
-        let entries = self.ask("GET", &path).await?;
-        let entries = entries.unwrap_or_default();
+        let entries = self.get(&path).await?;
         let entries = entries.as_array().into_iter().flatten();
         let mut instances: Vec<_> = entries.filter_map(|e| instance(service, e)).collect();
         instances.sort();

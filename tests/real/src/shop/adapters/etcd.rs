@@ -1,8 +1,10 @@
 //! The store on etcd's gRPC interface, with tonic and the generated client.
 
+use super::System;
 use super::pool::{Limits, Pool, Refusal, text};
 use raft_server::pb::etcdserverpb::compare::{CompareResult, CompareTarget, TargetUnion};
 use raft_server::pb::etcdserverpb::kv_client::KvClient;
+use raft_server::pb::etcdserverpb::maintenance_client::MaintenanceClient;
 use raft_server::pb::etcdserverpb::{self as pb, request_op};
 use services::{Result, Store, assert_name, assert_value, async_trait};
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -24,8 +26,12 @@ impl Etcd {
         }
     }
 
-    /// Connects to the first member that accepts.
     async fn connect(&self) -> Result<KvClient<Channel>, Refusal> {
+        self.channel().await.map(KvClient::new)
+    }
+
+    /// Connects to the first member that accepts.
+    async fn channel(&self) -> Result<Channel, Refusal> {
         let mut members: Vec<&str> = self.pool.address().split(',').collect();
         let first = self.opened.fetch_add(1, Ordering::Relaxed) % members.len();
         members.rotate_left(first);
@@ -33,7 +39,7 @@ impl Etcd {
         for member in members {
             let endpoint = Endpoint::from_shared(format!("http://{member}"))?;
             match endpoint.connect().await {
-                Ok(channel) => return Ok(KvClient::new(channel)),
+                Ok(channel) => return Ok(channel),
                 Err(why) => refusal = why.into(),
             }
         }
@@ -52,6 +58,22 @@ impl Etcd {
             value: value.into(),
             ..Default::default()
         }
+    }
+
+    /// Asks each member that is up for its version, and writes through it. A learner, a full database and a cluster with
+    /// passwords refuse the write.
+    pub async fn check(&self, limits: &Limits) -> Result<()> {
+        let channels = Pool::new(self.pool.address(), limits);
+        for _member in self.pool.address().split(',') {
+            let (channel, call) = channels.begin(self.channel()).await?;
+            let mut kv = KvClient::new(channel.clone());
+            call.answer(kv.put(self.put_request("check", ""))).await?;
+            let mut member = MaintenanceClient::new(channel);
+            let status = call.answer(member.status(pb::StatusRequest {})).await?;
+            self.pool
+                .require_version(System::Etcd, &status.into_inner().version)?;
+        }
+        Ok(())
     }
 
     /// Deletes the keys under this run's prefix.

@@ -1,10 +1,13 @@
 //! The cache on memcached's meta commands, with `async-memcached`. The crate `memcache` does not say whether an `add` has
 //! stored its value.
 
+use super::System;
 use super::pool::{Limits, Pool, Refusal, text};
 use async_memcached::{Client, Error as Failure, MetaProtocol, Status};
 use services::{Cache, Cached, Cas, Error, Mode, Result, assert_name, assert_value, async_trait};
 use std::time::Duration;
+use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
+use tokio::net::TcpStream;
 
 /// memcached reads a greater number of seconds as a date.
 const MAX_TTL_SECONDS: u128 = 30 * 24 * 60 * 60;
@@ -22,6 +25,37 @@ impl Memcached {
 
     async fn connect(&self) -> Result<Client, Refusal> {
         Ok(Client::new(format!("tcp://{}", self.pool.address())).await?)
+    }
+
+    /// Asks for the version, and stores an item.
+    pub async fn check(&self) -> Result<()> {
+        let (client, call) = self.pool.begin(self.connect()).await?;
+        let line = call.answer(self.ask_version()).await?;
+        let Some(version) = line.trim().strip_prefix("VERSION ") else {
+            return Err(call.unexpected(format!("it answers `version` with {:?}", line.trim())));
+        };
+        self.pool.require_version(System::Memcached, version)?;
+        call.end(client, ())?;
+        self.put("check", "", Duration::from_secs(60), Mode::Set)
+            .await?;
+        let item = self.get("check").await?;
+        self.delete("check").await?;
+        let item = item.ok_or_else(|| self.pool.not_yet("it does not keep an item"))?;
+        self.pool.require(
+            item.cas != Cas(0),
+            "it has no compare-and-swap: start it without -C",
+        )
+    }
+
+    /// The crate's own function takes any line for a version, also an error.
+    async fn ask_version(&self) -> std::io::Result<String> {
+        let mut stream = TcpStream::connect(self.pool.address()).await?;
+        stream.write_all(b"version\r\n").await?;
+        let mut line = Vec::new();
+        BufReader::new(stream.take(200))
+            .read_until(b'\n', &mut line)
+            .await?;
+        Ok(text(&line))
     }
 
     fn key(&self, key: &str) -> String {

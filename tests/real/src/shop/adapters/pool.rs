@@ -1,8 +1,12 @@
 //! What all adapters share: kept connections, the time limit of a call, and the choice between "not done" and "unknown".
 
+use super::System;
+use super::suitable::is_older;
+use crate::locked::locked;
 use services::{Error, Result};
 use std::error::Error as Cause;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, timeout_at};
@@ -18,19 +22,25 @@ pub type Refusal = Box<dyn Cause + Send + Sync>;
 pub struct Limits {
     timeout: Duration,
     last_failure: Arc<Mutex<String>>,
+    is_refused: Arc<AtomicBool>,
 }
 
 impl Limits {
     pub fn new(timeout: Duration) -> Limits {
-        let last_failure = Arc::default();
         Limits {
             timeout,
-            last_failure,
+            last_failure: Arc::default(),
+            is_refused: Arc::default(),
         }
     }
 
     pub fn last_failure(&self) -> String {
         locked(&self.last_failure).clone()
+    }
+
+    /// Whether the system cannot serve the shop, so that a retry is useless.
+    pub fn is_refused(&self) -> bool {
+        self.is_refused.load(Ordering::Relaxed)
     }
 }
 
@@ -54,6 +64,29 @@ impl<C> Pool<C> {
 
     pub fn address(&self) -> &str {
         &self.address
+    }
+
+    /// Notes why a call has failed, or why the system does not pass its check at this moment.
+    pub fn not_yet(&self, why: &str) -> Error {
+        *locked(&self.limits.last_failure) = format!("{}: {why}", self.address);
+        Error::NotDone
+    }
+
+    /// Refuses the system for good, with this reason, unless it is `suitable`.
+    pub fn require(&self, suitable: bool, why: &str) -> Result<()> {
+        if suitable {
+            return Ok(());
+        }
+        self.limits.is_refused.store(true, Ordering::Relaxed);
+        Err(self.not_yet(why))
+    }
+
+    /// Refuses a version before the system's least one.
+    pub fn require_version(&self, system: System, version: &str) -> Result<()> {
+        let (real, least) = (system.names().0, system.least_version());
+        let unknown = || self.not_yet(&format!("it is not {real}, or does not tell its version"));
+        let why = format!("it has version {version}, but the shop needs {least} or newer");
+        self.require(!is_older(version, least).ok_or_else(unknown)?, &why)
     }
 
     /// Begins a call, on a kept connection or on the one that `connect` opens. Nothing was sent yet, so an error is `NotDone`.
@@ -95,7 +128,12 @@ impl<C> Call<'_, C> {
     pub async fn wait<T>(&self, request: impl Future<Output = T>) -> Result<T> {
         let result = timeout_at(self.deadline, request).await;
         // The other connections stay, because opening new ones would make a slow service slower.
-        result.map_err(|late| self.note(Error::Unknown, &late))
+        result.map_err(|_| {
+            self.note(
+                Error::Unknown,
+                &*Refusal::from("it does not answer in time"),
+            )
+        })
     }
 
     /// The same, and every error of `request` is `Unknown` too.
@@ -115,8 +153,7 @@ impl<C> Call<'_, C> {
     }
 
     fn note(&self, error: Error, why: &dyn Cause) -> Error {
-        let text = format!("{}: {}", self.pool.address, with_cause(why));
-        *locked(&self.pool.limits.last_failure) = text;
+        self.pool.not_yet(&with_cause(why));
         error
     }
 
@@ -133,16 +170,12 @@ impl<C> Call<'_, C> {
 }
 
 /// An error with its first cause. Several client crates name only the kind of the error.
-pub fn with_cause(why: &dyn Cause) -> String {
+fn with_cause(why: &dyn Cause) -> String {
     let first = std::iter::successors(why.source(), |why| (*why).source()).last();
     match (why.to_string(), first.map(ToString::to_string)) {
         (text, Some(cause)) if !text.contains(&cause) => format!("{text} ({cause})"),
         (text, _) => text,
     }
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// A value that the shop has written, and that is therefore UTF-8.

@@ -3,6 +3,7 @@
 //! Each bank has one table, `accounts (id, balance)`. A receipt is a row at the shop's bank whose balance is the amount, or 0
 //! for a voided key. The primary key makes sure that a key is used once.
 
+use super::System;
 use super::pool::{Call, Limits, Pool, Refusal};
 use services::{
     Account, Bank, Error, Ledger, Posted, Receipt, Result, Transfer, assert_name, async_trait,
@@ -26,6 +27,14 @@ struct Session {
     task: AbortHandle,
 }
 
+impl Session {
+    async fn open(url: &str) -> Result<Session, Refusal> {
+        let (client, connection) = tokio_postgres::connect(url, NoTls).await?;
+        let task = tokio::spawn(connection).abort_handle();
+        Ok(Session { client, task })
+    }
+}
+
 impl Deref for Session {
     type Target = Client;
 
@@ -46,6 +55,35 @@ pub fn schema(name: &str, bank: Bank) -> String {
         Bank::Buyers => format!("{name}_buyers"),
         Bank::Shop => format!("{name}_shop"),
     }
+}
+
+/// The host, the port and the database of a URL, which may also have a password.
+pub fn place(url: &str) -> &str {
+    let place = url.rsplit('@').next().unwrap_or(url);
+    place.split('?').next().unwrap_or(place)
+}
+
+/// Refuses a database that cannot be a bank. It connects to the database itself, and not to `tx-server`.
+pub async fn check(url: &str, limits: &Limits) -> Result<()> {
+    let pool = Pool::new(place(url), limits);
+    let (client, call) = pool.begin(Session::open(url)).await?;
+    let sql = "select current_setting('server_version'), current_setting('transaction_read_only')::bool, \
+               current_setting('max_prepared_transactions')::int, has_database_privilege(current_database(), 'create')";
+    let row = call.answer(client.query_typed_one(sql, &[])).await?;
+    pool.require_version(System::Postgres, row.get(0))?;
+    let why =
+        "it is a standby, or has default_transaction_read_only: name a database that takes writes";
+    pool.require(!row.get::<_, bool>(1), why)?;
+    // The default is 0, and a payment prepares a transaction in each bank.
+    let allowed: i32 = row.get(2);
+    let why = format!(
+        "it has max_prepared_transactions = {allowed}, but two-phase commit needs more: set it to 64, and restart the server"
+    );
+    pool.require(allowed >= 2, &why)?;
+    pool.require(
+        row.get(3),
+        "the user may not create schemas: grant CREATE on the database",
+    )
 }
 
 /// A row of a bank's table.
@@ -84,10 +122,7 @@ impl Postgres {
     }
 
     async fn connect(&self) -> Result<Session, Refusal> {
-        let url = format!("postgres://shop@{}/ledger", self.pool.address());
-        let (client, connection) = tokio_postgres::connect(&url, NoTls).await?;
-        let task = tokio::spawn(connection).abort_handle();
-        Ok(Session { client, task })
+        Session::open(&format!("postgres://shop@{}/ledger", self.pool.address())).await
     }
 
     fn row(&self, bank: Bank, kind: &str, name: &str) -> Row {

@@ -2,9 +2,10 @@
 //!
 //! Redis has no fencing tokens, so a script keeps a counter beside each lock. Our `lock-server` has commands for them.
 
+use super::System;
 use super::pool::{Limits, Pool, Refusal};
 use ::redis::aio::MultiplexedConnection;
-use ::redis::{AsyncConnectionConfig, Client, Cmd, cmd};
+use ::redis::{AsyncConnectionConfig, Client, Cmd, InfoDict, cmd};
 use services::{Locks, Result, Token, assert_name, async_trait};
 use std::time::Duration;
 
@@ -70,6 +71,34 @@ impl Redis {
         let answer = call.answer(request.query_async(&mut connection.socket));
         let answer = answer.await?;
         call.end(connection, answer)
+    }
+
+    /// Refuses a Redis that cannot keep a lock and its counter, and takes a lock.
+    pub async fn check(&self) -> Result<()> {
+        let (mut connection, call) = self.pool.begin(self.connect()).await?;
+        let info: InfoDict = call
+            .answer(cmd("INFO").query_async(&mut connection.socket))
+            .await?;
+        let get = |name| info.get::<String>(name).unwrap_or_default();
+        self.pool
+            .require_version(System::Redis, &get("redis_version"))?;
+        // Valkey has another name for the mode.
+        let mode = get("redis_mode") + &get("server_mode");
+        let why = format!("it runs in the mode {mode}, but the shop needs a standalone server");
+        self.pool
+            .require(!matches!(&*mode, "cluster" | "sentinel"), &why)?;
+        self.pool
+            .require(get("role") != "slave", "it is a replica: name its primary")?;
+        let (limit, policy) = (get("maxmemory"), get("maxmemory_policy"));
+        let why = format!(
+            "with maxmemory-policy {policy}, it can evict a lock or the counter of its tokens: set the policy to noeviction"
+        );
+        self.pool
+            .require(matches!(&*limit, "" | "0") || policy == "noeviction", &why)?;
+        call.end(connection, ())?;
+        self.acquire("check", "check", Duration::from_secs(1))
+            .await
+            .map(drop)
     }
 
     /// Deletes this run's locks and counters.

@@ -21,6 +21,8 @@ pub fn given() -> Checked {
     // The other data's names differ from the run's only in one more character.
     let theirs = Systems::start(&Choice {
         name: format!("{}0", options.choice.name),
+        // The run's topic must not inherit these defaults.
+        kafka_settings: &["compression.type=zstd", "log.cleanup.policy=compact"],
         ..Choice::real()
     })?;
     block_on(add_other_data(&theirs))?;

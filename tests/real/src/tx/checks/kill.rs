@@ -5,12 +5,13 @@ use super::target::SCHEMAS;
 use super::victims::Victims;
 use crate::block_on::block_on;
 use crate::draw::Draw;
+use crate::locked::locked;
 use crate::outcome::{Checked, Outcome, ensure, fail};
 use crate::tx::postgres;
 use crate::tx::sql::{Client, Place, SqlError};
 use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::thread::{scope, sleep};
 use std::time::{Duration, Instant};
 
@@ -28,10 +29,6 @@ struct Told {
     transfers: Mutex<BTreeMap<String, Option<bool>>>,
     committed: AtomicU64,
     ends: AtomicBool,
-}
-
-fn locked<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Kills so often, over two PostgreSQL and then over two `bank-server`.
