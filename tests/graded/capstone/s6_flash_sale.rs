@@ -241,8 +241,8 @@ fn registration_survives_a_fault_at_every_call() {
         theater.at_every_call(t, &faults, |run, trap| {
             run.crash(shop(1));
             run.run_for(REGISTRY_TTL + ms(200));
-            run.arm(shop(1), Calls::To(Service::Registry), trap);
             run.restart(shop(1));
+            run.arm(shop(1), Calls::To(Service::Registry), trap);
             run.run_for(REGISTRY_TTL);
             for _ in 0..16 {
                 expect_passing(run, &BOTH, "although only one call has failed");

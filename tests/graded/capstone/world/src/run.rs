@@ -212,11 +212,12 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// Sets a trap among the next `calls` of `shop`. A crash of the shop removes it.
+    /// Sets a trap among the next `calls` of `shop`. A crash of the shop removes it, and in a shop that is down it counts nothing.
     #[track_caller]
     pub fn arm(&mut self, shop: Addr, calls: Calls, trap: Trap) {
         self.disarm(shop);
-        let during = self.history().sent.len()..usize::MAX;
+        let from = self.history().sent.len();
+        let during = from..if self.is_up(shop) { usize::MAX } else { from };
         let struck_before = self.seen.borrow().struck.len();
         self.armed.push(Armed { shop, calls: calls.clone(), trap, during, struck_before });
         if self.is_up(shop) {

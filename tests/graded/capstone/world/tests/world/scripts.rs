@@ -75,6 +75,21 @@ fn for_every_call_fails_if_its_trap_counts_no_call() {
 }
 
 #[test]
+#[should_panic(expected = "made none of the calls")]
+fn for_every_call_fails_if_its_trap_is_set_in_a_shop_that_is_down() {
+    grade("traps", |t| {
+        probes().for_every_call(t, no_judge, &[Fault::NotDone], |run, trap| {
+            run.crash(shop(1));
+            run.arm(shop(1), Calls::All, trap);
+            run.restart(shop(1));
+            let id = run.ask(shop(1), request("put", "a"));
+            let answer = run.wait_for(id, ms(600));
+            run.expect(answer == Some(Answer::Done), "no trap strikes");
+        });
+    });
+}
+
+#[test]
 fn the_store_and_the_log_serve_again_after_their_leaders_crash() {
     grade("fail-over", |t| {
         probes().script(t, no_judge, |run| {
