@@ -291,9 +291,8 @@ impl Logs {
 
     /// Whether the partitions can open more files. If they need one and cannot open it, the server stops.
     pub fn have_spare_files(&self) -> bool {
-        let state = self.inner.state.borrow();
-        let handles = state.lock.iter().cycle().take(SPARE_FILES);
-        let spare: io::Result<Vec<File>> = handles.map(File::try_clone).collect();
+        let folder = self.inner.config.data.iter().cycle().take(SPARE_FILES);
+        let spare: io::Result<Vec<File>> = folder.map(File::open).collect();
         spare.is_ok()
     }
 
