@@ -294,11 +294,11 @@ fn the_report_has_every_field_and_nothing_else_is_printed() {
         passed["seed"].is_null() && passed["replay"].is_null(),
         "{passed}"
     );
-    // Seeds that no student has seen: 12 is not among them.
+    // Seed 12 is not among the secret seeds, but the public ones run too.
     let keyed = copy.lab("grade toy --format json --seed-key seed.key");
     let keyed: Value = serde_json::from_str(&keyed.out).unwrap();
     assert_ne!(keyed["seed_key_id"], "public");
-    assert_eq!(keyed["points"], 27);
+    assert_eq!(keyed["points"], 25);
 }
 
 #[test]

@@ -29,6 +29,19 @@ fn what_the_public_seeds_find_is_found_under_every_key() {
 }
 
 #[test]
+fn a_key_finds_what_the_public_seeds_miss() {
+    let copy = Copy::of_the_workbook("luck_secret");
+    solve_with(
+        &copy,
+        &format!("{SUM} + u64::from(numbers.first() > Some(&99))"),
+    );
+    copy.write("seed.key", "the first key");
+    copy.lab("grade toy --stages 1").ends_with(0);
+    let said = copy.lab("grade toy --stages 1 --seed-key seed.key");
+    said.ends_with(1).has("another order, another sum");
+}
+
+#[test]
 fn costs_are_measured_and_only_a_green_solution_gets_a_star() {
     let copy = Copy::of_the_workbook("luck_costs");
     let check = "t.check(toy::sum(&[]) == 0, \"nothing\")";
