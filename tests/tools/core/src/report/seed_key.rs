@@ -21,7 +21,7 @@ impl SeedKey {
         }
     }
 
-    /// Any file will do; what counts is its content, as [`content_of`] returns it.
+    /// Any file will do; what counts is its content, as `content_of` returns it.
     pub fn read(path: &Path) -> Result<SeedKey, Error> {
         let bytes = fs::read(path).map_err(Error::file("read", path))?;
         let content = content_of(&bytes);
