@@ -30,6 +30,7 @@ const WHOLE = /^(book|labs|solutions|tests|src|\.cargo|\.ci)\//;
 const ELSEWHERE = [
   [/./, /^(\.\.|\.lab|target)(\/|$)/], // beside the workbook, or written by a later command
   [/teaching/, /^(results|students|private|sources|backup)\b|\.csv$|^results?\.json$|^course\.json$|^submission_/], // a class
+  [/teaching/, /vouchers(_final\.rs|\.txt)$|^Price_Tag\.rs$|\/my_tests\.rs$|^code\//], // what a student hands in
   [/teaching/, /\/hidden$|^tests\.(rs|toml)$/], // the instructor writes them
   [/writing-a-lab/, /restart|variants\/simple/], // the same
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects
