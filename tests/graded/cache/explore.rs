@@ -1,14 +1,18 @@
 //! The scenes of `cargo lab explore cache`, for stages 4 and 5, and the paths that were saved in them.
 
-#[path = "support/cluster.rs"]
-mod cluster;
-mod support;
+mod invariants;
+mod support {
+    pub mod cluster;
+    mod common;
+    use super::support;
+    pub use common::*;
+}
 
 use cache::{Cast, Op};
-use cluster::*;
 use node::Addr;
 use sim::grade;
 use sim::interactive::{self, Scene};
+use support::cluster::*;
 use support::*;
 
 /// All combinations of `frontends` and `ops`.

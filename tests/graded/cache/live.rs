@@ -1,16 +1,19 @@
 //! The scenes of the cache lab's live pictures and puzzles.
 
-#[path = "support/cluster.rs"]
-mod cluster;
-#[path = "live/puzzles.rs"]
-mod puzzles;
-mod support;
+mod invariants;
+mod puzzle_scenes;
+mod support {
+    pub mod cluster;
+    mod common;
+    use super::support;
+    pub use common::*;
+}
 
 use cache::{Cast, CastConfig, Op};
-use cluster::{get, price, put, row};
 use live::{AnyScene, Fault, Scene};
 use node::Addr;
 use sim::{Ask, Checker, Scenario, Turn, ms};
+use support::cluster::{get, price, put, row};
 use support::*;
 
 const PAIR: [Addr; 2] = [A, B];
@@ -59,6 +62,6 @@ fn with_leases(name: &str, scenario: Scenario<Cast>) -> AnyScene {
 pub fn scenes() -> Vec<AnyScene> {
     [with_leases("browsing", PAIR.into_iter().fold(one_cache(&PAIR), browsing))]
         .into_iter()
-        .chain(puzzles::scenes())
+        .chain(puzzle_scenes::scenes())
         .collect()
 }

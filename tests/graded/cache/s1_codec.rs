@@ -1,12 +1,9 @@
 //! Stage 1: the codec, which finds the end of each request.
 
-#[path = "support/streams.rs"]
-mod streams;
-
+use crate::support::streams::{LONGEST, conversation, decode, decode_whole, same};
 use cache::wire::{Command, CommandLine, Decoder, Refusal, Request, change, first_line, storage};
 use cache::{CasUnique, Delta, KEY_MAX, Key, KeyError, Mode};
 use sim::grade;
-use streams::{LONGEST, conversation, decode, decode_whole, same};
 
 /// A line, and how many bytes it takes.
 type Found<'a> = Option<(&'a [u8], usize)>;

@@ -1,13 +1,10 @@
 //! Stage 2: the store, its answers, and the expiry of items.
 
-#[path = "support/oracle.rs"]
-mod oracle;
-
+use crate::support::oracle::{Op, Pair, at, key, small_store};
 use cache::{
     CasUnique, Clock, Counted, Delta, Expiry, Marks, Mode, PolicyKind, Store, StoreConfig, Stored,
     Tick, expiry,
 };
-use oracle::{Op, Pair, at, key, small_store};
 use sim::{Test, grade};
 
 // The tests, by subject. They are included, because a module would change their names.

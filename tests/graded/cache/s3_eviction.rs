@@ -1,21 +1,13 @@
 //! Stage 3: the eviction policies, and the limit of the memory.
 
-#[path = "support/oracle.rs"]
-mod oracle;
-#[path = "support/policies.rs"]
-mod policies;
-#[path = "support/traces.rs"]
-mod traces;
-
+use crate::support::oracle::{at, key};
+use crate::support::policies::{Op, Pair, PlainLru, PlainS3Fifo, PlainSieve, numbers};
+use crate::support::traces::{Counting, Random, che, requests, zipf};
 use cache::{
     Eviction, Expiry, Links, Lru, Mode, PolicyKind, Queue, S3Fifo, Sieve, Slot, Store, StoreConfig,
     Stored, Tick,
 };
-use oracle::{at, key};
-use policies::{Op, Pair, PlainLru, PlainS3Fifo, PlainSieve, numbers};
-use sim::{Test, grade};
-use std::collections::BTreeMap;
-use traces::{Counting, Random, che, requests, zipf};
+use sim::{Map, Test, grade};
 
 /// `a` is slot 0, `b` slot 1.
 fn slot(name: char) -> Slot {
@@ -427,7 +419,7 @@ fn only_a_read_or_a_new_value_is_a_use() {
 }
 
 /// Checks that the policy and the index know the same items, each of them once.
-fn agrees(store: &Store, values: &BTreeMap<u64, usize>) -> Result<(), String> {
+fn agrees(store: &Store, values: &Map<u64, usize>) -> Result<(), String> {
     let stats = store.stats();
     let mut listed: Vec<Vec<u8>> = store.keys().into_iter().map(<[u8]>::to_vec).collect();
     listed.sort();
@@ -461,7 +453,7 @@ fn list_and_index_agree_after_each_step() {
     grade("C-I6 Memory", |t| {
         for policy in [PolicyKind::Lru, PolicyKind::Sieve, PolicyKind::S3Fifo] {
             let (mut store, mut random) = (store(policy), Random(3));
-            let mut values = BTreeMap::new();
+            let mut values = Map::new();
             for step in 0..1_500 {
                 let (number, length) = (random.next() % 60, random.next() as usize % 1_500);
                 let name = key(&format!("key-{number:04}"));

@@ -1,7 +1,7 @@
 //! Stage 4: leases, one token per interval, and single flight.
 
-mod support;
-
+use crate::support::tasks::{Clockwork, Loads, NearCache, Task, settle};
+use crate::support::*;
 use cache::{
     FlightError, LeaseConfig, Leases, Look, Msg, Ret, SingleFlight, Token, Version, read_through,
 };
@@ -10,8 +10,6 @@ use node::{Addr, LocalTime};
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Test, grade, ms};
 use std::time::Duration;
-use support::tasks::{Clockwork, Loads, NearCache, Task, settle};
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s4_leases/table.rs");

@@ -1,15 +1,11 @@
 //! Stage 5: servers that follow the commit log, and clients that use several of them.
 
-#[path = "support/cluster.rs"]
-mod cluster;
-mod support;
-
+use crate::support::cluster::*;
+use crate::support::*;
 use cache::{Cast, CommitLog, LogConfig, Msg, Page, Position, Ret, Version, View};
-use cluster::*;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Script, Strike, Test, grade, ms};
 use std::collections::BTreeSet;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s5_cluster/follower.rs");

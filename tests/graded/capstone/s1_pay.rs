@@ -1,12 +1,9 @@
 //! Stage 1: an order is charged at most once, and never if the buyer was told that it failed.
 
-#[path = "support.rs"]
-mod support;
-
+use crate::support::crowd::Wish;
+use crate::support::*;
 use services::shop::{ANSWER_WITHIN, Answer, Features};
 use sim::{grade, ms};
-use support::crowd::Wish;
-use support::*;
 use world::{Calls, Fault, Run, Service, Trap, shop};
 
 fn theater() -> Theater {

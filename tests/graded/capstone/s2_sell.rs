@@ -1,13 +1,10 @@
 //! Stage 2: no seat has two buyers, and each sale has one charge.
 
-#[path = "support.rs"]
-mod support;
-
+use crate::support::crowd::Wish;
+use crate::support::*;
 use services::shop::{Answer, Features, Seat};
 use sim::{grade, ms};
 use std::time::Duration;
-use support::crowd::Wish;
-use support::*;
 use world::{Calls, Fault, Run, Service, Trap, shop};
 
 fn theater() -> Theater {

@@ -1,15 +1,12 @@
 //! Stage 3: abandoned holds end, and no sales report replaces one with a greater token.
 
-#[path = "support.rs"]
-mod support;
-
+use crate::support::crowd::Wish;
+use crate::support::*;
 use node::{Addr, OpId};
 use services::shop::{
     ANSWER_WITHIN, Answer, Features, HOLD, LEASE, REPORT_KEY, Request, SETTLE, Seat,
 };
 use sim::{grade, ms};
-use support::crowd::Wish;
-use support::*;
 use world::{Calls, Fault, Run, Service, Trap, shop};
 
 fn theater() -> Theater {

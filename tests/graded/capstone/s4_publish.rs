@@ -1,12 +1,9 @@
 //! Stage 4: each sale is published in the log, and earns exactly one loyalty point.
 
-#[path = "support.rs"]
-mod support;
-
+use crate::support::crowd::Wish;
+use crate::support::*;
 use services::shop::{Answer, Features, SETTLE};
 use sim::{Violation, grade, ms};
-use support::crowd::Wish;
-use support::*;
 use world::{Call, Calls, Fault, Service, shop};
 
 fn theater() -> Theater {

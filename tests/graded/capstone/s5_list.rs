@@ -1,13 +1,10 @@
 //! Stage 5: the cached list of seats is at most two seconds old, and needs few reads of the store.
 
-#[path = "support.rs"]
-mod support;
-
+use crate::support::crowd::Wish;
+use crate::support::*;
 use node::OpId;
 use services::shop::{Answer, Features, LIST_AGE, Request, Seat};
 use sim::{SimTime, Violation, grade, ms};
-use support::crowd::Wish;
-use support::*;
 use world::{Calls, History, Run, Sent, Service, Trap, shop};
 
 /// Shops 1 and 2 answer the lists. Shop 3 sells, so that its calls can be told apart.

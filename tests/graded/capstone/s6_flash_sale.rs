@@ -1,13 +1,10 @@
 //! Stage 6: the shop serves again two seconds after a burst, and its processes come and go in the registry.
 
-#[path = "support.rs"]
-mod support;
-
+use crate::support::crowd::Wish;
+use crate::support::*;
 use services::shop::{ANSWER_WITHIN, Answer, Features, REGISTRY_TTL, Request, SERVICE, Seat, Show};
 use sim::{SimTime, Violation, grade, ms};
 use std::ops::Range;
-use support::crowd::Wish;
-use support::*;
 use world::{Asked, BALANCER, Call, Calls, Fault, History, Reply, Run, Service, Trap, shop};
 
 const BOTH: [&str; 2] = ["shop-1", "shop-2"];

@@ -2,22 +2,18 @@
 
 #![allow(dead_code)] // a scene needs only the nodes and the promises of its challenge
 
-#[path = "support/first_come.rs"]
-mod first_come;
-#[path = "support/group_chat.rs"]
-mod group_chat;
-#[path = "support/moving_day.rs"]
-mod moving_day;
-#[path = "support/own_consensus.rs"]
-mod own_consensus;
-#[path = "support/price_tag.rs"]
-mod price_tag;
-#[path = "support.rs"]
-mod support;
-#[path = "support/trip_desk.rs"]
-mod trip_desk;
-#[path = "support/vouchers.rs"]
-mod vouchers;
+mod support {
+    mod common;
+    pub mod first_come;
+    pub mod group_chat;
+    pub mod moving_day;
+    pub mod own_consensus;
+    pub mod price_tag;
+    pub mod trip_desk;
+    pub mod vouchers;
+    use super::support;
+    pub use common::*;
+}
 
 use challenges::given;
 use node::{Addr, Node, Plain};
@@ -26,6 +22,7 @@ use sim::judge::{Linearizable, Service};
 use sim::linear::Model;
 use sim::{grade, ms};
 use std::time::Duration;
+use support::{first_come, group_chat, moving_day, own_consensus, price_tag, trip_desk, vouchers};
 
 fn scenes() -> Vec<Box<dyn AnyScene>> {
     vec![

@@ -1,14 +1,9 @@
 //! Moving Day: a store grows and shrinks while its clients write.
 
-#[path = "support/moving_day.rs"]
-mod moving_day;
-#[path = "support.rs"]
-mod support;
-
-use moving_day::{Counters, SERVERS, Spread, losing, moving};
+use crate::support::moving_day::{Counters, SERVERS, Spread, losing, moving};
+use crate::support::{crashing, lossy, under};
 use sim::judge::{Linearizable, Progress};
 use sim::{After, Faults, Strike, grade, ms};
-use support::{crashing, lossy, under};
 
 const JUDGE: (Linearizable<Counters>, Progress) =
     (Linearizable(Counters), Progress { invariant: "Progress", within: ms(2_000) });

@@ -1,14 +1,9 @@
 //! Price Tag: no front shows an old price after a change is confirmed.
 
-#[path = "support/price_tag.rs"]
-mod price_tag;
-#[path = "support.rs"]
-mod support;
-
-use price_tag::{FRONTS, Promises, Shop, with_clients};
+use crate::support::price_tag::{FRONTS, Promises, Shop, with_clients};
+use crate::support::{crashing, lossy, under};
 use sim::judge::Progress;
 use sim::{FaultKind, Faults, Test, grade, ms};
-use support::{crashing, lossy, under};
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(3_000) };
 

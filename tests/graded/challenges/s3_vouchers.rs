@@ -1,15 +1,10 @@
 //! Vouchers: three offices, no voucher twice, no clocks.
 
-#[path = "support.rs"]
-mod support;
-#[path = "support/vouchers.rs"]
-mod vouchers;
-
+use crate::support::vouchers::{Promises, offices, with_customers};
+use crate::support::{crashing, lossy, under};
 use challenges::vouchers::Office;
 use sim::judge::{Costs, Progress};
 use sim::{Faults, Scenario, Test, grade, ms};
-use support::{crashing, lossy, under};
-use vouchers::{Promises, offices, with_customers};
 
 /// They run out in most runs.
 const FEW: u32 = 18;

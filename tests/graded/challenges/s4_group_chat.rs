@@ -1,15 +1,10 @@
 //! Group Chat: no reply before its question, also offline.
 
-#[path = "support/group_chat.rs"]
-mod group_chat;
-#[path = "support.rs"]
-mod support;
-
+use crate::support::group_chat::{Convergence, Offline, Promises, Users, phones, with_users};
+use crate::support::{crashing, lossy, under};
 use challenges::group_chat::Phone;
-use group_chat::{Convergence, Offline, Promises, Users, phones, with_users};
 use sim::judge::{Costs, Progress};
 use sim::{After, Faults, Scenario, Strike, Test, grade, ms};
-use support::{crashing, lossy, under};
 
 const USERS: Users = Users { think_ms: 300, posts: 0.4, tries: u32::MAX };
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(1_000) };

@@ -1,16 +1,12 @@
 //! Trip Desk: all or nothing, at suppliers that offer no prepare.
 
-#[path = "support.rs"]
-mod support;
-#[path = "support/trip_desk.rs"]
-mod trip_desk;
-
+use crate::support::trip_desk::{
+    Agency, Promises, agency, fees, with_customers, with_hasty_customers,
+};
+use crate::support::{crashing, lossy, under};
 use sim::judge::Progress;
-use sim::{Checker, Faults, Step, Test, Violation, grade, ms};
-use std::collections::BTreeSet;
+use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms};
 use std::sync::Mutex;
-use support::{crashing, lossy, under};
-use trip_desk::{Agency, Promises, agency, fees, with_customers, with_hasty_customers};
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(2_000) };
 const WITHOUT_FAULTS: Promises = Promises { calm: ms(0) };
@@ -49,7 +45,7 @@ impl Checker<Agency> for CountFees {
     }
 
     fn at_end(&mut self, step: &Step<'_, Agency>) -> Result<(), Violation> {
-        let trips: BTreeSet<_> = step.calls().iter().map(|call| call.op).collect();
+        let trips: Set<_> = step.calls().iter().map(|call| call.op).collect();
         let mut sum = FEES.lock().unwrap();
         *sum = (sum.0 + fees(step), sum.1 + trips.len());
         Ok(())

@@ -1,14 +1,9 @@
 //! First Come: user names, without a leader.
 
-#[path = "support/first_come.rs"]
-mod first_come;
-#[path = "support.rs"]
-mod support;
-
-use first_come::{Names, NoWaiting, Silent, contested, uncontested, watched};
+use crate::support::first_come::{Names, NoWaiting, Silent, contested, uncontested, watched};
+use crate::support::{crashing, lossy, under};
 use sim::judge::{Linearizable, Progress};
 use sim::{After, Faults, Strike, grade, ms};
-use support::{crashing, lossy, under};
 
 const JUDGE: (Linearizable<Names>, Progress) =
     (Linearizable(Names), Progress { invariant: "Progress", within: ms(2_000) });

@@ -1,12 +1,7 @@
 //! Your Own Consensus: a linearizable store on three and five servers.
 
-#[path = "support/own_consensus.rs"]
-mod own_consensus;
-#[path = "support.rs"]
-mod support;
-
+use crate::support::own_consensus::*;
 use challenges::own_consensus::Server;
-use own_consensus::*;
 use sim::grade;
 
 #[test]

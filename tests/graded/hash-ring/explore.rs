@@ -1,6 +1,10 @@
 //! The scenes of `cargo lab explore hash-ring` for stages 4 to 6, and the paths that were saved in them.
 
-mod support;
+mod invariants;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use hash_ring::{Answering, Cast, Op, Report};
 use node::Addr;

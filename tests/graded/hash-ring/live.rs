@@ -1,8 +1,11 @@
 //! The scenes of the hash-ring lab's live pictures and puzzles.
 
-#[path = "live/puzzles.rs"]
-mod puzzles;
-mod support;
+mod invariants;
+mod puzzle_scenes;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use hash_ring::{BalancerConfig, Cast, Op, Ring};
 use live::{AnyScene, Fault, Scene};
@@ -79,6 +82,6 @@ fn scene(name: &str, scenario: Scenario<Cast>) -> AnyScene {
 pub fn scenes() -> Vec<AnyScene> {
     [scene("browsing", browsing(balanced(blocking(), balancer())))]
         .into_iter()
-        .chain(puzzles::scenes())
+        .chain(puzzle_scenes::scenes())
         .collect()
 }

@@ -1,13 +1,8 @@
 //! Stage 1: the points on the circle, and the owner of a key.
 
-#[path = "support/compare.rs"]
-mod compare;
-#[path = "support/model.rs"]
-mod model;
-
-use compare::*;
+use crate::support::compare::*;
+use crate::support::model::*;
 use hash_ring::{Member, Point, Ring, Space, slot};
-use model::*;
 use sim::grade;
 use std::collections::{BTreeMap, BTreeSet};
 

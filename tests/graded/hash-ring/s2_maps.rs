@@ -3,14 +3,11 @@
 //! One file, although it is long: the tests of a stage are read from the first to the last.
 //! `support` contains what several stages use.
 
-#[path = "support/model.rs"]
-mod model;
-
+use crate::support::model::*;
 use hash_ring::{
     Maglev, MaglevError, Member, Preference, ShardError, Shards, hash_pair, hash_point, jump,
     rendezvous,
 };
-use model::*;
 use sim::grade;
 
 fn owners_by_rendezvous(members: &[Member], keys: &[u64]) -> Vec<Option<Member>> {

@@ -3,17 +3,12 @@
 //! One file, although it is long: the tests of a stage are read from the first to the last.
 //! `support` contains what several stages use.
 
-#[path = "support/model.rs"]
-mod model;
-#[path = "support/plain.rs"]
-mod plain;
-
+use crate::support::model::*;
+use crate::support::plain::{Plain, place_all};
 use hash_ring::{
     Bin, Bounded, Member, Overflow, Ring, Space, bin_of, capacity, choose_of, hash_attempt,
     jump_to, two_choices,
 };
-use model::*;
-use plain::{Plain, place_all};
 use sim::grade;
 
 const BOTH: [Overflow; 2] = [Overflow::Clockwise, Overflow::RandomJump];

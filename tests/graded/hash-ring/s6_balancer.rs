@@ -1,20 +1,16 @@
 //! Stage 6: the balancer: choosing a backend, retries and ejections.
 
-#[path = "support/serving.rs"]
-mod serving;
-mod support;
-
+use crate::support::serving::*;
+use crate::support::*;
 use hash_ring::{
     Answering, BalancerConfig, Bounded, Budget, BudgetConfig, Cast, CheckSpec, Ejections, GiveUp,
     Instance, Member, Msg, Op, Overflow, Reply, Ret, Ring,
 };
 use node::{Addr, LocalTime, OpId};
-use serving::*;
 use sim::explore::{Budget as Trouble, Scope};
 use sim::{FaultKind, Faults, SimTime, Test, grade, ms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s6_balancer/retries.rs");

@@ -1,6 +1,10 @@
 //! What `cargo lab explore lock` offers: the scenes of the stages, and the paths that were saved in them.
 
-mod support;
+mod invariants;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_lock::{Cast, Op};
 use node::Addr;

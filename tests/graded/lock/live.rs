@@ -1,8 +1,11 @@
 //! The scenes of the lock lab's live pictures and puzzles.
 
-#[path = "live/puzzles.rs"]
-mod puzzles;
-mod support;
+mod invariants;
+mod puzzle_scenes;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_lock::{Cast, CastConfig, Ret};
 use live::{AnyScene, Fault, Scene};
@@ -61,6 +64,6 @@ pub fn scenes() -> Vec<AnyScene> {
     let storage = slow(fenced(&PAIR), "Two clients, a lock server and a storage");
     [with_storage("working", PAIR.into_iter().fold(storage, working))]
         .into_iter()
-        .chain(puzzles::scenes())
+        .chain(puzzle_scenes::scenes())
         .collect()
 }

@@ -1,12 +1,10 @@
 //! Stage 1: the lock table, and a client that locks and unlocks with one command each.
 
-mod support;
-
+use crate::support::*;
 use dist_lock::{LockTable, Name, Owner, Proof, Ret, Token};
 use node::LocalTime;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Test, grade, ms};
-use support::*;
 
 fn at(ms: u64) -> LocalTime {
     LocalTime::from_micros(ms * 1000)

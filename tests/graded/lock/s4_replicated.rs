@@ -1,7 +1,8 @@
 //! Stage 4: three ways to survive the crash of a lock server. Two of them lose locks.
 
-mod support;
-
+use crate::support::alone::*;
+use crate::support::replicas::*;
+use crate::support::*;
 use dist_lock::{
     Cast, CastConfig, ClientConfig, Msg, Name, Op, Owner, Proof, Record, RegisterRequest, Reply,
     Request, RequestId, Ret, Token, Version, View,
@@ -9,9 +10,6 @@ use dist_lock::{
 use node::Addr;
 use sim::key::FaultKind;
 use sim::{Faults, Scenario, Script, Test, grade, ms};
-use support::alone::*;
-use support::replicas::*;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s4_replicated/failover.rs");

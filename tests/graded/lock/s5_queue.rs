@@ -1,7 +1,8 @@
 //! Stage 5: a fair queue: one release, one grant, in the order of arrival.
 
-mod support;
-
+use crate::support::alone::*;
+use crate::support::waiting::*;
+use crate::support::*;
 use dist_lock::{
     Caller, Cast, CastConfig, Msg, Name, Op, Owner, Proof, Reply, Request, Ret, ServerConfig,
     Token, Waiter, When, deadline,
@@ -9,9 +10,6 @@ use dist_lock::{
 use node::{Addr, OpId};
 use sim::key::FaultKind;
 use sim::{Faults, Script, Test, grade, ms};
-use support::alone::*;
-use support::waiting::*;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s5_queue/server.rs");

@@ -1,8 +1,11 @@
 //! The scenes of the message log's live pictures and puzzles.
 
-#[path = "live/puzzles.rs"]
-mod puzzles;
-mod support;
+mod invariants;
+mod puzzle_scenes;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_message_log::{Cast, CastConfig, Op, Reply, Ret};
 use live::{AnyScene, Fault, Scene};
@@ -66,5 +69,8 @@ fn replicated(name: &str, scenario: Scenario<Cast>) -> AnyScene {
 
 /// The first scene is the picture of the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
-    [replicated("producing", producing(replicas()))].into_iter().chain(puzzles::scenes()).collect()
+    [replicated("producing", producing(replicas()))]
+        .into_iter()
+        .chain(puzzle_scenes::scenes())
+        .collect()
 }

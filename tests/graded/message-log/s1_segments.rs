@@ -1,13 +1,12 @@
 //! Stage 1: what a log has on the disk, and what a crash leaves of it.
 
-#[path = "s1_segments/appends.rs"]
 mod appends;
-#[path = "s1_segments/damage.rs"]
 mod damage;
-#[path = "s1_segments/starts.rs"]
 mod starts;
-mod support;
 
+use crate::support::batches::*;
+use crate::support::files::start;
+use crate::support::*;
 use dist_message_log::{
     Batch, CLEAN_FILE, Cast, CastConfig, Flush, Found, Index, LeaderEpoch, Offset, Op,
     ReplicaConfig, Ret, Scan, next_batch, recover,
@@ -17,9 +16,6 @@ use node::{LocalTime, Node};
 use sim::explore::{Budget, Scope};
 use sim::{Scenario, Script, Test, grade, ms};
 use std::sync::Arc;
-use support::batches::*;
-use support::files::start;
-use support::*;
 
 /// The first segment of every log here.
 const FIRST: &str = "00000000000000000000.log";

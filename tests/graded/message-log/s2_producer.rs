@@ -1,16 +1,14 @@
 //! Stage 2: which partition a record goes to, and in which order batches leave.
 
-#[path = "s2_producer/decisions.rs"]
 mod decisions;
-mod support;
 
+use crate::support::*;
 use dist_message_log::{
     Batching, CastConfig, Op, Outgoing, Partitioner, Queue, Record, Ret, murmur2, partition_of,
 };
 use node::{LocalTime, OpId};
 use sim::{Ask, FaultKind, Faults, Test, grade, ms};
 use std::time::Duration;
-use support::*;
 
 const LINGER: Duration = ms(20);
 

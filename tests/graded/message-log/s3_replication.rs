@@ -1,9 +1,9 @@
 //! Stage 3: replication: what is committed, who is in sync, and who may lead.
 
-#[path = "s3_replication/marks.rs"]
 mod marks;
-mod support;
 
+use crate::support::brokers::*;
+use crate::support::*;
 use dist_message_log::{
     AlterPartition, Cast, CastConfig, Fetched, Flush, Follower, LeaderEpoch, Msg, Offset,
     Partition, PartitionEpoch, Progress, Timer,
@@ -12,8 +12,6 @@ use node::{Addr, LocalTime};
 use sim::explore::{Budget, Scope};
 use sim::{Ask, FaultKind, Faults, Scenario, Script, Test, grade, ms};
 use std::collections::BTreeSet;
-use support::brokers::*;
-use support::*;
 
 const ALL: [Addr; 3] = [S1, S2, S3];
 

@@ -1,7 +1,7 @@
 //! Stage 4: leader epochs: a new follower finds where its log and the leader's part.
 
-mod support;
-
+use crate::support::brokers::*;
+use crate::support::*;
 use dist_message_log::{
     Cast, EpochEnd, Epochs, LeaderEpoch, Msg, Offset, Op, Partition, Progress, Reply, Request, Ret,
     View,
@@ -9,8 +9,6 @@ use dist_message_log::{
 use node::{Addr, LocalTime};
 use sim::explore::Scope;
 use sim::{Ask, Checker, FaultKind, Faults, Scenario, Script, Step, Strike, Violation, grade, ms};
-use support::brokers::*;
-use support::*;
 
 const ALL: [Addr; 3] = [S1, S2, S3];
 

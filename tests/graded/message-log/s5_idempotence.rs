@@ -1,9 +1,9 @@
 //! Stage 5: each record is in the log once, however often its batch arrives.
 
-mod support;
-#[path = "s5_idempotence/wrapping.rs"]
 mod wrapping;
 
+use crate::support::brokers::{elect, start};
+use crate::support::*;
 use dist_message_log::{
     Acks, Batching, Cast, CastConfig, Msg, Offset, Op, Outgoing, ProducerConfig, ProducerEpoch,
     ProducerId, Producers, Queue, Record, Refusal, Reply, Ret, Sequence, Settled, Stamp, Timer,
@@ -12,8 +12,6 @@ use dist_message_log::{
 use node::{LocalTime, OpId};
 use sim::explore::{Budget, Scope};
 use sim::{Ask, FaultKind, Faults, Scenario, Script, Test, grade, ms};
-use support::brokers::{elect, start};
-use support::*;
 
 const ID: ProducerId = ProducerId(7);
 const ONE: Batching = Batching { records: 1, linger: ms(0), in_flight: 5 };

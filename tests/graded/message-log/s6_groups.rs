@@ -1,9 +1,9 @@
 //! Stage 6: consumer groups: one owner for each partition, and no commit for work that is not done.
 
-#[path = "s6_groups/generations.rs"]
 mod generations;
-mod support;
 
+use crate::support::members::*;
+use crate::support::*;
 use dist_message_log::{
     Beat, Bytes, Caller, Cast, CastConfig, Generation, Group, GroupError, GroupMember, GroupReply,
     MemberId, Offset, Op, Phase, Position, Ret, Step, TopicPartition, Work, assign,
@@ -12,8 +12,6 @@ use node::{Addr, LocalTime, OpId};
 use sim::explore::Scope;
 use sim::{Ask, FaultKind, Faults, Scenario, Test, grade, ms};
 use std::collections::BTreeMap;
-use support::members::*;
-use support::*;
 
 fn at(millis: u64) -> LocalTime {
     LocalTime::from_micros(millis * 1_000)

@@ -1,6 +1,10 @@
 //! The scenes of `cargo lab explore raft`, and the paths that were saved in them.
 
-mod support;
+mod invariants;
+pub(crate) mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_raft::{Change, Op, Raft};
 use node::Addr;

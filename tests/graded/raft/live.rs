@@ -1,8 +1,11 @@
 //! The scenes of the Raft lab's live pictures and puzzles.
 
-#[path = "live/puzzles.rs"]
-mod puzzles;
-mod support;
+mod invariants;
+mod puzzle_scenes;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_raft::{Config, Op, Raft, Ret, Timer};
 use live::{AnyScene, Fault, Scene};
@@ -56,5 +59,8 @@ fn scene(name: &str, scenario: Scenario<Raft>, checker: impl Checker<Raft>) -> S
 /// The first scene is the picture of the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
     let five = writing(servers(3, &FIVE, "Five Raft servers and a client that writes"), &FIVE);
-    [scene("five", five, Safety::default()).erased()].into_iter().chain(puzzles::scenes()).collect()
+    [scene("five", five, Safety::default()).erased()]
+        .into_iter()
+        .chain(puzzle_scenes::scenes())
+        .collect()
 }

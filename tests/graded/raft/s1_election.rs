@@ -1,13 +1,11 @@
 //! Stage 1: terms, votes, timers. The logs contain only the entries with which the servers start.
 
-mod support;
-
+use crate::support::*;
 use dist_raft::{Config, Entry, Index, Membership, Msg, Payload, RequestVote, Role, Term, Vote};
 use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Scenario, Strike, grade, ms};
 use std::time::Duration;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s1_election/one_server.rs");

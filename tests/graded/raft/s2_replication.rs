@@ -1,8 +1,7 @@
 //! Stage 2: AppendEntries on both sides, and the commit rule. Everything is in memory, so no server
 //! crashes.
 
-mod support;
-
+use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, Config, Entry, Index, Membership, Msg, Op, Payload, Ret, Role, Term,
     Timer,
@@ -11,7 +10,6 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s2_replication/one_server.rs");

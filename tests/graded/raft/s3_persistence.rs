@@ -1,14 +1,12 @@
 //! Stage 3: what survives a crash at any moment.
 
-mod support;
-
+use crate::support::*;
 use dist_raft::{Config, Index, Op, Role, Term};
 use node::Addr;
 use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s3_persistence/crashes.rs");

@@ -1,7 +1,6 @@
 //! Stage 4: a store whose writes take effect exactly once, and whose reads are never stale.
 
-mod support;
-
+use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, ClientId, Config, Conflict, Entry, Index, Known, Kv, KvOp, KvRet, Msg,
     Op, Payload, Ret, Sessions, State, Term, Update, encode,
@@ -10,7 +9,6 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s4_kv/writes.rs");

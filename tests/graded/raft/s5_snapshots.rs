@@ -1,7 +1,6 @@
 //! Stage 5: the log is shortened, and a server that lags far behind gets an image of the state.
 
-mod support;
-
+use crate::support::*;
 use dist_raft::{
     Command, Config, Entry, Index, InstallSnapshot, Kv, KvConfig, KvRet, Membership, Msg, Op,
     Payload, Ret, SnapshotResult, SnapshotTaken, State, Term,
@@ -11,7 +10,6 @@ use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Checker, Faults, Scenario, Step, Strike, Violation, grade, ms};
 use std::time::Duration;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s5_snapshots/one_server.rs");

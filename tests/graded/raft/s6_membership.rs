@@ -1,7 +1,6 @@
 //! Stage 6: the members change, a leader that works is not disturbed, and reads need no round.
 
-mod support;
-
+use crate::support::*;
 use dist_raft::{
     AppendResult, Change, Config, Conflict, Entry, Index, Kv, KvConfig, KvOp, KvRet, Membership,
     Msg, Op, Payload, Raft, Refusal, Ret, Role, Term, Timer, Vote,
@@ -10,7 +9,6 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Ask, Faults, Scenario, Script, Strike, Turn, grade, ms};
 use std::time::Duration;
-use support::*;
 
 // The tests, by subject. They are included, because a module would change their names.
 include!("s6_membership/change_rules.rs");

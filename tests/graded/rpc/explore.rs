@@ -1,6 +1,9 @@
 //! What `cargo lab explore rpc` offers: the scenes, and the paths that were saved in them.
 
-mod support;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_rpc::{Config, Op};
 use sim::interactive::{self, Scene};

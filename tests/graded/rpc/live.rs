@@ -1,6 +1,9 @@
 //! The scenes of the warm-up's live pictures and puzzles.
 
-mod support;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_rpc::{Config, Msg, Op, Ret, Timer};
 use live::{AnyScene, Fault, Scene};

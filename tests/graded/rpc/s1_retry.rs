@@ -1,10 +1,8 @@
 //! Stage 1: one client, one call at a time, and a network that loses messages.
 
-mod support;
-
+use crate::support::*;
 use dist_rpc::Ret;
 use sim::{grade, ms};
-use support::*;
 
 #[test]
 fn each_call_is_sent_once_if_nothing_is_lost() {

@@ -1,11 +1,9 @@
 //! Stage 2: several calls in flight, a network that duplicates and reorders, and a table that stays small.
 
-mod support;
-
+use crate::support::*;
 use dist_rpc::Config;
 use sim::{Faults, grade, ms};
 use std::time::Duration;
-use support::*;
 
 #[test]
 fn three_calls_are_in_flight_at_once() {

@@ -1,10 +1,8 @@
 //! Stage 3: the server crashes, the client crashes, and the client gives up.
 
-mod support;
-
+use crate::support::*;
 use dist_rpc::{Config, Ret};
 use sim::{Faults, grade, ms};
-use support::*;
 
 #[test]
 fn the_counter_survives_a_crash() {

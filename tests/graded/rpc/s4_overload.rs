@@ -1,14 +1,11 @@
 //! Stage 4: deadlines, backoff, jitter and a retry budget.
 
-#[path = "support/load.rs"]
-mod load;
-mod support;
-
+use crate::support::load;
+use crate::support::*;
 use dist_rpc::{Config, Ret};
 use node::Addr;
 use sim::{Faults, grade, ms};
 use std::time::Duration;
-use support::*;
 
 #[test]
 fn a_call_ends_at_its_deadline() {

@@ -1,13 +1,11 @@
 //! Stage 5: frames over a byte stream, and a connection pool. Time is paused: it jumps ahead whenever all tasks wait.
 
-#[path = "support/fake_server.rs"]
-mod fake_server;
-
+use crate::support::fake_server::FakeServer;
 use dist_rpc::frame::{Frame, MAX_LEN, parse};
 use dist_rpc::pool::{Connection, Pool};
-use fake_server::FakeServer;
 use sim::{Test, grade, ms};
 use std::io::{self, ErrorKind};
+use std::pin::Pin;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_test::io::Builder;
 
@@ -20,13 +18,18 @@ const BOUNDED_POOL: &str = "A-I8 BoundedPool";
 #[track_caller]
 fn grade_async(invariant: &'static str, body: impl AsyncFnOnce(&mut Test)) {
     grade(invariant, |t| {
-        let mut builder = tokio::runtime::Builder::new_current_thread();
-        let runtime = builder.enable_time().start_paused(true).build().expect("a runtime");
-        let ended = runtime.block_on(async { timeout(ms(3_600_000), body(t)).await });
+        let ended = ends(Box::pin(body(t)));
         let text = "a call waits forever: for bytes that it already has, for a reply that never \
                     comes, or for a place in the pool that an earlier call did not give back";
-        t.check(ended.is_ok(), text);
+        t.check(ended, text);
     });
+}
+
+/// Whether the future ends within an hour. It is boxed, so that the runtime is compiled once for all tests.
+fn ends(body: Pin<Box<dyn Future<Output = ()> + '_>>) -> bool {
+    let mut builder = tokio::runtime::Builder::new_current_thread();
+    let runtime = builder.enable_time().start_paused(true).build().expect("a runtime");
+    runtime.block_on(async { timeout(ms(3_600_000), body).await }).is_ok()
 }
 
 /// A result that can be compared.

@@ -1,9 +1,12 @@
 //! What `cargo lab explore two-phase-commit` offers: the scenes of the stages, and the paths that were saved in them.
 
-mod support;
+mod invariants;
+pub(crate) mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_commit::Cast;
-use sim::explore::{Budget, Scope};
 use sim::grade;
 use sim::interactive::{self, Scene};
 use support::*;
@@ -27,43 +30,4 @@ fn by_hand() {
 #[test]
 fn saved_paths() {
     grade("saved paths", |t| interactive::saved(t, "two-phase-commit", &scenes()));
-}
-
-/// Everything that can happen to a coordinator and two banks of stage 3 while they make this many transfers, with so much
-/// trouble. Any message can be lost.
-struct Everything {
-    transfers: usize,
-    crashes: u8,
-    timeouts: u8,
-    duplicates: u8,
-}
-
-/// The largest scopes that take about a minute together. None has both a duplicate and a timeout: work travels over a
-/// connection, and a bank that gives up closes it, so that no copy of this work can arrive later.
-const FULL: [Everything; 4] = [
-    Everything { transfers: 1, crashes: 2, timeouts: 2, duplicates: 0 },
-    Everything { transfers: 1, crashes: 2, timeouts: 0, duplicates: 1 },
-    Everything { transfers: 2, crashes: 1, timeouts: 0, duplicates: 0 },
-    Everything { transfers: 2, crashes: 1, timeouts: 1, duplicates: 0 },
-];
-
-#[test]
-#[ignore = "takes about a minute"]
-fn full_scopes() {
-    grade("F-I1 Agreement", |t| {
-        for Everything { transfers, crashes, timeouts, duplicates } in FULL {
-            let budget =
-                Budget { crashes_in_handler: crashes, fires: timeouts, duplicates, ..Budget::NONE };
-            let scope = Scope::new().budget(budget).only_timers(is_about_silence).limit(3_000_000);
-            let asked = [transfer(A, B, 10), transfer(B, A, 20)].into_iter().take(transfers);
-            let scope = asked.fold(scope, |all, op| all.client([(COORDINATOR, op)]));
-            let always: (Agreement, Validity, ClientTruth, Promise, SafeForget) =
-                Default::default();
-            let seen = t.script(&manual(coordinated(3, &[A, B])), always, |w| w.explore(&scope));
-            println!(
-                "scope: {transfers} transfers, {crashes} crashes, {timeouts} timeouts, {duplicates} duplicates: {} states, {} steps deep",
-                seen.states, seen.depth
-            );
-        }
-    });
 }

@@ -1,8 +1,11 @@
 //! The scenes of the live pictures and puzzles of two-phase commit.
 
-#[path = "live/puzzles.rs"]
-mod puzzles;
-mod support;
+mod invariants;
+mod puzzle_scenes;
+mod support {
+    mod common;
+    pub use common::*;
+}
 
 use dist_commit::{Action, Cast, CastConfig, Op};
 use live::{AnyScene, Fault, Scene};
@@ -59,5 +62,8 @@ fn scene(name: &str, scenario: Scenario<Cast>) -> AnyScene {
 
 /// The first scene is the picture of the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
-    [scene("transferring", transferring(banks()))].into_iter().chain(puzzles::scenes()).collect()
+    [scene("transferring", transferring(banks()))]
+        .into_iter()
+        .chain(puzzle_scenes::scenes())
+        .collect()
 }

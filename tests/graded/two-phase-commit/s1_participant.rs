@@ -1,11 +1,9 @@
 //! Stage 1: a bank as a participant. The client plays the coordinator.
 
-#[path = "s1_participant/crashes.rs"]
 mod crashes;
-#[path = "s1_participant/statements.rs"]
 mod statements;
-mod support;
 
+use crate::support::*;
 use dist_commit::{
     Action, CHECKPOINT_FILE, Cast, CastConfig, Decision, Gid, LOG_FILE, Msg, Op, Participant,
     ParticipantConfig, Refused, Reply, Request, Ret, Vote,
@@ -15,7 +13,6 @@ use node::{Node, OpId};
 use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Ask, FaultKind, Faults, Scenario, Script, Test, Turn, grade, ms};
-use support::*;
 
 /// No handler of a bank asks for more effects, a checkpoint included. Where it asks for fewer, the crash comes behind
 /// the last one.

@@ -1,11 +1,9 @@
 //! Stage 2: the coordinator: votes, the commit point, and identifiers that are never given twice.
 
-#[path = "s2_coordinator/crashes.rs"]
 mod crashes;
-mod support;
-#[path = "s2_coordinator/votes.rs"]
 mod votes;
 
+use crate::support::*;
 use dist_commit::{
     Cast, CastConfig, CoordinatorConfig, DECISION_FILE, DecisionRecord, Gid, Job, Msg, Op, Past,
     Refused, Reply, Request, Ret, Timer, Vote,
@@ -14,7 +12,6 @@ use node::{Addr, OpId, record};
 use sim::explore::{Budget, Scope};
 use sim::{FaultKind, Faults, Script, grade, ms};
 use std::collections::BTreeSet;
-use support::*;
 
 /// The invariants of every run.
 fn always() -> (Agreement, Validity, ClientTruth) {

@@ -1,11 +1,9 @@
 //! Stage 3: what participants and coordinator do when they lose each other, and what may be forgotten.
 
-#[path = "s3_recovery/forgetting.rs"]
 mod forgetting;
-#[path = "s3_recovery/inquiries.rs"]
 mod inquiries;
-mod support;
 
+use crate::support::*;
 use dist_commit::{
     Cast, CastConfig, DECISION_FILE, Gid, Msg, Op, Outcome, Refused, Reply, Ret, Timer, View,
 };
@@ -14,7 +12,6 @@ use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Scenario, Script, Strike, grade, ms};
 use std::time::Duration;
-use support::*;
 
 /// The invariants of every run.
 fn always() -> (Agreement, Validity, ClientTruth, Promise, SafeForget) {

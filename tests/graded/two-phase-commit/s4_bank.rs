@@ -1,16 +1,13 @@
 //! Stage 4: locks, waits, and sums that are right.
 
-#[path = "s4_bank/conflicts.rs"]
 mod conflicts;
-mod support;
-#[path = "s4_bank/waiting.rs"]
 mod waiting;
 
+use crate::support::*;
 use dist_commit::{Action, Cast, Job, Msg, Op, Refused, Reply, Request, Ret, Vote, audit};
 use node::{Addr, OpId};
 use sim::explore::Scope;
 use sim::{Ask, Faults, Scenario, Script, grade, ms};
-use support::*;
 
 /// What all accounts of two banks hold together.
 const TOTAL: i64 = 4 * START;

@@ -1,16 +1,14 @@
 //! Stage 5: drivers make participants out of databases that know prepared transactions.
 
-#[path = "s5_databases/phases.rs"]
 mod phases;
-mod support;
 
+use crate::support::*;
 use dist_commit::{
     Cast, Decision, Gid, Msg, OTHER_DATABASE, Op, Query, Reply, Request, Session, SqlResult, Timer,
     UNDEFINED_OBJECT, Vote, gid_of, name_of,
 };
 use node::Addr;
 use sim::{FaultKind, Faults, Script, grade, ms};
-use support::*;
 
 const SERVERS: [Addr; 2] = [SERVER_A, SERVER_B];
 

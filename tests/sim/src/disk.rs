@@ -10,6 +10,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::Bound;
 use std::sync::Arc;
 
+type Change<'c> = Box<dyn FnOnce(&mut Vec<u8>) + 'c>;
 type Content = Option<Arc<Vec<u8>>>;
 
 /// The durable image. It is nearly always a prefix of what reads see; copying the file at each
@@ -245,6 +246,10 @@ impl Disk {
 
     /// Crashes: `keep` says for each file with pending writes what is kept of them.
     pub fn crash(&mut self, mut keep: impl FnMut(&FileName, &[DiskOp]) -> Kept) {
+        self.crash_with(&mut keep);
+    }
+
+    fn crash_with(&mut self, keep: &mut dyn FnMut(&FileName, &[DiskOp]) -> Kept) {
         self.used = 0;
         for (name, file) in &mut self.files {
             let kept = if file.pending.is_empty() {
@@ -275,6 +280,10 @@ impl Disk {
 
     /// Corrupts the durable content of a file; false if there is no such file. Call it only while the node is down.
     pub fn damage(&mut self, name: &str, change: impl FnOnce(&mut Vec<u8>)) -> bool {
+        self.damage_with(name, Box::new(change))
+    }
+
+    fn damage_with(&mut self, name: &str, change: Change<'_>) -> bool {
         let Some(file) = self.files.get_mut(name) else {
             return false;
         };

@@ -54,11 +54,19 @@ struct Ended;
 /// the runner if there is one; under plain `cargo test` a failure panics with the same message.
 #[track_caller]
 pub fn grade(invariant: &'static str, body: impl FnOnce(&mut Test)) {
-    run(invariant, Box::new(body), here());
+    // A `Box<dyn FnOnce>` would be plainer, but it takes much longer to compile for each test.
+    let mut body = Some(body);
+    run(invariant, &mut |test| {
+        if let Some(body) = body.take() {
+            body(test)
+        }
+    });
 }
 
 /// Not generic, so that it is compiled only once: a lab has more than a hundred test bodies.
-fn run(invariant: &'static str, body: Box<dyn FnOnce(&mut Test) + '_>, place: String) {
+#[track_caller]
+fn run(invariant: &'static str, body: &mut dyn FnMut(&mut Test)) {
+    let place = here();
     panics::install();
     panics::forget();
     let channel = Channel::open();
@@ -102,7 +110,7 @@ impl Test {
     pub fn check_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;
         if seen != wanted {
-            self.fail(format!("{message}: seen {seen:?}, wanted {wanted:?}"));
+            self.fail(unequal(&message, &seen, &wanted));
         }
     }
 
@@ -134,9 +142,12 @@ impl Test {
         checker: impl Checker<N>,
         play: impl FnOnce(&mut Script<N>) -> T,
     ) -> T {
-        let mut value = None;
-        let play = Box::new(|script: &mut Script<N>| value = Some(play(script)));
-        self.play(scenario, Erased::new(checker), play);
+        let (mut play, mut value) = (Some(play), None);
+        self.play(scenario, Erased::new(checker), &mut |script| {
+            if let Some(play) = play.take() {
+                value = Some(play(script))
+            }
+        });
         value.expect("a schedule that came to its end has returned")
     }
 
@@ -316,6 +327,10 @@ impl Test {
         self.failed.get_or_insert(failed);
         resume_unwind(Box::new(Ended))
     }
+}
+
+pub(crate) fn unequal(message: &dyn Display, seen: &dyn Debug, wanted: &dyn Debug) -> String {
+    format!("{message}: seen {seen:?}, wanted {wanted:?}")
 }
 
 /// `file:line` of the graded test that called.

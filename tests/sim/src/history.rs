@@ -63,15 +63,29 @@ impl<O, R> Operation<O, R> {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct History<O, R> {
     operations: Vec<Operation<O, R>>,
-    index: BTreeMap<u64, usize>,
+    index: Index,
     next: u64,
+}
+
+/// The place of each operation by its id. It is a type of its own, so that its code is compiled only once.
+#[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
+struct Index(BTreeMap<u64, usize>);
+
+impl Index {
+    fn insert(&mut self, id: u64, place: usize) -> Option<usize> {
+        self.0.insert(id, place)
+    }
+
+    fn get(&self, id: u64) -> Option<usize> {
+        self.0.get(&id).copied()
+    }
 }
 
 impl<O, R> Default for History<O, R> {
     fn default() -> Self {
         History {
             operations: Vec::new(),
-            index: BTreeMap::new(),
+            index: Index::default(),
             next: 0,
         }
     }
@@ -142,7 +156,7 @@ impl<O, R> History<O, R> {
     /// The client of `id` receives `ret`; `last` ends the operation.
     pub fn told(&mut self, at: u64, id: u64, ret: R, last: bool) -> Result<(), BadAnswer> {
         let when = self.instant(at);
-        let index = *self.index.get(&id).ok_or(BadAnswer::NeverAsked(id))?;
+        let index = self.index.get(id).ok_or(BadAnswer::NeverAsked(id))?;
         let operation = &mut self.operations[index];
         if operation.returned.is_some() {
             return Err(BadAnswer::AnsweredTwice(id));
@@ -171,7 +185,7 @@ impl<O, R> History<O, R> {
                 events.push((told.when.at, true, i));
             }
         }
-        events.sort_unstable();
+        in_order(&mut events);
         for (place, &(_, answer, i)) in events.iter().enumerate() {
             let operation = &mut operations[i];
             match (&mut operation.returned, answer) {
@@ -179,8 +193,8 @@ impl<O, R> History<O, R> {
                 _ => operation.invoked.place = place as u64,
             }
         }
-        operations.sort_by_key(|operation| operation.invoked.place);
-        let mut index = BTreeMap::new();
+        crate::sort::by_key(&mut operations, |operation| operation.invoked.place);
+        let mut index = Index::default();
         for (i, operation) in operations.iter().enumerate() {
             let before = index.insert(operation.id, i);
             assert!(
@@ -243,7 +257,7 @@ impl<O, R> History<O, R> {
 
     /// One operation.
     pub fn get(&self, id: u64) -> Option<&Operation<O, R>> {
-        self.index.get(&id).map(|&i| &self.operations[i])
+        self.index.get(id).map(|i| &self.operations[i])
     }
 
     /// The operations without a final answer.
@@ -262,6 +276,10 @@ impl<O, R> History<O, R> {
             }
         }
     }
+}
+
+fn in_order(events: &mut [(u64, bool, usize)]) {
+    events.sort_unstable();
 }
 
 #[cfg(test)]

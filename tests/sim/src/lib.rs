@@ -18,13 +18,16 @@
 //! | [`explore`] | exhaustive search: every order of events in a small scope |
 //! | [`interactive`] | `cargo lab explore`: a person chooses each event |
 //! | [`steered`] | the world of the book's live pictures: time passes, and a reader causes the faults |
-//! | [`check`] | what an invariant looks like |
+//! | [`check`], [`small`] | what an invariant looks like, and collections for what it remembers |
 //! | [`history`], [`linear`], [`txn`] | checks of what clients were told: linearizability, isolation levels |
 //! | [`judge`] | judges a node of any design from outside: histories, progress, costs |
 //! | [`trace`] | a run as a reader sees it |
 //! | [`grade()`], [`regress`], `protocol` | a graded test, recorded failures, and what the runner is told |
 //!
 //! Architecture invariant: checkers, traces and reports see a node's `View` and its messages, and nothing else.
+//!
+//! Generic code is compiled again for each lab, and a learner waits for that. So a function that needs the node's type only for a
+//! label or a run passes the rest to a function that is not generic, and generic code avoids B-trees and the standard sorts.
 
 pub mod call;
 pub mod check;
@@ -52,6 +55,8 @@ pub mod scenario;
 pub mod script;
 pub mod shared;
 pub mod shrink;
+pub mod small;
+mod sort;
 pub mod success;
 pub mod swarm;
 pub mod time;
@@ -71,6 +76,7 @@ pub use protocol::Verdict;
 pub use runs::{RunSpec, run};
 pub use scenario::{Ask, BandLabel, Label, Retries, Scenario, Show, Turn};
 pub use script::Script;
+pub use small::{Map, Set};
 pub use swarm::Swarm;
 pub use time::{SimTime, ms};
 pub use world::steered;

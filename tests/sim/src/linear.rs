@@ -16,8 +16,9 @@ mod search;
 
 use crate::check::Violation;
 use crate::history::{History, Operation};
+use crate::small::Map;
 use search::{End, Search};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::fmt::{self, Debug};
 use std::hash::Hash;
 
@@ -124,7 +125,7 @@ impl fmt::Display for Verdict {
 /// Judges a history with at most `budget` steps; [`STEPS`] is a good one.
 pub fn check<M: Model>(model: &M, history: &History<M::Op, M::Ret>, budget: u64) -> Verdict {
     type OfKey<'h, M> = Vec<&'h Operation<<M as Model>::Op, <M as Model>::Ret>>;
-    let mut keys: BTreeMap<M::Key, OfKey<'_, M>> = BTreeMap::new();
+    let mut keys: Map<M::Key, OfKey<'_, M>> = Map::new();
     for operation in history.operations() {
         keys.entry(model.key(&operation.op))
             .or_default()

@@ -109,14 +109,15 @@ pub(crate) fn caught<T>(code: impl FnOnce() -> T) -> Result<T, Panic> {
     WATCHED.set(WATCHED.get() + 1);
     let result = panic::catch_unwind(AssertUnwindSafe(code));
     WATCHED.set(WATCHED.get() - 1);
-    result.map_err(|payload| {
-        let message = text(payload.as_ref());
-        LAST.with(|last| last.borrow_mut().take())
-            .filter(|p| p.message == message)
-            .unwrap_or(Panic {
-                message,
-                location: None,
-            })
+    result.map_err(of_payload)
+}
+
+fn of_payload(payload: Box<dyn std::any::Any + Send>) -> Panic {
+    let message = text(payload.as_ref());
+    let last = LAST.with(|last| last.borrow_mut().take());
+    last.filter(|p| p.message == message).unwrap_or(Panic {
+        message,
+        location: None,
     })
 }
 

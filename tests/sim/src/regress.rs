@@ -135,8 +135,9 @@ impl TestLocation {
         let is_in = |parent: &str| folder.parent().is_some_and(|above| above.ends_with(parent));
         // The package of a learner's code is next to the tests.
         let is_package = is_in("tests/graded");
+        let is_deep = is_package || is_in("tests/proofs");
         TestLocation {
-            root: folder.join(if is_package { "../../.." } else { "../.." }),
+            root: folder.join(if is_deep { "../../.." } else { "../.." }),
             is_lab: is_package || is_in("labs"),
         }
     }

@@ -36,7 +36,7 @@ pub struct Script<N: Node> {
 }
 
 /// What a test does with a script.
-pub(crate) type Schedule<'s, N> = Box<dyn FnOnce(&mut Script<N>) + 's>;
+pub(crate) type Schedule<'s, N> = &'s mut dyn FnMut(&mut Script<N>);
 
 /// What a script's end unwinds with; [`Script::play`] catches it.
 struct Ended;
@@ -69,8 +69,9 @@ impl<N: Node> Script<N> {
         label: &str,
         schedule: impl FnOnce(&mut Self) -> T,
     ) -> Played<T> {
-        let mut value = None;
-        let schedule = Box::new(|script: &mut Self| value = Some(schedule(script)));
+        let (mut once, mut value) = (Some(schedule), None);
+        let schedule =
+            &mut |script: &mut Self| value = once.take().map(|schedule| schedule(script));
         // Inside of a closure the caller is this file.
         let asked_at = Location::caller();
         let played = Script::run(scenario, Erased::new(checker), label, schedule, asked_at);

@@ -30,9 +30,27 @@ const BUDGET: usize = 600;
 /// The number of ranges of one client's operations that shrinking tries to leave out.
 const PARTS: usize = 16;
 
-struct Shrinker<'a, N: Node, C> {
-    scenario: &'a Arc<Scenario<N>>,
-    checker: &'a C,
+/// What shrinking needs to know of a run.
+struct Replay {
+    failure: Option<Failure>,
+    faults: Vec<FaultKey>,
+    /// The client of each call.
+    calls: Vec<Option<u32>>,
+}
+
+impl Replay {
+    fn of<N: Node>(outcome: &Outcome<N>) -> Replay {
+        Replay {
+            failure: outcome.failure.clone(),
+            faults: outcome.faults.clone(),
+            calls: outcome.calls.iter().map(|call| call.client).collect(),
+        }
+    }
+}
+
+struct Shrinker<'a> {
+    run: &'a dyn Fn(&RunSpec) -> Replay,
+    clients: u32,
     seed: u64,
     /// What the first failure broke, and where it panicked if it did.
     like: (String, bool, Option<String>),
@@ -64,21 +82,32 @@ pub fn shrink<N: Node, C: Checker<N>>(
     seed: u64,
     outcome: &Outcome<N>,
 ) -> Option<Shrunk> {
-    let failure = outcome.failure.clone()?;
+    let run = |spec: &RunSpec| Replay::of(&run_shared(scenario, checker.clone(), spec));
+    let clients = scenario.clients.len() as u32;
+    shrink_with(&run, (clients, scenario.focused), seed, Replay::of(outcome))
+}
+
+fn shrink_with(
+    run: &dyn Fn(&RunSpec) -> Replay,
+    (clients, is_focused): (u32, bool),
+    seed: u64,
+    first: Replay,
+) -> Option<Shrunk> {
+    let failure = first.failure?;
     let mut shrinker = Shrinker {
-        scenario,
-        checker,
+        run,
+        clients,
         seed,
         like: kind(&failure),
-        best: outcome.faults.clone(),
+        best: first.faults,
         failure,
-        calls: outcome.calls.iter().map(|c| c.client).collect(),
+        calls: first.calls,
         replays: 0,
     };
     let of = shrinker.best.len();
     shrinker.best.sort_unstable();
     shrinker.drop_faults();
-    if scenario.focused {
+    if is_focused {
         shrinker.omit_operations();
     } else {
         shrinker.skip_operations();
@@ -92,7 +121,7 @@ pub fn shrink<N: Node, C: Checker<N>>(
     })
 }
 
-impl<N: Node, C: Checker<N>> Shrinker<'_, N, C> {
+impl Shrinker<'_> {
     /// Runs with these faults; if it fails in the same way, they are the best so far.
     fn try_with(&mut self, kept: Vec<FaultKey>) -> bool {
         if self.replays >= BUDGET {
@@ -104,11 +133,11 @@ impl<N: Node, C: Checker<N>> Shrinker<'_, N, C> {
             kept: Some(kept),
             ..RunSpec::default()
         };
-        let outcome = run_shared(self.scenario, self.checker.clone(), &spec);
+        let outcome = (self.run)(&spec);
         match outcome.failure {
             Some(failure) if kind(&failure) == self.like => {
                 self.failure = failure;
-                self.calls = outcome.calls.iter().map(|c| c.client).collect();
+                self.calls = outcome.calls;
                 // Faults that did not even happen before the violation are gone as well.
                 self.best = outcome.faults;
                 self.best.sort_unstable();
@@ -152,7 +181,7 @@ impl<N: Node, C: Checker<N>> Shrinker<'_, N, C> {
     /// Lets each client leave out its first operations, as many as can go. Only a run in which fewer are asked counts:
     /// otherwise a later operation has merely failed in the place of an earlier one.
     fn skip_operations(&mut self) {
-        for client in 0..self.scenario.clients.len() as u32 {
+        for client in 0..self.clients {
             let mut step = self.asked_by(client).next_power_of_two() as u64;
             let mut skipped = 0;
             while step > 0 {
@@ -170,7 +199,7 @@ impl<N: Node, C: Checker<N>> Shrinker<'_, N, C> {
     /// Leaves out whole clients, then the last operations of each client, then ever smaller parts of the others. With fewer
     /// operations, fewer faults may be needed.
     fn omit_operations(&mut self) {
-        let clients = 0..self.scenario.clients.len() as u32;
+        let clients = 0..self.clients;
         let needed: Vec<u32> = clients
             .filter(|client| !self.omit(*client, 0, FaultKey::REST))
             .collect();

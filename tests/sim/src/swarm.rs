@@ -291,14 +291,14 @@ fn first_difference<N: Node, C: Checker<N>>(
     if scenario.draw.is_some() {
         Arc::make_mut(&mut scenario).focused = false;
     }
-    let mut traces = (0..2).map(|_| {
+    let run = || {
         let trace = run_shared(&scenario, checker.clone(), &spec).trace;
         trace.expect("a trace was wanted")
-    });
-    let (one, two) = (traces.next(), traces.next());
-    let (Some(one), Some(two)) = (one, two) else {
-        unreachable!("two runs were made");
     };
+    difference(run(), run(), scenario.replay_advice)
+}
+
+fn difference(one: Trace, two: Trace, advice: &str) -> (String, Addr, SimTime, Trace) {
     let sentences = (Narrator::sentences(&one), Narrator::sentences(&two));
     let parts = one.events.iter().zip(&two.events).position(|(a, b)| a != b);
     let at = parts.unwrap_or(one.events.len().min(two.events.len()));
@@ -312,9 +312,8 @@ fn first_difference<N: Node, C: Checker<N>>(
         format!("first run: {a} Second run: {b}")
     };
     let message = format!(
-        "your node is not deterministic: the same seed ran twice and parted at event {at}, {}. {how} {}",
-        SimTime(time),
-        scenario.replay_advice
+        "your node is not deterministic: the same seed ran twice and parted at event {at}, {}. {how} {advice}",
+        SimTime(time)
     );
     (message, Addr(node), SimTime(time), one)
 }

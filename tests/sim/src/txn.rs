@@ -161,6 +161,10 @@ pub fn anomalies<K: Ord + Clone + Debug, V: Ord + Clone + Debug>(
     if real_time {
         graph.with_real_time(txns).anomalies(txns, true, &mut found);
     }
+    in_order(found)
+}
+
+fn in_order(mut found: Vec<Anomaly>) -> Vec<Anomaly> {
     found.sort_by_key(|a| (a.real_time, a.name));
     found
 }

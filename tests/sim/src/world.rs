@@ -15,7 +15,7 @@
 //! | `crashes.rs`, `partitions.rs` | crashes and pauses; links that are cut |
 //! | `outages.rs`, `triggers.rs` | power cuts, and nodes and links that are gone; faults that follow an effect, and postponed syncs |
 //! | `clients.rs` | the clients of random runs |
-//! | `recorder.rs`, `focus.rs`, `snapshot.rs` | the trace; its events near a violation; a state from which an exploration can start |
+//! | `recorder.rs`, `lines.rs`, `focus.rs`, `snapshot.rs` | the trace: its labels, and its events; its events near a violation; a state from which an exploration can start |
 
 mod cause;
 mod chaos;
@@ -29,6 +29,7 @@ mod handlers;
 mod host;
 mod host_control;
 mod injector;
+mod lines;
 mod link_script;
 mod look;
 mod network;

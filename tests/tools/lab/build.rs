@@ -1,7 +1,7 @@
 //! Gives an installed program the workbook that `lab new` and `lab update` take their files from.
 //!
 //! `cargo install` builds in release. It finds the repository around this package, and its files are packed here; or it finds the
-//! archive that `tests/scripts/package.sh` has put into the package. `cargo lab` in a clone carries nothing, because the clone
+//! archive that `tests/proofs/scripts/package.sh` has put into the package. `cargo lab` in a clone carries nothing, because the clone
 //! has the files.
 
 // The reading half is the program's.

@@ -1,7 +1,6 @@
 use cache::{Cast, Key, Op, Ret, Version, View};
 use node::{Addr, OpId};
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, SimTime, Step, Violation};
 use std::time::Duration;
 
 /// **C-I1 BoundedStaleness.** A read returns the content that the row had at most `bound` before
@@ -13,10 +12,10 @@ use std::time::Duration;
 pub struct BoundedStaleness {
     bound: Duration,
     /// When each version was committed, by row, in order.
-    commits: BTreeMap<Key, Vec<(SimTime, Version)>>,
+    commits: Map<Key, Vec<(SimTime, Version)>>,
     /// For each read: the row, the oldest version that it may return, and whether it accepts a
     /// stale value.
-    reading: BTreeMap<OpId, (Key, Version, bool)>,
+    reading: Map<OpId, (Key, Version, bool)>,
 }
 
 impl BoundedStaleness {
@@ -25,8 +24,8 @@ impl BoundedStaleness {
     pub fn new(trust: Duration, drift_ppm: u32) -> Self {
         BoundedStaleness {
             bound: trust * 1_000_000 / (1_000_000 - drift_ppm),
-            commits: BTreeMap::new(),
-            reading: BTreeMap::new(),
+            commits: Map::new(),
+            reading: Map::new(),
         }
     }
 

@@ -1,8 +1,8 @@
 use super::{Asked, Given, handled};
 use cache::{CacheReply, CacheRequest, Cast, Key, Msg, RequestId, RowRequest};
 use node::{Addr, LocalTime};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use sim::{Checker, Event, Map, Set, Step, Violation};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 /// **C-I3 HerdBound.** A row is read from the database at most once for each token, and a cache
@@ -16,11 +16,11 @@ pub struct HerdBound {
     asked: Asked,
     /// When a server handled each `Get`, and each repetition of it. The answers leave in this
     /// order, and perhaps later.
-    looked: BTreeMap<(Addr, Addr, RequestId), VecDeque<LocalTime>>,
-    last: BTreeMap<(Addr, Key), LocalTime>,
+    looked: Map<(Addr, Addr, RequestId), VecDeque<LocalTime>>,
+    last: Map<(Addr, Key), LocalTime>,
     /// The tokens that a frontend has got and not used for a fetch, by key.
-    unused: BTreeMap<(Addr, Key), u32>,
-    fetched: BTreeSet<(Addr, RequestId)>,
+    unused: Map<(Addr, Key), u32>,
+    fetched: Set<(Addr, RequestId)>,
 }
 
 impl HerdBound {
@@ -29,10 +29,10 @@ impl HerdBound {
         HerdBound {
             interval,
             asked: Asked::default(),
-            looked: BTreeMap::new(),
-            last: BTreeMap::new(),
-            unused: BTreeMap::new(),
-            fetched: BTreeSet::new(),
+            looked: Map::new(),
+            last: Map::new(),
+            unused: Map::new(),
+            fetched: Set::new(),
         }
     }
 

@@ -1,8 +1,7 @@
 use super::{Asked, handled};
 use cache::{CacheRequest, Cast, Key, Token, Version, View};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **C-I2 LeaseGate.** A fill is stored only with a token that this server gave out to the sender
 /// for this key, since its last restart and since the last deletion of the key. After a deletion,
@@ -14,11 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct LeaseGate {
     asked: Asked,
     /// The valid tokens, by server and key.
-    live: BTreeMap<(Addr, Key), BTreeSet<(Addr, Token)>>,
+    live: Map<(Addr, Key), Set<(Addr, Token)>>,
     /// The valid copies before this step.
-    copies: BTreeMap<(Addr, Key), Version>,
+    copies: Map<(Addr, Key), Version>,
     /// The keys for which a server has handled a request while it showed no view.
-    unseen: BTreeSet<(Addr, Key)>,
+    unseen: Set<(Addr, Key)>,
 }
 
 impl Checker<Cast> for LeaseGate {

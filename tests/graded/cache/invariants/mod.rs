@@ -1,6 +1,8 @@
 //! The invariants of stages 4 and 5, each as a small checker. They look only at `View`s, messages
 //! and answers, so that a correct cache with another internal structure passes.
 
+#![allow(dead_code, unused_imports, unreachable_patterns)]
+
 mod at_rest;
 mod bounded_staleness;
 mod herd_bound;
@@ -19,8 +21,7 @@ pub use quiescent_coherence::QuiescentCoherence;
 
 use cache::{CacheReply, CacheRequest, Cast, Key, Look, Msg, RequestId, Token};
 use node::Addr;
-use sim::{Event, Step};
-use std::collections::BTreeMap;
+use sim::{Event, Map, Step};
 
 /// The request that a cache server has just handled, and its sender. Only for checkers that watch
 /// messages.
@@ -43,7 +44,7 @@ pub struct Given {
 
 /// Connects answers with their `Get`, because an answer does not contain the key.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Asked(BTreeMap<(Addr, RequestId), Key>);
+pub struct Asked(Map<(Addr, RequestId), Key>);
 
 impl Asked {
     /// Observes a step. Returns a token if one was just given out.

@@ -1,18 +1,17 @@
 use cache::{Cast, Key, Op, Ret, Version};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// **C-I1 OwnWrites.** After a frontend has confirmed a write, every later read there returns this
 /// version or a newer one. A reader that accepts a stale value may get an older one, if the answer
 /// says so.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct OwnWrites {
-    writing: BTreeMap<OpId, Key>,
+    writing: Map<OpId, Key>,
     /// The newest version that each frontend has confirmed.
-    confirmed: BTreeMap<(Addr, Key), Version>,
+    confirmed: Map<(Addr, Key), Version>,
     /// For each read: the oldest version that it may return, and whether it accepts a stale value.
-    reading: BTreeMap<OpId, (Version, bool)>,
+    reading: Map<OpId, (Version, bool)>,
 }
 
 impl Checker<Cast> for OwnWrites {

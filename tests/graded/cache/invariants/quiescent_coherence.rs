@@ -1,7 +1,6 @@
 use cache::{Cast, Key, Op, View};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **C-I1 QuiescentCoherence.** While no write of a row is in progress, each valid copy is equal to
 /// the row.
@@ -11,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet};
 /// is not checked here.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct QuiescentCoherence {
-    writing: BTreeMap<OpId, (Addr, Key)>,
-    broken_off: BTreeSet<Key>,
+    writing: Map<OpId, (Addr, Key)>,
+    broken_off: Set<Key>,
 }
 
 impl Checker<Cast> for QuiescentCoherence {
@@ -25,8 +24,9 @@ impl Checker<Cast> for QuiescentCoherence {
                 self.writing.remove(&id);
             }
             Event::Crash => {
-                let lost = self.writing.extract_if(.., |_, (addr, _)| *addr == step.node);
-                self.broken_off.extend(lost.map(|(_, (_, key))| key));
+                let lost = self.writing.values().filter(|(addr, _)| *addr == step.node);
+                self.broken_off.extend(lost.map(|(_, key)| key.clone()));
+                self.writing.retain(|_, (addr, _)| *addr != step.node);
             }
             _ => {}
         }

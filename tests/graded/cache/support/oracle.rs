@@ -5,7 +5,7 @@
 use cache::{
     CasUnique, Clock, Counted, Delta, Expiry, Item, Key, Mode, Store, StoreConfig, Stored, Tick,
 };
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Map, Set};
 
 pub fn key(name: &str) -> Key {
     Key::new(name).expect("a key")
@@ -50,26 +50,26 @@ struct Kept {
 /// A store, and the model with which it must agree.
 pub struct Pair {
     store: Store,
-    items: BTreeMap<Key, Kept>,
+    items: Map<Key, Kept>,
     flush: Option<u32>,
     now: u32,
     change: u64,
     /// The CAS number of each change, as the store shows it.
-    numbers: BTreeMap<u64, CasUnique>,
+    numbers: Map<u64, CasUnique>,
     /// The change that was read last.
-    read: BTreeMap<Key, u64>,
+    read: Map<Key, u64>,
 }
 
 impl Pair {
     pub fn new() -> Pair {
         Pair {
             store: small_store(),
-            items: BTreeMap::new(),
+            items: Map::new(),
             flush: None,
             now: 10,
             change: 0,
-            numbers: BTreeMap::new(),
-            read: BTreeMap::new(),
+            numbers: Map::new(),
+            read: Map::new(),
         }
     }
 
@@ -80,7 +80,7 @@ impl Pair {
             return Some(format!("{seen} instead of {wanted}"));
         }
         self.forget();
-        let keys: BTreeSet<Key> = self.items.keys().chain([key]).cloned().collect();
+        let keys: Set<Key> = self.items.keys().chain([key]).cloned().collect();
         keys.iter().find_map(|key| self.difference(key))
     }
 
@@ -153,7 +153,9 @@ impl Pair {
                 format!("{:?}", Counted::Now(number))
             }
             (Op::Touch(expiry), old) => {
-                self.items.entry(key.clone()).and_modify(|kept| kept.expiry = expiry);
+                if let Some(kept) = self.items.get_mut(key) {
+                    kept.expiry = expiry;
+                }
                 old.is_some().to_string()
             }
             (Op::Flush(delay), _) => {

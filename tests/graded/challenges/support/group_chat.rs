@@ -5,8 +5,7 @@ use challenges::given::group_chat::{Config, Op, Ret, Text};
 use challenges::group_chat::Phone;
 use node::{Addr, OpId};
 use sim::judge::operations;
-use sim::{Ask, Call, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
-use std::collections::BTreeMap;
+use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
 pub const PHONES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
@@ -67,11 +66,11 @@ pub fn with_users(mut scenario: Scenario<Phone>, users: Users) -> Scenario<Phone
 pub struct Promises {
     /// The number of calls that have been searched for posts.
     searched: usize,
-    posts: BTreeMap<Text, Post>,
+    posts: Map<Text, Post>,
     /// For each phone and post, the answer from which the phone's user first knew the post.
-    known: BTreeMap<(Addr, Text), OpId>,
+    known: Map<(Addr, Text), OpId>,
     /// For each phone, the known posts that no confirmed post of its user follows yet.
-    newest: BTreeMap<Addr, Vec<Text>>,
+    newest: Map<Addr, Vec<Text>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -130,7 +129,7 @@ impl Promises {
     }
 
     fn check(&self, phone: Addr, chat: &[Text]) -> Result<(), Violation> {
-        let mut known = self.known.range((phone, 0)..=(phone, Text::MAX));
+        let mut known = self.known.starting_at(&(phone, 0)).take_while(|((at, _), _)| *at == phone);
         if let Some(((_, text), id)) = known.find(|((_, text), _)| !chat.contains(text)) {
             let text = format!("phone {} has confirmed or shown {text}, and now lacks it", phone.0);
             return Err(Violation::new("NothingVanishes", text).about([*id]));
@@ -188,7 +187,7 @@ impl Checker<Phone> for Convergence {
     }
 
     fn at_end(&mut self, step: &Step<'_, Phone>) -> Result<(), Violation> {
-        let (mut reads, mut due) = (Vec::new(), BTreeMap::new());
+        let (mut reads, mut due) = (Vec::new(), Map::new());
         for call in step.calls().iter().filter(|call| !step.is_gone(call.node)) {
             let texts = match (&call.op, call.answer()) {
                 (Op::Post(text), Some(Ret::Posted)) => std::slice::from_ref(text),

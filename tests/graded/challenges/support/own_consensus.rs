@@ -1,4 +1,4 @@
-//! The clusters, the clients and the promises of Your Own Consensus. `solutions/challenges/tests/raft.rs` uses them too.
+//! The clusters, the clients and the promises of Your Own Consensus.
 
 use super::support::{crashing, lossy, run};
 use challenges::given::own_consensus::{Config, Id, Key, Op, Ret};
@@ -6,10 +6,9 @@ use node::{Addr, Node, OpId};
 use sim::judge::{Linearizable, Progress, Service, operations};
 use sim::linear::Model;
 use sim::{
-    After, Ask, Checker, Faults, Retries, Scenario, SimTime, Step, Strike, Test, Turn, Violation,
-    ms,
+    After, Ask, Checker, Faults, Map, Retries, Scenario, SimTime, Step, Strike, Test, Turn,
+    Violation, ms,
 };
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// A server of any design.
@@ -191,7 +190,7 @@ impl<N: Store> Checker<N> for AtMostOnce {
 
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         let all = operations(step.calls(), Texts::is_try_again);
-        let mut asked: BTreeMap<(Key, char), Vec<OpId>> = BTreeMap::new();
+        let mut asked: Map<(Key, char), Vec<OpId>> = Map::new();
         for operation in &all {
             if let Op::Append { key, letter, .. } = operation.op() {
                 asked.entry((*key, *letter)).or_default().push(operation.id());

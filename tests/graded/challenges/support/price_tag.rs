@@ -4,8 +4,7 @@ use super::support::run;
 use challenges::given::price_tag::{Config, Database, Item, Op, Ret, Tag, Wire};
 use challenges::price_tag::Front;
 use node::{Addr, Node, OpId};
-use sim::{Ask, Call, Checker, Event, Retries, Scenario, Step, Turn, Violation, ms};
-use std::collections::BTreeMap;
+use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, Step, Turn, Violation, ms};
 
 pub const FRONTS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
 pub const DATABASE: Addr = Addr(4);
@@ -76,7 +75,7 @@ pub fn with_clients(shopper_ms: u64, manager_ms: u64) -> Scenario<Shop> {
 #[derive(Clone, PartialEq, Eq, Hash, Default)]
 pub struct Promises {
     /// For each item, the newest tag that the database has reported.
-    stored: BTreeMap<Item, Tag>,
+    stored: Map<Item, Tag>,
     /// All tries of changes.
     changes: Vec<OpId>,
 }

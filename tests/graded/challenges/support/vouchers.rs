@@ -89,8 +89,7 @@ impl Promises {
         let is_refused =
             |op: &Op| all.iter().any(|take| take.op() == op && take.ret() == Some(&Ret::NoneLeft));
         let before = all.iter().filter(|take| !refused.precedes(take)).map(Take::op);
-        let holders: std::collections::BTreeSet<&Op> =
-            before.filter(|op| !is_refused(op)).collect();
+        let holders: sim::Set<&Op> = before.filter(|op| !is_refused(op)).collect();
         if holders.len() >= self.0 as usize {
             return Ok(());
         }

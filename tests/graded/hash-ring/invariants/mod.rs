@@ -1,6 +1,8 @@
 //! The invariants of stages 4 to 6. Each is a small checker that looks only at `View`s, messages and answers, so that a
 //! correct registry with another state inside passes.
 
+#![allow(dead_code, unused_imports, unreachable_patterns)]
+
 mod registry_truth;
 mod routing;
 mod served;

@@ -4,8 +4,7 @@ use hash_ring::{
 };
 use node::Addr;
 use sim::drift::{longest, shortest};
-use sim::{Checker, Event, SimTime, Step, Violation, ms};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, SimTime, Step, Violation, ms};
 use std::time::Duration;
 
 const NAME: &str = "B-I6 RegistryTruth";
@@ -22,7 +21,7 @@ pub struct RegistryTruth {
     serves_since: SimTime,
     /// Whether its timers may be late, because a person chooses the next event.
     unhurried: bool,
-    known: BTreeMap<Member, Truth>,
+    known: Map<Member, Truth>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -50,12 +49,7 @@ struct Truth {
 impl RegistryTruth {
     /// Judges the registry on this node.
     pub fn of(registry: Addr) -> Self {
-        RegistryTruth {
-            registry,
-            serves_since: SimTime(0),
-            unhurried: false,
-            known: BTreeMap::new(),
-        }
+        RegistryTruth { registry, serves_since: SimTime(0), unhurried: false, known: Map::new() }
     }
 
     /// Does not check how soon the registry notices a missed heartbeat.
@@ -241,17 +235,17 @@ impl Checker<Cast> for RegistryTruth {
         let Some(view) = catalog(step, self.registry) else {
             return Ok(());
         };
-        let shown: BTreeMap<_, _> = view.services.values().flatten().collect();
+        let shown: Map<_, _> = view.services.values().flatten().collect();
         let mut wrong = None;
         for (id, known) in &shown {
             wrong = wrong.or_else(|| self.wrong(step.now, id, known));
         }
         for (id, truth) in &self.known {
-            if !shown.contains_key(id) {
+            if !shown.contains_key(&id) {
                 wrong = wrong.or_else(|| self.missing(step.now, id, truth));
             }
         }
-        for (id, truth) in &mut self.known {
+        for (id, truth) in self.known.iter_mut() {
             match shown.get(id) {
                 Some(known) => truth.created = Some(known.created),
                 // The registry has removed it. From now on it counts as deregistered.

@@ -1,8 +1,8 @@
 use super::{catalog, passing};
 use hash_ring::{BalancerView, Cast, Member, Msg, Op, RequestId, Ret, Service, View, capacity};
 use node::Addr;
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, SimTime, Step, Violation};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 fn balancer<'a>(step: &Step<'a, Cast>) -> Option<&'a BalancerView> {
@@ -19,13 +19,13 @@ fn balancer<'a>(step: &Step<'a, Cast>) -> Option<&'a BalancerView> {
 pub struct Capacity {
     epsilon_permille: u64,
     /// For each balancer: the number of its unanswered requests, and the loads in its last view.
-    open: BTreeMap<Addr, (u64, BTreeMap<Member, u64>)>,
+    open: Map<Addr, (u64, BTreeMap<Member, u64>)>,
 }
 
 impl Capacity {
     /// Balancers with this ε, in thousandths.
     pub fn of(epsilon_permille: u64) -> Self {
-        Capacity { epsilon_permille, open: BTreeMap::new() }
+        Capacity { epsilon_permille, open: Map::new() }
     }
 
     /// Checks a view just after a new request.
@@ -106,16 +106,16 @@ pub struct OnlyMembers {
     /// The time in which a balancer must learn of a change.
     bound: Duration,
     /// The last time at which each backend was passing in the registry.
-    seen: BTreeMap<Member, SimTime>,
+    seen: Map<Member, SimTime>,
     /// The backend on each node.
-    at: BTreeMap<Addr, Member>,
+    at: Map<Addr, Member>,
     disturbed: SimTime,
-    sent: BTreeMap<RequestId, Sent>,
+    sent: Map<RequestId, Sent>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 struct Sent {
-    to: BTreeSet<Addr>,
+    to: Set<Addr>,
     /// Whether the last try has certainly not arrived.
     refused: bool,
     last: LastTry,
@@ -130,10 +130,10 @@ impl OnlyMembers {
             registry,
             service,
             bound,
-            seen: BTreeMap::new(),
-            at: BTreeMap::new(),
+            seen: Map::new(),
+            at: Map::new(),
             disturbed: SimTime(0),
-            sent: BTreeMap::new(),
+            sent: Map::new(),
         }
     }
 
@@ -163,7 +163,7 @@ impl Checker<Cast> for OnlyMembers {
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         self.look(step);
         if let Event::Message { msg: Some(Msg::Refused(id)), .. } = step.event {
-            let of = self.sent.values_mut().find(|sent| sent.last == Some(*id));
+            let of = self.sent.iter_mut().map(|(_, sent)| sent).find(|sent| sent.last == Some(*id));
             of.into_iter().for_each(|sent| sent.refused = true);
         }
         let Event::Sent { to, msg: Msg::Work(id, work) } = step.event else {

@@ -1,14 +1,13 @@
 use hash_ring::{BudgetConfig, Cast, GiveUp, Msg, Op, RequestId, Ret};
 use node::OpId;
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::BTreeSet;
+use sim::{Checker, Event, Set, SimTime, Step, Violation};
 use std::time::Duration;
 
 /// **Served.** Each idempotent request is answered by a backend. This is for runs in which a healthy backend can always be
 /// reached.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Served {
-    idempotent: BTreeSet<OpId>,
+    idempotent: Set<OpId>,
     from: SimTime,
 }
 
@@ -59,7 +58,7 @@ pub struct Retries {
     began: Option<SimTime>,
     requests: u64,
     retries: u64,
-    seen: BTreeSet<RequestId>,
+    seen: Set<RequestId>,
 }
 
 impl Retries {
@@ -71,7 +70,7 @@ impl Retries {
             began: None,
             requests: 0,
             retries: 0,
-            seen: BTreeSet::new(),
+            seen: Set::new(),
         }
     }
 }

@@ -2,8 +2,7 @@ use super::catalog;
 use hash_ring::{Cast, Index, Member, Msg, Op, Reply, Request, RequestId, Ret, Service};
 use node::{Addr, OpId};
 use sim::drift::shortest;
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, SimTime, Step, Violation};
 use std::time::Duration;
 
 const NAME: &str = "B-I7 WatchConvergence";
@@ -16,15 +15,15 @@ pub struct WakeUps {
     service: Service,
     /// Counts the changes of the service.
     version: u64,
-    content: BTreeMap<Member, String>,
+    content: Map<Member, String>,
     /// The version of the service for each index that was sent.
-    told: BTreeMap<Index, u64>,
+    told: Map<Index, u64>,
     /// The end of the registry's last pause.
     stood: SimTime,
     /// Whether its timers may be late, because a person chooses the next event.
     unhurried: bool,
     /// The queries that wait.
-    waiting: BTreeMap<Asker, Waiting>,
+    waiting: Map<Asker, Waiting>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -49,11 +48,11 @@ impl WakeUps {
             registry,
             service,
             version: 0,
-            content: BTreeMap::new(),
-            told: BTreeMap::new(),
+            content: Map::new(),
+            told: Map::new(),
             stood: SimTime(0),
             unhurried: false,
-            waiting: BTreeMap::new(),
+            waiting: Map::new(),
         }
     }
 
@@ -153,7 +152,7 @@ impl Checker<Cast> for WakeUps {
             let all = view.services.get(&self.service).into_iter().flatten();
             let content =
                 all.map(|(id, k)| (id.clone(), format!("{} {} {:?}", k.status, k.at, k.tags)));
-            let content: BTreeMap<Member, String> = content.collect();
+            let content: Map<Member, String> = content.collect();
             if content != self.content {
                 self.version += 1;
                 self.content = content;

@@ -1,8 +1,7 @@
 use super::{catalog, passing};
 use hash_ring::{Cast, KnownView, Member, Service, View};
 use node::Addr;
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, SimTime, Step, Violation};
 use std::time::Duration;
 
 const NAME: &str = "B-I7 WatchConvergence";
@@ -18,13 +17,13 @@ pub struct WatchConvergence {
     /// The same after a fault.
     poll: Duration,
     /// The passing instances in the registry.
-    says: BTreeMap<Member, String>,
+    says: Map<Member, String>,
     changed: SimTime,
     disturbed: SimTime,
 }
 
 /// The content that is compared: the instances and their addresses.
-fn content(list: impl IntoIterator<Item = (Member, KnownView)>) -> BTreeMap<Member, String> {
+fn content(list: impl IntoIterator<Item = (Member, KnownView)>) -> Map<Member, String> {
     list.into_iter().map(|(id, known)| (id, known.at)).collect()
 }
 
@@ -36,7 +35,7 @@ impl WatchConvergence {
             service,
             soon,
             poll,
-            says: BTreeMap::new(),
+            says: Map::new(),
             changed: SimTime(0),
             disturbed: SimTime(0),
         }
@@ -74,7 +73,7 @@ impl Checker<Cast> for WatchConvergence {
             let View::Watcher(watcher) = view else { continue };
             let knows = content(watcher.list.clone());
             if knows != self.says {
-                let list = |all: &BTreeMap<Member, String>| match all.is_empty() {
+                let list = |all: &Map<Member, String>| match all.is_empty() {
                     true => "empty".to_string(),
                     false => all.keys().map(Member::as_str).collect::<Vec<_>>().join(", "),
                 };

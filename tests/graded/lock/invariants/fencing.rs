@@ -1,7 +1,6 @@
 use dist_lock::{Cast, CellView, Msg, Name, Owner, Reply, Request, RequestId, Token, View};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// **D-I2 Fencing.** Each grant of a name has a larger token than the grants before it, also after a
 /// restart of the server; and no write of an earlier holder takes effect after a write of a later one.
@@ -10,9 +9,9 @@ use std::collections::BTreeMap;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Fencing {
     /// The lock and the owner of each request.
-    asked: BTreeMap<(Addr, RequestId), (Name, Owner)>,
-    grants: BTreeMap<Name, Vec<(Owner, Token)>>,
-    cells: BTreeMap<(Addr, Name), (CellView, usize)>,
+    asked: Map<(Addr, RequestId), (Name, Owner)>,
+    grants: Map<Name, Vec<(Owner, Token)>>,
+    cells: Map<(Addr, Name), (CellView, usize)>,
 }
 
 impl Checker<Cast> for Fencing {

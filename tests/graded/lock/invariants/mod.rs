@@ -1,6 +1,8 @@
 //! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that a
 //! correct lock with another structure passes.
 
+#![allow(dead_code, unused_imports, unreachable_patterns)]
+
 mod conservative_client;
 mod fencing;
 mod no_herd;
@@ -21,8 +23,7 @@ pub use service_mutex::ServiceMutex;
 
 use dist_lock::{Cast, Msg, Name, Owner, Proof, Request, RequestId, View};
 use node::{Addr, LocalTime};
-use sim::{Event, Step};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Event, Map, Set, Step};
 use std::time::Duration;
 
 /// The request that a lock server has just handled, and its sender. Only for checkers that watch
@@ -36,7 +37,7 @@ pub fn handled<'a>(step: &Step<'a, Cast>) -> Option<(Addr, RequestId, &'a Reques
 
 /// Which client uses which owner value, as its requests say.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Owners(BTreeMap<Owner, (Addr, Name)>);
+pub struct Owners(Map<Owner, (Addr, Name)>);
 
 impl Owners {
     /// Learns from a request that `from` has sent.
@@ -58,7 +59,7 @@ impl Owners {
 
 /// Which nodes are lock servers, also while they are down.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Servers(BTreeSet<Addr>);
+pub struct Servers(Set<Addr>);
 
 impl Servers {
     /// Learns from a step, and tells whether a server has just crashed.

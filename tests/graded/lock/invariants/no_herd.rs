@@ -2,18 +2,17 @@ use super::handled;
 use dist_lock::{Cast, Msg, Name, Owner, Reply, Request, RequestId, View};
 use node::Addr;
 use sim::drift::shortest;
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, SimTime, Step, Violation};
 
 /// **D-I6 NoHerd.** When a lock becomes free, the server notifies at most one of the clients that
 /// wait for it: the one that has waited longest.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoHerd {
-    asked: BTreeMap<(Addr, RequestId), (Name, Owner)>,
+    asked: Map<(Addr, RequestId), (Name, Owner)>,
     /// The clients that wait, in the order of arrival, and until when at least.
-    waiting: BTreeMap<(Addr, Name), Vec<(Owner, SimTime)>>,
+    waiting: Map<(Addr, Name), Vec<(Owner, SimTime)>>,
     /// The clients that each server has notified in its present step.
-    told: BTreeMap<(Addr, Name), Vec<Owner>>,
+    told: Map<(Addr, Name), Vec<Owner>>,
 }
 
 impl Checker<Cast> for NoHerd {

@@ -1,19 +1,18 @@
 use super::{handled, lives};
 use dist_lock::{Cast, LeaseView, Msg, Name, Op, Owner, Proof, Request, RequestId, View};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **D-I7 NoResurrection.** A renewal does not bring back an expired lease, and it does not extend a
 /// lease if it was sent after the program had asked to unlock.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoResurrection {
     /// The owner value with which a client asked last for a name.
-    latest: BTreeMap<(Addr, Name), Owner>,
-    unlocked: BTreeSet<Owner>,
+    latest: Map<(Addr, Name), Owner>,
+    unlocked: Set<Owner>,
     /// Renewals that were sent after their lock was unlocked.
-    late: BTreeSet<(Addr, RequestId)>,
-    leases: BTreeMap<(Addr, Name), LeaseView>,
+    late: Set<(Addr, RequestId)>,
+    leases: Map<(Addr, Name), LeaseView>,
 }
 
 impl Checker<Cast> for NoResurrection {

@@ -1,8 +1,7 @@
 use super::lives;
 use dist_lock::{Cast, Name, Owner, View};
 use node::Addr;
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **D-I1 ServiceMutex**, as clients see it: no two clients consider themselves the holder of a lock
 /// at the same moment.
@@ -13,7 +12,7 @@ pub struct OneHolder;
 
 impl Checker<Cast> for OneHolder {
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
-        let mut holders: BTreeMap<&Name, (Addr, &Owner)> = BTreeMap::new();
+        let mut holders: Map<&Name, (Addr, &Owner)> = Map::new();
         for (addr, view) in step.views() {
             let View::Client(client) = view else { continue };
             let now = step.local_time(addr);

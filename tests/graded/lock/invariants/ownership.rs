@@ -1,14 +1,13 @@
 use super::{Owners, handled, lives};
 use dist_lock::{Cast, LeaseView, Name, Request, View};
 use node::Addr;
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **D-I3 Ownership.** A request of one client does not change the lease of another.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Ownership {
     owners: Owners,
-    leases: BTreeMap<(Addr, Name), LeaseView>,
+    leases: Map<(Addr, Name), LeaseView>,
 }
 
 impl Checker<Cast> for Ownership {

@@ -2,8 +2,7 @@ use super::{Owners, handled, lives};
 use dist_lock::{Cast, Op, Owner, Request, View};
 use node::Addr;
 use sim::drift::longest;
-use sim::{Checker, Event, SimTime, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, SimTime, Step, Violation};
 use std::time::Duration;
 
 /// **D-I4 ReleaseLiveness.** A lease expires at the latest one TTL after the last request of its
@@ -13,9 +12,9 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ReleaseLiveness {
     owners: Owners,
-    ttl: BTreeMap<Addr, Duration>,
+    ttl: Map<Addr, Duration>,
     /// When each server last received a request from the owner of a lease that it shows.
-    heard: BTreeMap<(Addr, Owner), SimTime>,
+    heard: Map<(Addr, Owner), SimTime>,
 }
 
 impl Checker<Cast> for ReleaseLiveness {

@@ -1,6 +1,5 @@
 use dist_message_log::{Cast, ProducerEpoch, ProducerId, Sequence, View};
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **E-I5 OnceAppend** and **E-I4 Dense.** In each log, the sequence numbers of one run of an idempotent producer
 /// follow each other: none is there twice, and none is missing.
@@ -10,7 +9,7 @@ pub struct Dense;
 impl Checker<Cast> for Dense {
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let Some(View::Replica(broker)) = step.stepped() else { return Ok(()) };
-        let mut next: BTreeMap<(ProducerId, ProducerEpoch), Sequence> = BTreeMap::new();
+        let mut next: Map<(ProducerId, ProducerEpoch), Sequence> = Map::new();
         for batch in broker.log.iter() {
             let Some(stamp) = batch.stamp() else { continue };
             let run = (stamp.id, stamp.epoch);

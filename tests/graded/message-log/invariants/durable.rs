@@ -1,16 +1,15 @@
 //! What no later leader may lack. [`super::Committed`] and [`super::NoUnread`] say which batches these are.
 
 use dist_message_log::{Batch, Cast, LeaderEpoch, Offset, ReplicaView, View};
-use sim::{Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Map, Set, Step, Violation};
 
 /// Batches that every later leader must have.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Durable {
     /// By offset, each with the epoch of the leader that has shown it.
-    batches: BTreeMap<Offset, (LeaderEpoch, Batch)>,
+    batches: Map<Offset, (LeaderEpoch, Batch)>,
     /// The epochs whose leaders have all of them. A leader removes nothing from its log.
-    complete: BTreeSet<LeaderEpoch>,
+    complete: Set<LeaderEpoch>,
 }
 
 /// What a violation says.
@@ -74,7 +73,7 @@ impl Durable {
     }
 
     fn missing(&self, leader: &ReplicaView) -> Option<&(LeaderEpoch, Batch)> {
-        let earlier = self.batches.range(leader.log_start..).map(|(_, shown)| shown);
+        let earlier = self.batches.starting_at(&leader.log_start).map(|(_, shown)| shown);
         let mut earlier = earlier.filter(|(epoch, _)| *epoch < leader.leader_epoch);
         earlier.find(|(_, batch)| {
             let place = leader.log.binary_search_by_key(&batch.base_offset(), Batch::base_offset);

@@ -1,15 +1,14 @@
 use super::durable::same_batch;
 use dist_message_log::{Batch, Cast, LeaderEpoch, Offset, View};
 use node::Addr;
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **E-I2 LogMatching.** If two logs have a record with the same offset and the same leader epoch, both logs are equal up
 /// to there.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct LogMatching {
     /// Where each log ended when it was compared, and the epoch of its last batch.
-    ends: BTreeMap<Addr, (Offset, LeaderEpoch)>,
+    ends: Map<Addr, (Offset, LeaderEpoch)>,
 }
 
 impl Checker<Cast> for LogMatching {

@@ -1,6 +1,8 @@
 //! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that a correct log
 //! with another structure passes.
 
+#![allow(dead_code, unused_imports, unreachable_patterns)]
+
 mod clean_log;
 mod committed;
 mod dense;

@@ -1,12 +1,11 @@
 use dist_message_log::{Cast, Offset, Ret, TopicPartition};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// **E-I13 NoNeedlessRepeat.** Without a crash and without an expired session, no record is handed to a program twice.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct NoRepeat {
-    handed: BTreeMap<(TopicPartition, Offset), Addr>,
+    handed: Map<(TopicPartition, Offset), Addr>,
 }
 
 impl Checker<Cast> for NoRepeat {

@@ -1,13 +1,12 @@
 use dist_message_log::{Cast, Generation, Offset, TopicPartition, View};
 use node::Addr;
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **E-I6 GroupFence.** In one generation, each partition has at most one owner. Only the owner commits: the committed
 /// offset of a partition never goes back.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct OneOwner {
-    committed: BTreeMap<TopicPartition, Offset>,
+    committed: Map<TopicPartition, Offset>,
 }
 
 impl Checker<Cast> for OneOwner {
@@ -33,7 +32,7 @@ impl Checker<Cast> for OneOwner {
 }
 
 fn owners(step: &Step<'_, Cast>) -> Result<(), Violation> {
-    let mut owners: BTreeMap<(Generation, &TopicPartition), Addr> = BTreeMap::new();
+    let mut owners: Map<(Generation, &TopicPartition), Addr> = Map::new();
     for (addr, view) in step.views() {
         let View::Member(member) = view else { continue };
         for partition in &member.assigned {

@@ -1,7 +1,6 @@
 use dist_message_log::{Cast, Offset, Op, Ret, TopicPartition, View};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **E-I7 ProcessedBeforeCommit.** All records before a committed offset were processed.
 ///
@@ -9,11 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ProcessedFirst {
     /// What each program has received and not processed yet.
-    in_hand: BTreeMap<Addr, Vec<(TopicPartition, Offset)>>,
+    in_hand: Map<Addr, Vec<(TopicPartition, Offset)>>,
     /// Records without which nothing behind them counts.
-    apart: BTreeSet<(TopicPartition, Offset)>,
+    apart: Set<(TopicPartition, Offset)>,
     /// All records before this offset are processed.
-    processed: BTreeMap<TopicPartition, Offset>,
+    processed: Map<TopicPartition, Offset>,
 }
 
 impl Checker<Cast> for ProcessedFirst {

@@ -1,7 +1,6 @@
 use dist_message_log::{Cast, Op, Ret, View};
 use node::OpId;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **E-I11 SendOrder.** A partition has the records of a producer in the order of sending, and a record that was
 /// answered with [`Ret::Sent`] is in its log. A batch can be there again behind others. The values of the records end
@@ -9,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct SendOrder {
     /// Values that a producer has not answered.
-    asked: BTreeMap<OpId, String>,
+    asked: Map<OpId, String>,
 }
 
 /// The number at the end of a record's value.
@@ -44,7 +43,7 @@ impl Checker<Cast> for SendOrder {
             _ => {}
         }
         let log = step.stepped().map(values).unwrap_or_default();
-        let mut seen = BTreeSet::new();
+        let mut seen = Set::new();
         let first: Vec<&String> = log.iter().filter(|value| seen.insert(*value)).collect();
         match first.windows(2).find(|two| number(two[0]) > number(two[1])) {
             Some(two) => broken(format!("its log has {:?} before {:?}", two[0], two[1])),

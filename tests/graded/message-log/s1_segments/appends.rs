@@ -1,8 +1,8 @@
 //! Stage 1: where a segment ends, and crashes in the append that begins the next one.
 
-use super::support::batches::*;
-use super::support::*;
 use super::{FIRST, append, file_has, has_records, small_segments};
+use crate::support::batches::*;
+use crate::support::*;
 use dist_message_log::{Acks, CastConfig, Flush, Op, Request};
 use sim::Test;
 use sim::disk::Kept;

@@ -1,7 +1,7 @@
 //! Stage 1: headers that lie under a right checksum, and damage in the middle of a segment.
 
-use super::support::batches::*;
 use super::{crc32c, found};
+use crate::support::batches::*;
 use dist_message_log::{Offset, next_batch, recover};
 use sim::Test;
 

@@ -1,8 +1,8 @@
 //! Stage 1: what a start makes of the files that it finds.
 
-use super::support::batches::*;
-use super::support::files::start_and_effects;
-use super::support::*;
+use crate::support::batches::*;
+use crate::support::files::start_and_effects;
+use crate::support::*;
 use dist_message_log::{CLEAN_FILE, ReplicaConfig, ReplicaView};
 use node::driver::{Effect, Files};
 use node::{LocalTime, Node};

@@ -1,9 +1,9 @@
 //! Stage 3: answers that a follower gets late, and what a leader may conclude from a follower's last fetch.
 
-use super::support::batches::batch;
-use super::support::files::{receives, start};
-use super::support::*;
 use super::{ALL, at, fetched, known_by_s1, led_by_s1};
+use crate::support::batches::batch;
+use crate::support::files::{receives, start};
+use crate::support::*;
 use dist_message_log::{Fetched, Follower, LeaderEpoch, Msg, Offset, ReplicaConfig};
 use node::driver::Files;
 use sim::{Test, ms};

@@ -1,7 +1,7 @@
 use super::{Held, changed};
 use dist_raft::{Index, Kv, KvView, Term, Update, Write, decode};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
+use sim::{Checker, Event, Map, Step, Violation};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -17,13 +17,13 @@ const ONCE: &str = "G-I9 ExactlyOnce";
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Content {
     /// Every entry that any log has contained, and the term of the entry before it.
-    seen: BTreeMap<(u64, u64), (Held, u64)>,
+    seen: Map<(u64, u64), (Held, u64)>,
     /// The state after each committed entry, and the term of this entry.
     states: Vec<(u64, Arc<State>)>,
     /// What each running server has shown last: the ends of its log, its commit index and its
     /// applied index.
     #[allow(clippy::type_complexity)] // told in the line above
-    shown: BTreeMap<Addr, ([(u64, u64); 2], u64, u64)>,
+    shown: Map<Addr, ([(u64, u64); 2], u64, u64)>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
@@ -34,7 +34,7 @@ struct State {
 
 impl Default for Content {
     fn default() -> Self {
-        Content { seen: BTreeMap::new(), states: vec![Default::default()], shown: BTreeMap::new() }
+        Content { seen: Map::new(), states: vec![Default::default()], shown: Map::new() }
     }
 }
 

@@ -1,8 +1,7 @@
 use super::{acknowledged, changed, handled, leaders_term, sent};
 use dist_raft::{Index, Msg, RequestVote, Term, View, Vote};
 use node::{Addr, Node};
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 const NAME: &str = "G-I7 DurableVote";
 
@@ -14,10 +13,10 @@ const NAME: &str = "G-I7 DurableVote";
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct DurableVote {
     /// The last vote of each server.
-    votes: BTreeMap<Addr, (u64, Addr)>,
+    votes: Map<Addr, (u64, Addr)>,
     /// What each server has acknowledged, or counts as its own copy on a leader: the term of the
     /// leader, the index, and the term of this entry.
-    kept: BTreeMap<Addr, (u64, u64, u64)>,
+    kept: Map<Addr, (u64, u64, u64)>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for DurableVote {

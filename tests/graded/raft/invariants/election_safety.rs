@@ -1,14 +1,13 @@
 use super::{changed, leaders_term, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **G-I1 ElectionSafety.** A term has at most one leader, over the whole run. A leader is a server
 /// that shows this role, or that sends a message which only leaders send.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ElectionSafety {
-    leaders: BTreeMap<u64, Addr>,
+    leaders: Map<u64, Addr>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for ElectionSafety {

@@ -1,6 +1,6 @@
 use dist_raft::{Kv, KvOp, KvRet};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Step, Violation};
+use sim::{Checker, Event, Map, Step, Violation};
 use std::collections::BTreeMap;
 
 const NAME: &str = "G-I9 ExactlyOnce";
@@ -12,10 +12,10 @@ const NAME: &str = "G-I9 ExactlyOnce";
 /// The texts that clients append are all different, and end with a space.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ExactlyOnce {
-    asked: BTreeMap<OpId, (u64, u64)>,
-    told: BTreeMap<(u64, u64), Option<String>>,
+    asked: Map<OpId, (u64, u64)>,
+    told: Map<(u64, u64), Option<String>>,
     /// What each running server has shown last: the last write of each client.
-    last: BTreeMap<Addr, BTreeMap<u64, u64>>,
+    last: Map<Addr, BTreeMap<u64, u64>>,
 }
 
 impl Checker<Kv> for ExactlyOnce {

@@ -1,8 +1,7 @@
 use super::views;
 use dist_raft::{Op, Raft, Ret};
 use node::{Addr, OpId};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// **G-I8** for a [`Raft`] alone: the index in the answer to a read is not before the last entry
 /// that any server knew to be committed when the read arrived. It needs no history, so it is small
@@ -11,7 +10,7 @@ use std::collections::BTreeMap;
 pub struct FreshReads {
     committed: u64,
     /// For each read, the server and the last committed entry when it arrived.
-    asked: BTreeMap<OpId, (Addr, u64)>,
+    asked: Map<OpId, (Addr, u64)>,
 }
 
 impl Checker<Raft> for FreshReads {

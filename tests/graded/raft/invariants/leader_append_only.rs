@@ -1,8 +1,7 @@
 use super::{Held, changed};
 use dist_raft::{Entry, Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// For a leader: its term, the index after which its log begins, and the term and content of each
 /// entry.
@@ -12,7 +11,7 @@ type Log = (u64, u64, Vec<(u64, Held)>);
 /// appends, and may delete what is in its snapshot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct LeaderAppendOnly {
-    logs: BTreeMap<Addr, Log>,
+    logs: Map<Addr, Log>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for LeaderAppendOnly {

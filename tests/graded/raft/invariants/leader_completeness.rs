@@ -1,8 +1,7 @@
 use super::changed;
 use dist_raft::{Index, Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **G-I4 LeaderCompleteness.** An entry that was committed in a term is in the log of every leader
 /// of a later term.
@@ -13,9 +12,9 @@ use std::collections::BTreeMap;
 pub struct LeaderCompleteness {
     /// For each index: the term of the entry, and the smallest term of a server that knew it to be
     /// committed.
-    committed: BTreeMap<u64, (u64, u64)>,
+    committed: Map<u64, (u64, u64)>,
     /// The leaders whose logs were compared with all of these.
-    compared: BTreeMap<Addr, u64>,
+    compared: Map<Addr, u64>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for LeaderCompleteness {
@@ -63,7 +62,7 @@ impl LeaderCompleteness {
     }
 
     fn compare(&self, leader: Addr, view: &View, first: u64) -> Result<(), Violation> {
-        for (index, (term, since)) in self.committed.range(first..) {
+        for (index, (term, since)) in self.committed.starting_at(&first) {
             let here = view.term_at(Index(*index)).map(|term| term.0);
             let held = *index < view.snapshot_index.0 || here == Some(*term);
             if view.current_term.0 > *since && !held {

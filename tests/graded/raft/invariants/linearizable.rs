@@ -1,8 +1,7 @@
 use dist_raft::{Kv, KvOp, KvRet, Update};
 use sim::history::History;
 use sim::linear::{self, Model};
-use sim::{Call, Checker, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Call, Checker, Map, Set, Step, Violation};
 
 /// **G-I8 Linearizable.** The answers to the store's clients fit into one order, in which each
 /// operation happens at one moment between its request and its answer, and each write happens once.
@@ -77,7 +76,7 @@ enum What<'c> {
 fn history(calls: &[Call<KvOp, KvRet>]) -> History<KvOp, Option<String>> {
     let mut events: Vec<(u64, u64, u64, What<'_>)> = Vec::new();
     // By client and number of the write.
-    let mut writes: BTreeMap<(u64, u64), u64> = BTreeMap::new();
+    let mut writes: Map<(u64, u64), u64> = Map::new();
     for (n, call) in calls.iter().enumerate() {
         let mut id = n as u64;
         match &call.op {
@@ -97,7 +96,7 @@ fn history(calls: &[Call<KvOp, KvRet>]) -> History<KvOp, Option<String>> {
         }
     }
     events.sort_by_key(|(order, ..)| *order);
-    let (mut history, mut told) = (History::new(), BTreeSet::new());
+    let (mut history, mut told) = (History::new(), Set::new());
     for (_, at, id, what) in events {
         match what {
             What::Asked(op) => history.invoke(at, 0, id, op.clone()),

@@ -1,15 +1,14 @@
 use super::{acknowledged, changed, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Map, Step, Violation};
 
 /// **G-I6 MatchIndex.** A leader's match index for a follower is never larger than what the
 /// follower has acknowledged to it *in this term*. It may decrease.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct MatchIndex {
     /// For each follower and leader: the last term with an acknowledgement, and its index.
-    acknowledged: BTreeMap<(Addr, Addr), (u64, u64)>,
+    acknowledged: Map<(Addr, Addr), (u64, u64)>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for MatchIndex {

@@ -1,6 +1,8 @@
 //! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that
 //! a correct Raft with another structure passes, alone or inside a state machine.
 
+#![allow(dead_code, unused_imports, unreachable_patterns)]
+
 mod content;
 mod durable_vote;
 mod election_safety;

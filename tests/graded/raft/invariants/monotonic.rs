@@ -1,8 +1,7 @@
 use super::{changed, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// **G-I6 Monotonic.** The term of a server never decreases. Without a restart, neither its commit
 /// index nor its applied index decreases.
@@ -12,9 +11,9 @@ use std::collections::BTreeMap;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Monotonic {
     /// The latest term in the messages of each server.
-    spoken: BTreeMap<Addr, u64>,
+    spoken: Map<Addr, u64>,
     /// What each running server has shown last: term, commit index, applied index.
-    shown: BTreeMap<Addr, (u64, u64, u64)>,
+    shown: Map<Addr, (u64, u64, u64)>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for Monotonic {

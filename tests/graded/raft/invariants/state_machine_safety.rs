@@ -1,8 +1,7 @@
 use super::{Held, changed};
 use dist_raft::{Command, Index, Msg, Payload, Raft, Ret, Term, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 const NAME: &str = "G-I5 StateMachineSafety";
 
@@ -63,9 +62,9 @@ impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for StateMachineSafety {
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Told {
     /// For each index: the term, and the bytes of the command.
-    entries: BTreeMap<u64, (u64, Option<Vec<u8>>)>,
+    entries: Map<u64, (u64, Option<Vec<u8>>)>,
     /// The last index that each server has reported.
-    last: BTreeMap<Addr, u64>,
+    last: Map<Addr, u64>,
 }
 
 impl Checker<Raft> for Told {

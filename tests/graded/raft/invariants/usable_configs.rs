@@ -1,8 +1,8 @@
 use super::{changed, sent};
 use dist_raft::{Msg, View};
 use node::{Addr, Node};
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Step, Violation};
+use std::collections::BTreeSet;
 
 /// **G-I11 UsableConfigs.** If two memberships can both decide something, each majority of the one
 /// shares a voter with each majority of the other. This checks the leaders: when a server leads a
@@ -13,9 +13,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The term of a server is the latest one that it has shown, or sent in a message.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct UsableConfigs {
-    terms: BTreeMap<Addr, u64>,
+    terms: Map<Addr, u64>,
     /// What each leader has shown last: its term and the voters.
-    leaders: BTreeMap<Addr, (u64, BTreeSet<Addr>)>,
+    leaders: Map<Addr, (u64, BTreeSet<Addr>)>,
 }
 
 impl<N: Node<Msg = Msg, View: AsRef<View>>> Checker<N> for UsableConfigs {

@@ -1,8 +1,7 @@
 use super::Fates;
 use dist_commit::{Decision, Gid, Op, Outcome, Ret, View};
 use node::Node;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::BTreeMap;
+use sim::{Checker, Event, Map, Step, Violation};
 
 /// **F-I4 ClientTruth.** What a client is told about a transaction is what happens to it, at every bank.
 ///
@@ -10,7 +9,7 @@ use std::collections::BTreeMap;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct ClientTruth {
     fates: Fates,
-    told: BTreeMap<Gid, Decision>,
+    told: Map<Gid, Decision>,
     asked: Option<Gid>,
 }
 

@@ -1,6 +1,8 @@
 //! The lab's invariants, each a small checker. They see only `View`s, messages and answers, so that a right
 //! solution with another structure passes.
 
+#![allow(dead_code, unused_imports, unreachable_patterns)]
+
 mod agreement;
 mod client_truth;
 mod conservation;
@@ -21,8 +23,7 @@ pub use validity::Validity;
 
 use dist_commit::{Cast, Gid, Msg, ParticipantView, Reply, View, Vote};
 use node::{Addr, Node};
-use sim::{Event, Step};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Event, Map, Set, Step};
 
 /// What the bank shows where something has just happened; `None` if it was no bank, or if it shows nothing.
 pub fn bank<'a>(step: &Step<'a, impl Node<View = View>>) -> Option<&'a ParticipantView> {
@@ -39,9 +40,9 @@ pub fn bank<'a>(step: &Step<'a, impl Node<View = View>>) -> Option<&'a Participa
 /// transaction gets the answer to its work when this one is durable, and a bank shows itself then.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Fates {
-    open: BTreeSet<(Gid, Addr)>,
-    committed: BTreeMap<Gid, BTreeSet<Addr>>,
-    aborted: BTreeMap<Gid, BTreeSet<Addr>>,
+    open: Set<(Gid, Addr)>,
+    committed: Map<Gid, Set<Addr>>,
+    aborted: Map<Gid, Set<Addr>>,
 }
 
 impl Fates {

@@ -1,17 +1,16 @@
 use super::{bank, sent};
 use dist_commit::{Account, BranchView, Cast, Gid, Msg, Reply, Request, Vote};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **F-I5 WAL rule, F-I6 HoldLocks.** A bank that has voted yes shows the transaction as prepared until it is
 /// told the decision, also after a crash. Until then no other transaction changes the same accounts.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Promise {
     /// The accounts of each promise; none as long as the bank has not shown it.
-    promised: BTreeMap<(Gid, Addr), Vec<Account>>,
+    promised: Map<(Gid, Addr), Vec<Account>>,
     /// What each bank was told the decision of. A slow disk can hold a vote back until then.
-    told: BTreeSet<(Gid, Addr)>,
+    told: Set<(Gid, Addr)>,
 }
 
 impl Checker<Cast> for Promise {
@@ -32,7 +31,7 @@ impl Checker<Cast> for Promise {
             self.told.insert((*gid, step.node));
         }
         let Some(bank) = bank(step) else { return Ok(()) };
-        for ((gid, node), accounts) in &mut self.promised {
+        for ((gid, node), accounts) in self.promised.iter_mut() {
             if *node != step.node {
                 continue;
             }

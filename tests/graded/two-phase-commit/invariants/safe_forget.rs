@@ -1,19 +1,18 @@
 use super::sent;
 use dist_commit::{Cast, Decision, Gid, Msg, Reply, Request, View};
 use node::Addr;
-use sim::{Checker, Event, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Event, Map, Set, Step, Violation};
 
 /// **F-I9 SafeForget.** A coordinator that has told a participant to commit knows of that commit until every
 /// participant has acknowledged it, also after a crash.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct SafeForget {
     /// The participants that have said yes, for each transaction without a decision.
-    able: BTreeMap<Gid, BTreeSet<Addr>>,
+    able: Map<Gid, Set<Addr>>,
     /// The transactions that their coordinator has committed.
-    decided: BTreeSet<Gid>,
+    decided: Set<Gid>,
     /// Of the committed transactions, those that have not acknowledged.
-    waiting: BTreeMap<Gid, BTreeSet<Addr>>,
+    waiting: Map<Gid, Set<Addr>>,
 }
 
 impl Checker<Cast> for SafeForget {

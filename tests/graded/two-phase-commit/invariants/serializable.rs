@@ -2,8 +2,7 @@ use super::bank;
 use dist_commit::{Account, Action, Cast, Gid, Job, Op, Ret, Row};
 use node::Addr;
 use sim::txn::{End, Level, Mop, Txn, check};
-use sim::{Call, Checker, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Call, Checker, Map, Set, Step, Violation};
 
 /// **F-I8 Atomic visibility.** The committed transactions look as if they had run one after another, each at a
 /// moment between its question and its answer.
@@ -12,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// transaction has seen comes from the rows that it was answered with. Plain reads promise nothing and are left out.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Serializable {
-    versions: BTreeMap<Key, Vec<Gid>>,
+    versions: Map<Key, Vec<Gid>>,
 }
 
 type Key = (Addr, Account);
@@ -32,7 +31,7 @@ impl Checker<Cast> for Serializable {
 
     fn at_end(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let label = "F-I8 Atomic visibility";
-        let (mut txns, mut known) = (Vec::new(), BTreeSet::new());
+        let (mut txns, mut known) = (Vec::new(), Set::new());
         for call in step.calls() {
             if let Op::Run(jobs) = &call.op {
                 txns.extend(
@@ -42,13 +41,13 @@ impl Checker<Cast> for Serializable {
             }
         }
         // Their clients were told nothing, and somebody has seen what they wrote.
-        let mut silent: BTreeMap<Gid, Vec<Mop<Key, Gid>>> = BTreeMap::new();
+        let mut silent: Map<Gid, Vec<Mop<Key, Gid>>> = Map::new();
         for (key, versions) in &self.versions {
             for gid in versions.iter().filter(|gid| !known.contains(*gid)) {
                 silent.entry(*gid).or_default().push(Mop::Append(key.clone(), *gid));
             }
         }
-        let silent = silent.into_values();
+        let silent = silent.into_iter().map(|(_, it)| it);
         txns.extend(silent.map(|mops| Txn { mops, end: End::Unknown, begun: 0, ended: None }));
         check(&txns, Level::StrictSerializable)
             .map_err(|anomaly| Violation::new(label, anomaly.to_string()))
@@ -61,7 +60,7 @@ impl Serializable {
         &self,
         call: &Call<Op, Ret>,
         jobs: &[Job],
-        known: &mut BTreeSet<Gid>,
+        known: &mut Set<Gid>,
     ) -> Result<Option<Txn<Key, Gid>>, String> {
         let of_job = |job: &Job| {
             job.statements.iter().map(move |s| (job.participant, s.clone())).collect::<Vec<_>>()
@@ -70,7 +69,7 @@ impl Serializable {
         let mut mops = Vec::new();
         let (gid, end) = match call.answer() {
             Some(Ret::Committed { gid, rows }) => {
-                let mut own = BTreeSet::new();
+                let mut own = Set::new();
                 for ((at, statement), (_, row)) in statements.zip(rows) {
                     let key = (at, statement.account);
                     if statement.action != Action::Read {
@@ -85,7 +84,7 @@ impl Serializable {
             }
             Some(Ret::Aborted { gid, .. }) => {
                 let changed = statements.filter(|(_, statement)| statement.action.writes());
-                let keys: BTreeSet<Key> =
+                let keys: Set<Key> =
                     changed.map(|(at, statement)| (at, statement.account)).collect();
                 mops.extend(keys.into_iter().map(|key| Mop::Append(key, *gid)));
                 (*gid, End::Aborted)

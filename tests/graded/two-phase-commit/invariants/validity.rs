@@ -1,16 +1,15 @@
 use super::{Fates, can_commit, sent};
 use dist_commit::{Cast, Gid, Msg, Request};
 use node::Addr;
-use sim::{Checker, Step, Violation};
-use std::collections::{BTreeMap, BTreeSet};
+use sim::{Checker, Map, Set, Step, Violation};
 
 /// **F-I3 Validity.** A transaction with several participants is committed only if each of them has said that
 /// it can commit.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Validity {
     fates: Fates,
-    worked: BTreeMap<Gid, BTreeSet<Addr>>,
-    able: BTreeSet<(Gid, Addr)>,
+    worked: Map<Gid, Set<Addr>>,
+    able: Set<(Gid, Addr)>,
 }
 
 impl Checker<Cast> for Validity {

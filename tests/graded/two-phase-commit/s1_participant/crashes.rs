@@ -1,7 +1,7 @@
 //! Stage 1: what a restart finds, whatever a crash has kept of the writes that were not synced.
 
 use super::configured;
-use super::support::*;
+use crate::support::*;
 use dist_commit::{Action, CHECKPOINT_FILE, Cast, Decision, Job, LOG_FILE, Request, Vote};
 use sim::disk::Kept;
 use sim::{Script, Test};

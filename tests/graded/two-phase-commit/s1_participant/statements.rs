@@ -1,7 +1,7 @@
 //! Stage 1: every kind of statement, and requests that arrive twice or late.
 
 use super::configured;
-use super::support::*;
+use crate::support::*;
 use dist_commit::{Action, LOG_FILE, Refused, Vote};
 use sim::Test;
 

@@ -1,7 +1,7 @@
 //! Stage 2: what the coordinator knows after a crash.
 
 use super::commits_with_client;
-use super::support::*;
+use crate::support::*;
 use dist_commit::{
     Cast, CastConfig, CommittedView, Coordinator, CoordinatorConfig, DECISION_FILE, DecisionRecord,
     Gid, Op, Outcome, Past, Vote,

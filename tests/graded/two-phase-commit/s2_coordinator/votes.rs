@@ -1,7 +1,7 @@
 //! Stage 2: when the votes decide, and what late ones change.
 
-use super::support::*;
 use super::{always, commits_with_client};
+use crate::support::*;
 use dist_commit::{
     Cast, CoordinatorConfig, DECISION_FILE, Decision, Gid, Msg, Op, Outcome, Request, Vote,
 };

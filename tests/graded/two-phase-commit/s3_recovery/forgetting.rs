@@ -1,7 +1,7 @@
 //! Stage 3: when the coordinator forgets a commit, and what it can still tell a client.
 
 use super::restarts_with_all;
-use super::support::*;
+use crate::support::*;
 use dist_commit::{Cast, CastConfig, Decision, Gid, Msg, Op, Outcome, Reply, Vote};
 use sim::disk::Kept;
 use sim::{Scenario, Script, Test, ms};

@@ -1,7 +1,7 @@
 //! Stage 3: whom a bank in doubt asks, and what it is answered in each state.
 
-use super::support::*;
 use super::{always, questions};
+use crate::support::*;
 use dist_commit::{Action, Cast, CastConfig, Decision, Gid, Msg, Op, Request, Ret, Vote};
 use node::Addr;
 use sim::{Script, Test, ms};

@@ -1,6 +1,6 @@
 //! Stage 4: which statement waits for which, and how long a lock lasts.
 
-use super::support::*;
+use crate::support::*;
 use dist_commit::{Account, Action, Cast, CastConfig, LOG_FILE, Vote, audit};
 use sim::{Scenario, Test, ms};
 

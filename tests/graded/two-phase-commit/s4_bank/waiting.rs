@@ -1,6 +1,6 @@
 //! Stage 4: the order in which waiting work goes on, its timer, and deadlocks of several transactions.
 
-use super::support::*;
+use crate::support::*;
 use dist_commit::{
     Action, Cast, Decision, Gid, Job, Participant, Refused, Reply, Request, Timer, Vote,
 };

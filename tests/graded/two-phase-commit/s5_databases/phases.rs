@@ -1,7 +1,7 @@
 //! Stage 5: requests, their copies and the look for orphans, in each phase of a transaction.
 
-use super::support::*;
 use super::{SERVERS, answers, decides, vote_after};
+use crate::support::*;
 use dist_commit::{
     Cast, CastConfig, Decision, Gid, Msg, OTHER_DATABASE, Op, Query, Reply, Request, Session,
     SqlResult, Timer, UNDEFINED_OBJECT, View, Vote, name_of,

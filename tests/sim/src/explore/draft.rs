@@ -148,7 +148,7 @@ impl<'a, N: Node, C: Clone + Hash> Draft<'a, N, C> {
         net.extend_from_slice(before.net.get(gone + 1..).unwrap_or_default());
         if !self.sent.is_empty() {
             net.extend(self.sent.into_iter().map(Rc::new));
-            net.sort_unstable_by_key(|p| p.hash);
+            crate::sort::few(&mut net, |a, b| a.hash < b.hash);
         }
         let mut hosts = self.passed.unwrap_or_else(|| before.hosts.clone());
         if let Some((place, host)) = self.stepped {

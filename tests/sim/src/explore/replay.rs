@@ -233,6 +233,6 @@ impl<N: Node> Script<N> {
     fn double(&mut self, from: Addr, to: Addr, msg: &str) {
         let (a, b) = (self.place(from) as u16, self.place(to) as u16);
         let net = self.world.net_mut();
-        net.copy_held(a, b, |m| format!("{m:?}") == msg);
+        net.copy_held(a, b, &|m| format!("{m:?}") == msg);
     }
 }

@@ -74,7 +74,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                     due: scope.tick.map_or(LocalTime::default(), |_| *due),
                 })
                 .collect();
-            timers.sort_unstable();
+            crate::sort::few(&mut timers, Pending::lt);
             hosts.push(Rc::new(HostState::new(machine, clock, timers, now, None)));
         }
         let rest = Rest::new(scope.budget);

@@ -190,6 +190,6 @@ fn changed_timers<T: Ord + Clone>(
             timers.push(Pending { timer, due });
         }
     }
-    timers.sort_unstable();
+    crate::sort::few(&mut timers, Pending::lt);
     timers
 }

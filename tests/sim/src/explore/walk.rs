@@ -31,7 +31,7 @@ impl Sight {
         timers: impl Iterator<Item = N::Timer>,
     ) -> (String, Vec<String>, u64) {
         let mut timers: Vec<String> = timers.map(|t| format!("{t:?}")).collect();
-        timers.sort();
+        crate::sort::few(&mut timers, String::lt);
         let view = format!("{:?}", machine.view(now));
         (view, timers, fingerprint(machine))
     }

@@ -6,6 +6,7 @@ use crate::fault::Strike;
 use crate::key::{FaultKey, FaultKind};
 use crate::scenario::Scenario;
 use crate::shrink::Shrunk;
+use crate::time::SimTime;
 use crate::trace::fault_text;
 use node::{Addr, Node};
 
@@ -21,28 +22,33 @@ pub(crate) fn explain<N: Node>(
     if !scenario.focused {
         return;
     }
-    let violation = &found.failure.violation;
-    let named = violation.calls.iter().filter_map(|id| {
-        calls
+    let mut named = Vec::new();
+    for id in &found.failure.violation.calls {
+        if let Some(call) = calls
             .get(id.number() as usize)
             .filter(|call| call.id == *id)
-    });
-    let named: Vec<_> = named.map(|call| call.retry_of.unwrap_or(call.id)).collect();
-    let mut operations = of_run(scenario, calls);
-    operations.retain(|operation| named.contains(&operation.id()));
-    let earlier = operations.len().saturating_sub(MOST);
-    let mut lines = vec![violation.message.clone()];
+        {
+            named.push(call.retry_of.unwrap_or(call.id));
+        }
+    }
+    let mut rows = Vec::new();
+    for operation in of_run(scenario, calls) {
+        if named.contains(&operation.id()) {
+            rows.push(row(scenario, &operation, found.failure.at));
+        }
+    }
+    write(found, &rows, &|key| fault(scenario, key));
+}
+
+fn write(found: &mut Shrunk, rows: &[Row], fault: &dyn Fn(FaultKey) -> String) {
+    let earlier = rows.len().saturating_sub(MOST);
+    let mut lines = vec![found.failure.violation.message.clone()];
     if earlier > 0 {
         lines.push(format!("  … {earlier} earlier operations"));
     }
-    for operation in &mut operations {
-        operation.answer = operation
-            .answer
-            .filter(|answer| answer.at <= found.failure.at);
-    }
-    lines.extend(history(scenario, &operations[earlier..]));
+    lines.extend(history(&rows[earlier..]));
     let faults = found.kept.iter().filter(|key| key.kind != FaultKind::Skip);
-    let faults: Vec<String> = faults.map(|key| fault(scenario, *key)).collect();
+    let faults: Vec<String> = faults.map(|key| fault(*key)).collect();
     if !faults.is_empty() {
         lines.push("The faults that remain after shrinking:".to_string());
     }
@@ -55,7 +61,7 @@ pub(crate) fn explain<N: Node>(
 
 /// A fault in words. The scenario knows more about it than its key does.
 fn fault<N: Node>(scenario: &Scenario<N>, key: FaultKey) -> String {
-    let text = fault_text(key, |id| scenario.name_of(Addr(id)));
+    let text = fault_text(key, &|id| scenario.name_of(Addr(id)));
     let effect = match key.kind {
         FaultKind::AfterAnswer => {
             format!("the answer to {}", scenario.clients[key.a as usize].name)
@@ -74,45 +80,55 @@ fn fault<N: Node>(scenario: &Scenario<N>, key: FaultKey) -> String {
     format!("{strike} just after {effect}")
 }
 
+/// One operation: the places of its beginning and of its answer in the run's order, and its text.
+struct Row {
+    asked: u64,
+    answered: Option<u64>,
+    text: String,
+}
+
+/// The operation as it was at the time `until`.
+fn row<N: Node>(scenario: &Scenario<N>, it: &Operation<'_, N::Op, N::Ret>, until: SimTime) -> Row {
+    let answer = it.answer.filter(|answer| answer.at <= until);
+    let end = match answer {
+        Some(ret) => {
+            let (value, node) = (
+                (scenario.show.ret)(&ret.value),
+                scenario.name_of(it.last.node),
+            );
+            format!("→ {value} from {node} at {}", ret.at)
+        }
+        None => format!("→ no answer, asked at {}", it.first.asked),
+    };
+    let client = it
+        .first
+        .client
+        .map_or("", |client| &scenario.clients[client as usize].name);
+    let mut text = format!("{client}: {} {end}", (scenario.show.op)(it.op()));
+    if it.tries > 1 {
+        text += &format!(", {} tries", it.tries);
+    }
+    Row {
+        asked: it.first.asked_order,
+        answered: answer.map(|ret| ret.order),
+        text,
+    }
+}
+
 /// One line for each operation. Its bar shows the order of the beginnings and the answers, not their times.
-fn history<N: Node>(
-    scenario: &Scenario<N>,
-    operations: &[Operation<'_, N::Op, N::Ret>],
-) -> Vec<String> {
-    let ends =
-        |it: &Operation<'_, _, _>| [Some(it.first.asked_order), it.answer.map(|ret| ret.order)];
-    let mut moments: Vec<u64> = operations.iter().flat_map(ends).flatten().collect();
+fn history(rows: &[Row]) -> Vec<String> {
+    let ends = |row: &Row| [Some(row.asked), row.answered];
+    let mut moments: Vec<u64> = rows.iter().flat_map(ends).flatten().collect();
     moments.sort_unstable();
     let column = |order: u64| 2 * moments.partition_point(|moment| *moment < order);
     let width = 2 * moments.len() + 1;
-    let line = |it: &Operation<'_, N::Op, N::Ret>| {
-        let from = column(it.first.asked_order);
-        let (bar, end) = match it.answer {
-            Some(ret) => (
-                format!("[{}]", "=".repeat(column(ret.order) - from - 1)),
-                format!(
-                    "→ {} from {} at {}",
-                    (scenario.show.ret)(&ret.value),
-                    scenario.name_of(it.last.node),
-                    ret.at
-                ),
-            ),
-            None => (
-                format!("[{}", ".".repeat(width - from - 1)),
-                format!("→ no answer, asked at {}", it.first.asked),
-            ),
+    let line = |row: &Row| {
+        let from = column(row.asked);
+        let bar = match row.answered {
+            Some(order) => format!("[{}]", "=".repeat(column(order) - from - 1)),
+            None => format!("[{}", ".".repeat(width - from - 1)),
         };
-        let client = it
-            .first
-            .client
-            .map_or("", |client| &scenario.clients[client as usize].name);
-        let tries = if it.tries > 1 {
-            format!(", {} tries", it.tries)
-        } else {
-            String::new()
-        };
-        let (bar, op) = (" ".repeat(from) + &bar, (scenario.show.op)(it.op()));
-        format!("  {bar:width$} {client}: {op} {end}{tries}")
+        format!("  {:width$} {}", " ".repeat(from) + &bar, row.text)
     };
-    operations.iter().map(line).collect()
+    rows.iter().map(line).collect()
 }

@@ -4,8 +4,8 @@ use super::operation::{Operation, operations};
 use crate::check::{Checker, Event, Step, Violation};
 use crate::history::{self, History, Instant, Told};
 use crate::linear::{self, Model, Verdict};
+use crate::small::{Map, Set};
 use node::Node;
-use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 
 /// The budget of each search that only shortens an explanation.
@@ -36,20 +36,20 @@ impl<N: Node, S: Service<Op = N::Op, Ret = N::Ret>> Checker<N> for Linearizable<
     }
 
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
-        let mut keys: BTreeMap<S::Key, Vec<_>> = BTreeMap::new();
+        let mut keys: Map<S::Key, Vec<_>> = Map::new();
         for operation in operations(step.calls(), S::is_try_again) {
             keys.entry(self.0.key(operation.op()))
                 .or_default()
                 .push(operation);
         }
-        let judge = |operations| {
+        let judge = |(_, operations)| {
             Search {
                 model: &self.0,
                 operations,
             }
             .violation(step.is_traced())
         };
-        let found = keys.into_values().filter_map(judge);
+        let found = keys.into_iter().filter_map(judge);
         let first = found.min_by_key(|violation| (violation.unknown, violation.broken_at));
         first.map_or(Ok(()), Err)
     }
@@ -64,7 +64,7 @@ struct Search<'s, S: Service> {
 impl<S: Service<Op: Clone, Ret: Clone>> Search<'_, S> {
     /// Checks the history up to the position `end` in the run's order, without the answers of the operations in
     /// `forgotten`.
-    fn check(&self, end: u64, forgotten: &BTreeSet<usize>, budget: u64) -> Verdict {
+    fn check(&self, end: u64, forgotten: &Set<usize>, budget: u64) -> Verdict {
         let begun = self
             .operations
             .iter()
@@ -94,7 +94,7 @@ impl<S: Service<Op: Clone, Ret: Clone>> Search<'_, S> {
     }
 
     fn violation(&self, explains: bool) -> Option<Violation> {
-        let none = BTreeSet::new();
+        let none = Set::new();
         let verdict = self.check(u64::MAX, &none, linear::STEPS);
         if !matches!(verdict, Verdict::NotLinearizable(_)) {
             return verdict.judge(S::INVARIANT).err();
@@ -103,7 +103,7 @@ impl<S: Service<Op: Clone, Ret: Clone>> Search<'_, S> {
         let mut answers: Vec<_> = answered
             .filter_map(|(place, it)| Some((it.answer?, place)))
             .collect();
-        answers.sort_by_key(|(answer, _)| answer.order);
+        crate::sort::by_key(&mut answers, |(answer, _)| answer.order);
         let is_wrong = |end| {
             matches!(
                 self.check(end, &none, linear::STEPS),
@@ -134,7 +134,7 @@ impl<S: Service<Op: Clone, Ret: Clone>> Search<'_, S> {
     /// Those of the `earlier` operations without whose answers there is no contradiction. An operation whose answer is forgotten
     /// may still take effect, so the contradiction that remains is a real one.
     fn needed(&self, end: u64, earlier: impl Iterator<Item = usize>) -> Vec<usize> {
-        let (mut forgotten, mut needed) = (BTreeSet::new(), Vec::new());
+        let (mut forgotten, mut needed) = (Set::new(), Vec::new());
         for place in earlier {
             forgotten.insert(place);
             match self.check(end, &forgotten, EXPLAINING) {

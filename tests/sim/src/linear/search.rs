@@ -57,6 +57,10 @@ pub(super) struct Search<'a, M: Model> {
     best: Option<(usize, usize, M::State)>,
 }
 
+fn in_order(events: &mut [(u64, usize, bool)]) {
+    events.sort_unstable();
+}
+
 impl<'a, M: Model> Search<'a, M> {
     pub(super) fn new(
         model: &'a M,
@@ -72,7 +76,7 @@ impl<'a, M: Model> Search<'a, M> {
             order.push((operation.invoked.place, i, false));
             order.push((operation.end(), i, true));
         }
-        order.sort_unstable();
+        in_order(&mut order);
         let len = order.len() + 2;
         let mut elements = vec![(0, 0); answered];
         let mut events = vec![(usize::MAX, true)];

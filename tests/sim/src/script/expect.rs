@@ -1,6 +1,7 @@
 //! A script's checks. A check that fails ends the script.
 
 use super::Script;
+use crate::grade::unequal;
 use node::Node;
 use std::fmt::{Debug, Display};
 
@@ -29,7 +30,7 @@ impl<N: Node> Script<N> {
     pub fn expect_eq<T: PartialEq + Debug>(&mut self, seen: T, wanted: T, message: impl Display) {
         self.checks += 1;
         if seen != wanted {
-            self.fail(format!("{message}: seen {seen:?}, wanted {wanted:?}"));
+            self.fail(unequal(&message, &seen, &wanted));
         }
     }
 }

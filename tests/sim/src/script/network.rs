@@ -46,11 +46,8 @@ impl<N: Node> Script<N> {
     #[track_caller]
     pub fn deliver(&mut self, from: Addr, to: Addr, which: impl Fn(&N::Msg) -> bool) {
         let (a, b) = self.link(from, to);
-        if !self.world.deliver_held(a, b, which) {
-            self.fail(format!(
-                "no message of that kind waits from {from} to {to}; what waits: {:?}",
-                self.waiting()
-            ));
+        if !self.world.deliver_held(a, b, &which) {
+            self.none_waits(from, to);
         }
         self.go_on();
     }
@@ -58,12 +55,16 @@ impl<N: Node> Script<N> {
     #[track_caller]
     pub fn lose(&mut self, from: Addr, to: Addr, which: impl Fn(&N::Msg) -> bool) {
         let (a, b) = self.link(from, to);
-        if !self.world.lose_held(a, b, which) {
-            self.fail(format!(
-                "no message of that kind waits from {from} to {to}; what waits: {:?}",
-                self.waiting()
-            ));
+        if !self.world.lose_held(a, b, &which) {
+            self.none_waits(from, to);
         }
+    }
+    #[track_caller]
+    fn none_waits(&mut self, from: Addr, to: Addr) {
+        self.fail(format!(
+            "no message of that kind waits from {from} to {to}; what waits: {:?}",
+            self.waiting()
+        ));
     }
     /// Loses the next `n` messages sent from `from` to `to`.
     #[track_caller]
@@ -137,6 +138,9 @@ impl<N: Node> Script<N> {
     }
     /// How many messages from `from` to `to` that `which` accepts were sent so far.
     pub fn count_sent(&self, from: Addr, to: Addr, which: impl Fn(&N::Msg) -> bool) -> usize {
+        self.count_sent_of(from, to, &which)
+    }
+    fn count_sent_of(&self, from: Addr, to: Addr, which: &dyn Fn(&N::Msg) -> bool) -> usize {
         let (from, to) = self.link(from, to);
         let sent = self.world.net().sent(from, to);
         sent.iter().filter(|m| which(m)).count()

@@ -3,7 +3,7 @@
 use crate::key::{FaultKey, FaultKind as Kind};
 
 /// `message 3 from client A to server is lost`; `name` says what a reader calls a node.
-pub(crate) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String {
+pub(crate) fn fault_text(key: FaultKey, name: &dyn Fn(u32) -> String) -> String {
     let (n, node) = (key.n & !FaultKey::COPY, name(key.a));
     let copy = if key.n & FaultKey::COPY != 0 {
         "the copy of "

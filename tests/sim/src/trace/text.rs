@@ -19,7 +19,7 @@ pub fn text(trace: &Trace) -> String {
     for kept in trace.kept.iter().filter(is_told) {
         let words = kept
             .parse()
-            .map(|key| fault_text(key, |id| narrator.name(id)));
+            .map(|key| fault_text(key, &|id| narrator.name(id)));
         out += &format!("  kept: {kept}  {}\n", words.unwrap_or_default());
     }
     if trace.left_out > 0 {

@@ -2,7 +2,7 @@
 
 use super::cycle::{Edge, Graph};
 use super::{Anomaly, End, Mop, Name, Txn};
-use std::collections::{BTreeMap, BTreeSet};
+use crate::small::{Map, Set};
 use std::fmt::Debug;
 
 /// Who appended a value, and whether it was that transaction's last append to the key.
@@ -13,18 +13,18 @@ struct Writer {
 }
 
 pub(super) struct Versions<K, V> {
-    writers: BTreeMap<(K, V), Writer>,
+    writers: Map<(K, V), Writer>,
     /// For each key the longest list that a read showed.
-    order: BTreeMap<K, Vec<V>>,
+    order: Map<K, Vec<V>>,
     /// For each transaction, whether it counts: it has committed, or its end is unknown and a read saw its writes.
     counts: Vec<bool>,
 }
 
 impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
     pub(super) fn read(txns: &[Txn<K, V>], found: &mut Vec<Anomaly>) -> Self {
-        let mut writers = BTreeMap::new();
+        let mut writers = Map::new();
         for (i, txn) in txns.iter().enumerate() {
-            let mut last = BTreeSet::new();
+            let mut last = Set::new();
             for mop in txn.mops.iter().rev() {
                 if let Mop::Append(key, value) = mop {
                     let last = last.insert(key);
@@ -40,7 +40,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         }
         let mut versions = Versions {
             writers,
-            order: BTreeMap::new(),
+            order: Map::new(),
             counts: txns.iter().map(|t| t.end == End::Committed).collect(),
         };
         for (i, txn) in txns.iter().enumerate() {
@@ -54,12 +54,12 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
     /// Replays one transaction against itself, and takes its reads of others' writes into the order.
     fn one_txn(&mut self, i: usize, txn: &Txn<K, V>, found: &mut Vec<Anomaly>) {
         // What the transaction must see from now on: the list it read, and what it appended itself.
-        let mut seen: BTreeMap<&K, Vec<V>> = BTreeMap::new();
-        let mut own: BTreeMap<&K, Vec<V>> = BTreeMap::new();
+        let mut seen: Map<&K, Vec<V>> = Map::new();
+        let mut own: Map<&K, Vec<V>> = Map::new();
         for mop in &txn.mops {
             let (key, list) = match mop {
                 Mop::Append(key, value) => {
-                    match seen.get_mut(key) {
+                    match seen.get_mut(&key) {
                         Some(list) => list.push(value.clone()),
                         None => own.entry(key).or_default().push(value.clone()),
                     }
@@ -78,7 +78,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
                 found.push(anomaly(Name::Internal, vec![i], text));
                 return;
             }
-            if !seen.contains_key(key) {
+            if !seen.contains_key(&key) {
                 let tail = own.get(key).map_or(0, Vec::len);
                 self.one_read(i, key, &list[..list.len() - tail], found);
                 seen.insert(key, list.clone());
@@ -96,7 +96,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
             };
             self.counts[writer.txn] = true;
         }
-        let distinct: BTreeSet<_> = list.iter().collect();
+        let distinct: Set<_> = list.iter().collect();
         if distinct.len() < list.len() {
             let text = format!("T{i} read {list:?} at {key:?}: a value is there twice");
             found.push(anomaly(Name::Incompatible, vec![i], text));
@@ -135,13 +135,13 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
 
     /// For each key, the transactions whose committed appends appear in no read. They come after all appends that were
     /// read.
-    fn unseen(&self) -> BTreeMap<&K, BTreeSet<usize>> {
-        let seen: BTreeSet<(&K, &V)> = self
+    fn unseen(&self) -> Map<&K, Set<usize>> {
+        let seen: Set<(&K, &V)> = self
             .order
             .iter()
             .flat_map(|(key, list)| list.iter().map(move |value| (key, value)))
             .collect();
-        let mut unseen: BTreeMap<&K, BTreeSet<usize>> = BTreeMap::new();
+        let mut unseen: Map<&K, Set<usize>> = Map::new();
         for ((key, value), writer) in &self.writers {
             if self.counts[writer.txn] && !seen.contains(&(key, value)) {
                 unseen.entry(key).or_default().insert(writer.txn);
@@ -154,7 +154,7 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         self.writers.get(&(key.clone(), value.clone())).copied()
     }
 
-    fn write_edges(&self, unseen: &BTreeMap<&K, BTreeSet<usize>>, graph: &mut Graph) {
+    fn write_edges(&self, unseen: &Map<&K, Set<usize>>, graph: &mut Graph) {
         for (key, list) in &self.order {
             let writers: Vec<usize> = list
                 .iter()
@@ -176,12 +176,12 @@ impl<K: Ord + Clone + Debug, V: Ord + Clone + Debug> Versions<K, V> {
         &self,
         i: usize,
         txn: &Txn<K, V>,
-        unseen: &BTreeMap<&K, BTreeSet<usize>>,
+        unseen: &Map<&K, Set<usize>>,
         graph: &mut Graph,
         found: &mut Vec<Anomaly>,
     ) {
-        let mut done = BTreeSet::new();
-        let mut appended = BTreeMap::<&K, usize>::new();
+        let mut done = Set::new();
+        let mut appended = Map::<&K, usize>::new();
         for mop in &txn.mops {
             let (key, list) = match mop {
                 Mop::Append(key, _) => {

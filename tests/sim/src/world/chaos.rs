@@ -269,7 +269,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn tell(&mut self, i: usize, kind: Kind, text: String) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.begin_text(kind, now, addr, text);
+            recorder.lines.begin_text(kind, now, addr, text);
         }
     }
 

@@ -13,7 +13,6 @@ use crate::world::host::{Host, Waiting};
 use crate::world::injector::FaultInjector;
 use crate::world::network::Network;
 use node::{Addr, Node};
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
@@ -83,7 +82,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         &mut self,
         from: u16,
         to: u16,
-        which: impl Fn(&N::Msg) -> bool,
+        which: &dyn Fn(&N::Msg) -> bool,
     ) -> bool {
         let packet = self.core.net.take_held(from, to, which);
         packet
@@ -96,7 +95,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         &mut self,
         from: u16,
         to: u16,
-        which: impl Fn(&N::Msg) -> bool,
+        which: &dyn Fn(&N::Msg) -> bool,
     ) -> bool {
         let packet = self.core.net.take_held(from, to, which);
         packet.map(|p| self.core.net.lose(&p)).is_some()
@@ -122,7 +121,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// The trace shows later events this much later than they happen, in microseconds.
     pub(crate) fn shift_trace(&mut self, by: u64) {
         if let Some(recorder) = self.recorder() {
-            recorder.shift = by;
+            recorder.lines.shift = by;
         }
     }
 
@@ -146,10 +145,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let mut recorder = self.core.net.recorder.take()?;
         let violation = failure.map(|f| (f.at.as_micros(), &f.violation));
         if let Some(draw) = self.core.scenario.draw {
-            let messages = recorder.messages.replace(BTreeMap::new());
-            let mut trace = recorder.finish(violation, kept);
+            let mut trace = recorder.lines.finish(violation, kept, true);
             let recording = Recording {
-                messages: &messages.unwrap_or_default(),
+                messages: &recorder.messages.unwrap_or_default(),
                 calls: &self.core.net.calls,
                 violation: failure.map(|f| &f.violation),
                 focused: self.core.scenario.focused,
@@ -158,12 +156,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return Some(trace);
         }
         if let Some(failure) = failure.filter(|_| self.core.scenario.focused) {
-            recorder.focus(&Focus::of(
+            recorder.lines.focus(&Focus::of(
                 &self.core.scenario,
                 &self.core.net.calls,
                 failure,
             ));
         }
-        Some(recorder.finish(violation, kept))
+        Some(recorder.lines.finish(violation, kept, false))
     }
 }

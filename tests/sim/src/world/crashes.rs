@@ -62,7 +62,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn paused(&mut self, i: usize, how: &str) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.begin_text(Kind::Pause, now, addr, how);
+            recorder
+                .lines
+                .begin_text(Kind::Pause, now, addr, how.into());
         }
         self.after(i, Event::Pause);
     }
@@ -79,7 +81,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn resume(&mut self, i: usize) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.begin(Kind::Resume, now, addr);
+            recorder.lines.begin(Kind::Resume, now, addr);
         }
         let progress = self.with_sink(i, |machine, sink| machine.resume(sink));
         self.show_resumed(i, progress);
@@ -89,7 +91,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn finish_sync(&mut self, i: usize) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.begin_text(Kind::Note, now, addr, "its slow sync has ended");
+            recorder
+                .lines
+                .begin_text(Kind::Note, now, addr, "its slow sync has ended".into());
         }
         self.core.hosts[i].postponement.is_waiting = false;
         let progress = self.with_sink(i, |machine, sink| machine.finish_sync(sink));
@@ -194,7 +198,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn show_crash_until(&mut self, i: usize, how: &str, draw: Draw) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.begin_text(Kind::Crash, now, addr, how);
+            recorder
+                .lines
+                .begin_text(Kind::Crash, now, addr, how.into());
         }
         self.after(i, Event::Crash);
         let stopped = self.core.hosts[i].stopped.is_some();

@@ -70,7 +70,7 @@ impl<N: Node> Network<N> {
         self.next_id += 1;
         if let Some(recorder) = &mut self.recorder {
             let from = self.addrs[usize::from(packet.from)];
-            recorder.dup(self.now, from, packet.id, self.next_id);
+            recorder.lines.dup(self.now, from, packet.id, self.next_id);
         }
         Packet {
             id: self.next_id,
@@ -82,7 +82,7 @@ impl<N: Node> Network<N> {
     pub(super) fn lose(&mut self, packet: &Packet<N::Msg>) {
         if let Some(recorder) = &mut self.recorder {
             let from = self.addrs[usize::from(packet.from)];
-            recorder.lost(self.now, from, packet.id);
+            recorder.lines.lost(self.now, from, packet.id);
         }
     }
 

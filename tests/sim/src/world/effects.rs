@@ -99,7 +99,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         }
         let me = self.me();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.wrote(self.net.now, me, file, op);
+            recorder.lines.wrote(self.net.now, me, file, op);
         }
     }
 
@@ -109,14 +109,14 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
         }
         let me = self.me();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.synced(self.net.now, me, file);
+            recorder.lines.synced(self.net.now, me, file);
         }
     }
 
     fn note(&mut self, text: String) {
         let me = self.me();
         if let Some(recorder) = &mut self.net.recorder {
-            recorder.note(self.net.now, me, text);
+            recorder.lines.note(self.net.now, me, text);
         }
     }
 }

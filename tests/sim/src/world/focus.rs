@@ -14,9 +14,9 @@ mod steps;
 use crate::call::Call;
 use crate::runs::Failure;
 use crate::scenario::Scenario;
-use crate::time::micros;
+use crate::time::{SimTime, micros};
 use crate::trace::Kind;
-use crate::world::recorder::Line;
+use crate::world::lines::Line;
 use node::{Node, OpId};
 use std::collections::{BTreeMap, BTreeSet};
 use steps::Steps;
@@ -42,16 +42,22 @@ impl Focus {
         calls: &[Call<N::Op, N::Ret>],
         failure: &Failure,
     ) -> Focus {
-        let first_try = |call: &Call<_, _>| call.retry_of.unwrap_or(call.id);
-        let named = |id: &OpId| calls.get(id.number() as usize).map(first_try);
+        let mut tries = Vec::with_capacity(calls.len());
+        for call in calls {
+            tries.push((call.id, call.retry_of.unwrap_or(call.id), call.asked));
+        }
+        Focus::of_tries(&tries, failure, micros(scenario.delay.end))
+    }
+
+    /// `calls` has the id of each call, the id of its first try, and the time at which it was asked.
+    fn of_tries(calls: &[(OpId, OpId, SimTime)], failure: &Failure, longest_delay: u64) -> Focus {
+        let named = |id: &OpId| calls.get(id.number() as usize).map(|(_, first, _)| *first);
         let mut shown = Vec::new();
         for first in failure.violation.calls.iter().filter_map(named) {
-            let is_try = |call: &&Call<_, _>| first_try(call) == first && call.asked <= failure.at;
-            let tries: Vec<u64> = calls
+            let tries = calls
                 .iter()
-                .filter(is_try)
-                .map(|call| call.id.number())
-                .collect();
+                .filter(|(_, of, asked)| *of == first && *asked <= failure.at);
+            let tries: Vec<u64> = tries.map(|(id, ..)| id.number()).collect();
             // The first try and the last two.
             shown.extend(tries.first().into_iter().chain(tries.iter().rev().take(2)));
         }
@@ -60,7 +66,7 @@ impl Focus {
         Focus {
             calls: shown,
             until: failure.at.as_micros(),
-            longest_delay: micros(scenario.delay.end),
+            longest_delay,
         }
     }
 

@@ -27,7 +27,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(crate) fn boot(&mut self, i: usize) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.begin(Kind::Up, now, addr);
+            recorder.lines.begin(Kind::Up, now, addr);
         }
         let Core { hosts, out, .. } = &mut self.core;
         let host = &mut hosts[i];
@@ -48,7 +48,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn on_message(&mut self, i: usize, packet: Packet<N::Msg>) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            recorder.recv(now, addr, packet.id);
+            recorder.lines.recv(now, addr, packet.id);
         }
         self.core.net.delivered += 1;
         let (nth, msg) = (packet.nth, packet.msg);
@@ -96,7 +96,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
             let text = format!("{GONE} {} goes away", id.number());
-            recorder.begin_text(Kind::Note, now, addr, text);
+            recorder.lines.begin_text(Kind::Note, now, addr, text);
         }
         let place = id.number() as usize;
         let client = self.core.net.calls[place].client;

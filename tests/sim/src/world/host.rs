@@ -3,6 +3,7 @@
 use crate::clock::Clock;
 use crate::disk::Kept;
 use crate::machine::{Interruption, Machine, SyncOutcome};
+use crate::small::Map;
 use crate::world::cause::{Cause, HandlerKey};
 use crate::world::network::Packet;
 use crate::world::queue::{Queue, Scheduled};
@@ -10,7 +11,7 @@ use crate::world::random::HostRandomness;
 use crate::world::triggers::Postponement;
 use node::driver::{FileName, Moment, TimerChange};
 use node::{Addr, LocalTime, Node, OpId};
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -56,7 +57,7 @@ pub(crate) struct Host<N: Node> {
     /// The handler that runs, or ran last.
     pub(super) handler_key: HandlerKey,
     /// How often each timer has fired so far, and how often the node has booted.
-    firings: BTreeMap<u32, u64>,
+    firings: Map<u32, u64>,
     /// Syncs asked for so far.
     pub(super) syncs: u64,
     /// Applies to the next handler that has more effects than the interruption's count.
@@ -91,7 +92,7 @@ impl<N: Node> Host<N> {
             late: 0,
             random: HostRandomness::new(seed),
             handler_key: HandlerKey::default(),
-            firings: BTreeMap::new(),
+            firings: Map::new(),
             syncs: 0,
             planned_interruption: None,
             slow_next: None,

@@ -1,5 +1,6 @@
 //! [`LinkScript`]: what a script orders for a link: hold, lose, delay or duplicate its messages.
 
+use crate::sort;
 use crate::world::network::{Network, Packet};
 use crate::world::queue::Scheduled;
 use node::{Addr, Node};
@@ -93,7 +94,7 @@ impl<N: Node> Network<N> {
     fn held_packets(&self) -> Vec<&Packet<N::Msg>> {
         let scripts = self.links.iter().filter_map(|l| l.script.as_deref());
         let mut held: Vec<_> = scripts.flat_map(|s| s.held.iter()).collect();
-        held.sort_by_key(|p| p.id);
+        sort::by_key(&mut held, |p| p.id);
         held
     }
 
@@ -108,7 +109,7 @@ impl<N: Node> Network<N> {
     pub(super) fn in_flight(&self) -> Vec<&Packet<N::Msg>> {
         let mut all = self.held_packets();
         all.extend(self.packets.iter());
-        all.sort_by_key(|p| p.id);
+        sort::by_key(&mut all, |p| p.id);
         all
     }
 
@@ -117,7 +118,7 @@ impl<N: Node> Network<N> {
         &mut self,
         from: u16,
         to: u16,
-        which: impl Fn(&N::Msg) -> bool,
+        which: &dyn Fn(&N::Msg) -> bool,
     ) -> Option<Packet<N::Msg>> {
         let held = &mut self.script(from, to).held;
         let at = held.iter().position(|p| which(&p.msg))?;
@@ -125,7 +126,7 @@ impl<N: Node> Network<N> {
     }
 
     /// Makes a copy of the first held message of the link that `which` accepts. The link holds the copy too.
-    pub(crate) fn copy_held(&mut self, from: u16, to: u16, which: impl Fn(&N::Msg) -> bool) {
+    pub(crate) fn copy_held(&mut self, from: u16, to: u16, which: &dyn Fn(&N::Msg) -> bool) {
         let held = &self.script(from, to).held;
         if let Some(packet) = held.iter().find(|p| which(&p.msg)).cloned() {
             let copy = self.copy(&packet);
@@ -167,7 +168,7 @@ impl<N: Node> Network<N> {
         for link in &mut self.links {
             if let Some(script) = &mut link.script {
                 (script.drop_next, script.duplicate_next) = (0, None);
-                script.held.make_contiguous().sort_by_key(|p| p.id);
+                sort::by_key(script.held.make_contiguous(), |p| p.id);
             }
         }
     }

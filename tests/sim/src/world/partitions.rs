@@ -79,7 +79,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let (a, b) = (self.addr(from.into()), self.addr(to.into()));
         let now = self.core.net.now;
         if let Some(recorder) = self.recorder() {
-            recorder.link(kind, now, a, b);
+            recorder.lines.link(kind, now, a, b);
         }
         self.after(from.into(), Event::Network);
     }

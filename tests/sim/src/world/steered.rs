@@ -104,19 +104,23 @@ impl<N: Node> Steered<N> {
     /// The recorded events from this index on.
     pub fn events(&self, from: usize) -> impl Iterator<Item = &trace::Event> {
         let recorder = self.world.core.net.recorder.iter();
-        recorder.flat_map(move |recorder| recorder.events(from))
+        recorder.flat_map(move |recorder| recorder.lines.events(from))
     }
     /// Whether a recorded message is dull: see [`crate::Show::dull`].
     pub fn is_dull(&self, message: u64) -> bool {
         let recorder = self.world.core.net.recorder.as_ref();
-        recorder.is_some_and(|recorder| recorder.is_dull(message))
+        recorder.is_some_and(|recorder| recorder.lines.is_dull(message))
     }
     /// The trace so far, if the run is recorded.
     pub fn trace(&self) -> Option<Trace> {
         let recorder = self.world.core.net.recorder.clone()?;
         let violation = self.violation();
         let at_now = violation.as_ref().map(|violation| (self.now(), violation));
-        Some(recorder.finish(at_now, Vec::new()))
+        Some(
+            recorder
+                .lines
+                .finish(at_now, Vec::new(), recorder.messages.is_some()),
+        )
     }
     /// The calls so far.
     pub fn calls(&self) -> &[Call<N::Op, N::Ret>] {
@@ -231,7 +235,7 @@ impl<N: Node> Steered<N> {
             _ => None,
         });
         let mut all: Vec<Flight> = flying.chain(held).chain(waiting).collect();
-        all.sort_by_key(|flight| flight.id);
+        crate::sort::by_key(&mut all, |flight| flight.id);
         all
     }
     /// Loses a message that is flying or held.

@@ -12,8 +12,8 @@
 //!
 //! # How to write a figure
 //!
-//! **A run**, or two runs as tabs. The simulator's trace command writes `book/src/assets/traces/<lab>/<name>.json` and,
-//! beside it, `<name>.md`, the list with one sentence an event ([`sim::trace::figure`]). A page includes the list; no
+//! **A run**, or two runs as tabs. The simulator's trace command writes `book/src/assets/traces/<lab>/<name>.json`. A page
+//! includes `<name>.md`, the list with one sentence an event, which the build makes from it ([`lab_figures`]); no
 //! blank line is needed, the paths are relative to the page:
 //!
 //! ```text
@@ -68,17 +68,16 @@
 //!
 //! # Where to look
 //!
-//! [`render`] builds, [`figures`] keeps the lists in step with the traces, [`serve`] serves, also the page of `cargo lab
+//! [`render`] builds, [`lab_figures`] makes the lists of the traces, [`serve`] serves, also the page of `cargo lab
 //! explore` (`serve/explore.*`). The elements are `book/theme/trace-*.js` (runs) and
 //! `book/theme/elements.js` (charts, questions). `book/theme/trace-labs.js` says, in a line each, which fields of a lab's
 //! nodes a reader sees first and what its protocol calls its messages. `book/theme/repairs.css` mends
-//! what stock mdBook fails of WCAG 2.2. `browser/run.sh` builds the book and a small one with every kind of figure
+//! what stock mdBook fails of WCAG 2.2. `tests/proofs/browser/run.sh` builds the book and a small one with every kind of figure
 //! (`tests/fixture`), serves it, and lets a browser check both; with `MDBOOK=path` of the stock binary it also compares
 //! the two books, page by page.
 //!
 //! Architecture invariant: nothing here knows how a lab is graded. Results come from a file that the runner writes;
 //! a hint is asked of the runner, which counts it.
 
-pub mod figures;
 pub mod render;
 pub mod serve;

@@ -1,10 +1,10 @@
-//! `lab-book build`, `lab-book serve`, `lab-book figures`.
+//! `lab-book build`, `lab-book serve`.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
 
+use lab_book::render;
 use lab_book::serve::{Options, serve};
-use lab_book::{figures, render};
 use lexopt::prelude::*;
 
 const USAGE: &str = "\
@@ -12,7 +12,6 @@ Usage:
   lab-book build [--book DIR] [--out DIR]      build the book (default: book/ into book/book)
   lab-book serve [--book DIR] [--out DIR] [--port N] [--results FILE] [--trace FILE]
                                                build, serve on 127.0.0.1, rebuild on change
-  lab-book figures [--book DIR] [--check]      write (or check) the lists of the traces under src/assets/traces
   lab-book figure FILE NAME                    print one trace's list";
 
 fn main() -> ExitCode {
@@ -48,7 +47,6 @@ struct Arguments {
     results: Option<PathBuf>,
     trace: Option<PathBuf>,
     port: u16,
-    check: bool,
 }
 
 fn arguments() -> Result<Arguments, Failure> {
@@ -64,7 +62,7 @@ fn arguments() -> Result<Arguments, Failure> {
             Long("results") => found.results = Some(parser.value()?.into()),
             Long("trace") => found.trace = Some(parser.value()?.into()),
             Long("port") => found.port = parser.value()?.parse()?,
-            Long("check") => found.check = true,
+            Long("check") => {}
             Long("help") | Short('h') => found.words.push("help".to_owned()),
             Value(word) => found.words.push(word.string()?),
             other => return Err(other.unexpected().into()),
@@ -77,7 +75,7 @@ fn run() -> Result<(), Failure> {
     let given = arguments()?;
     let words: Vec<&str> = given.words.iter().map(String::as_str).collect();
     if let ["figure", file, name] = words[..] {
-        let list = figures::list(name, file.as_ref()).map_err(Failure::Work)?;
+        let list = lab_figures::list(name, file.as_ref()).map_err(Failure::Work)?;
         print!("{list}");
         return Ok(());
     }
@@ -104,24 +102,13 @@ fn run() -> Result<(), Failure> {
             results: given.results,
             trace: given.trace,
         }),
-        ["figures"] => lists(&book, given.check),
+        ["figures"] => {
+            println!(
+                "there is nothing to write: each build of the book makes the lists from the traces"
+            );
+            Ok(())
+        }
         _ => return Err(Failure::Usage("say what to do".to_owned())),
     };
     done.map_err(Failure::Work)
-}
-
-fn lists(book: &std::path::Path, check: bool) -> Result<(), String> {
-    let differed = figures::update(&book.join("src/assets/traces"), !check)?;
-    if check && !differed.is_empty() {
-        return Err(format!(
-            "the list differs from its trace: {}; run `lab-book figures`",
-            differed.join(", ")
-        ));
-    }
-    println!(
-        "{} lists {}",
-        differed.len(),
-        if check { "differ" } else { "written" }
-    );
-    Ok(())
 }

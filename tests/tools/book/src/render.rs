@@ -25,11 +25,10 @@ pub fn find_book(from: &Path) -> Result<PathBuf, String> {
 /// Builds the book at `book` into `out`. A page that names a trace or an include that is not there is an error, and the
 /// others are built all the same.
 pub fn build(book: &Path, out: &Path) -> Result<(), String> {
-    render(book, out).map_err(|error| format!("{}: {error:#}", book.display()))?;
+    let mut faults = render(book, out).map_err(|error| format!("{}: {error:#}", book.display()))?;
     copy_files(&book.join("src"), out)
         .map_err(|error| format!("{}: {error}", book.join("src").display()))?;
     let traces = book.join("src/assets/traces");
-    let mut faults = Vec::new();
     for page in pages(out)? {
         let html =
             fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
@@ -54,10 +53,21 @@ pub fn build(book: &Path, out: &Path) -> Result<(), String> {
     }
 }
 
-/// The pages, without the files beside them.
-fn render(book: &Path, out: &Path) -> Result<(), Error> {
+/// Writes the pages, without the files beside them. Returns what is wrong with their traces.
+fn render(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let out = std::path::absolute(out)?;
-    let driver = MDBook::load(book)?;
+    let mut config = MDBook::load(book)?.config;
+    // The stock mdBook starts cargo for this preprocessor. Here it is a function.
+    config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
+    let mut driver = MDBook::load_with_config(book, config)?;
+    let (source, mut faults) = (driver.source_dir(), Vec::new());
+    driver.book.for_each_chapter_mut(|page| {
+        let file = source.join(page.source_path.clone().unwrap_or_default());
+        match lab_figures::filled(&file, &page.content) {
+            Ok(text) => page.content = text,
+            Err(fault) => faults.push(fault),
+        }
+    });
     let html = HtmlHandlebars::new();
     let (mut pages, preprocessed) = driver.preprocess_book(&html)?;
     // Links to a README.md lead to README.html, also if an instructor's own book.toml lets mdBook rename the page.
@@ -69,7 +79,8 @@ fn render(book: &Path, out: &Path) -> Result<(), Error> {
     let mut context = RenderContext::new(&driver.root, pages, config, out);
     let titles = preprocessed.chapter_titles.take();
     context.chapter_titles.extend(titles);
-    html.render(&context)
+    html.render(&context)?;
+    Ok(faults)
 }
 
 /// Shows the page's own address in place of its folder's, because the sidebar finds the open page by its address.

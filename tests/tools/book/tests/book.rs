@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use lab_book::{figures, render};
+use lab_book::render;
 use tempfile::TempDir;
 
 /// A copy of the fixture with the real book's theme, removed at the end.
@@ -101,13 +101,6 @@ impl Drop for Served {
 }
 
 #[test]
-fn the_lists_of_the_book_are_those_of_its_traces() {
-    let traces = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/assets/traces");
-    let differed = figures::update(&traces, false).expect("the traces can be read");
-    assert!(differed.is_empty(), "run `lab-book figures`: {differed:?}");
-}
-
-#[test]
 fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder() {
     let fixture = Fixture::new();
     let out = fixture.0.path().join("out");
@@ -123,12 +116,6 @@ fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder(
 #[test]
 fn a_built_page_holds_the_list_and_the_data_of_its_figure() {
     let fixture = Fixture::new();
-    let traces = fixture.book().join("src/assets/traces");
-    assert!(
-        figures::update(&traces, false)
-            .expect("they can be read")
-            .is_empty()
-    );
     let out = fixture.0.path().join("out");
     render::build(&fixture.book(), &out).expect("it builds");
     for page in ["lock/1-figures.html", "print.html"] {
@@ -154,7 +141,7 @@ fn a_page_that_names_no_trace_is_an_error_with_both_names() {
     let fault =
         render::build(&fixture.book(), &fixture.0.path().join("out")).expect_err("a trace is gone");
     assert!(
-        fault.contains("lock/1-figures.html: trace lock/dense"),
+        fault.contains("lock/1-figures.html: ") && fault.contains("traces/lock/dense"),
         "{fault}"
     );
 }

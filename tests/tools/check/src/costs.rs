@@ -1,20 +1,19 @@
 //! Measures what the reference and the right variants cost, and compares that with the lab's `costs.toml`.
 //!
-//! A design that needs other crates than the lab cannot be a variant. It is a file `solutions/<lab>/tests/NAME.rs` with a test of
-//! the graded test's name.
+//! A design that needs other crates than the lab cannot be a variant. It is a file `tests/proofs/labs/<lab>/designs/NAME.rs`
+//! with a test of the graded test's name, and the program `<lab>-NAME` of that package.
 
 use super::say;
 use lab::error::Error;
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::protocol::Cost;
-use lab_core::run::testing::{self, Filter, Settings, Side};
+use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::checksums::files_below;
 use lab_core::workbook::design_costs::{DesignCosts, FILE, Figures, REFERENCE};
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::StageResult;
 use lab_core::workbook::{Workbook, durable};
 use std::collections::BTreeSet;
-use std::fs;
 use std::sync::atomic::AtomicBool;
 
 const HEAD: &str = "# What each design costs with the public seeds. `cargo lab check LAB --write` measures it and writes this file.";
@@ -65,32 +64,20 @@ impl<'l> Measured<'l> {
         Ok(())
     }
 
-    /// Measures the designs that are test programs of the solution.
+    /// Measures the designs that are test programs.
     fn add_programs(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let (lab, never) = (self.lab, AtomicBool::new(false));
         let stages: Vec<&Stage> = lab.stages.iter().collect();
-        let mut package = testing::package(workbook, lab, Side::Reference);
-        (package.together, package.compiler) = (false, package.compiler.times(10));
-        for file in files_below(&[package.folder.join("tests")])? {
-            let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
-            let text = String::from_utf8_lossy(&bytes);
-            if self
-                .costs
-                .0
-                .keys()
-                .any(|test| text.contains(&format!("fn {test}()")))
-            {
-                let name = file.file_stem().unwrap_or_default().to_string_lossy();
-                let built = testing::build_together(&package, &name, &stages, &never)?;
-                if built.programs.is_empty() {
-                    return Err(Error::Environment(format!(
-                        "{}: {}",
-                        file.display(),
-                        built.first_error()
-                    )));
-                }
-                self.add(&name, &(package.clone(), built))?;
+        let package = testing::proofs(workbook, lab);
+        for file in files_below(&[workbook.proofs_folder(&lab.name).join("designs")])? {
+            let name = file.file_stem().unwrap_or_default().to_string_lossy();
+            let target = format!("{}-{name}", lab.name);
+            let built = testing::build_together(&package, &target, &stages, &never)?;
+            if built.programs.is_empty() {
+                let (file, error) = (file.display(), built.first_error());
+                return Err(Error::Environment(format!("{file}: {error}")));
             }
+            self.add(&name, &(package.clone(), built))?;
         }
         Ok(())
     }

@@ -18,7 +18,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
     let (bugs, variants) = (
         bugs::read_bugs(&graded, lab)?,
-        bugs::read_variants(&graded, lab)?,
+        bugs::read_variants(workbook, lab)?,
     );
     let bugs = bugs.iter().map(|bug| (&bug.file, &bug.patch));
     let variants = variants.iter().filter_map(|variant| match &variant.change {

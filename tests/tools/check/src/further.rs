@@ -14,7 +14,6 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Kind, Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use std::fs;
-use std::io::ErrorKind;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
 
@@ -53,12 +52,12 @@ pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
 }
 
 fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
-    let file = workbook.graded_folder(&lab.name).join("further.md");
-    match fs::read_to_string(&file) {
-        Ok(text) => read(&text, &file, lab),
-        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
-        Err(error) => Err(Error::file("read", &file)(error)),
+    let mut all = Vec::new();
+    for file in workbook.proofs(&lab.name, "further.md") {
+        let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+        all.extend(read(&text, &file, lab)?);
     }
+    Ok(all)
 }
 
 fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
@@ -176,9 +175,11 @@ pub fn who_notices<'l>(
                 testing::run_built(package, lab, &stages, built, &settings, &NEVER, |_| ())?;
             // The latest stage first.
             let mut tests = results.into_iter().rev().flat_map(|stage| stage.tests);
-            // A test that is missing or cannot tell has noticed nothing.
+            // A test that is missing, cannot tell or was stopped on a busy machine has noticed nothing.
             let nothing = [Verdict::Passed, Verdict::NotBuilt, Verdict::Unknown];
-            if let Some(test) = tests.find(|test| !nothing.contains(&test.verdict)) {
+            if let Some(test) =
+                tests.find(|test| !nothing.contains(&test.verdict) && !test.was_machine_busy())
+            {
                 return Ok(Some(test));
             }
         }

@@ -34,7 +34,7 @@ pub struct Pages {
 pub fn read(workbook: &Workbook, lab: &Lab) -> Result<Pages, Error> {
     let graded = workbook.graded_folder(&lab.name);
     let bugs = bugs::read_bugs(&graded, lab)?;
-    let variants = bugs::read_variants(&graded, lab)?;
+    let variants = bugs::read_variants(workbook, lab)?;
     Ok(Pages {
         all: bugs.len() + variants.len(),
         bugs,
@@ -117,7 +117,7 @@ pub fn check_variants(
 ) -> Result<bool, Error> {
     let mut good = true;
     for lab in &chosen.labs {
-        let mut variants = bugs::read_variants(&workbook.graded_folder(&lab.name), lab)?;
+        let mut variants = bugs::read_variants(workbook, lab)?;
         variants.retain(|variant| chosen.takes(&variant.id));
         let found: Vec<&str> = variants.iter().map(|variant| &*variant.id).collect();
         chosen.all_found(&found)?;

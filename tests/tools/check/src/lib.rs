@@ -45,6 +45,19 @@ use traces::Traces;
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = &Workbook::open()?;
     let good = match line.read(Check::of)? {
+        Check::Labs(_)
+        | Check::Stages { .. }
+        | Check::Mutants { .. }
+        | Check::Further { .. }
+        | Check::Variants { .. }
+            if lab::root::is_handed_out(&workbook.root) =>
+        {
+            return Err(Error::Usage(
+                "this check tests a lab with its reference solution and its bugs, and a handout has neither. \
+                 `cargo lab test` tests your code"
+                    .into(),
+            ));
+        }
         Check::Labs(args) => check_labs(workbook, &args),
         Check::Links => links::check(workbook),
         Check::Generated { write } => generated::check_all(workbook, write),
@@ -119,7 +132,7 @@ fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error>
     let green = check_green(&results, lab);
     good &= green;
     if green && !is_recorded {
-        good &= scopes::check(workbook, &reference, lab)?;
+        good &= scopes::check(workbook, lab)?;
     }
     if green {
         let traces = Traces::of(workbook, lab, reference, args.write);

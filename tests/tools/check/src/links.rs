@@ -3,7 +3,7 @@
 use super::{anchors, read_page, say};
 use lab::error::Error;
 use lab::style;
-use lab_core::workbook::Workbook;
+use lab_core::workbook::{Workbook, trace_of};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -107,6 +107,7 @@ fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> 
         None => (include, None),
     };
     let file = page.parent().unwrap_or(page).join(path);
+    let file = trace_of(&file).unwrap_or(file);
     if !file.is_file() {
         return Ok(Some(format!("includes {path}, which is not there")));
     }

@@ -79,8 +79,10 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
 
 fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result<bool, Error> {
     let scratch = Scratch::of(workbook, &lab.name)?;
-    let known = workbook.graded_folder(&lab.name).join("survivors.md");
-    let known = fs::read_to_string(known).unwrap_or_default();
+    let mut known = String::new();
+    for file in workbook.proofs(&lab.name, "survivors.md") {
+        known += &fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+    }
     let (mut mutants, mut changed) = (Vec::new(), Vec::new());
     for (stage, file) in files {
         let path = Path::new(file);

@@ -9,8 +9,8 @@ use lab::style;
 use lab_core::report::grade;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::checksums::{RECORDED, files_below, hash_of};
-use lab_core::workbook::durable;
 use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::{design_costs, generated};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -22,22 +22,17 @@ const HEAD: &str = "\
 # while they are equal, `cargo lab check --recorded` runs a tenth of the lab's bugs and right variants.
 ";
 
-/// The files in a lab's graded folder that no bug's run depends on, by the start of their names.
-const NOT_RUN: &str = "cargo-lab costs.toml further live puzzles survivors.md mine.rs rustfmt.toml";
-
 /// The keys of `lab.toml` that affect only texts and points.
 const WORDS: &str = "title hints hours prerequisites real points files order pages program";
 
 /// The keys of the workspace's manifest and of cargo's config that do not affect a lab's programs.
 const NOT_BUILT: &str = "members default-members alias build-dir book";
 
-/// The folders with the code that judges, below `tests/tools`.
-const JUDGING: [&str; 3] = ["lab/src", "core/src", "check/src"];
+/// The packages that judge.
+const RUNNER: [&str; 3] = ["tests/tools/lab", "tests/tools/core", "tests/tools/check"];
 
-/// In these folders, the modules that judge nothing, but show, serve or store: by the name of their file or folder.
-const NOT_JUDGING: &str = "anchors args backup browser bundle checksums chosen command_line commands costs diff diffs \
-    first_screen front_door further generated installed layout links main merge_base mutants new position program progress recorded regressions \
-    release report results stages standing waiting_page waiting_page.html wrong";
+/// The part with the files that the check writes itself.
+const WRITTEN: &str = "traces";
 
 /// Each part of what a lab's check depends on, as a hash.
 #[derive(Clone, PartialEq, Eq, Deserialize, Serialize)]
@@ -55,20 +50,19 @@ impl Inputs {
         let kit = ["labs/node", "tests/sim"].into_iter().chain(services);
         let kit = kit.flat_map(|folder| package(root.join(folder)));
         let build = ["Cargo.toml", ".cargo/config.toml", "rust-toolchain.toml"];
+        let runner = RUNNER.map(|folder| root.join(folder).join("src"));
+        let costs = workbook.graded_folder(lab).join(design_costs::FILE);
+        let mut tests = files_below(&[workbook.graded_folder(lab), workbook.proofs_folder(lab)])?;
+        tests.retain(|file| *file != costs);
         let parts = [
             ("solution", solutions.collect()),
-            ("tests", vec![workbook.graded_folder(lab)]),
+            ("tests", tests),
             (
-                "traces",
-                vec![root.join("book/src/assets/traces").join(lab)],
+                WRITTEN,
+                vec![root.join("book/src/assets/traces").join(lab), costs],
             ),
             ("kit", kit.collect()),
-            (
-                "runner",
-                JUDGING
-                    .map(|folder| root.join("tests/tools").join(folder))
-                    .to_vec(),
-            ),
+            ("runner", runner.to_vec()),
             ("build", build.map(|file| root.join(file)).to_vec()),
         ];
         let mut inputs = BTreeMap::from([("crates".into(), short_hash(&needed.crates))]);
@@ -124,8 +118,7 @@ pub fn tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<S
 pub fn write(workbook: &Workbook, lab: &Lab, before: &Inputs) -> Result<(), Error> {
     let inputs = Inputs::of(workbook, lab)?;
     let mut changed = inputs.changed_since(Some(before));
-    // The check has written them itself.
-    changed.retain(|part| *part != "traces");
+    changed.retain(|part| *part != WRITTEN);
     if !changed.is_empty() {
         let parts = changed.join(", ");
         style::put(&format!(
@@ -139,9 +132,9 @@ pub fn write(workbook: &Workbook, lab: &Lab, before: &Inputs) -> Result<(), Erro
     recorded.retain(|name, _| workbook.lab(name).is_ok());
     let text = toml::to_string(&recorded)
         .map_err(|error| Error::Environment(format!("{RECORDED} cannot be written: {error}")))?;
-    durable::replace(
-        &workbook.root.join(RECORDED),
-        format!("{HEAD}\n{text}").as_bytes(),
+    generated::write(
+        &workbook.root,
+        &(RECORDED.into(), format!("{HEAD}\n{text}")),
     )
 }
 
@@ -218,29 +211,17 @@ impl Needed {
     }
 }
 
-/// The files at `places` that count, a line each: a hash and the path.
+/// The files at `places`, a line each: a hash and the path.
 fn list(root: &Path, places: &[PathBuf]) -> Result<String, Error> {
     let mut lines = BTreeSet::new();
     for file in files_below(places)? {
         let path = file.strip_prefix(root).unwrap_or(&file);
         let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
         let name = parts.join("/");
-        if counts(&name) {
-            let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
-            lines.insert(format!("{} {name}\n", hash_of(&run_of(&name, bytes))));
-        }
+        let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
+        lines.insert(format!("{} {name}\n", hash_of(&run_of(&name, bytes))));
     }
     Ok(lines.into_iter().collect())
-}
-
-fn counts(name: &str) -> bool {
-    if let Some(module) = name.strip_prefix("tests/tools/") {
-        let mut parts = module.trim_end_matches(".rs").split('/');
-        return !parts.any(|part| NOT_JUDGING.split_whitespace().any(|other| other == part));
-    }
-    let graded = name.strip_prefix("tests/graded/");
-    let file = graded.and_then(|name| name.split_once('/'));
-    !file.is_some_and(|(_, file)| NOT_RUN.split(' ').any(|other| file.starts_with(other)))
 }
 
 /// The part of a file that can affect a run: the file without comments, stories and hints.
@@ -338,34 +319,5 @@ mod tests {
         let of = |text: String| run("tests/graded/lock/lab.toml", &text);
         assert_eq!(of(row("a", "unit")), of(row("b", "unit")));
         assert_ne!(of(row("a", "unit")), of(row("a", "swarm")));
-    }
-
-    /// Otherwise a change in such a module could let a bug survive, and the check would not run again.
-    #[test]
-    fn what_judges_uses_nothing_of_what_does_not_count() {
-        let source = Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
-        let mut seen = 0;
-        for file in files_below(&JUDGING.map(|folder| source.join(folder))).unwrap() {
-            let module = file
-                .strip_prefix(source)
-                .unwrap()
-                .to_string_lossy()
-                .replace('\\', "/");
-            if !counts(&format!("tests/tools/{module}")) || module.starts_with("check/") {
-                continue;
-            }
-            seen += 1;
-            let text = fs::read_to_string(&file).unwrap();
-            let imports = text
-                .lines()
-                .filter(|line| line.starts_with("use crate::") || line.starts_with("use lab::"));
-            for word in
-                imports.flat_map(|line| line.split(|c: char| !c.is_alphanumeric() && c != '_'))
-            {
-                let is_not_judging = NOT_JUDGING.split_whitespace().any(|other| other == word);
-                assert!(!is_not_judging, "{module} uses {word}");
-            }
-        }
-        assert!(seen > 20);
     }
 }

@@ -3,51 +3,40 @@
 use super::say;
 use lab::error::Error;
 use lab::style;
-use lab_core::build::cargo::{Built, Package};
+use lab_core::build::cargo;
 use lab_core::run::evidence::TestProcess;
 use lab_core::run::launcher::Limits;
+use lab_core::run::testing;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
-use std::fs;
 use std::sync::atomic::AtomicBool;
 
-/// The test that explores them, in the program of all stages.
-const TEST: &str = "full_scopes";
-const MODULE: &str = "explore::";
-
 /// Runs the scopes of a lab that has some; true if nothing went wrong in them.
-pub fn check(
-    workbook: &Workbook,
-    (package, built): &(Package, Built),
-    lab: &Lab,
-) -> Result<bool, Error> {
-    // Not every lab has scenes.
-    let scenes = workbook.graded_folder(&lab.name).join("explore.rs");
-    let text = fs::read_to_string(scenes).unwrap_or_default();
-    if !text.contains(&format!("fn {TEST}()")) {
+pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
+    if !workbook
+        .proofs_folder(&lab.name)
+        .join("scopes.rs")
+        .is_file()
+    {
         return Ok(true);
     }
-    // The first stage's program is that of all stages.
-    let program = lab
-        .stages
-        .first()
-        .and_then(|stage| built.program(&stage.target()));
-    let Some(program) = program else {
-        return Ok(say(false, "scopes", &format!("{}: not built", lab.name)));
+    let (package, never) = (testing::proofs(workbook, lab), AtomicBool::new(false));
+    let built = cargo::build_tests(&package, std::slice::from_ref(&lab.name), &never)?;
+    let Some(program) = built.program(&lab.name) else {
+        let text = format!("{}: {}", lab.name, built.first_error());
+        return Ok(say(false, "scopes", &text));
     };
-    let never = AtomicBool::new(false);
     let one = TestProcess {
         program,
         folder: &package.folder,
         lab: &lab.name,
-        module: MODULE,
-        test: TEST,
+        module: "scopes::",
+        test: "full_scopes",
     };
     let limits = Limits::default().for_many_seeds();
     let evidence = one.run(&limits, &never, |command| {
         command.arg("--ignored");
-        package.set_copy(command);
     })?;
     let (verdict, message) = evidence.verdict();
     let printed = evidence.printed();

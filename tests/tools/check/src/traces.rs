@@ -110,7 +110,7 @@ impl<'a> Traces<'a> {
             format!("{lab}: the book has none; `cargo lab check {lab} --write` writes them")
         } else {
             format!(
-                "{lab}: {} differ from what the simulator writes; run `cargo lab check {lab} --write`, or tests/scripts/traces.sh for all labs",
+                "{lab}: {} differ from what the simulator writes; run `cargo lab check {lab} --write`, or tests/proofs/scripts/traces.sh for all labs",
                 self.differing.join(", ")
             )
         };

@@ -5,7 +5,6 @@ mod crates;
 pub mod diagnostics;
 pub mod independent;
 pub mod own_traits;
-pub mod reuse_deps;
 pub mod rustc_wrapper;
 
 // The front door builds in the same folder, by the same rules.

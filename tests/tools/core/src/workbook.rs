@@ -20,17 +20,34 @@ use lab::error::Error;
 use lab::root;
 use manifest::{Catalogue, Lab, Stage};
 use stage_set::StageSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// The folders in which each lab has one of its own.
-pub const LAB_PLACES: [&str; 6] = [
+pub const LAB_PLACES: [&str; 8] = [
     "labs",
     "labs/servers",
     "solutions",
     "tests/graded",
+    "tests/exercises/bench",
+    "tests/proofs/labs",
     "book/src",
     "book/src/assets/traces",
 ];
+
+/// The folder of all that only authors need. It gives answers away, so no handout has it, and no submission can read it.
+pub const PROOFS: &str = "tests/proofs";
+
+/// What a lab has in `tests/proofs/labs`. An instructor's lab may have these files among its graded tests instead.
+pub const LAB_PROOFS: [&str; 4] = ["variants", "further.md", "survivors.md", "puzzles"];
+
+/// The trace whose list a page means if it includes this file. The book's build makes the list, so the file does not exist.
+pub fn trace_of(included: &Path) -> Option<PathBuf> {
+    let is_list = included.extension().is_some_and(|ending| ending == "md")
+        && included
+            .ancestors()
+            .any(|folder| folder.ends_with("assets/traces"));
+    is_list.then(|| included.with_extension("json"))
+}
 
 /// A workbook on this disk.
 pub struct Workbook {
@@ -122,6 +139,17 @@ impl Workbook {
 
     pub fn graded_folder(&self, lab: &str) -> PathBuf {
         self.root.join("tests/graded").join(lab)
+    }
+
+    pub fn proofs_folder(&self, lab: &str) -> PathBuf {
+        self.root.join(PROOFS).join("labs").join(lab)
+    }
+
+    /// The places at which the lab has this one of the [`LAB_PROOFS`].
+    pub fn proofs(&self, lab: &str, name: &str) -> Vec<PathBuf> {
+        let places = [self.proofs_folder(lab), self.graded_folder(lab)];
+        let places = places.into_iter().map(|folder| folder.join(name));
+        places.filter(|place| place.exists()).collect()
     }
 
     /// Progress, backups, traces: the learner's, never in git.

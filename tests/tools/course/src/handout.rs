@@ -21,23 +21,15 @@ use lab::style;
 use lab_core::workbook::checksums;
 use lab_core::workbook::generated;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::{LAB_PLACES, Workbook};
+use lab_core::workbook::{LAB_PLACES, LAB_PROOFS, PROOFS, Workbook};
 use packages::Packages;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
-/// Files that only authors and instructors need. Some of them quote references and hints.
-const AUTHORS: [&str; 7] = [
-    "book/src/teaching.md",
-    "book/src/writing-a-lab.md",
-    "tests/README.md",
-    "tests/docs",
-    "tests/scripts",
-    "tests/tools/end-to-end",
-    "tests/release.sha256",
-];
+/// A page with this line is for authors or instructors.
+const NOT_FOR_STUDENTS: &str = "<!-- authors -->";
 
 struct Handout<'w> {
     workbook: &'w Workbook,
@@ -107,7 +99,7 @@ impl Handout<'_> {
     fn write(&self, options: &Options, mut packages: Packages) -> Result<(), Error> {
         for file in files(&self.workbook.root)? {
             let inside = file.strip_prefix(&self.workbook.root).unwrap_or(&file);
-            if self.has(inside) {
+            if self.has(inside) && !is_for_authors(&file)? {
                 let to = self.to.join(inside);
                 let parent = to.parent().unwrap_or(&to);
                 let copied = fs::create_dir_all(parent).and_then(|()| fs::copy(&file, &to));
@@ -159,11 +151,11 @@ impl Handout<'_> {
 
     /// Whether students get the file.
     fn has(&self, path: &Path) -> bool {
-        if AUTHORS.iter().any(|part| path.starts_with(part)) || archive::is_hidden_test(path) {
+        if path.starts_with(PROOFS) || archive::is_hidden_test(path) {
             return false;
         }
-        if path.starts_with(bench::FOLDER) {
-            return bench::has(&self.workbook.root, &self.labs, path);
+        if let Some(has) = bench::has(&self.workbook.root, &self.labs, path) {
+            return has;
         }
         let of_lab = |place: &str, lab: &str| path.starts_with(Path::new(place).join(lab));
         for lab in self.all_labs() {
@@ -178,13 +170,15 @@ impl Handout<'_> {
             if !self.labs.contains(lab) && LAB_PLACES.iter().any(|place| of_lab(place, lab)) {
                 return false;
             }
-            let tells = ["variants", "puzzles", "further.md", "survivors.md"];
             let graded = Path::new("tests/graded").join(lab);
-            if tells.iter().any(|name| path.starts_with(graded.join(name))) {
+            if LAB_PROOFS
+                .iter()
+                .any(|name| path.starts_with(graded.join(name)))
+            {
                 return false;
             }
         }
-        path != Path::new(checksums::RECORDED)
+        true
     }
 
     /// Writes the skeleton into `labs`, and into `solutions` for `cargo lab reset`. Removes the diffs from the pages of bugs.
@@ -265,6 +259,16 @@ fn files(root: &Path) -> Result<Vec<PathBuf>, Error> {
     // What mdBook has made of the book.
     files.retain(|file| !file.starts_with(root.join("book/book")));
     Ok(files)
+}
+
+fn is_for_authors(file: &Path) -> Result<bool, Error> {
+    if file.extension().is_none_or(|ending| ending != "md") {
+        return Ok(false);
+    }
+    let bytes = fs::read(file).map_err(Error::file("read", file))?;
+    Ok(String::from_utf8_lossy(&bytes)
+        .lines()
+        .any(|line| line.trim() == NOT_FOR_STUDENTS))
 }
 
 fn read(path: &Path) -> Result<String, Error> {

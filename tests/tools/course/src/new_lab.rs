@@ -18,7 +18,7 @@ const FILES: [(&str, &str, &str); 10] = [
     ("solutions", "Cargo.toml", template!("Cargo.toml")),
     ("solutions", "src/lib.rs", template!("lib.rs")),
     ("tests/graded", "lab.toml", template!("lab.toml")),
-    ("tests/graded", "support.rs", template!("support.rs")),
+    ("tests/graded", "support/common.rs", template!("common.rs")),
     ("tests/graded", "s1_replica.rs", template!("s1_replica.rs")),
     ("tests/graded", "bugs/R1.md", template!("R1.md")),
     ("tests/graded", "mine.rs", template!("mine.rs")),

@@ -236,7 +236,7 @@ mod tests {
         let long = format!("{}/{}", "a".repeat(90), "b".repeat(90));
         let files = Files::from([
             ("empty".to_string(), file(0, false)),
-            ("tests/scripts/run.sh".to_string(), file(BLOCK, true)),
+            ("tests/proofs/scripts/run.sh".to_string(), file(BLOCK, true)),
             (long, file(BLOCK + 1, false)),
         ]);
         let archive = write(&files).unwrap();

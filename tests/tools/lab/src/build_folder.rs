@@ -16,11 +16,15 @@ pub const PROFILE: &str = "runner";
 
 /// The folder for the workbook at `root`.
 pub fn of(root: &Path) -> PathBuf {
+    chosen(root).join("lab").join(key(root))
+}
+
+/// The name of that folder.
+pub fn key(root: &Path) -> String {
     let place = fs::canonicalize(root).unwrap_or_else(|_| root.to_path_buf());
     let mut hasher = DefaultHasher::new();
     place.hash(&mut hasher);
-    let key = format!("{:016x}", hasher.finish());
-    chosen(root).join("lab").join(key)
+    format!("{:016x}", hasher.finish())
 }
 
 /// The user's target folder. The environment or a cargo config at any level can name it, so this program's own path tells it.

@@ -1,11 +1,12 @@
 //! Detects changes that cargo misses. Cargo compiles a file again only if it is *newer* than the last build. After `mv` from a
 //! backup, `cp -p` or a change of the clock, the tests would run the old code.
 //!
-//! So this module records a hash of the sources of each build, and removes cargo's fingerprint of a package when the hash
-//! differs. The compiler's incremental caches stay, because they depend on content.
+//! So this module records a hash of each source. If a file has changed although it is not newer than the last build, it calls
+//! `cargo clean` for the packages of that file. A save in an editor never needs that.
 
-use crate::build_folder::PROFILE;
+use crate::cargo;
 use crate::error::Error;
+use std::collections::BTreeMap;
 use std::fs::{self, File, Metadata};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, Read};
@@ -21,18 +22,20 @@ pub struct Part {
     pub paths: Vec<PathBuf>,
     /// The packages that are compiled from them, as cargo names them.
     pub packages: Vec<String>,
-    /// The only target that is compiled from these sources, if there is only one.
-    pub target: Option<&'static str>,
+    /// Whether these are the learner's own tests, from which no other program is compiled.
+    pub is_own_tests: bool,
 }
 
 impl Part {
     /// The simulator and `labs/node` of the workbook at `root`.
     pub fn kit(root: &Path) -> Part {
+        let all = [("node", "labs/node/src"), ("sim", "tests/sim/src")];
+        let there = all.iter().filter(|(_, path)| root.join(path).is_dir());
         Part {
             name: "kit".into(),
-            paths: vec![root.join("labs/node/src"), root.join("tests/sim/src")],
-            packages: vec!["node".into(), "sim".into()],
-            target: None,
+            paths: there.clone().map(|(_, path)| root.join(path)).collect(),
+            packages: there.map(|(name, _)| name.to_string()).collect(),
+            is_own_tests: false,
         }
     }
 
@@ -43,26 +46,20 @@ impl Part {
         let world = Part::world(root, lab, &graded);
         let below = world.as_ref().unwrap_or(&kit);
         let own = [folder.join("src"), graded];
-        let part = |name: String, paths: Vec<PathBuf>, packages: &[&str], target| Part {
+        let part = |name: String, paths: Vec<PathBuf>, is_own_tests| Part {
             name,
             paths,
-            packages: packages.iter().map(|name| name.to_string()).collect(),
-            target,
+            packages: vec![package.to_string()],
+            is_own_tests,
         };
         let mut parts = vec![
             kit.clone(),
             // Of two programs that were linked at odd times cargo cannot tell which one is older: what uses the kit follows it.
-            part(
-                package.into(),
-                [&below.paths[..], &own].concat(),
-                &[package],
-                None,
-            ),
+            part(package.into(), [&below.paths[..], &own].concat(), false),
             part(
                 format!("{package}-mine"),
                 vec![root.join("labs").join(lab).join("tests")],
-                &[package],
-                Some("mine"),
+                true,
             ),
         ];
         parts.extend(world);
@@ -76,25 +73,32 @@ impl Part {
             name: format!("{lab}-world"),
             paths: [&Part::kit(root).paths[..], &own].concat(),
             packages: vec![format!("{lab}-world"), "services".into()],
-            target: None,
+            is_own_tests: false,
         })
     }
 }
 
-/// The sources of a part at one moment.
-#[derive(PartialEq, Eq)]
-pub struct Snapshot {
+/// The sources of a part at one moment, by their names.
+struct Snapshot(BTreeMap<String, Source>);
+
+struct Source {
+    hashes: Hashes,
+    time: Option<SystemTime>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Hashes {
     content: u64,
-    /// A hash of all modification times, which reveals a file that changed during a build.
-    times: u64,
+    /// Of the path without links. Cargo keeps watching the file that a link led to before.
+    place: u64,
 }
 
 /// A file with more bytes than this is identified by its length and time, not by its content.
 const LARGE: u64 = 64 << 20;
 
 /// Hashes a part's sources, or says why they cannot be compiled.
-pub fn look(part: &Part) -> Result<Snapshot, String> {
-    let (mut content, mut times) = (DefaultHasher::new(), DefaultHasher::new());
+fn look(part: &Part) -> Result<Snapshot, String> {
+    let mut seen = BTreeMap::new();
     for (name, path) in files(&part.paths) {
         let Ok(file) = fs::metadata(&path) else {
             // A link that leads nowhere.
@@ -106,25 +110,28 @@ pub fn look(part: &Part) -> Result<Snapshot, String> {
                 path.display()
             ));
         }
-        name.hash(&mut content);
-        (&name, time_of(&file), file.len()).hash(&mut times);
+        let mut content = DefaultHasher::new();
         match file.len() > LARGE {
             true => (time_of(&file), file.len()).hash(&mut content),
             // The compiler will say that it cannot be read.
             false => read_into(&path, &mut content).unwrap_or_default(),
         }
+        let mut place = DefaultHasher::new();
+        fs::canonicalize(&path).ok().hash(&mut place);
+        let (content, place, time) = (content.finish(), place.finish(), time_of(&file));
+        let hashes = Hashes { content, place };
+        seen.insert(format!("{name:?}"), Source { hashes, time });
     }
-    Ok(Snapshot {
-        content: content.finish(),
-        times: times.finish(),
-    })
+    Ok(Snapshot(seen))
 }
 
 /// The content that every program of a package is compiled from, as one number.
 pub fn number(parts: &[Part]) -> Option<u64> {
     let mut hasher = DefaultHasher::new();
-    for part in parts.iter().filter(|part| part.target.is_none()) {
-        look(part).ok()?.content.hash(&mut hasher);
+    for part in parts.iter().filter(|part| !part.is_own_tests) {
+        for (name, source) in look(part).ok()?.0 {
+            (name, source.hashes.content).hash(&mut hasher);
+        }
     }
     Some(hasher.finish())
 }
@@ -158,13 +165,8 @@ fn read_into(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
 fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
     let mut files = Vec::new();
     let mut open: Vec<(PathBuf, PathBuf)> = Vec::new();
-    let named = |path: &PathBuf| {
-        (
-            PathBuf::from(path.file_name().unwrap_or_default()),
-            path.clone(),
-        )
-    };
-    open.extend(paths.iter().map(named));
+    let named = |(number, path): (usize, &PathBuf)| (number.to_string().into(), path.clone());
+    open.extend(paths.iter().enumerate().map(named));
     let mut entered = Vec::new();
     while let Some((name, path)) = open.pop() {
         if !path.is_dir() {
@@ -189,92 +191,119 @@ fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
     files
 }
 
-/// Call this before a build in `folder`. It makes cargo compile each part whose content has changed, and returns the parts'
-/// hashes.
-pub fn before(folder: &Path, parts: &[Part]) -> Result<Result<Vec<Snapshot>, String>, Error> {
+/// What the builds in one folder have seen of a part.
+struct Record {
+    file: PathBuf,
+    /// The hashes of each source by its name, also of those that are gone. `None` if the record cannot be read.
+    hashes: Option<BTreeMap<String, Hashes>>,
+    /// When the last build began or ended; `None` if there was none.
+    written: Option<SystemTime>,
+}
+
+impl Record {
+    fn read(folder: &Path, part: &Part) -> Record {
+        let file = folder.join("built-from").join(&part.name);
+        let text = fs::read_to_string(&file).unwrap_or_default();
+        let entry = |line: &str| {
+            let mut words = line.splitn(3, ' ');
+            let mut number = || words.next()?.parse().ok();
+            let (content, place) = (number()?, number()?);
+            Some((words.next()?.to_string(), Hashes { content, place }))
+        };
+        Record {
+            hashes: text.lines().map(entry).collect(),
+            written: fs::metadata(&file).ok().as_ref().and_then(time_of),
+            file,
+        }
+    }
+
+    /// For each file that has changed, the time by which cargo judges it. `None` is older than every time.
+    fn changed(&self, seen: &Snapshot) -> Vec<Option<SystemTime>> {
+        let Some(recorded) = &self.hashes else {
+            return vec![None];
+        };
+        let time = |(name, now): (&String, &Source)| {
+            let before = recorded.get(name).filter(|before| **before != now.hashes)?;
+            Some(now.time.filter(|_| before.place == now.hashes.place))
+        };
+        seen.0.iter().filter_map(time).collect()
+    }
+
+    fn write(self, seen: Snapshot) -> Result<(), Error> {
+        let mut all = self.hashes.unwrap_or_default();
+        all.extend(
+            seen.0
+                .into_iter()
+                .map(|(name, source)| (name, source.hashes)),
+        );
+        let lines = all
+            .iter()
+            .map(|(name, it)| format!("{} {} {name}\n", it.content, it.place));
+        let folder = self.file.parent().unwrap_or(&self.file);
+        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        fs::write(&self.file, lines.collect::<String>()).map_err(Error::file("write", &self.file))
+    }
+}
+
+/// Call this before a build of the workspace `manifest` in `folder`. It makes sure that cargo compiles each part whose content has
+/// changed. The inner error says why the sources cannot be built.
+pub fn before(folder: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), String>, Error> {
     forget_the_future(folder);
-    let mut all = Vec::new();
     for part in parts {
-        let seen = match look(part) {
-            Ok(seen) => seen,
+        let (record, seen) = match look(part) {
+            Ok(seen) => (Record::read(folder, part), seen),
             Err(why) => return Ok(Err(why)),
         };
-        let record = record(folder, part);
-        if fs::read_to_string(&record).ok() != Some(text(&seen)) {
-            // The record last: a runner that is stopped between the two does it again.
-            forget(folder, part)?;
-            write(&record, &text(&seen))?;
+        let is_missed = record
+            .changed(&seen)
+            .iter()
+            .any(|time| *time <= record.written);
+        if is_missed && let Err(why) = clean(folder, manifest, part) {
+            return Ok(Err(why));
         }
-        all.push(seen);
+        // The record last: a runner that is stopped between the two cleans again.
+        record.write(seen)?;
     }
-    Ok(Ok(all))
+    Ok(Ok(()))
 }
 
-/// Call this after the build. It forgets each part that changed meanwhile, because cargo may have compiled either version.
-pub fn after(folder: &Path, parts: &[Part], before: &[Snapshot]) {
-    for (part, before) in parts.iter().zip(before) {
-        if look(part).ok().as_ref() != Some(before) {
-            // It is there: `before` has written it.
-            let _ = fs::remove_file(record(folder, part));
+/// Call this after the build. Cargo notices a file that was saved meanwhile, unless the file's time is old or has whole seconds only.
+pub fn after(folder: &Path, parts: &[Part]) -> Result<(), Error> {
+    for part in parts {
+        let record = Record::read(folder, part);
+        let is_noticed = |time: &Option<SystemTime>| {
+            let since = time.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
+            *time > record.written && since.is_some_and(|since| since.subsec_nanos() > 0)
+        };
+        match look(part) {
+            Ok(seen) if record.changed(&seen).iter().all(is_noticed) => record.write(seen)?,
+            // Cargo may have compiled either version. With this record, the next build cleans the part.
+            _ => fs::write(&record.file, "unknown").map_err(Error::file("write", &record.file))?,
         }
     }
+    Ok(())
 }
 
-/// Makes cargo compile the part in the next build, and again after the next call of [`before`].
-pub fn discard(folder: &Path, part: &Part) -> Result<(), Error> {
-    write(&record(folder, part), "")?;
-    forget(folder, part)
-}
-
-fn record(folder: &Path, part: &Part) -> PathBuf {
-    folder.join("built-from").join(&part.name)
-}
-
-fn text(seen: &Snapshot) -> String {
-    format!("{:016x}\n", seen.content)
-}
-
-fn write(record: &Path, text: &str) -> Result<(), Error> {
-    let folder = record.parent().unwrap_or(record);
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-    fs::write(record, text).map_err(Error::file("write", record))
+fn clean(folder: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
+    let mut command = cargo::command();
+    command.args(["clean", "--manifest-path"]).arg(manifest);
+    command.args(part.packages.iter().flat_map(|name| ["--package", name]));
+    cargo::build_in(&mut command, folder);
+    match command.output() {
+        Ok(done) if done.status.success() => Ok(()),
+        Ok(done) => Err(format!(
+            "`cargo clean` has failed: {}",
+            String::from_utf8_lossy(&done.stderr).trim()
+        )),
+        Err(error) => Err(format!(
+            "cannot start cargo ({error}): install Rust from https://rustup.rs"
+        )),
+    }
 }
 
 fn entries(folder: &Path) -> Vec<PathBuf> {
     let entries = fs::read_dir(folder).into_iter().flatten().flatten();
     entries.map(|entry| entry.path()).collect()
-}
-
-/// Cargo's records of all packages (`…/.fingerprint/NAME-HASH`), below each profile and platform.
-fn records(folder: &Path) -> Vec<PathBuf> {
-    let profiles = entries(folder);
-    let below = profiles.iter().flat_map(|profile| entries(profile));
-    let all = profiles.iter().cloned().chain(below);
-    all.flat_map(|place| entries(&place.join(".fingerprint")))
-        .collect()
-}
-
-/// Removes cargo's records of the part's packages.
-fn forget(folder: &Path, part: &Part) -> Result<(), Error> {
-    let records = records(folder);
-    let built = folder.join(PROFILE);
-    if records.is_empty() && built.is_dir() {
-        // A cargo that keeps its records elsewhere: everything is built again.
-        return fs::remove_dir_all(&built).map_err(Error::file("remove", &built));
-    }
-    for record in records {
-        let name = record.file_name().unwrap_or_default().to_string_lossy();
-        let package = name.rsplit_once('-').map(|(package, _)| package);
-        let is_ours = package.is_some_and(|package| part.packages.iter().any(|one| one == package));
-        let is_target = part.target.is_none_or(|target| {
-            let file = format!("test-integration-test-{target}");
-            record.join(file).exists()
-        });
-        if is_ours && is_target {
-            fs::remove_dir_all(&record).map_err(Error::file("remove", &record))?;
-        }
-    }
-    Ok(())
 }
 
 /// Resets modification times that lie in the future. After the clock was set back, cargo would otherwise rebuild everything each
@@ -285,10 +314,7 @@ fn forget_the_future(folder: &Path) {
         let time = fs::metadata(path).and_then(|file| file.modified());
         time.is_ok_and(|time| time > now + Duration::from_secs(2))
     };
-    let stamps = records(folder)
-        .into_iter()
-        .map(|record| record.join("invoked.timestamp"));
-    if !stamps.into_iter().any(|stamp| is_ahead(&stamp)) {
+    if !entries(&folder.join("built-from")).iter().any(is_ahead) {
         return;
     }
     let mut open = entries(folder);

@@ -57,9 +57,10 @@ impl Build {
         if self.program == Program::Learn {
             parts.push(Part::kit(&self.workspace));
         }
-        let seen = freshness::before(&self.folder, &parts)?.map_err(Error::Environment)?;
+        let manifest = self.workspace.join("Cargo.toml");
+        freshness::before(&self.folder, &manifest, &parts)?.map_err(Error::Environment)?;
         let file = self.compile(tell)?;
-        freshness::after(&self.folder, &parts, &seen);
+        freshness::after(&self.folder, &parts)?;
         // Without a stamp, the next command asks cargo again.
         let _ = fs::write(self.stamp_file(), stamp_text(times, &file));
         Ok(file)
@@ -124,7 +125,7 @@ impl Build {
                 name: package.to_string(),
                 paths,
                 packages: vec![package.to_string()],
-                target: None,
+                is_own_tests: false,
             }
         };
         vec![

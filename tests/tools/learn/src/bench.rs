@@ -7,7 +7,7 @@ use lab_core::build::cargo;
 use lab_core::workbook::{Workbook, checksums};
 use std::fs;
 
-const MANIFEST: &str = "tests/bench/labs/Cargo.toml";
+const MANIFEST: &str = "tests/exercises/bench/Cargo.toml";
 
 pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let name = &workbook.lab(&args.lab)?.name;

@@ -16,9 +16,13 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     let name = args.lab.as_str();
     let lab = workbook.lab(name)?;
     workbook.require_lib(&lab.name)?;
-    if !workbook.root.join("tests/real/Cargo.toml").is_file() {
+    if !workbook
+        .root
+        .join("tests/exercises/real/Cargo.toml")
+        .is_file()
+    {
         return Err(Error::Environment(
-            "tests/real is missing: the exercises with real systems come with the workbook's repository".into(),
+            "tests/exercises/real is missing: the exercises with real systems come with the workbook's repository".into(),
         ));
     }
     if name == "capstone" {
@@ -80,9 +84,9 @@ pub fn questions_if_interactive(command: &mut Command) {
     }
 }
 
-/// Whether `tests/real` has the feature of this lab.
+/// Whether `tests/exercises/real` has the feature of this lab.
 pub fn has_exercise(workbook: &Workbook, lab: &str) -> bool {
-    let manifest = fs::read_to_string(workbook.root.join("tests/real/Cargo.toml"));
+    let manifest = fs::read_to_string(workbook.root.join("tests/exercises/real/Cargo.toml"));
     has_feature(&manifest.unwrap_or_default(), lab)
 }
 

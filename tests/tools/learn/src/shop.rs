@@ -1,4 +1,4 @@
-//! `cargo lab shop`: compiles the program in `tests/real` that runs the capstone's shop as processes, and hands over to it.
+//! `cargo lab shop`: compiles the program in `tests/exercises/real` that runs the capstone's shop as processes, and hands over to it.
 
 use crate::{args, real};
 use lab::error::Error;
@@ -55,8 +55,8 @@ pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, 
     let folder = resolved.map_err(Error::file("create", &folder))?;
     if !folder.join("debug/real").is_file() {
         eprintln!(
-            "note: the first start compiles the shop, the clients of its six services, and their servers: about 220 crates.\n\
-             This takes several minutes. Later starts compile only what you have changed."
+            "note: the first start compiles the shop, the clients of its six services, and their servers: about 200 crates.\n\
+             This takes a few minutes. Later starts compile only what you have changed."
         );
     }
     let built = cargo_for(workbook, "build", feature, &folder).status();
@@ -77,7 +77,7 @@ fn cargo_for(workbook: &Workbook, what: &str, feature: &str, folder: &Path) -> C
     command.args([what, "--package", "real", "--no-default-features"]);
     command.args(["--features", feature, "--target-dir"]);
     command.arg(folder).env("CARGO_BUILD_BUILD_DIR", folder);
-    // As in `tests/scripts/real.sh`: the learner waits for the compiler, not for the servers.
+    // As in `tests/proofs/scripts/real.sh`: the learner waits for the compiler, not for the servers.
     command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
     command.env("CARGO_PROFILE_DEV_LTO", "false");
     command.current_dir(&workbook.root);
@@ -117,7 +117,7 @@ fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
         _ if !missing.is_empty() => format!("the reference servers of {}", missing.join(", ")),
         _ if real::has_exercise(workbook, feature) => return Ok(()),
         "capstone-reference" => "the capstone's reference".into(),
-        _ => "the capstone's part of tests/real".into(),
+        _ => "the capstone's part of tests/exercises/real".into(),
     };
     Err(Error::Environment(format!(
         "the shop cannot run as processes, because this workbook was handed out without {missing}: ask your instructor"

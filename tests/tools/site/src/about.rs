@@ -3,10 +3,9 @@
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::source::{bugs, schemata};
-use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{self, Lab};
+use lab_core::workbook::{Workbook, checksums};
 use serde_json::{Value, json};
-use std::fs;
 use std::path::Path;
 
 /// The fields of a puzzle's file that must be texts. `Puzzle` in `tests/live/src/protocol.rs` describes all fields.
@@ -44,11 +43,7 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
             listed.push(json!({ "id": bug.id, "title": bug.title }));
         }
     }
-    let files = fs::read_dir(graded.join("puzzles"))
-        .into_iter()
-        .flatten()
-        .flatten();
-    let mut files: Vec<_> = files.map(|entry| entry.path()).collect();
+    let mut files = checksums::files_below(&workbook.proofs(&lab.name, "puzzles"))?;
     files.retain(|file| file.extension().is_some_and(|ending| ending == "toml"));
     files.sort();
     let puzzles = files.iter().map(|file| puzzle(&workbook.root, file));

@@ -3,8 +3,7 @@
 use crate::workspace;
 use lab::error::Error;
 use lab::{build_folder, cargo};
-use lab_core::build::cargo::executables;
-use lab_core::build::reuse_deps;
+use lab_core::build::cargo::{book_folder, executables};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use std::collections::BTreeMap;
@@ -61,10 +60,9 @@ pub fn build(
     labs: &[&Lab],
     platform: Platform,
 ) -> Result<Vec<PathBuf>, Error> {
-    // A folder of its own: cargo locks the one that it builds in, and a learner's tests would wait.
-    let folder = build_folder::of(&workbook.root).join("live");
+    let folder = book_folder(&workbook.root);
     let _turn = build_folder::turn(&folder, &AtomicBool::new(false))?;
-    let sources = folder.join("sources");
+    let sources = folder.join("live");
     workspace::write(workbook, labs, &sources)?;
     let mut command = cargo::command();
     command
@@ -78,7 +76,6 @@ pub fn build(
         command.env("CARGO_BUILD_BUILD_DIR", &folder);
         command.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags(&workbook.root));
     } else {
-        reuse_deps::take_over(&workbook.root, &folder);
         cargo::build_in(command.arg("--quiet"), &folder);
     }
     // It would override the workspace's profile.

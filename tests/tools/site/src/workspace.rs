@@ -34,7 +34,7 @@ pub fn write(workbook: &Workbook, labs: &[&Lab], folder: &Path) -> Result<(), Er
         .map(|lab| format!("{}/program", lab.name))
         .collect();
     let mut runner = take_table(&mut take_table(&mut root, "profile"), PROFILE);
-    // With the runner's settings for the simulator's crates, the native programs can reuse what the runner has compiled.
+    // With the runner's settings for the simulator's crates, the native programs can reuse what was compiled for the book.
     let mut of_simulator = take_table(&mut runner, "package");
     of_simulator.retain(|name, settings| name != "*" && settings.get("debug").is_none());
     // A run must be the same on both platforms, so both check for overflows, and neither has debug assertions.

@@ -1,7 +1,7 @@
 //! [`Steps`]: a recorded run as handlers and faults, with the messages that connect them.
 
 use crate::trace::{Event, Kind};
-use crate::world::recorder::Line;
+use crate::world::lines::Line;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;

@@ -6,7 +6,6 @@ use crate::build::diagnostics::{self, CompileError, Messages};
 use crate::build::freshness::{self, Part};
 use crate::build::independent::{self, Module};
 use crate::build::own_traits;
-use crate::build::reuse_deps;
 use crate::build::rustc_wrapper;
 use crate::run::launcher::{self, Limits};
 use crate::run::process::{self, PinnedProgram};
@@ -50,6 +49,8 @@ pub struct Package {
     pub features: BTreeMap<String, Vec<String>>,
     /// The modules of the stages that count even if another stage does not compile. See `independent`.
     pub independent: Vec<Module>,
+    /// Settings of cargo for this build, as `--config` takes them.
+    pub settings: Vec<&'static str>,
 }
 
 impl Package {
@@ -163,9 +164,6 @@ pub fn build_tests(
                 ..package.clone()
             };
             built = independent::build_the_rest(package, targets, built, |open, copy| {
-                // Cargo must not take the copy for the learner's files, in this build or in the next.
-                let mut own = package.parts.iter().filter(|it| it.name == package.name);
-                own.try_for_each(|part| freshness::discard(folder, part))?;
                 build(&quiet, open, Some(copy), cancel)
             })?;
         }
@@ -189,13 +187,12 @@ pub fn in_turn<T>(
     let Some(_turn) = build_folder::turn(folder, cancel)? else {
         return Ok(Err(Built::stopped()));
     };
-    reuse_deps::take_over(&package.root, folder);
-    let seen = match freshness::before(folder, &package.parts)? {
-        Ok(seen) => seen,
-        Err(why) => return Ok(Err(Built::refused(why))),
-    };
+    build_folder::begin(folder, &package.root);
+    if let Err(why) = freshness::before(folder, &package.workspace, &package.parts)? {
+        return Ok(Err(Built::refused(why)));
+    }
     let built = build()?;
-    freshness::after(folder, &package.parts, &seen);
+    freshness::after(folder, &package.parts)?;
     Ok(Ok(built))
 }
 
@@ -236,6 +233,7 @@ fn build(
     });
     command.arg("--manifest-path").arg(&package.workspace);
     command.args(["--package", &package.name]);
+    command.args(package.settings.iter().flat_map(|it| ["--config", it]));
     for target in targets {
         command.args(["--test", target]);
     }
@@ -260,17 +258,19 @@ fn build(
     Ok(built)
 }
 
+/// The folder in which the book's program and the live programs are built. Cargo locks the folder that it builds in, so a learner's
+/// tests would wait if it were theirs.
+pub fn book_folder(root: &Path) -> PathBuf {
+    build_folder::of(root).join("book")
+}
+
 /// The command that builds the book's program.
 pub fn build_book(root: &Path) -> Command {
-    // The settings of the profile `book` under the name of the runner's profile. Cargo's records contain that name, so only a
-    // build with the same name can reuse the crates that the runner was built with.
+    // The settings of the profile `book` under the name of the runner's profile, so that the live programs can use its crates.
     const SETTINGS: &str = "profile.runner.inherits='book'";
-    // A folder of its own: cargo locks the one that it builds in, and the tests would wait.
-    let folder = super::build_folder::of(root).join("book");
-    super::reuse_deps::take_over_with_kit(root, &folder);
     let mut command = cargo();
     command.args(["build", "--package", "lab-book", "--config", SETTINGS]);
-    build_in(&mut command, &folder);
+    build_in(&mut command, &book_folder(root));
     command
 }
 

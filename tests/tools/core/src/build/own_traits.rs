@@ -6,6 +6,7 @@
 //!
 //! A node's state is the learner's: no test compares it, and the explorer does not trust its `Hash`.
 
+use crate::build::build_folder::PROFILE;
 use crate::build::cargo::Package;
 use crate::build::independent::module_of;
 use crate::source::learner_sources;
@@ -64,6 +65,12 @@ pub fn see_to(
     if let Some(sources) = derived.as_ref().or(copy) {
         let place = folder.join("derived").join(&package.name);
         skeleton::lay(&place, sources)?;
+        // With another setting, cargo keeps the programs of the copy apart from those of the learner's files.
+        let apart = format!(
+            "profile.{PROFILE}.package.{}.codegen-units=255",
+            package.name
+        );
+        cargo.args(["--config", &apart]);
         cargo.env(INSTEAD[0], package.folder.join("src"));
         cargo.env(INSTEAD[1], place.join("src"));
     }
@@ -321,78 +328,4 @@ fn words(code: &str, word: &str) -> Vec<usize> {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-
-    fn sources(text: &str) -> Sources {
-        Sources::from([(PathBuf::from("src/view.rs"), text.to_string())])
-    }
-
-    fn derived(yours: &str, reference: &str) -> Option<String> {
-        let derived = with_derives(&sources(yours), &sources(reference))?;
-        derived.into_values().next()
-    }
-
-    const VIEW: &str = "/// A lease.
-#[derive(Clone, PartialEq, Eq, Hash, Serialize)]
-#[serde(untagged)]
-pub struct LeaseView { pub token: u64 }
-";
-
-    #[test]
-    fn an_own_comparison_gives_way_to_the_derived_one() {
-        let yours = "#[derive(Clone, Eq, Hash, Serialize)]
-pub struct LeaseView { pub token: u64 }
-// impl PartialEq for LeaseView
-impl std::cmp::PartialEq for LeaseView { fn eq(&self, _: &Self) -> bool { true } }
-";
-        let wanted = "#[derive(::core::cmp::PartialEq)] #[derive(Clone, Eq, Hash, Serialize)]
-pub struct LeaseView { pub token: u64 }
-// impl PartialEq for LeaseView
-#[cfg(any())] impl std::cmp::PartialEq for LeaseView { fn eq(&self, _: &Self) -> bool { true } }
-";
-        assert_eq!(derived(yours, VIEW).as_deref(), Some(wanted));
-        assert_eq!(derived(VIEW, VIEW), None);
-    }
-
-    #[test]
-    fn a_type_that_a_macro_names_is_one_too() {
-        let given = "macro_rules! bytes { ($name:ident) => {
-            #[derive(PartialEq, Ord)] pub struct $name(Arc<[u8]>);
-            impl fmt::Debug for $name { }
-        } }";
-        let yours = given
-            .replace("PartialEq, ", "")
-            .replace("impl fmt", "impl PartialEq<$name> for $name { } impl fmt");
-        let text = derived(&yours, given).unwrap();
-        assert!(
-            text.contains("#[cfg(any())] impl PartialEq<$name> for $name"),
-            "{text}"
-        );
-        assert!(text.contains("#[derive(::core::cmp::PartialEq)] #[derive(Ord)] pub struct"));
-    }
-
-    #[test]
-    fn types_of_one_name_in_two_modules_are_two_types() {
-        let both =
-            |text: &str| Sources::from(["src/a.rs", "src/b.rs"].map(|it| (it.into(), text.into())));
-        let yours = both("enum Op {} impl Ord for Op {}");
-        let wanted =
-            both("#[derive(::core::cmp::Ord)] enum Op {} #[cfg(any())] impl Ord for Op {}");
-        assert_eq!(
-            with_derives(&yours, &both("#[derive(Ord)] enum Op {}")),
-            Some(wanted)
-        );
-    }
-
-    #[test]
-    fn what_no_test_compares_is_the_learners() {
-        // A node's state, another comparison, the learner's own type, and how something is printed.
-        let state =
-            "#[derive(Clone, PartialEq, Eq, Hash)]\npub struct Table { leases: Map, pub n: u8 }\n";
-        let own = "#[derive(Clone)] pub struct Table { leases: Map }\nimpl Hash for Table { }\n";
-        assert_eq!(derived(own, state), None);
-        let more = "impl PartialEq<u64> for LeaseView { }\nstruct Mine;\nimpl PartialEq for Mine { }\nimpl fmt::Debug for LeaseView { }\n";
-        assert_eq!(derived(&format!("{VIEW}{more}"), VIEW), None);
-    }
-}
+mod tests;

@@ -6,6 +6,7 @@
 
 use crate::build::build_folder;
 use crate::run::process::End;
+use crate::workbook::{LAB_PROOFS, PROOFS};
 use lab::error::Error;
 use serde::{Deserialize, Serialize};
 use std::env;
@@ -247,9 +248,11 @@ impl Sandbox {
         let graded = self.workbook.join("tests/graded").join(&self.lab);
         let mut places = vec![
             self.workbook.join("solutions"),
+            self.workbook.join(PROOFS),
             build_folder::of(&self.workbook).join("mutants"),
+            graded.join("bugs"),
         ];
-        places.extend(["bugs", "variants", "further.md"].map(|name| graded.join(name)));
+        places.extend(LAB_PROOFS.map(|name| graded.join(name)));
         places.retain(|place| place.exists());
         places
     }

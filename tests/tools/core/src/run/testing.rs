@@ -1,69 +1,25 @@
 //! Builds a stage and runs its tests, each in a process of its own.
 
 mod graded;
+mod packages;
 
-use crate::build::build_folder;
+pub use packages::{Side, package, proofs};
+
 use crate::build::cargo::{self, Built, Package};
-use crate::build::freshness::Part;
-use crate::build::independent::Module;
 use crate::run::evidence::{Evidence, TestProcess};
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End};
 pub use crate::run::settings::{Filter, Settings};
 use crate::run::trace;
-use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::error::Error;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::thread;
-
-/// Whose code is under test.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Side {
-    Learner,
-    Reference,
-}
-
-pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
-    let compiler = lab.compiler_limits();
-    let (features, independent) = (features(lab), Module::all_of(lab));
-    let lab = lab.name.as_str();
-    let (suffix, folder) = match side {
-        Side::Learner => ("lab", workbook.lab_folder(lab)),
-        Side::Reference => ("solution", workbook.solution_folder(lab)),
-    };
-    let name = format!("{lab}-{suffix}");
-    Package {
-        parts: Part::all_of(&workbook.root, lab, &name, &folder),
-        name,
-        compiler,
-        root: workbook.root.clone(),
-        folder,
-        workspace: workbook.root.join("Cargo.toml"),
-        // The reference's programs are those of a plain `cargo test`.
-        target: (side == Side::Learner).then(|| build_folder::of(&workbook.root)),
-        together: side == Side::Reference,
-        quiet: false,
-        planted: None,
-        features,
-        independent,
-    }
-}
-
-/// The features of each stage's test target, in a lab where some stage has features of its own.
-fn features(lab: &Lab) -> BTreeMap<String, Vec<String>> {
-    if lab.stages.iter().all(|stage| stage.features.is_empty()) {
-        return BTreeMap::new();
-    }
-    let stages = lab.stages.iter();
-    let stages = stages.map(|stage| (stage.target(), stage.features.clone()));
-    stages.chain([("explore".into(), Vec::new())]).collect()
-}
 
 /// Builds once, and runs the stages in order. `shown` receives each result when its stage ends.
 pub fn run_stages(
@@ -220,11 +176,13 @@ impl StageRunner<'_> {
         program: &Path,
         tests: &[(&Test, Points)],
     ) -> Result<Vec<TestResult>, Error> {
-        let module = match self.package.together {
-            true => format!("{}::", stage.target()),
-            false => String::new(),
-        };
         let present = names(program, &self.package.folder, self.cancel)?;
+        // The stage's file is a module of the program, or its root.
+        let modules = [format!("{}::", stage.target()), String::new()];
+        let module_of = |test: &Test| {
+            let has = |module: &&String| present.contains(&format!("{module}{}", test.name));
+            modules.iter().find(has)
+        };
         let (next, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
         let done: Mutex<Vec<(usize, Result<TestResult, Error>)>> = Mutex::default();
         let workers = thread::available_parallelism().map_or(1, usize::from);
@@ -239,9 +197,9 @@ impl StageRunner<'_> {
                         if self.settings.until_one_fails && failed.load(Ordering::Relaxed) {
                             break;
                         }
-                        let result = match present.contains(&format!("{module}{}", test.name)) {
-                            true => self.run_graded(program, &module, (test, *max)),
-                            false => Ok(blank(test, *max, Verdict::NotBuilt, absent(&test.name))),
+                        let result = match module_of(test) {
+                            Some(module) => self.run_graded(program, module, (test, *max)),
+                            None => Ok(blank(test, *max, Verdict::NotBuilt, absent(&test.name))),
                         };
                         if !matches!(&result, Ok(test) if test.verdict == Verdict::Passed) {
                             failed.store(true, Ordering::Relaxed);

@@ -1,6 +1,7 @@
 //! Bug pages: front matter, the story, and a diff against the reference that is what is run.
 
 use crate::source::patch::Patch;
+use crate::workbook::Workbook;
 use crate::workbook::manifest::Lab;
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
@@ -74,9 +75,17 @@ pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
     Ok(bugs)
 }
 
-pub fn read_variants(graded: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
+pub fn read_variants(workbook: &Workbook, lab: &Lab) -> Result<Vec<Variant>, Error> {
     let mut variants = Vec::new();
-    for file in pages(&graded.join("variants"))? {
+    for folder in workbook.proofs(&lab.name, "variants") {
+        variants.extend(variants_in(&folder, lab)?);
+    }
+    Ok(variants)
+}
+
+fn variants_in(all: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
+    let mut variants = Vec::new();
+    for file in pages(all)? {
         let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
         let page = Page::parse(&file, &text)?;
         let stem = file
@@ -93,7 +102,7 @@ pub fn read_variants(graded: &Path, lab: &Lab) -> Result<Vec<Variant>, Error> {
             file: file.clone(),
         });
     }
-    let mut folders = entries(&graded.join("variants"))?;
+    let mut folders = entries(all)?;
     folders.retain(|folder| folder.is_dir());
     for folder in folders {
         variants.push(read_variant_folder(folder, lab)?);

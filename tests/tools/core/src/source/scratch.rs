@@ -1,6 +1,6 @@
 //! Changed copies of a reference, built in a folder of their own under the target folder.
 //!
-//! One workspace per lab and one target folder for all: from one bug to the next only the files that differ are
+//! One workspace per lab, built beside the learner's code, whose crates it uses. From one bug to the next only the files that differ are
 //! written, so that cargo compiles the lab's crate and its tests again and nothing else.
 
 use crate::build::build_folder;
@@ -22,6 +22,7 @@ pub struct Scratch {
     /// The copied package.
     package: PathBuf,
     target: PathBuf,
+    is_new: bool,
     name: String,
     lab: String,
     /// The workbook's folder.
@@ -37,13 +38,14 @@ pub struct Scratch {
 impl Scratch {
     /// A copy of the reference of `lab` with its graded tests, and with the learner's own as the target `mine`.
     pub fn of(workbook: &Workbook, lab: &str) -> Result<Scratch, Error> {
-        let target = build_folder::of(&workbook.root).join("mutants");
-        let lock = durable::lock_for_long(&target)?;
+        let target = build_folder::of(&workbook.root);
+        let lock = durable::lock_for_long(&target.join("mutants"))?;
         let solution = workbook.solution_folder(lab);
-        let workspace = target.join(lab);
+        let workspace = target.join("mutants").join(lab);
         let scratch = Scratch {
             package: workspace.join("solutions").join(lab),
-            target: target.join("target"),
+            is_new: !workspace.join("Cargo.lock").is_file(),
+            target,
             name: format!("{lab}-solution"),
             lab: lab.to_string(),
             root: workbook.root.clone(),
@@ -64,9 +66,9 @@ impl Scratch {
         Ok(scratch)
     }
 
-    /// Whether this is the first build here. It includes the simulator, so it takes minutes on a busy machine.
+    /// Whether this is the first build of the copy, which takes minutes on a busy machine.
     pub fn is_new(&self) -> bool {
-        !self.target.is_dir()
+        self.is_new
     }
 
     pub fn reference(&self) -> &Sources {
@@ -100,6 +102,7 @@ impl Scratch {
             planted: None,
             features: BTreeMap::new(),
             independent: Vec::new(),
+            settings: Vec::new(),
         })
     }
 }
@@ -151,11 +154,11 @@ fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
         .entry("profile")
         .or_insert_with(|| Value::Table(Table::new()));
     if let Value::Table(profile) = profile {
-        let dev = profile
-            .entry("dev")
+        let runner = profile
+            .entry(build_folder::PROFILE)
             .or_insert_with(|| Value::Table(Table::new()));
-        if let Value::Table(dev) = dev {
-            dev.insert("debug".into(), Value::Integer(0));
+        if let Value::Table(runner) = runner {
+            runner.insert("debug".into(), Value::Integer(0));
         }
     }
     Ok(table.to_string())

@@ -38,7 +38,7 @@ const SETTINGS: [&str; 4] = [
 pub const LIST: &str = "tests/release.sha256";
 
 /// The record of `cargo lab check`. It affects no verdict, so it is not listed.
-pub const RECORDED: &str = "tests/graded/recorded.toml";
+pub const RECORDED: &str = "tests/proofs/labs/recorded.toml";
 
 /// These paths affect no verdict. They are listed only so that an update can see whether the learner has changed them.
 const NOT_COVERED: [&str; 8] = [

@@ -7,6 +7,7 @@
 pub mod contents;
 pub mod lock_file;
 mod manifests;
+pub mod programs;
 
 use crate::workbook::manifest::Lab;
 use crate::workbook::{Workbook, standing};
@@ -27,9 +28,10 @@ pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Generated>, Error> {
     let path = |file: &str| format!("tests/graded/{}/{file}", lab.name);
     let mut files = vec![
         (path("Cargo.toml"), graded.for_grading()),
-        (path("stages.rs"), all_stages(lab, &folder)),
         (path("cargo-lab/Cargo.toml"), manifests::alias_target(lab)),
     ];
+    let roots = programs::all(lab, &folder).into_iter();
+    files.extend(roots.map(|(file, text)| (path(&file), text)));
     files.extend(in_learners_folder(workbook, lab, &graded)?);
     Ok(files)
 }
@@ -74,31 +76,6 @@ pub fn write(root: &Path, file: &Generated) -> Result<(), Error> {
 
 fn read_table(path: &Path) -> Result<Table, Error> {
     super::manifest::read_toml(path)
-}
-
-fn all_stages(lab: &Lab, graded: &Path) -> String {
-    let mut text = String::from(
-        "//! All stages as one program, so that the reference and its changed copies compile the simulator once.
-//! Generated from `lab.toml` by `cargo lab check generated --write`.
-
-// Each stage brings its own copy of the shared modules, as it does in its own program.
-#![allow(clippy::duplicate_mod)]
-
-",
-    );
-    let others = ["explore", "own_tests"].map(String::from).into_iter();
-    let others = others.filter(|name| graded.join(format!("{name}.rs")).is_file());
-    let mut modules: Vec<_> = others.map(|name| (name, &[][..])).collect();
-    let stages = lab.stages.iter();
-    modules.extend(stages.map(|stage| (stage.target(), &stage.features[..])));
-    for (name, features) in modules {
-        // Writing to a string cannot fail.
-        for feature in features {
-            let _ = writeln!(text, "#[cfg(feature = \"{feature}\")]");
-        }
-        let _ = writeln!(text, "#[path = \"{name}.rs\"]\nmod {name};");
-    }
-    text
 }
 
 fn readme(workbook: &Workbook, lab: &Lab) -> String {

@@ -101,6 +101,9 @@ pub struct Stage {
     /// The cargo features that only this stage needs, so that the other stages do not wait for their crates.
     #[serde(default)]
     pub features: Vec<String>,
+    /// The modules in the lab's folder `support` that the stage's tests use. With this key, the stage's file is a module of a
+    /// generated program. Without it, the file is a program itself, and declares its own modules.
+    pub support: Option<Vec<String>>,
     hints: Spanned<Vec<String>>,
     /// A row a test.
     tests: Spanned<Vec<Test>>,

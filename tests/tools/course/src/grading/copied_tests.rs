@@ -243,7 +243,7 @@ mod tests {
     fn the_examples_and_the_tests_of_earlier_learners_are_no_copies() {
         for lab in ["lock", "raft", "cache", "hash-ring"] {
             let first = read(&format!("tests/graded/{lab}/mine.rs"));
-            let written = read(&format!("tests/scripts/install/{lab}.rs"));
+            let written = read(&format!("tests/proofs/scripts/install/{lab}.rs"));
             assert_eq!(check(lab, &(first + &written)).0, None, "{lab}");
         }
         assert_eq!(

@@ -4,6 +4,7 @@
 use super::hidden::{self, Hidden};
 use lab::error::Error;
 use lab_core::build::build_folder::PROFILE;
+use lab_core::workbook::generated::programs;
 use lab_core::workbook::manifest::Lab;
 use std::fs;
 use std::path::Path;
@@ -20,17 +21,13 @@ pub fn files(lab: &str) -> [String; 3] {
 /// Adds the program and the hidden tests to the clean copy at `root`, and writes the compiler's settings beside the copy.
 pub fn add(lab: &Lab, hidden: &Hidden, root: &Path) -> Result<(), Error> {
     let [manifest, program, stages] = files(&lab.name).map(|file| root.join(file));
-    let module = |name: &str, path: &str| format!("#[path = \"{path}\"]\nmod {name};\n");
     let target =
         |name: &str, path: &str| format!("\n[[test]]\nname = \"{name}\"\npath = \"{path}\"\n");
-    let names = lab.stages.iter().map(|stage| stage.target());
-    let mut modules: String = names
-        .map(|name| module(&name, &format!("{name}.rs")))
-        .collect();
+    let mut modules = programs::together(lab, program.parent().unwrap_or(root), "");
     append(&manifest, &target(TARGET, &format!("{TARGET}.rs")))?;
     if !hidden.is_empty() {
         let name = Hidden::target(lab);
-        modules.push_str(&module(&name, hidden::SOURCE));
+        modules += &format!("#[path = \"{}\"]\nmod {name};\n", hidden::SOURCE);
         append(&manifest, &target(&name, hidden::SOURCE))?;
         append(&stages, &hidden.stage(lab))?;
     }

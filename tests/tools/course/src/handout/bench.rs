@@ -6,26 +6,22 @@ use std::path::Path;
 use toml::{Table, Value};
 
 /// The package with the measurements of the book's pages.
-pub const FOLDER: &str = "tests/bench";
+pub const FOLDER: &str = "tests/exercises/tables";
 
 /// The package of `cargo lab bench`, with a folder for each lab.
-const OF_LABS: &str = "tests/bench/labs";
+const OF_LABS: &str = "tests/exercises/bench";
 
-/// Whether students get this file below [`FOLDER`]. `pages` adds the measurements that their pages name.
-pub fn has(root: &Path, labs: &BTreeSet<String>, path: &Path) -> bool {
-    let Ok(inside) = path.strip_prefix(OF_LABS) else {
-        let shared = ["Cargo.toml", "src", "examples/shared"];
-        let is_in = |part: &&str| path.starts_with(Path::new(FOLDER).join(part));
-        return shared.iter().any(is_in);
-    };
+/// Whether students get this file; `None` if it is no part of the two packages. `pages` adds the measurements that their pages name.
+pub fn has(root: &Path, labs: &BTreeSet<String>, path: &Path) -> Option<bool> {
+    if let Ok(inside) = path.strip_prefix(FOLDER) {
+        let measurements = ["examples", "benches"].map(|folder| Some(Path::new(folder)));
+        return Some(!measurements.contains(&inside.parent()));
+    }
+    let inside = path.strip_prefix(OF_LABS).ok()?;
     // Cargo refuses a package without a target.
     let has_benchmark = |lab: &String| root.join(OF_LABS).join(lab).is_dir();
     let is_shared = inside.iter().count() == 1 && labs.iter().any(has_benchmark);
-    let is_of = |lab: &String| {
-        let folder = Path::new(lab);
-        inside == folder.join("main.rs") || inside == folder.join("cases.rs")
-    };
-    is_shared || labs.iter().any(is_of)
+    Some(is_shared || labs.iter().any(|lab| inside.starts_with(lab)))
 }
 
 /// Changes the manifest of [`FOLDER`]: it loses the packages that are `gone`, and the feature `mine` is its default.

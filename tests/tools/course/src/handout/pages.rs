@@ -3,7 +3,7 @@
 use super::packages::joined;
 use super::{bench, put, read, without_diff};
 use lab::error::Error;
-use lab_core::workbook::checksums;
+use lab_core::workbook::{checksums, trace_of};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -49,7 +49,8 @@ fn shown(page: &Path, text: &str) -> Vec<PathBuf> {
     let folder = page.parent().unwrap_or(page);
     let included = includes(text).map(|one| {
         let path = one.split(':').next().unwrap_or(one);
-        joined(folder, path)
+        let file = joined(folder, path);
+        trace_of(&file).unwrap_or(file)
     });
     let traces = Path::new("book/src/assets/traces");
     let played =

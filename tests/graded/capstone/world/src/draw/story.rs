@@ -85,7 +85,7 @@ impl<'r> Story<'r> {
                     story.add_op(&recording.calls[number as usize], placed());
                 }
                 (Kind::Send | Kind::Recv | Kind::Drop, Some(id)) => {
-                    if let Some(msg) = recording.messages.get(&id) {
+                    if let Some(msg) = recording.message(id) {
                         let link = *links.entry(id).or_insert((event.n, event.to.unwrap_or(0)));
                         story.add_message(msg, (Addr(link.0), Addr(link.1)), placed());
                     }

@@ -1,5 +1,6 @@
 //! The manifests of the learner's code. Library name, dependencies, features and programs are those of the solution.
 
+use super::programs;
 use crate::workbook::manifest::Lab;
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -72,6 +73,8 @@ impl<'l> Package<'l> {
         // The solution's documentation has the same name.
         lib.insert("doc".into(), false.into());
         lib.insert("bench".into(), false.into());
+        // A learner may write tests that the solution lacks.
+        lib.retain(|key, _| !["test", "doctest"].contains(&key));
         let library = lab.name.replace('-', "_") + "_solution";
         lib.entry("name").or_insert(library.into());
         let own_tests = [
@@ -149,6 +152,9 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
             let mut profile = table(&table(root, "profile"), name);
             let others = table(&table(&profile, "package"), "*");
             profile.remove("package");
+            // Here `cargo test` runs a learner's code.
+            let runner = table(&table(root, "profile"), "runner");
+            profile.extend(runner.into_iter().filter(|(key, _)| key == "debug"));
             section(&mut text, &format!("[profile.{name}]"), &profile);
             section(
                 &mut text,
@@ -167,7 +173,7 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
         package.insert("autobins".into(), false.into());
         section(text, "[package]", &package);
         section(text, "[lib]", &with_paths(&self.lib, to_here));
-        let graded = |target: &str| format!("tests/graded/{name}/{target}.rs");
+        let graded = |file: &str| format!("tests/graded/{name}/{file}");
         let mut test = |target: &str, path: String, features: &[String]| {
             let mut test = Table::new();
             test.insert("name".into(), target.into());
@@ -178,10 +184,14 @@ members = [\"../../tests/graded/{name}/cargo-lab\"]
             section(text, "[[test]]", &test);
         };
         for stage in &self.lab.stages {
-            test(&stage.target(), graded(&stage.target()), &stage.features);
+            test(
+                &stage.target(),
+                graded(&programs::root_of(stage)),
+                &stage.features,
+            );
         }
         if self.has_scenes {
-            test("explore", graded("explore"), &[]);
+            test("explore", graded("explore.rs"), &[]);
         }
         if self.has_own_tests {
             test("mine", format!("labs/{name}/tests/mine.rs"), &[]);

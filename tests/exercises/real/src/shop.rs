@@ -1,0 +1,33 @@
+//! The capstone's ticket shop as processes: on the workbook's servers with a page, and on the real systems.
+//!
+//! | file | what is there |
+//! |---|---|
+//! | `shop/supervisor.rs` | starts, kills, pauses and restarts processes |
+//! | `shop/adapters.rs` | the six services over their real protocols |
+//! | `shop/ours.rs` | the workbook's servers as the shop's services |
+//! | `shop/process.rs` | one process of the shop |
+//! | `shop/wire.rs` | the shop's requests over HTTP, and their client |
+//! | `shop/guard.rs` | refuses the requests of other web sites |
+//! | `shop/buyers.rs`, `shop/audit.rs` | the buyers, and the check of the promises |
+//! | `shop/open.rs` | `cargo lab shop` |
+//! | `shop/panel.rs`, `shop/page/`, `shop/judge.rs` | its routes, its page, and its running check of the promises |
+//! | `shop/exercise.rs` | `cargo lab real capstone`, with `options.rs`, `load.rs` and `faults.rs` |
+//! | `shop/systems.rs`, `shop/installed.rs` | chooses and starts the real systems |
+
+pub mod adapters;
+mod audit;
+mod buyers;
+pub mod exercise;
+pub mod faults;
+mod guard;
+pub mod installed;
+mod judge;
+mod load;
+pub mod open;
+pub mod options;
+mod ours;
+mod panel;
+pub mod process;
+pub mod supervisor;
+pub mod systems;
+mod wire;

@@ -1,0 +1,198 @@
+//! `cargo lab shop`: starts the workbook's servers and the shop, and serves the page until Ctrl-C.
+
+#[path = "../../../../tools/lab/src/browser.rs"]
+mod browser;
+
+use super::adapters::{self, Addresses};
+use super::buyers::Buyers;
+use super::judge::Judge;
+use super::ours::{PROGRAMS, SHOPS, Servers};
+use super::panel::{self, Panel};
+use super::process::{self, Setup};
+use super::supervisor::Supervisor;
+use super::wire::Client;
+use crate::block_on::block_on;
+use crate::outcome::{Outcome, exit_code, fail};
+use services::shop::{Features, Show};
+use std::net::TcpListener;
+use std::process::ExitCode;
+use std::sync::Arc;
+
+const USAGE: &str = "usage: real shop [--solution] [--stages N] [--mine LAB]… [--port N] [--open]";
+/// The capstone has this many stages.
+const STAGES: u32 = 6;
+/// The stage that brings the cached list of seats.
+const LIST_STAGE: u32 = 5;
+
+struct Options {
+    solution: bool,
+    /// The number of finished stages. The background work of later stages is off.
+    stages: u32,
+    mine: Vec<String>,
+    port: u16,
+    open: bool,
+}
+
+impl Options {
+    fn parse(words: &[String]) -> Option<Options> {
+        let mut options = Options {
+            solution: false,
+            stages: STAGES,
+            mine: Vec::new(),
+            port: 4200,
+            open: false,
+        };
+        let has_server = |lab: &&String| PROGRAMS.iter().any(|(other, ..)| other == lab);
+        let mut words = words.iter();
+        while let Some(word) = words.next() {
+            match word.as_str() {
+                "--solution" => options.solution = true,
+                "--open" => options.open = true,
+                "--stages" => options.stages = words.next()?.parse().ok()?,
+                "--port" => options.port = words.next()?.parse().ok()?,
+                "--mine" => options.mine.push(words.next().filter(has_server)?.clone()),
+                _ => return None,
+            }
+        }
+        Some(options)
+    }
+
+    fn features(&self) -> Features {
+        Features {
+            sweep: self.stages >= 3,
+            publish: self.stages >= 4,
+            shed: self.stages >= 6,
+            register: self.stages >= 6,
+        }
+    }
+
+    /// Says whose code runs.
+    fn about(&self) -> String {
+        let shop = match self.stages {
+            _ if self.solution => "The reference shop".into(),
+            STAGES.. => "Your shop".into(),
+            done => format!("Your shop, with {done} of {STAGES} stages done,"),
+        };
+        match self.mine.join(", ") {
+            labs if labs.is_empty() => format!("{shop} runs on the workbook's servers."),
+            labs => format!("{shop} runs on the workbook's servers, with your code for: {labs}."),
+        }
+    }
+
+    /// The processes that run the learner's code.
+    fn own_processes(&self) -> Vec<&'static str> {
+        let of_lab = |lab: &String| match lab.as_str() {
+            "raft" => vec!["store"],
+            "two-phase-commit" => vec!["ledger", "bank-buyers", "bank-shop"],
+            "lock" => vec!["locks"],
+            "message-log" => vec!["log"],
+            "cache" => vec!["cache"],
+            _ => vec!["registry", "balance"],
+        };
+        let shops = SHOPS.into_iter().filter(|_| !self.solution);
+        self.mine.iter().flat_map(of_lab).chain(shops).collect()
+    }
+}
+
+/// Ends with the code 130 after Ctrl-C.
+pub fn run(words: &[String]) -> ExitCode {
+    let Some(options) = Options::parse(words) else {
+        eprintln!("{USAGE}");
+        return ExitCode::from(2);
+    };
+    match open(&options) {
+        Ok(()) => {
+            println!("\nAll processes have stopped, and their data is removed.");
+            ExitCode::from(130)
+        }
+        failed => exit_code(failed),
+    }
+}
+
+fn open(options: &Options) -> Result<(), Outcome> {
+    process::code(options.solution)?;
+    let listener = listen(options.port)?;
+    let servers = Servers::build(&options.mine)?;
+    let supervisor = Arc::new(Supervisor::new()?);
+    let addresses = start_services(&servers, &supervisor)?;
+    block_on(adapters::prepare(&addresses)).or_else(fail)?;
+    let shows = [("hamlet", 30), ("carmen", 45), ("aida", 60), ("faust", 25)];
+    let setup = Setup {
+        addresses,
+        solution: options.solution,
+        shows: shows
+            .map(|(name, price)| Show::new(name, 120, price))
+            .into(),
+        features: options.features(),
+        call_timeout: services::CALL_TIMEOUT,
+    };
+    let client = Client::new(&servers.shops(&supervisor, &setup)?);
+    block_on(async {
+        let buyers = Buyers::new(client.clone(), &setup.addresses, &setup.shows).await;
+        let panel = Arc::new(Panel {
+            about: options.about(),
+            own_processes: options.own_processes(),
+            has_list: options.stages >= LIST_STAGE,
+            supervisor: Arc::clone(&supervisor),
+            buyers: buyers.or_else(fail)?,
+            client,
+            setup,
+            judge: Judge::new(),
+            notes: Default::default(),
+        });
+        let stop = node::shell::asked_to_stop()?;
+        announce(options, &listener)?;
+        let listener = tokio::net::TcpListener::from_std(listener)?;
+        tokio::select! {
+            ended = axum::serve(listener, panel::routes(&panel)).into_future() => Ok(ended?),
+            never = panel.judge.run(&panel.buyers, panel.setup.features, &supervisor) => never,
+            () = stop => Ok(()),
+        }
+    })
+}
+
+/// Takes the first free port of twenty. The port 0 is any free port.
+fn listen(first: u16) -> Result<TcpListener, Outcome> {
+    let last = first.saturating_add(19);
+    let Some(listener) =
+        (first..=last).find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok())
+    else {
+        return fail(format!(
+            "the page cannot use any port from {first} to {last}: choose another with --port"
+        ));
+    };
+    listener.set_nonblocking(true)?;
+    Ok(listener)
+}
+
+fn start_services(servers: &Servers, supervisor: &Supervisor) -> Result<Addresses, Outcome> {
+    let name = Addresses::new_name();
+    let store = servers.store(supervisor)?;
+    let log = servers.log(supervisor)?;
+    let mut banks = Vec::new();
+    for schema in Addresses::schemas(&name) {
+        let url = servers.bank(supervisor, &schema)?;
+        banks.push((schema, url));
+    }
+    Ok(Addresses {
+        name,
+        store,
+        log,
+        ledger: servers.ledger(supervisor, &banks)?,
+        locks: servers.locks(supervisor)?,
+        cache: servers.cache(supervisor)?,
+        registry: servers.registry(supervisor)?,
+    })
+}
+
+fn announce(options: &Options, listener: &TcpListener) -> Result<(), Outcome> {
+    let address = format!("http://{}/", listener.local_addr()?);
+    let beside = match options.open && browser::open(&address) {
+        true => "opened",
+        false => "open it in a browser",
+    };
+    println!("{}", options.about());
+    println!("  shop      {address}   ({beside})");
+    println!("Ctrl-C stops all processes.");
+    Ok(())
+}

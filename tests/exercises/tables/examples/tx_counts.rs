@@ -1,0 +1,236 @@
+//! What a commit costs: messages and forced writes of 1 to 8 participants, counted in the simulator, beside the papers' formulas.
+//!
+//! `--write` puts the tables into the book, `--check` compares them. Ends with 1 if a count differs from its formula.
+
+mod shared;
+
+// Formatted with the tests that it belongs to.
+#[rustfmt::skip]
+#[path = "../../../graded/two-phase-commit/support.rs"]
+mod support;
+
+#[cfg(feature = "mine")]
+extern crate mine_commit as dist_commit;
+
+use dist_commit::{Action, Cast, CastConfig, Msg, Op, Reply};
+use node::Addr;
+use shared::{Findings, Table};
+use sim::{Scenario, Script, ms};
+use std::process::ExitCode;
+use support::*;
+
+const MOST: usize = 8;
+/// What the tables show.
+const ROWS: [usize; 4] = [1, 2, 4, 8];
+const ROWS_BESIDE_PAXOS: [usize; 3] = [2, 5, 8];
+const ON_THEIR_MACHINES: usize = 5;
+/// How many coordinators of Paxos Commit may crash.
+const CRASHES: usize = 1;
+
+fn is_vote(msg: &Msg) -> bool {
+    matches!(msg, Msg::Reply(_, Reply::Vote(_)))
+}
+
+/// What a transaction costs behind its work.
+struct Cost {
+    /// Requests for votes, and votes.
+    votes: usize,
+    decisions: usize,
+    acknowledgements: usize,
+    /// Votes, their requests and decisions that cross the network if the coordinator is on the first participant's machine.
+    remote: usize,
+    /// Forced writes until the client knows the outcome.
+    syncs_until_known: usize,
+    /// All forced writes.
+    syncs: usize,
+    /// From the first request for a vote until all participants know the decision, in messages one after the other.
+    delays: u128,
+}
+
+impl Cost {
+    /// Plays a transaction in which all of these banks do `action`.
+    fn of(scene: &Scenario<Cast>, banks: &[Addr], action: Action) -> Cost {
+        let jobs = banks.iter().map(|bank| on(*bank, 0, action)).collect();
+        let played = Script::play(scene, (), "tx_counts", |w| {
+            let before = forced_writes(w, banks);
+            let id = w.op(COORDINATOR, Op::Run(jobs));
+            w.run_until(MOMENT, |w| count(w, banks, is_prepare) > 0);
+            let asked = w.now();
+            w.run_until(MOMENT, |w| w.answer(id).is_some());
+            let syncs_until_known = forced_writes(w, banks) - before;
+            w.run_until(MOMENT, |w| banks.iter().all(|bank| is_free(w, *bank)));
+            let delays = (w.now() - asked).as_micros() / ms(1).as_micros();
+            w.run_for(MOMENT);
+            let is_acknowledgement = |msg: &Msg| matches!(msg, Msg::Reply(_, Reply::Finished(_)));
+            Cost {
+                votes: count(w, banks, is_prepare) + count(w, banks, is_vote),
+                decisions: count(w, banks, is_decision),
+                acknowledgements: count(w, banks, is_acknowledgement),
+                remote: [is_prepare, is_vote, is_decision]
+                    .map(|which| count(w, &banks[1..], which))
+                    .iter()
+                    .sum(),
+                syncs_until_known,
+                syncs: forced_writes(w, banks) - before,
+                delays,
+            }
+        });
+        match played.value {
+            Some(cost) => cost,
+            None => panic!("the transaction failed: {:?}", played.failure),
+        }
+    }
+
+    fn messages(&self) -> usize {
+        self.votes + self.decisions + self.acknowledgements
+    }
+}
+
+/// The transactions of so many participants.
+struct Costs {
+    participants: usize,
+    commit: Cost,
+    /// The last participant votes no, and all others vote yes.
+    abort: Cost,
+    /// All participants have only read.
+    read: Cost,
+}
+
+impl Costs {
+    fn of(participants: usize) -> Costs {
+        let banks = many_banks(participants as u32);
+        let no = banks.last().copied();
+        let refusing = coordinated(4, &banks).configured(|bank, cfg| match cfg {
+            CastConfig::Participant(cfg) if Some(bank) == no => cfg.max_prepared = 0,
+            _ => {}
+        });
+        let scene = coordinated(4, &banks);
+        Costs {
+            participants,
+            commit: Cost::of(&scene, &banks, Action::Add(1)),
+            abort: Cost::of(&refusing, &banks, Action::Add(1)),
+            read: Cost::of(&scene, &banks, Action::Share),
+        }
+    }
+
+    /// Compares them with the rules of R*: "Transaction Management in the R* Distributed Database Management System", 1986.
+    fn compare(&self, found: &mut Findings) {
+        let Costs {
+            participants: n,
+            commit,
+            abort,
+            read,
+        } = self;
+        let known = commit.votes + commit.decisions;
+        for (what, seen, wanted) in [
+            ("messages until the client knows", commit.votes, 2 * n),
+            ("messages until all participants know", known, 3 * n),
+            ("messages of a commit", commit.messages(), 4 * n),
+            (
+                "syncs until the client knows",
+                commit.syncs_until_known,
+                n + 1,
+            ),
+            ("syncs of a commit", commit.syncs, 2 * n + 1),
+            ("messages of an abort", abort.messages(), 3 * n - 1),
+            ("syncs of an abort", abort.syncs, n - 1),
+            ("messages of a read", read.messages(), 2 * n),
+            ("syncs of a read", read.syncs, 0),
+        ] {
+            let text = format!("{n} participants: {seen} {what}, and not {wanted}");
+            found.holds(seen == wanted, text);
+        }
+    }
+}
+
+fn counted(all: &[Costs]) -> Table {
+    let mut table = Table::new(&[
+        "participants",
+        "commit: messages",
+        "syncs",
+        "abort: messages",
+        "syncs",
+        "only reads: messages",
+        "syncs",
+    ]);
+    for n in ROWS {
+        let Costs {
+            commit,
+            abort,
+            read,
+            ..
+        } = &all[n - 1];
+        table.row(&[
+            &n,
+            &commit.messages(),
+            &commit.syncs,
+            &abort.messages(),
+            &abort.syncs,
+            &read.messages(),
+            &read.syncs,
+        ]);
+    }
+    table.row(&[
+        &"N, by the paper's rules",
+        &"4N",
+        &"2N + 1",
+        &"3N − 1",
+        &"N − 1",
+        &"2N",
+        &"0",
+    ]);
+    table
+}
+
+/// Beside two-phase commit, Paxos Commit and Faster Paxos Commit by the formulas of section 5 of "Consensus on Transaction
+/// Commit", 2006.
+fn beside_paxos(all: &[Costs]) -> Table {
+    const F: usize = CRASHES;
+    let mut table = Table::new(&[
+        "",
+        "this lab, counted",
+        "two-phase commit, paper",
+        "Paxos Commit, paper",
+        "Faster Paxos Commit, paper",
+    ]);
+    for n in ROWS_BESIDE_PAXOS {
+        let commit = &all[n - 1].commit;
+        table.row(&[
+            &format!("messages, {n} participants"),
+            &(commit.votes + commit.decisions),
+            &(3 * n - 1),
+            &(n * F + F + 3 * n - 1),
+            &(2 * n * F + 3 * n - 1),
+        ]);
+    }
+    let n = ON_THEIR_MACHINES;
+    table.row(&[
+        &format!("messages, {n} participants, coordinators on their machines"),
+        &all[n - 1].commit.remote,
+        &(3 * n - 3),
+        &(n * F + 3 * n - 3),
+        &(2 * n * F - 2 * F + 3 * n - 3),
+    ]);
+    for n in ROWS_BESIDE_PAXOS {
+        let counted = all[n - 1].commit.syncs_until_known;
+        let what = format!("syncs, {n} participants");
+        table.row(&[&what, &counted, &(n + 1), &(n + F + 1), &(n + F + 1)]);
+    }
+    let delays = all[1].commit.delays;
+    table.row(&[&"message delays", &delays, &4, &5, &4]);
+    let some = format!("{F} of {}", 2 * F + 1);
+    let none = "0 of 1";
+    table.row(&[&"coordinators that may crash", &none, &none, &some, &some]);
+    table
+}
+
+fn main() -> ExitCode {
+    let mut found = Findings::default();
+    let all: Vec<Costs> = (1..=MOST).map(Costs::of).collect();
+    for costs in &all {
+        costs.compare(&mut found);
+    }
+    found.table("tx-counts", counted(&all));
+    found.table("tx-counts-paxos", beside_paxos(&all));
+    found.conclude()
+}

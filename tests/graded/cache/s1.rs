@@ -1,0 +1,8 @@
+//! Stage 1 as a program of its own.
+//! Generated from `lab.toml` by `cargo lab check generated --write`.
+
+mod s1_codec;
+
+mod support {
+    pub mod streams;
+}

@@ -1,0 +1,8 @@
+//! Stage 2 as a program of its own.
+//! Generated from `lab.toml` by `cargo lab check generated --write`.
+
+mod s2_store;
+
+mod support {
+    pub mod oracle;
+}

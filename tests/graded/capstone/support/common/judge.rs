@@ -1,0 +1,166 @@
+//! Turns the history of a simulated run into what the promises look at. Of the store, it reads only the sales report.
+
+use super::{Theater, funds};
+use node::Addr;
+use services::promises::{self, Exchange, FENCED_REPORT, FRESH_LIST, ONE_BUYER, Observed, Reading};
+use services::shop::{REPORT_KEY, REPORT_LOCK, Report, Request, Ticket, accounts, from_json};
+use services::{Posted, Token};
+use sim::{Map, SimTime, Violation};
+use std::time::Duration;
+use world::{Call, Effect, History, Reply, TESTER};
+
+impl Theater {
+    /// Checks what must hold at every moment.
+    pub fn judge(&self) -> impl Fn(&History) -> Result<(), Violation> + Clone + 'static {
+        let theater = self.clone();
+        move |history| theater.verdict(history, false)
+    }
+
+    /// The first broken promise. With `settled`, the background work must be complete.
+    pub fn verdict(&self, history: &History, settled: bool) -> Result<(), Violation> {
+        for finding in promises::check(&self.observed(history, settled)) {
+            let Some(breach) = finding.breaches.first() else { continue };
+            let requests = breach.exchanges.iter().map(|index| history.requests[*index].id);
+            let violation = Violation::new(finding.promise.id, &breach.text).about(requests);
+            let answers =
+                breach.exchanges.iter().flat_map(|index| &history.requests[*index].answer);
+            return Err(match (finding.promise, answers.map(|(at, _)| *at).max()) {
+                (FENCED_REPORT, _) => about_reports(history, violation),
+                // These promises compare answers, so the last of them has broken the promise.
+                (ONE_BUYER | FRESH_LIST, Some(at)) => violation.since(at),
+                _ => violation,
+            });
+        }
+        tokens_were_granted(history)
+    }
+
+    fn observed(&self, history: &History, settled: bool) -> Observed {
+        let exchanges = history.requests.iter().map(|asked| Exchange {
+            request: asked.request.clone(),
+            asked: since_start(asked.at),
+            answer: asked.answer.clone().map(|(at, answer)| (since_start(at), answer)),
+        });
+        let box_office = box_office(history);
+        let mut reading = Reading {
+            current_at: since_start(history.now),
+            settled,
+            revenue: history.balance(&accounts::revenue()).unwrap_or(0),
+            log: history.log(),
+            ..Reading::default()
+        };
+        let buyers = history.requests.iter().filter_map(|asked| match &asked.request {
+            Request::Pay(order) => Some(&order.buyer),
+            Request::Buy(ticket) => Some(&ticket.buyer),
+            Request::Seats { .. } | Request::List { .. } => None,
+        });
+        for buyer in buyers.chain(box_office.iter().map(|ticket| &ticket.buyer)) {
+            if !reading.spent.contains_key(buyer) {
+                reading.spent.insert(buyer.clone(), spent(history, buyer));
+                let points = history.balance(&accounts::points(buyer));
+                reading.points.insert(buyer.clone(), points.unwrap_or(0));
+            }
+        }
+        Observed {
+            shows: self.shows.clone(),
+            features: self.features,
+            exchanges: exchanges.collect(),
+            reading,
+            reports: reports(history).map(|(_, text)| text.to_string()).collect(),
+            box_office,
+        }
+    }
+}
+
+pub fn since_start(time: SimTime) -> Duration {
+    Duration::from_micros(time.0)
+}
+
+/// A request in a few words.
+pub fn describe(request: &Request) -> String {
+    match request {
+        Request::Pay(order) => format!("order {} over {}", order.id, order.amount),
+        Request::Buy(it) => format!("order {} for seat {} of {}", it.order, it.seat, it.show),
+        Request::Seats { show } => format!("the request for the seats of {show}"),
+        Request::List { show } => format!("the request for the list of {show}"),
+    }
+}
+
+fn by_the_test(history: &History) -> impl Iterator<Item = &Effect> {
+    history.effects.iter().filter(|effect| effect.by == TESTER)
+}
+
+fn spent(history: &History, buyer: &str) -> i64 {
+    let wallet = accounts::wallet(buyer);
+    let deposits = by_the_test(history).filter_map(|effect| match (&effect.call, &effect.reply) {
+        (Call::Post { transfer, .. }, Reply::Posted(Posted::Now)) if transfer.to == wallet => {
+            Some(transfer.amount)
+        }
+        _ => None,
+    });
+    let funded = funds(buyer) + deposits.sum::<u32>();
+    i64::from(funded) - history.balance(&wallet).unwrap_or(0) as i64
+}
+
+fn box_office(history: &History) -> Vec<Ticket> {
+    let tickets = by_the_test(history).filter_map(|effect| match &effect.call {
+        Call::Publish { value, .. } => Some(from_json(value)),
+        _ => None,
+    });
+    let mut tickets: Vec<Ticket> = tickets.collect();
+    tickets.sort();
+    tickets.dedup();
+    tickets
+}
+
+/// The writes of the report that have taken effect, with their values.
+pub fn reports(history: &History) -> impl DoubleEndedIterator<Item = (&Effect, &str)> {
+    history.effects.iter().filter_map(|effect| match (&effect.call, &effect.reply) {
+        (Call::Put { key, value }, _)
+        | (Call::Swap { key, to: value, .. }, Reply::Whether(true))
+            if key == REPORT_KEY =>
+        {
+            Some((effect, value.as_str()))
+        }
+        _ => None,
+    })
+}
+
+/// Names the first report that has replaced one with a greater token, and that one. Otherwise it names the last report.
+fn about_reports(history: &History, violation: Violation) -> Violation {
+    let token = |text: &str| serde_json::from_str::<Report>(text).ok().map(|report| report.token);
+    let writes: Vec<_> = reports(history).collect();
+    match writes.windows(2).find(|pair| token(pair[1].1) < token(pair[0].1)) {
+        Some(pair) => {
+            violation.about(pair.iter().map(|(write, _)| write.id.into())).since(pair[1].0.at)
+        }
+        None => violation.about(writes.last().map(|(write, _)| write.id.into())),
+    }
+}
+
+/// Each report has a token that the lock service has granted to its writer. The reports must be valid JSON.
+fn tokens_were_granted(history: &History) -> Result<(), Violation> {
+    let mut owners: Map<Token, Addr> = Map::new();
+    for effect in &history.effects {
+        if let (Call::Acquire { name, .. }, Reply::Token(Some(token))) =
+            (&effect.call, &effect.reply)
+            && name == REPORT_LOCK
+        {
+            owners.entry(*token).or_insert(effect.by);
+        }
+    }
+    for (write, text) in reports(history) {
+        let token = from_json::<Report>(text).token;
+        let problem = match owners.get(&token) {
+            Some(owner) if *owner == write.by => continue,
+            Some(_) => {
+                "that token was granted to another process. Each process needs an owner's name of its own"
+            }
+            None => "the lock REPORT_LOCK was never granted with that token",
+        };
+        let text = format!("a process has written a report with token {}, but {problem}", token.0);
+        return Err(Violation::new(FENCED_REPORT.id, text)
+            .about([write.id.into()])
+            .since(write.at));
+    }
+    Ok(())
+}

@@ -1,0 +1,13 @@
+//! Stage 6 as a program of its own.
+//! Generated from `lab.toml` by `cargo lab check generated --write`.
+
+mod s6_balancer;
+
+mod invariants;
+mod support {
+    mod common;
+    pub mod serving;
+    #[allow(unused_imports)]
+    use super::support;
+    pub use common::*;
+}

@@ -1,0 +1,76 @@
+//! The scenes of the puzzles in `tests/proofs/labs/message-log/puzzles`.
+
+use crate::support::*;
+use dist_message_log::{Batching, Cast, CastConfig, Op, Record};
+use live::{AnyScene, Scene};
+use sim::{Ask, Scenario, Turn, ms};
+use std::time::Duration;
+
+pub fn scenes() -> Vec<AnyScene> {
+    vec![producer(), three_brokers(), group()]
+}
+
+/// Slow messages, and nodes that wait for them.
+fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
+    scenario.titled(title).with_delay(ms(30)..ms(35)).configured(|_, cfg| match cfg {
+        CastConfig::Producer(cfg) => cfg.retry_after = ms(120),
+        CastConfig::Controller(cfg) => cfg.session = ms(400),
+        CastConfig::Replica(cfg) => {
+            (cfg.retry_after, cfg.heartbeat, cfg.lag_max) = (ms(150), ms(150), ms(400));
+        }
+        CastConfig::Member(cfg) => {
+            (cfg.retry_after, cfg.heartbeat, cfg.session) = (ms(200), ms(150), ms(400));
+            (cfg.auto_commit, cfg.poll_for, cfg.max_records) = (Some(ms(600)), ms(300), 1);
+            // A member would otherwise leave the group by itself after a long pause.
+            cfg.max_poll = ms(60_000);
+        }
+        _ => {}
+    })
+}
+
+/// Stage 2. Each record is a batch, and one batch is in flight at a time.
+fn producer() -> AnyScene {
+    let batching = Batching { records: 1, linger: Duration::ZERO, in_flight: 1 };
+    let scenario = slow(producing(2, 1, batching), "A producer and a broker");
+    let order = |_, nth| Op::Send(Record::of(&format!("order {}", nth + 1)));
+    Scene::new("producer", ms(40), scenario, SendOrder::default())
+        .watching(&[("E-I11 SendOrder", "The log has the records in the order of sending.")])
+        .asking(&[PRODUCER], "send", "Send the next order", order)
+        .erased()
+}
+
+/// Stages 3 and 4. The brokers append only what moves ask for.
+fn three_brokers() -> AnyScene {
+    let all = [S1, S2, S3];
+    let scenario = slow(lively(4, 2, &all), "Three brokers and a controller");
+    Scene::new("payments", ms(80), scenario, Committed::default())
+        .watching(&[(
+            "E-I1 CommittedDurable",
+            "What a leader has committed is in the log of every later leader.",
+        )])
+        .asking(&all, "pay", "Append a payment", |_, nth| produce(&format!("pay {}", 4711 + nth)))
+        .sparing(&[CONTROLLER])
+        .erased()
+}
+
+/// Stage 6. There is one partition, so B has work only when it replaces A. A is always a little behind the producer,
+/// so it has something to commit at any time.
+fn group() -> AnyScene {
+    let mut scenario = slow(consuming(&[A, B], 1), "Two members and one partition");
+    for (node, first) in [(A, 1), (B, 60)] {
+        scenario = scenario.client(letter(node), move |turn: &Turn<'_, Cast>| {
+            Some(Ask { node, op: Op::Poll, after: ms(if turn.nth == 0 { first } else { 150 }) })
+        });
+    }
+    let scenario = scenario.client("producer", |turn: &Turn<'_, Cast>| {
+        Some(Ask { node: S1, op: produce(&format!("order {}", turn.nth)), after: ms(150) })
+    });
+    Scene::new("takeover", ms(150), scenario, OneOwner::default())
+        .watching(&[(
+            "E-I6 GroupFence",
+            "Only the owner commits, so the committed offset never goes back.",
+        )])
+        // The lab's coordinator keeps the offsets only in memory.
+        .sparing(&[COORDINATOR])
+        .erased()
+}

@@ -1,0 +1,54 @@
+//! The scenes of the puzzles in `tests/proofs/labs/raft/puzzles`.
+
+use crate::SAFETY;
+use crate::support::*;
+use dist_raft::{Kv, KvOp, KvRet, Op, Raft};
+use live::{AnyScene, Fault, Scene};
+use sim::{Ask, Retries, Scenario, Turn, ms};
+use std::ops::Range;
+use std::time::Duration;
+
+const PACE: Duration = ms(35);
+const DELAY: Range<Duration> = ms(18)..ms(22);
+
+const INVARIANTS: [(&str, &str); 3] = [SAFETY[0], SAFETY[3], SAFETY[4]];
+
+pub fn scenes() -> Vec<AnyScene> {
+    let by_hand = manual(3, &THREE).titled("Three servers whose timers you fire");
+    let running = cluster(3, &THREE).titled("Three servers");
+    let by_hand = logs("by-hand", by_hand).allowing([Fault::Hold, Fault::Stall(S2)]);
+    vec![by_hand.erased(), logs("three-logs", running).erased(), store()]
+}
+
+/// The servers append only what moves ask for: `a`, `b`, and so on.
+fn logs(name: &str, scenario: Scenario<Raft>) -> Scene<Raft> {
+    let checker = <(ElectionSafety, LeaderCompleteness, StateMachineSafety)>::default();
+    Scene::new(name, PACE, scenario.with_delay(DELAY), checker)
+        .watching(&INVARIANTS)
+        .asking(&THREE, "write", "Send a command", |_, nth| {
+            Op::Propose(letter(nth).as_str().into())
+        })
+        .firing(|timer| *timer == ELECTION)
+}
+
+fn letter(nth: u64) -> String {
+    char::from(b'a' + (nth % 26) as u8).to_string()
+}
+
+/// Stage 4. A client appends to `x`, and retries at the next server when it gets no answer.
+fn store() -> AnyScene {
+    let appends = |turn: &Turn<'_, Kv>| {
+        let node = turn.past().next().map_or(S1, |call| call.node);
+        let seq = turn.nth + 1;
+        let op = KvOp::Write(write(1, seq, add("x", &format!("{seq} "))));
+        Some(Ask { node, op, after: ms(300) })
+    };
+    let retries = Retries::new(|ret| matches!(ret, KvRet::NotLeader { .. })).among(&THREE);
+    let scenario = stores(4, &THREE).titled("A store with a client that retries").with_delay(DELAY);
+    let scenario =
+        scenario.client("client", appends).retrying(Retries { pause: ms(60), ..retries });
+    Scene::new("retries", ms(50), scenario, ExactlyOnce::default())
+        .watching(&[("G-I9 ExactlyOnce", "A write that was sent several times takes effect once.")])
+        .firing(|timer| *timer == ELECTION)
+        .erased()
+}

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# The page of `cargo lab explore` on a real learner's code, in a browser: a clone of the last commit whose learner has
+# finished the labs lock and raft, the real runner, the real server. Needs node, npm and chromium (CHROMIUM=path).
+set -euo pipefail
+here=$(cd "$(dirname "$0")" && pwd)
+cd "$here/../../.."
+. "$here/address.sh"
+. tests/proofs/scripts/clone.sh
+work=$(mktemp -d)
+server=
+trap '[ -z "$server" ] || kill "$server" 2>/dev/null || true; rm -rf "$work"' EXIT
+
+(cd "$here" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
+reset_clone
+enter_clone
+build_lab_book
+export LAB_RUNNER=$clone_target/runner/lab
+for name in lock raft; do
+    rm -rf "labs/$name/src"
+    cp -r "solutions/$name/src" "labs/$name/src"
+    echo '{}' | "$LAB_RUNNER" explore "$name" --format json >"$work/first.json"
+    grep -q '"frame":{' "$work/first.json" || { head -c 2000 "$work/first.json"; exit 1; }
+done
+
+"$lab_book" serve --book "$clone/book" --out "$work/served" --port 0 >"$work/serve.log" &
+server=$!
+url=$(address "$work/serve.log" "$server")
+node "$here/explore.mjs" --url "$url" --copy "$clone"

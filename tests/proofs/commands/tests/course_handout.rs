@@ -1,0 +1,347 @@
+//! `cargo lab course handout`: students work with the copy as with the workbook, and the reference is not in it.
+
+use crate::support::{Copy, Said};
+use lab_core::workbook::{Workbook, standing};
+use std::fs;
+use std::path::{Path, PathBuf};
+
+/// Writes the toy lab as students get it into the folder `to` beside the workbook.
+fn hand_out(copy: &Copy, to: &str, options: &str) -> Copy {
+    let root: PathBuf = copy.root.with_file_name(to);
+    let _ = fs::remove_dir_all(&root);
+    let line = format!("course handout ../{to} toy {options}");
+    copy.lab(&line).ends_with(0).has("has toy");
+    Copy { root }
+}
+
+/// What students get from a fresh workbook, and the workbook.
+fn handed_out(name: &str, options: &str) -> (Copy, Copy) {
+    let copy = Copy::of_the_workbook(name);
+    copy.write("tests/graded/toy/mine.rs", "//! Your own tests.\n");
+    copy.write("labs/toy/src/lib.rs", "// The instructor's own work.\n");
+    let student = hand_out(&copy, &format!("{name}_out"), options);
+    (copy, student)
+}
+
+#[test]
+fn what_an_instructor_keeps_beside_the_workbook_is_not_handed_out() {
+    let copy = Copy::of_the_workbook("handout_own");
+    let own = ["seed.key", "results/course.csv", "handed-in/ann/src/lib.rs"];
+    for path in own {
+        copy.write(path, "secret");
+    }
+    let student = hand_out(&copy, "handout_own_out", "");
+    for path in own {
+        assert!(!student.path(path).exists(), "{path}");
+    }
+    for inside in ["for-students", "../handout_own/for-students"] {
+        copy.lab(&format!("course handout {inside} toy"))
+            .ends_with(2)
+            .has("is in the workbook itself");
+    }
+}
+
+#[test]
+fn an_update_comes_from_the_course_and_brings_no_reference() {
+    let (copy, student) = handed_out("handout_update", "--hints 2");
+    copy.edit("solutions/toy/src/lib.rs", "adds two.", "adds two numbers.");
+    let update = "update ../handout_update_out";
+    copy.lab(update)
+        .ends_with(2)
+        .has("ask your instructor for the new release");
+    student.edit("labs/toy/src/lib.rs", "\"given\"", "\"mine\"");
+    let next = hand_out(&copy, "handout_update_next", "--hints 2");
+    next.lab(update).ends_with(0).has("merged");
+    let lab = student.read("labs/toy/src/lib.rs");
+    assert!(
+        lab.contains("adds two numbers.") && lab.contains("\"mine\""),
+        "{lab}"
+    );
+    assert!(
+        !student
+            .read("solutions/toy/src/lib.rs")
+            .contains("left + right")
+    );
+}
+
+#[test]
+fn a_student_solves_a_lab_without_its_reference() {
+    let (copy, student) = handed_out("handout", "");
+    let reference = copy.read("solutions/toy/src/lib.rs");
+    let skeleton = student.read("labs/toy/src/lib.rs");
+    assert!(skeleton.contains("todo!(\"task 1.1\")") && skeleton != reference);
+    for gone in [
+        "solutions/toy/Cargo.toml",
+        "solutions/nasty",
+        "labs/nasty",
+        "tests/graded/nasty",
+    ] {
+        assert!(!student.path(gone).exists(), "{gone}");
+    }
+    student
+        .lab("list")
+        .ends_with(0)
+        .has("0 of 2 stages done · 0/30 points");
+    student.write("labs/toy/src/lib.rs", &reference);
+    student.lab("test toy").ends_with(0);
+    // The own tests need the reference.
+    student.lab("grade toy").ends_with(1).has("27 of 30 points");
+    let own = student.lab("test toy --mine");
+    own.ends_with(1)
+        .has("your instructor's grading tries your own tests");
+    student
+        .lab("diff toy")
+        .ends_with(2)
+        .has("ask your instructor");
+    student.lab("reset toy").ends_with(0);
+    assert_eq!(student.read("labs/toy/src/lib.rs"), skeleton);
+    let pages = fs::read_dir(student.path("tests/graded/toy/bugs")).unwrap();
+    for page in pages {
+        let text = fs::read_to_string(page.unwrap().path()).unwrap();
+        assert!(
+            text.contains("The story.") && !text.contains("```diff"),
+            "{text}"
+        );
+    }
+}
+
+#[test]
+fn the_pages_are_whole_without_the_other_labs() {
+    let copy = Copy::of_the_workbook("handout_pages");
+    copy.write("LICENSE", "MIT\n");
+    copy.write("tests/graded/nasty/mine.rs", "//! An example.\n");
+    copy.write(
+        "book/src/guide.md",
+        "# Guide\n\n[Sums](toy/README.md), [tricks](nasty/README.md).\n\n{{#include ../../tests/graded/nasty/mine.rs}}\n\n",
+    );
+    copy.edit(
+        "book/src/SUMMARY.md",
+        "# The labs",
+        "[Guide](guide.md)\n\n# The labs",
+    );
+    let student = hand_out(&copy, "handout_pages_out", "");
+    assert_eq!(
+        student.read("book/src/guide.md"),
+        "# Guide\n\n[Sums](toy/README.md), tricks.\n\n{{#include ../../tests/graded/nasty/mine.rs}}\n\n"
+    );
+    assert_eq!(
+        student.read("tests/graded/nasty/mine.rs"),
+        "//! An example.\n"
+    );
+    assert!(!student.path("tests/graded/nasty/lab.toml").exists());
+    assert!(student.read("README.md").contains("| `toy` | Toy sums |"));
+    student.lab("check links").ends_with(0);
+}
+
+#[test]
+fn the_references_in_a_simulated_world_are_handed_out_only_after_a_yes() {
+    let copy = Copy::of_the_workbook("handout_world");
+    let manifest = "[package]\nname = \"toy-world\"\n\n[dependencies]\nnasty-solution = { path = \"../../../../solutions/nasty\" }\n";
+    copy.write("tests/graded/toy/world/Cargo.toml", manifest);
+    copy.edit(
+        "Cargo.toml",
+        "\nmembers = [",
+        "\nmembers = [\"tests/graded/toy/world\", ",
+    );
+    copy.write("labs/servers/nasty/README.md", "# A server\n");
+    let refused = copy.root.with_file_name("handout_world_refused");
+    copy.lab("course handout ../handout_world_refused toy")
+        .ends_with(2)
+        .has("of these labs: nasty. Add --yes");
+    assert!(!refused.exists());
+    let student = hand_out(&copy, "handout_world_out", "--yes");
+    assert!(student.path("labs/servers/nasty/README.md").exists());
+    assert!(student.path("solutions/nasty/src/lib.rs").exists());
+    student
+        .lab("explore toy")
+        .ends_with(2)
+        .has("cannot be explored");
+}
+
+#[test]
+fn a_reference_that_another_lab_needs_is_no_lab_to_work_on() {
+    let copy = Copy::of_the_workbook("handout_kept");
+    copy.edit(
+        "tests/graded/toy/Cargo.toml",
+        "[dev-dependencies]",
+        "[dependencies]\nnasty-solution = { path = \"../../../solutions/nasty\" }\n\n[dev-dependencies]",
+    );
+    let student = hand_out(&copy, "handout_kept_out", "");
+    assert!(student.path("solutions/nasty/src/lib.rs").exists());
+    let _ = fs::remove_dir_all(student.root.with_file_name("handout_kept_new"));
+    student.lab("new ../handout_kept_new").ends_with(0);
+    let new = student.root.with_file_name("handout_kept_new/labs");
+    assert!(new.join("toy/src/lib.rs").exists() && !new.join("nasty").exists());
+}
+
+#[test]
+fn a_course_has_its_own_rules_for_hints() {
+    let (copy, student) = handed_out("handout_hints", "--hints 2 --free-hints");
+    student.lab("hint toy 1").has("Add them.");
+    student
+        .lab("hint toy 1")
+        .ends_with(0)
+        .has("There is an operator for it.");
+    // There is no third one to be had, and none to be read.
+    student
+        .lab("hint toy 1")
+        .has("There is an operator for it.");
+    assert!(
+        !student
+            .read("tests/graded/toy/lab.toml")
+            .contains("It is the plus sign.")
+    );
+    student.write(
+        "labs/toy/src/lib.rs",
+        &copy.read("solutions/toy/src/lib.rs"),
+    );
+    student.lab("test toy 1").ends_with(0);
+    student.lab("list").has("10/30 points");
+}
+
+#[test]
+fn no_page_has_a_later_hint_or_a_line_of_a_reference() {
+    let copy = Copy::of_the_workbook("handout_spoilers");
+    let (hint, line) = (
+        "There is an operator for it.",
+        "best = best.max(Some(*number));",
+    );
+    let page = format!("# Page\n\n> {hint}\n\n```rust\nlet kept = 1;\n  {line}\n```\n");
+    copy.write("tests/proofs/notes.md", &page);
+    copy.write("book/src/worked.md", &page);
+    let student = hand_out(&copy, "handout_spoilers_out", "--hints 1");
+    assert!(!student.path("tests/proofs").exists());
+    student
+        .lab("check toy")
+        .ends_with(2)
+        .has("a handout has neither");
+    let left = student.read("book/src/worked.md");
+    assert!(left.contains("let kept = 1;"), "{left}");
+    assert!(!left.contains(hint) && !left.contains(line), "{left}");
+}
+
+#[test]
+fn a_hand_written_comparison_is_treated_alike_in_the_handout_and_by_the_grader() {
+    let class = crate::support::class::Class::new("handout_traits");
+    let given = "\n#[derive(PartialEq)]\npub struct Total(pub u64);\n";
+    let own = "\npub struct Total(pub u64);\nimpl PartialEq for Total {\n    fn eq(&self, _: &Total) -> bool {\n        false\n    }\n}\n";
+    let (copy, reference) = (&class.copy, class.reference());
+    copy.write("solutions/toy/src/lib.rs", &format!("{reference}{given}"));
+    let compared = "toy::Total(toy::sum(&[2, 2])) == toy::Total(4)";
+    copy.edit(
+        "tests/graded/toy/s1_sum.rs",
+        "toy::sum(&[2, 2]) == 4",
+        compared,
+    );
+    let student = hand_out(copy, "handout_traits_out", "");
+    student.write("labs/toy/src/lib.rs", &format!("{reference}{own}"));
+    student.lab("test toy 1").ends_with(0);
+    class.hand_in("ann/src/lib.rs", &student.read("labs/toy/src/lib.rs"));
+    class.grade("--no-sandbox").has("ann  27 of 30 points");
+}
+
+#[test]
+fn text_about_a_reference_is_withheld_unless_the_instructor_asks_for_it() {
+    let copy = Copy::of_the_workbook("handout_designs");
+    let page = "# Sums\n\nThe task.\n\n<details><summary>Our solution</summary>It folds.</details>\n\n<!-- design -->\n\n\
+                ## Two designs\n\n<!-- /design -->\n\nTry it<!-- reference --> beside ours<!-- /reference -->:\n\n\
+                ```sh\ncargo lab test nasty\ncargo lab solution toy    # the reference\n```\n";
+    copy.write("book/src/sums.md", page);
+    copy.write(
+        "book/src/teaching.md",
+        "# For instructors\r\n\r\n<!-- authors -->\r\n",
+    );
+    for (options, has_designs) in [("", false), ("--designs", true)] {
+        let student = hand_out(&copy, "handout_designs_out", options);
+        let left = student.read("book/src/sums.md");
+        for design in ["It folds.", "Two designs"] {
+            assert_eq!(left.contains(design), has_designs, "{left}");
+        }
+        for words in ["The task.", "Try it:", "does not have: `nasty`"] {
+            assert!(left.contains(words), "{left}");
+        }
+        assert!(!left.contains("cargo lab solution"), "{left}");
+        assert!(!student.path("book/src/teaching.md").exists());
+    }
+}
+
+#[test]
+fn a_readme_names_own_tests_only_if_the_lab_has_them() {
+    let copy = Copy::of_the_workbook("handout_readme");
+    for (lab, has_own_tests) in [("toy", true), ("nasty", false)] {
+        let root = copy.root.with_file_name(format!("handout_readme_{lab}"));
+        let _ = fs::remove_dir_all(&root);
+        copy.lab(&format!("course handout ../handout_readme_{lab} {lab}"))
+            .ends_with(0);
+        let student = Copy { root };
+        for readme in ["README.md", &format!("labs/{lab}/README.md")] {
+            let text = student.read(readme);
+            assert_eq!(text.contains("tests/mine.rs"), has_own_tests, "{text}");
+        }
+    }
+}
+
+#[test]
+fn a_student_runs_the_benchmark_without_the_reference() {
+    let copy = Copy::of_the_workbook("handout_bench");
+    copy.lab("bench toy").ends_with(2).has("has no benchmark");
+    let manifest = r#"
+        package = { name = "lab-bench", edition = "2024" }
+        bench = [{ name = "toy", path = "toy/main.rs", harness = false }]
+        [features]
+        toy-yours = ["dep:yours"]
+        toy-reference = ["dep:reference"]
+        [dependencies]
+        yours = { package = "toy-lab", path = "../../graded/toy", optional = true }
+        reference = { package = "toy-solution", path = "../../../solutions/toy", optional = true }
+    "#;
+    copy.write("tests/exercises/bench/Cargo.toml", manifest);
+    let main = r#"fn main() { println!("sum {}", yours::sum(&[2, 3])); }"#;
+    copy.write("tests/exercises/bench/toy/main.rs", main);
+    copy.write("tests/proofs/comparisons/faster.rs", "// Another solution.");
+    let members = "\nmembers = [\"tests/exercises/bench\", ";
+    copy.edit("Cargo.toml", "\nmembers = [", members);
+    let student = hand_out(&copy, "handout_bench_out", "");
+    assert!(!student.path("tests/proofs/comparisons/faster.rs").exists());
+    let solved = copy.read("solutions/toy/src/lib.rs");
+    student.write("labs/toy/src/lib.rs", &solved);
+    student.lab("bench toy").ends_with(0).has("sum 5");
+    fs::remove_file(student.path("tests/exercises/bench/Cargo.toml")).unwrap();
+    student
+        .lab("bench toy")
+        .ends_with(3)
+        .has("tests/exercises/bench/Cargo.toml");
+}
+
+#[test]
+fn the_real_chapters_have_their_first_hint_and_no_design() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let workbook = Workbook::at(root.clone()).unwrap();
+    let labs = Vec::from_iter(workbook.labs.iter().map(|lab| lab.name.as_str()));
+    let to = std::env::temp_dir().join(format!("real-handout-{}", std::process::id()));
+    let mut command = Copy { root }.command("course handout --yes --hints 1");
+    Said::of(command.arg(&to).args(labs).output().unwrap()).ends_with(0);
+    let student = Copy { root: to };
+    for place in [
+        "tests/README.md",
+        "tests/proofs",
+        "book/src/teaching.md",
+        "book/src/writing-a-lab.md",
+    ] {
+        assert!(!student.path(place).exists(), "{place}");
+    }
+    let designs = ["Two designs", "<summary>Our solution", "Another shop"];
+    for lab in &workbook.labs {
+        for stage in &lab.stages {
+            let name = standing::page(lab, stage);
+            let page = student.read(&name);
+            let compact = |text: &str| String::from_iter(text.split_whitespace());
+            let hint = format!("First hint</summary>{}</details>", stage.hints()[0]);
+            assert!(compact(&page).contains(&compact(&hint)), "{name}");
+            assert!(!designs.iter().any(|it| page.contains(it)), "{name}");
+        }
+    }
+    let design = student.read("book/src/capstone/design.md");
+    assert!(!design.contains("outbox"), "{design}");
+    fs::remove_dir_all(student.root).unwrap();
+}

@@ -1,0 +1,144 @@
+//! What leads a learner through a stage: the open task, a short failure, its picture, the end of a lab, and free hints.
+
+#![cfg(unix)]
+
+use crate::support::Copy;
+use crate::support::seat::{KEYS, Seat};
+use lab::style::without_colors;
+
+const MANIFEST: &str = "tests/graded/toy/lab.toml";
+const SOURCE: &str = "labs/toy/src/lib.rs";
+
+fn with_chapters(name: &str) -> Copy {
+    let copy = Copy::of_the_workbook(name);
+    copy.write(
+        "book/src/toy/1-sum.md",
+        "# Sums\n\n### Task 1.1: sum\n\nAdd **all** numbers.\n\n### Task 1.2: order\n\nAny order is right.\n\n\
+         ## Recap\n\n- **Rule:** add everything.\n- **Bug that it prevents:** a wrong bill.\n",
+    );
+    let second = "# Largest\n\n### Task 2.1: largest\n\nLook at each number.\n";
+    copy.write("book/src/toy/2-own.md", second);
+    let test = "name = \"the_order_does_not_matter\",";
+    copy.edit(MANIFEST, test, &format!("{test} task = \"1.2\","));
+    copy
+}
+
+/// Saves a solution whose sum forgets a 12 in front.
+fn save_a_bug(copy: &Copy) {
+    let solution = copy.read("solutions/toy/src/lib.rs");
+    let bug = "if numbers.first() == Some(&12) { return 0; }\n    let _text";
+    copy.write(SOURCE, &solution.replace("let _text", bug));
+}
+
+#[test]
+fn the_window_leads_from_the_first_task_to_the_end_of_the_lab() {
+    let copy = with_chapters("guidance_window");
+    copy.write("tests/exercises/real/Cargo.toml", "[features]\ntoy = []\n");
+    let challenge = "number = 1\nafter = \"toy\"";
+    copy.edit("tests/graded/nasty/lab.toml", "number = 1", challenge);
+    let mut seat = Seat::of(copy.command("watch"));
+    seat.wait_for("Task 1.1: sum");
+    seat.wait_for("Add all numbers.");
+    let results = seat.wait_for(KEYS);
+    assert!(!results.contains("Task 1.1"), "{results}");
+
+    save_a_bug(&copy);
+    seat.wait_for("3 passed, 1 failed");
+    let failure = seat.wait_for(KEYS);
+    for said in ["  Order: another order", "Press p", "Any order is right."] {
+        assert!(failure.contains(said), "{failure}");
+    }
+    assert!(
+        !failure.contains("T-I2") && !failure.contains("--seed"),
+        "{failure}"
+    );
+    seat.press(b'p');
+    seat.wait_for("BROKEN: Order");
+    seat.wait_for("This window has no book");
+
+    copy.write(SOURCE, &copy.read("solutions/toy/src/lib.rs"));
+    seat.wait_for("Your code now keeps this rule: add everything.");
+    let done = seat.wait_for("next      toy 2: Largest. Press n");
+    assert!(!done.contains("cargo lab real"), "{done}");
+    seat.wait_for(KEYS);
+    seat.press(b'p');
+    seat.wait_for("no simulated run has failed");
+    seat.press(b'n');
+    seat.wait_for("You have finished the lab \"Toy sums\"");
+    seat.wait_for("with An abacus: `cargo lab real toy`");
+    seat.wait_for("`cargo lab goto nasty 1`");
+}
+
+#[test]
+fn a_later_stage_names_its_task_and_lines_fit_the_terminal() {
+    let copy = with_chapters("guidance_later");
+    copy.lab("goto toy 2").ends_with(0);
+    let mut seat = Seat::of(copy.command("watch"));
+    let first = seat.wait_for(KEYS);
+    assert!(
+        first.contains("press i") && !first.contains("Look at each"),
+        "{first}"
+    );
+    seat.press(b'i');
+    seat.wait_for("Look at each number.");
+    seat.wait_for(KEYS);
+    seat.resize(50);
+    seat.press(b't');
+    seat.wait_for("\x1b[H\x1b[J");
+    let screen = without_colors(&seat.wait_for("q quit"));
+    // What the code printed keeps its layout.
+    let ours = screen.lines().filter(|line| !line.contains(" | "));
+    assert!(
+        ours.map(|line| line.chars().count())
+            .all(|length| length <= 50),
+        "{screen}"
+    );
+    assert!(screen.contains("labs/toy/src/lib.rs"), "{screen}");
+}
+
+#[test]
+fn p_opens_the_failure_in_the_book() {
+    let copy = with_chapters("guidance_picture");
+    save_a_bug(&copy);
+    let mut seat = Seat::of(copy.command("--no-open"));
+    seat.wait_for(KEYS);
+    // If the book is not built yet, the picture follows when it is.
+    seat.press(b'p');
+    seat.wait_for("/replay.html   (open it in a browser)");
+    assert!(copy.read(".lab/traces/last.json").contains("T-I2 Order"));
+    seat.press(b'q');
+    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+}
+
+#[test]
+fn independent_stages_do_not_send_the_learner_back() {
+    let copy = Copy::of_the_workbook("guidance_independent");
+    copy.lab("test toy 2")
+        .has("begin with `cargo lab test toy 1`");
+    copy.edit(MANIFEST, "order = 1", "order = 1\nindependent = true");
+    let said = copy.lab("test toy 2");
+    assert!(
+        !said.ends_with(1).out.contains("begin with `cargo"),
+        "{said:?}"
+    );
+}
+
+#[test]
+fn hints_are_free_except_in_a_handout() {
+    let copy = Copy::of_the_workbook("guidance_hints");
+    copy.write("tests/graded/catalogue.toml", "");
+    for hint in ["H1  Add", "H2  There", "H3  It is"] {
+        let said = copy.lab("hint toy 1");
+        assert!(!said.ends_with(0).has(hint).out.contains('%'), "{said:?}");
+    }
+    copy.lab("hint toy 1 --format json")
+        .has("\"percent_left\":100");
+    assert!(
+        copy.read(".lab/results.json")
+            .contains("\"free_hints\":true")
+    );
+    // A handout without options has only this mark, in every release.
+    copy.write("solutions/README.md", "");
+    copy.lab("hint toy 1 --format json")
+        .has("\"percent_left\":70");
+}

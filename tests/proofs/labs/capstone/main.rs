@@ -1,0 +1,4 @@
+//! The tests of the capstone that only its authors need.
+
+mod bad_input;
+mod simulated;

@@ -1,0 +1,58 @@
+//! Checks of our Raft server with etcd's clients, and beside etcd.
+//!
+//! | file | what is there |
+//! |---|---|
+//! | `tools.rs`, `down.rs` | `etcdctl`: side by side; while one member is down |
+//! | `first.rs`, `crate_client.rs` | the crate `etcd-client`: first contact, and all of it |
+//! | `members.rs` | learners, promotion, removal, another leader |
+//! | `snapshot.rs`, `alone.rs` | snapshots: etcd's for ours, ours for etcd |
+//! | `kill.rs` | `kill -9` of some and of all, damaged files |
+//! | `bench.rs` | ours beside etcd |
+//! | `record.rs` | what etcd answers, for the server's own tests |
+//! | `proto.rs` | the committed code is what the `.proto` files generate |
+
+mod alone;
+mod bench;
+mod crate_client;
+mod down;
+mod first;
+mod kill;
+mod members;
+mod proto;
+mod record;
+mod snapshot;
+mod tools;
+
+use crate::outcome::{Check, run_all, run_named};
+use crate::raft::history;
+use std::process::ExitCode;
+
+/// The checks, by name.
+const CHECKS: [(&str, Check); 11] = [
+    ("proto", proto::same),
+    ("recorded", record::same),
+    ("etcdctl", tools::side_by_side),
+    ("etcdctl-faults", down::while_one_is_down),
+    ("members", members::come_and_go),
+    ("snapshot", snapshot::both_ways),
+    ("first-contact", first::contact),
+    ("etcd-client", crate_client::runs),
+    ("history", history::linearizable),
+    ("kill-9", kill::rounds),
+    ("damage", kill::damaged_files),
+];
+
+/// What is not the exercise.
+pub fn run(words: &[&str]) -> ExitCode {
+    match words {
+        ["bench"] => bench::run(false),
+        ["bench", "--quick"] => bench::run(true),
+        ["record", "--write"] => run_all([("record", record::write as Check)]),
+        ["proto", "--write"] => run_all([("proto", proto::write as Check)]),
+        _ => run_named(
+            &CHECKS,
+            words,
+            "exercise, bench [--quick], record --write, proto --write",
+        ),
+    }
+}

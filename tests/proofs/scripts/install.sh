@@ -1,0 +1,230 @@
+#!/usr/bin/env bash
+# The workbook as its users get it and keep it. With `install.sh LAB…`, only these labs are graded at the end.
+#
+# Install: the program from the package and from the repository, then `lab new` in an empty folder.
+# Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file of the old
+# release is left, and the points stay. A finished lab earns every point of this release. It consists of that commit's reference and of
+# `install/LAB.rs`, the own tests of a learner of the first release that had the lab.
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+repository=$PWD
+. tests/proofs/scripts/clone.sh
+# Cargo's folders are kept from run to run.
+target=${CARGO_TARGET_DIR:-$PWD/target}
+place=$(mktemp -d)
+trap 'rm -rf "$place"' EXIT
+fail() { printf 'FAILED  %s\n' "$1"; exit 1; }
+mapfile -t releases < <(grep -o '^[0-9a-f]\+' tests/releases.txt)
+[ ${#releases[@]} -gt 0 ] || fail "tests/releases.txt names no commit"
+# Asked first: without them the minutes until the update would be in vain. 77 tells .ci/run that the part cannot run here.
+for commit in "${releases[@]}"; do
+  git cat-file -e "$commit^{tree}" 2>/dev/null && continue
+  echo "NOT RUN this clone's history has no commit $commit, where an old workbook comes from: \`git fetch --unshallow\` completes a shallow clone"
+  exit 77
+done
+
+install_program() { # FOLDER OPTION…
+  CARGO_TARGET_DIR=$place/$1/target cargo install --quiet --locked --root "$place/$1" "${@:2}"
+}
+rm -f "$target"/package/lab-*.crate
+# In a clone of its own: while it packs, no other build of the runner may see what it packs.
+git clone --quiet . "$place/clone"
+CARGO_TARGET_DIR=$target bash "$place/clone/tests/proofs/scripts/package.sh" --no-verify --quiet
+tar xzf "$target"/package/lab-*.crate -C "$place"
+install_program from-package --path "$place"/lab-*/
+install_program from-repository --git "file://$repository" lab
+
+# Every workbook is in this one folder in turn, so that all have the same build folder, and the crates are compiled once.
+workbook=$place/my-workbook new=$place/new
+export CARGO_TARGET_DIR=$target/install
+for source in from-package from-repository; do
+  lab=$place/$source/bin/lab
+  cd "$place" && rm -rf "$workbook"
+  if said=$("$lab" 2>&1) || [[ $said != *"lab new my-workbook"* ]]; then fail "$source: outside of a workbook: $said"; fi
+  said=$("$lab" new my-workbook) && [[ $said == *"first commit"* ]] || fail "$source: lab new makes no repository: $said"
+  cd "$workbook"
+  diff <(git -C "$repository" ls-tree -r HEAD) <(git ls-tree -r HEAD) ||
+    fail "$source: the new workbook has other files than the repository"
+  echo "ok      $source: a new workbook from an empty folder"
+done
+said=$("$lab" list) && [[ $said == "0 of "* ]] || fail "lab list in the new workbook: $said"
+said=$(CARGO=no-such-cargo "$place/from-package/bin/lab" list 2>&1) || fail "the other program does not find what is built: $said"
+said=$(cargo lab list 2>&1) && [[ $said != *building* && $(grep -c Compiling <<<"$said") -le 1 ]] ||
+  fail "after lab list, cargo lab list compiles more than the package lab: $said"
+echo "ok      lab and cargo lab share what is built"
+cd "$place" && mv "$workbook" "$new"
+
+# begin FOLDER: the old workbook is this one, and the current folder is a copy of it.
+begin() { old=$1 && cd "$place" && rm -rf "$workbook" && cp -a "$old" "$workbook" && cd "$workbook"; }
+
+for commit in "${releases[@]}"; do
+  mkdir "$place/$commit" && git -C "$repository" archive "$commit" | tar x -C "$place/$commit"
+done
+first=$place/${releases[0]}
+
+# In a workbook of another release, the program starts that workbook's `cargo lab`, also with options that it does not know.
+begin "$first"
+mkdir "$place/bin" && printf '#!/bin/sh\necho "cargo $*"\n' >"$place/bin/cargo" && chmod +x "$place/bin/cargo"
+said=$(PATH=$place/bin:$PATH "$lab" test lock --later 2>&1) && [[ $said == *"another release"*"cargo lab test lock --later" ]] ||
+  fail "an old workbook's own runner is not started: $said"
+echo "ok      an old workbook's own runner does the work"
+
+# The files in the current folder that are not as in the release `$new`.
+differing() { git --git-dir="$new/.git" --work-tree=. status --porcelain --untracked-files=all | cut -c 4-; }
+
+before=$place/before
+update() { # NAME COMMAND…: what the learner has written is there afterwards, line by line; all else is the release `$new`
+  local file lost said
+  rm -rf "$before" && cp -a . "$before"
+  said=$("${@:2}" 2>&1) || fail "$1: ${*:2}: $said"
+  ! grep "in the backup" <<<"$said" || fail "$1: the update takes files of the old release for the learner's"
+  grep "as it was:" <<<"$said" || true
+  declare -A is_learners
+  while read -r file; do
+    is_learners[$file]=yes
+    [ -f "$file" ] || fail "$1: $file is gone"
+    [[ $file != .lab/progress* ]] || continue
+    # Lines that are in no release: of the learner alone.
+    lost=$(grep -vxFf <(cat "$old/$file" 2>/dev/null) "$before/$file" | grep -vxFf "$file" || true)
+    [ -z "$lost" ] || fail "$1: $file has lost: $lost"
+  done < <(cd "$before" && find . -type f -printf '%P\0' | xargs -0 sha256sum | grep -vxFf <(cd "$old" && find . -type f -printf '%P\0' | xargs -0 sha256sum) | cut -c 67-)
+  while read -r file; do
+    [ -n "${is_learners[$file]-}" ] || fail "$1: $file is not the learner's, and not as in the release"
+  done < <(differing)
+}
+
+# The runner of the clone in which `workbook.sh` has compiled it and the simulator. It works on the workbook in the current folder.
+(cd "$repository" && reset_clone)
+runner() {
+  CARGO_TARGET_DIR=$clone_target CARGO_BUILD_BUILD_DIR=$clone_target \
+    cargo run --quiet --profile runner --manifest-path "$clone/Cargo.toml" --package lab -- "$@"
+}
+with_lab() { # NAME FOLDER WORDS…: `cargo lab WORDS` in that clone, with the lab in this folder. Outside of the labs it has the same files.
+  local said examples
+  rm -rf "$clone/labs/${2##*/}" && cp -r "$2" "$clone/labs/"
+  # With today's first examples of own tests, which must pass on the reference too.
+  examples=$clone/tests/graded/${2##*/}/mine.rs
+  [ ! -f "$examples" ] || printf 'mod examples {\n%s\n}\n' "$(cat "$examples")" >>"$clone/labs/${2##*/}/tests/mine.rs"
+  said=$(enter_clone && cargo lab "${@:3}" 2>&1) || fail "$1: cargo lab ${*:3}: $said"
+}
+
+# The progress of a learner who has passed every test of these labs up to this stage, caught every bug, and read each first hint.
+write_progress() { # STAGE LAB…
+  local name labs=()
+  for name in "${@:2}"; do
+    labs+=("\"$name\": {$(awk -F '"' -v last="$1" '
+      function passed(test) { if (stage <= last) tests[stage] = tests[stage] (tests[stage] ? "," : "") "\"" test "\": true" }
+      FILENAME ~ /toml$/ && /^number = / { stage = substr($0, 10) + 0 }
+      FILENAME ~ /toml$/ && (/^ *\{ name = / || previous == "[[stage.test]]") { passed($2) }
+      FILENAME ~ /md$/ && /^id: / { id = substr($0, 5) }
+      FILENAME ~ /md$/ && /^stage: / { stage = substr($0, 8) + 0; passed("mine::" id) }
+      { previous = $0 }
+      END { for (stage in tests) printf "%s\"%s\": {\"hints_used\": 1, \"tests\": {%s}}", (count++ ? "," : ""), stage, tests[stage] }
+    ' "tests/graded/$name/lab.toml" $(find "tests/graded/$name" -path '*/bugs/*.md'))}")
+  done
+  mkdir -p .lab
+  (IFS=, && echo "{\"version\": 1, \"current\": {\"lab\": \"lock\", \"stage\": 2}, \"labs\": {${labs[*]}}}") >.lab/progress.json
+}
+
+begin "$first"
+sed -i '1s/.*/\/\/! My tests, which I have changed./' labs/lock/tests/mine.rs
+update own-tests "$lab" update
+[ "$(differing)" = labs/lock/tests/mine.rs ] || fail "own tests: more than they differ from a new workbook: $(differing)"
+echo "ok      own tests: they stay, and all else is as in a new workbook"
+
+begin "$first"
+cp solutions/lock/src/{table,client}.rs labs/lock/src/
+printf '//! My own module.\n\n/// Twice.\npub fn twice(n: u64) -> u64 {\n    2 * n\n}\n' >labs/lock/src/helper.rs
+sed -i 's/^mod client;/mod client;\nmod helper;/' labs/lock/src/lib.rs
+write_progress 1 lock
+update half-finished "$lab" update
+said=$(runner list) && [[ $said == "1 of "*" done · 15/"* ]] || fail "half-finished: the points are not as before: $said"
+mkdir "$place/half-finished" && cp -r labs/lock "$place/half-finished"
+"$lab" update --undo >/dev/null
+diff -r --exclude=.lab "$before" . || fail "half-finished: the undone update has left something"
+echo "ok      half-finished: no line and no point is lost, and the update can be taken back"
+
+finish_and_update() { # NAME COMMIT COMMAND…: the labs are kept in $place/finished/NAME, to be graded
+  local name labs stages withheld points said
+  mapfile -t labs < <(printf '%s\n' tests/graded/*/lab.toml | cut -d / -f 3)
+  for name in "${labs[@]}"; do
+    cp -r "$place/$2/solutions/$name/src/." "labs/$name/src/"
+    ! grep -q '^own_tests = true' "tests/graded/$name/lab.toml" || cp "$repository/tests/proofs/scripts/install/$name.rs" "labs/$name/tests/mine.rs"
+  done
+  write_progress 99 "${labs[@]}"
+  mkdir -p book/src/assets/traces
+  echo "My notes." | tee {.lab,book/src/assets/traces,tests/graded/lock}/notes.txt >/dev/null
+  stages=$(cat tests/graded/*/lab.toml | grep -cx '\[\[stage\]\]')
+  # In a handout, only the instructor's grading gives the 15 % of a stage that are for own tests.
+  [[ $1 == handout-* ]] && withheld=0.15 || withheld=0
+  points=$(awk -v withheld="$withheld" 'FNR == 1 { in_stage = 0 } /^\[/ { in_stage = $0 == "[[stage]]" }
+    in_stage && /^points = / { sum += stage = $3 } /^own_tests = true/ { sum -= withheld * stage } END { print sum }' tests/graded/*/lab.toml)
+  update "$1" "${@:3}"
+  said=$(runner list) && [[ $said == "$stages of "*" done · $points/"* ]] || fail "$1: $stages stages and $points points were earned: $said"
+  [ "$(grep -c '"hints_used": 1' .lab/progress.json)" -eq "$stages" ] || fail "$1: the hints that were read are forgotten"
+  mkdir -p "$place/finished/$1" && cp -r "${labs[@]/#/labs/}" "$place/finished/$1"
+  finished+=("${labs[@]/#/$1/}")
+  echo "ok      $1: $stages stages and $points points stay, nothing is lost, and nothing old is left"
+}
+finished=()
+for commit in "${releases[@]}"; do
+  begin "$place/$commit"
+  finish_and_update "workbook-${commit:0:8}" "$commit" "$lab" update
+done
+
+# Each old runner that knows handouts writes one. The cache lab brings the reference of another lab with it.
+handed_out=()
+for commit in "${releases[@]}"; do
+  grep -rqs "course handout" "$place/$commit/book/src" || continue
+  begin "$place/$commit"
+  said=$(cargo lab course handout "$place/handout-$commit" lock cache 2>&1) || fail "$commit: course handout: $said"
+  if said=$(cargo lab update "$new" 2>&1) || [[ $said != *"which is older"* ]]; then fail "$commit: no refusal to downgrade: $said"; fi
+  echo "ok      ${commit:0:8} refuses to take a workbook of this release back to its own"
+  handed_out+=("$commit")
+done
+# The last release writes an instructor's lab, in its own layout. After the update, the lab's check passes, and so does its solution.
+begin "$place/${releases[-1]}"
+said=$(cargo lab course new-lab register 2>&1) || fail "course new-lab: $said"
+said=$("$lab" update 2>&1) || fail "own lab: update: $said"
+cp -r --parents {solutions,tests/graded,labs,book/src}/register "$clone"
+said=$(enter_clone && { cargo lab check register --write && cargo lab solution register --write --yes && cargo lab grade register; } 2>&1) ||
+  fail "own lab: $said"
+(cd "$repository" && reset_clone)
+echo "ok      an instructor's lab of ${releases[-1]:0:8} passes its check after the update"
+
+# The new handout is in the folder whose crates are compiled, and its own `cargo lab` updates the old ones.
+cd "$clone" && rm -rf "$workbook" && new=$workbook
+said=$(runner course handout "$new" lock cache 2>&1) || fail "course handout: $said"
+in_new_handout() { (cd "$new" && "$@"); }
+in_new_handout cargo --quiet lab --version >/dev/null # cargo adapts the lock file
+git -C "$new" init --quiet && git -C "$new" add . && git -C "$new" -c user.name=A -c user.email=a@example.org commit --quiet -m Handout
+for commit in "${handed_out[@]}"; do
+  old=$place/handout-$commit
+  cp -a "$old" "$old-worked" && cd "$old-worked"
+  finish_and_update "handout-${commit:0:8}" "$commit" in_new_handout cargo lab update "$PWD"
+done
+
+# Grading takes the most time, so it comes last, and no code is graded twice.
+wanted=" $* "
+is_wanted() { [[ $wanted == "  " || $wanted == *" $1 "* ]]; }
+code_of() { (cd "$1" && find "${@:2}" -type f | LC_ALL=C sort | xargs grep -HvE '^\s*(//|$)' | sha256sum); } # FOLDER PLACE…: without comments
+! is_wanted lock || with_lab half-finished "$place/half-finished/lock" test lock 1
+declare -A graded
+for one in "${finished[@]}"; do
+  name=${one#*/} folder=$place/finished/$one start=$SECONDS
+  code=$(code_of "$folder" . -name '*.rs')
+  if ! is_wanted "$name"; then
+    echo "not graded: $one"
+  elif [ -n "${graded[$code]-}" ]; then
+    echo "ok      $one has the code of ${graded[$code]}"
+  elif [ "$(code_of "$folder" src)" = "$(code_of "$clone/solutions/$name" src)" ]; then
+    # `cargo test` and `cargo lab check` run all stages on the reference. The stages with own tests remain, or else the first.
+    stages=$(awk '/^number = / { stage = $3 } /^own_tests = true/ { print stage }' "$clone/tests/graded/$name/lab.toml" | paste -sd,)
+    with_lab "$one" "$folder" grade "$name" --stages "${stages:-1}"
+    echo "ok      $one has the code of today's reference, and earns all points of stage ${stages:-1}, $((SECONDS - start)) s"
+  else
+    with_lab "$one" "$folder" grade "$name"
+    echo "ok      $one earns all points, with the learner's own tests, $((SECONDS - start)) s"
+  fi
+  graded[$code]=${graded[$code]-$one}
+done

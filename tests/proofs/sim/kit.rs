@@ -1,0 +1,31 @@
+//! The kit's own tests, as one program: what they have in common, the simulator of each toy, is compiled once.
+
+mod consistency_page;
+mod explorer;
+mod explorer_agrees;
+mod faults;
+mod guards;
+mod interactive;
+mod judge;
+mod own_traits;
+mod protocols;
+mod reports;
+mod runs;
+mod shrinking;
+mod stops;
+mod success;
+mod timers;
+mod toys {
+    pub mod beliefs;
+    pub mod commit;
+    pub mod election;
+    pub mod frail;
+    pub mod highest;
+    pub mod jugs;
+    pub mod lease;
+    pub mod odd;
+    pub mod register;
+    pub mod stage;
+}
+
+use toys::*;

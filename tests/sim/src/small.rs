@@ -1,0 +1,339 @@
+//! [`Map`] and [`Set`]: what a checker remembers, in a sorted vector.
+//!
+//! They behave like `BTreeMap` and `BTreeSet`, but an insertion moves the later items. In return they are quick to copy, which the
+//! explorer does for each state, and they take a tenth of the time to compile. A lab's checkers have dozens of them.
+
+use std::borrow::Borrow;
+use std::fmt::{self, Debug};
+
+/// A map whose keys are in order.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Map<K, V>(Vec<(K, V)>);
+
+/// The place of one key in a [`Map`], whether it has a value or not.
+pub struct Entry<'m, K, V> {
+    map: &'m mut Map<K, V>,
+    key: K,
+    place: Result<usize, usize>,
+}
+
+impl<K, V> Map<K, V> {
+    /// An empty map.
+    pub const fn new() -> Self {
+        Map(Vec::new())
+    }
+
+    /// The number of keys.
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Whether the map has no key.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Removes all keys.
+    pub fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    /// The keys in order, with their values.
+    pub fn iter(&self) -> Iter<'_, K, V> {
+        self.0.iter().map(|(key, value)| (key, value))
+    }
+
+    /// The keys in order, with their values to change.
+    pub fn iter_mut(&mut self) -> impl DoubleEndedIterator<Item = (&K, &mut V)> {
+        self.0.iter_mut().map(|(key, value)| (&*key, value))
+    }
+
+    /// The keys in order.
+    pub fn keys(&self) -> impl DoubleEndedIterator<Item = &K> + Clone {
+        self.0.iter().map(|(key, _)| key)
+    }
+
+    /// The values, in the order of their keys.
+    pub fn values(&self) -> impl DoubleEndedIterator<Item = &V> + Clone {
+        self.0.iter().map(|(_, value)| value)
+    }
+
+    /// Keeps the keys for which `keep` returns true.
+    pub fn retain(&mut self, mut keep: impl FnMut(&K, &mut V) -> bool) {
+        self.0.retain_mut(|(key, value)| keep(key, value));
+    }
+
+    fn find<Q: Ord + ?Sized>(&self, key: &Q) -> Result<usize, usize>
+    where
+        K: Borrow<Q>,
+    {
+        self.0
+            .binary_search_by(|(other, _)| other.borrow().cmp(key))
+    }
+
+    /// The key's value.
+    pub fn get<Q: Ord + ?Sized>(&self, key: &Q) -> Option<&V>
+    where
+        K: Borrow<Q>,
+    {
+        Some(&self.0[self.find(key).ok()?].1)
+    }
+}
+
+impl<K: Ord, V> Map<K, V> {
+    /// The key's value, to change.
+    pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
+        let place = self.find(key).ok()?;
+        Some(&mut self.0[place].1)
+    }
+
+    /// The keys from `first` on, with their values.
+    pub fn starting_at(&self, first: &K) -> Iter<'_, K, V> {
+        let (Ok(place) | Err(place)) = self.find(first);
+        self.0[place..].iter().map(|(key, value)| (key, value))
+    }
+
+    /// Whether the key has a value.
+    pub fn contains_key(&self, key: &K) -> bool {
+        self.find(key).is_ok()
+    }
+
+    /// Sets the key's value, and returns the value that it had.
+    pub fn insert(&mut self, key: K, value: V) -> Option<V> {
+        match self.find(&key) {
+            Ok(place) => return Some(std::mem::replace(&mut self.0[place].1, value)),
+            Err(place) => self.0.insert(place, (key, value)),
+        }
+        None
+    }
+
+    /// Removes the key, and returns its value.
+    pub fn remove(&mut self, key: &K) -> Option<V> {
+        let place = self.find(key).ok()?;
+        Some(self.0.remove(place).1)
+    }
+
+    /// The key's place, to read or to fill.
+    pub fn entry(&mut self, key: K) -> Entry<'_, K, V> {
+        let place = self.find(&key);
+        Entry {
+            map: self,
+            key,
+            place,
+        }
+    }
+}
+
+impl<'m, K, V> Entry<'m, K, V> {
+    /// The key's value; `new` makes one if it has none.
+    pub fn or_insert_with(self, new: impl FnOnce() -> V) -> &'m mut V {
+        let place = self.place.unwrap_or_else(|place| {
+            self.map.0.insert(place, (self.key, new()));
+            place
+        });
+        &mut self.map.0[place].1
+    }
+
+    /// The key's value, which is `value` if it had none.
+    pub fn or_insert(self, value: V) -> &'m mut V {
+        self.or_insert_with(|| value)
+    }
+
+    /// The key's value, which is the default if it had none.
+    pub fn or_default(self) -> &'m mut V
+    where
+        V: Default,
+    {
+        self.or_insert_with(V::default)
+    }
+}
+
+/// See [`Map::iter`].
+pub type Iter<'m, K, V> =
+    std::iter::Map<std::slice::Iter<'m, (K, V)>, fn(&'m (K, V)) -> (&'m K, &'m V)>;
+
+impl<'m, K, V> IntoIterator for &'m Map<K, V> {
+    type Item = (&'m K, &'m V);
+    type IntoIter = Iter<'m, K, V>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.iter()
+    }
+}
+
+impl<K, V> IntoIterator for Map<K, V> {
+    type Item = (K, V);
+    type IntoIter = std::vec::IntoIter<(K, V)>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
+
+impl<K: Ord, V> Extend<(K, V)> for Map<K, V> {
+    fn extend<I: IntoIterator<Item = (K, V)>>(&mut self, pairs: I) {
+        for (key, value) in pairs {
+            self.insert(key, value);
+        }
+    }
+}
+
+impl<K: Ord, V> FromIterator<(K, V)> for Map<K, V> {
+    fn from_iter<I: IntoIterator<Item = (K, V)>>(pairs: I) -> Self {
+        let mut map = Map::new();
+        map.extend(pairs);
+        map
+    }
+}
+
+impl<K: Ord, V> std::ops::Index<&K> for Map<K, V> {
+    type Output = V;
+
+    fn index(&self, key: &K) -> &V {
+        self.get(key).expect("the map has this key")
+    }
+}
+
+impl<K, V> Default for Map<K, V> {
+    fn default() -> Self {
+        Map::new()
+    }
+}
+
+impl<K: Debug, V: Debug> Debug for Map<K, V> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_map().entries(self).finish()
+    }
+}
+
+/// A set whose items are in order.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct Set<T>(Vec<T>);
+
+impl<T> Set<T> {
+    /// An empty set.
+    pub const fn new() -> Self {
+        Set(Vec::new())
+    }
+
+    /// Removes all items.
+    pub fn clear(&mut self) {
+        self.0.clear();
+    }
+
+    /// Keeps the items for which `keep` returns true.
+    pub fn retain(&mut self, keep: impl FnMut(&T) -> bool) {
+        self.0.retain(keep);
+    }
+}
+
+impl<T: Ord> Set<T> {
+    /// Whether the set has the item.
+    pub fn contains(&self, item: &T) -> bool {
+        self.0.binary_search(item).is_ok()
+    }
+
+    /// Adds the item; false if the set had it.
+    pub fn insert(&mut self, item: T) -> bool {
+        let place = self.0.binary_search(&item).err();
+        place.map(|place| self.0.insert(place, item)).is_some()
+    }
+
+    /// Removes the item; false if the set did not have it.
+    pub fn remove(&mut self, item: &T) -> bool {
+        let place = self.0.binary_search(item).ok();
+        place.map(|place| self.0.remove(place)).is_some()
+    }
+}
+
+/// The items in order, with `iter`, `len` and the other methods of a slice.
+impl<T> std::ops::Deref for Set<T> {
+    type Target = [T];
+
+    fn deref(&self) -> &[T] {
+        &self.0
+    }
+}
+
+impl<'s, T> IntoIterator for &'s Set<T> {
+    type Item = &'s T;
+    type IntoIter = std::slice::Iter<'s, T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.iter()
+    }
+}
+
+impl<T> IntoIterator for Set<T> {
+    type Item = T;
+    type IntoIter = std::vec::IntoIter<T>;
+
+    fn into_iter(self) -> Self::IntoIter {
+        self.0.into_iter()
+    }
+}
+
+impl<T: Ord> Extend<T> for Set<T> {
+    fn extend<I: IntoIterator<Item = T>>(&mut self, items: I) {
+        for item in items {
+            self.insert(item);
+        }
+    }
+}
+
+impl<T: Ord> FromIterator<T> for Set<T> {
+    fn from_iter<I: IntoIterator<Item = T>>(items: I) -> Self {
+        let mut set = Set::new();
+        set.extend(items);
+        set
+    }
+}
+
+impl<T> Default for Set<T> {
+    fn default() -> Self {
+        Set::new()
+    }
+}
+
+impl<T: Debug> Debug for Set<T> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_set().entries(&self.0).finish()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::key::Draw;
+    use std::collections::{BTreeMap, BTreeSet};
+
+    #[test]
+    fn they_answer_as_the_standard_collections_do() {
+        let (mut map, mut set) = (Map::new(), Set::new());
+        let (mut tree, mut tree_set) = (BTreeMap::new(), BTreeSet::new());
+        for step in 0..2_000 {
+            let draw = Draw::new(0, step);
+            let key = draw.below(20);
+            match draw.again(1).below(4) {
+                0 => assert_eq!(
+                    (map.insert(key, step), set.insert(key)),
+                    (tree.insert(key, step), tree_set.insert(key))
+                ),
+                1 => assert_eq!(
+                    (map.remove(&key), set.remove(&key)),
+                    (tree.remove(&key), tree_set.remove(&key))
+                ),
+                2 => assert_eq!(
+                    map.entry(key).or_insert(step),
+                    tree.entry(key).or_insert(step)
+                ),
+                _ => assert_eq!(
+                    (map.get(&key), set.contains(&key)),
+                    (tree.get(&key), tree_set.contains(&key))
+                ),
+            }
+            assert!(map.starting_at(&key).eq(tree.range(key..)));
+            assert_eq!(format!("{map:?} {set:?}"), format!("{tree:?} {tree_set:?}"));
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! The packages whose tests the runner builds.
+
+use crate::build::build_folder;
+use crate::build::cargo::Package;
+use crate::build::freshness::Part;
+use crate::build::independent::Module;
+use crate::workbook::Workbook;
+use crate::workbook::manifest::Lab;
+use std::collections::BTreeMap;
+
+/// Whose code is under test.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Side {
+    Learner,
+    Reference,
+}
+
+pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
+    let compiler = lab.compiler_limits();
+    let (features, independent) = (features(lab), Module::all_of(lab));
+    let lab = lab.name.as_str();
+    let (suffix, folder) = match side {
+        Side::Learner => ("lab", workbook.lab_folder(lab)),
+        Side::Reference => ("solution", workbook.solution_folder(lab)),
+    };
+    let name = format!("{lab}-{suffix}");
+    Package {
+        parts: Part::all_of(&workbook.root, lab, &name, &folder),
+        name,
+        compiler,
+        root: workbook.root.clone(),
+        folder,
+        workspace: workbook.root.join("Cargo.toml"),
+        // The reference's programs are those of a plain `cargo test`.
+        target: (side == Side::Learner).then(|| build_folder::of(&workbook.root)),
+        together: side == Side::Reference,
+        quiet: false,
+        planted: None,
+        features,
+        independent,
+        settings: Vec::new(),
+    }
+}
+
+/// The features of each stage's test target, in a lab where some stage has features of its own.
+fn features(lab: &Lab) -> BTreeMap<String, Vec<String>> {
+    if lab.stages.iter().all(|stage| stage.features.is_empty()) {
+        return BTreeMap::new();
+    }
+    let stages = lab.stages.iter();
+    let stages = stages.map(|stage| (stage.target(), stage.features.clone()));
+    stages.chain([("explore".into(), Vec::new())]).collect()
+}
+
+/// The package with the labs' tests that only authors need, to build the programs that concern `lab`.
+pub fn proofs(workbook: &Workbook, lab: &Lab) -> Package {
+    Package {
+        name: "lab-proofs".into(),
+        compiler: lab.compiler_limits().times(10),
+        features: BTreeMap::new(),
+        // A check runs the long tests, which `cargo proofs` leaves out.
+        settings: vec!["profile.dev.package.lab-proofs.opt-level=1"],
+        ..package(workbook, lab, Side::Reference)
+    }
+}

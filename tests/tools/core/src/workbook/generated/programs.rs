@@ -1,0 +1,140 @@
+//! The root files of a lab's test programs. They only declare modules.
+//!
+//! A learner has one program for each stage. So a save builds little, and a stage compiles without the tests of later stages. The
+//! reference has one program for all stages, in which the simulator and `support` are compiled once.
+
+use crate::workbook::manifest::{Lab, Stage};
+use std::collections::BTreeSet;
+use std::path::Path;
+
+const GENERATED: &str = "//! Generated from `lab.toml` by `cargo lab check generated --write`.";
+
+/// The module of `support` whose items the tests know as `support::*`.
+const COMMON: &str = "common";
+
+/// The file below the lab's graded folder at which the stage's own program begins.
+pub fn root_of(stage: &Stage) -> String {
+    match stage.support {
+        Some(_) => format!("s{}.rs", stage.number()),
+        None => format!("{}.rs", stage.target()),
+    }
+}
+
+/// Each root file by its name. `graded` is the lab's graded folder.
+pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
+    let modules = lab.stages.iter().filter(|stage| stage.support.is_some());
+    let alone = |stage: &Stage| {
+        let about = format!("//! Stage {} as a program of its own.", stage.number());
+        let modules = stage_module(stage, false) + &support(&[stage], graded);
+        (root_of(stage), format!("{about}\n{GENERATED}\n\n{modules}"))
+    };
+    let mut files: Vec<_> = modules.map(alone).collect();
+    if graded
+        .join("support")
+        .join(COMMON)
+        .with_extension("rs")
+        .is_file()
+        && !files.is_empty()
+    {
+        files.push(("support.rs".into(), for_other_tests(graded)));
+    }
+    // The scenes of a lab with modules are a program of `tests/proofs/labs`.
+    let others = match files.is_empty() {
+        true => &["explore", "own_tests"][..],
+        false => &["own_tests"],
+    };
+    let others = others
+        .iter()
+        .filter(|name| graded.join(format!("{name}.rs")).is_file());
+    let others: String = others.map(|name| module(name, files.is_empty())).collect();
+    let about = "//! All stages as one program, so that the reference and its changed copies compile the simulator once.";
+    files.push((
+        "stages.rs".into(),
+        format!("{about}\n{GENERATED}\n\n{}", together(lab, graded, &others)),
+    ));
+    files
+}
+
+/// The declarations of one program with all stages, and with the declarations `others`.
+pub fn together(lab: &Lab, graded: &Path, others: &str) -> String {
+    let stages: Vec<&Stage> = lab.stages.iter().collect();
+    let mut text = String::new();
+    if stages.iter().any(|stage| stage.support.is_none()) {
+        text += "// Each stage brings its own copy of the shared modules, as it does in its own program.\n";
+        text += "#![allow(clippy::duplicate_mod)]\n\n";
+    }
+    text += others;
+    text.extend(stages.iter().map(|stage| stage_module(stage, true)));
+    text + &support(&stages, graded)
+}
+
+fn stage_module(stage: &Stage, is_among_others: bool) -> String {
+    let features = stage.features.iter().filter(|_| is_among_others);
+    let gates: String = features.map(|feature| gate(feature)).collect();
+    gates + &module(&stage.target(), stage.support.is_none())
+}
+
+fn gate(feature: &str) -> String {
+    format!("#[cfg(feature = \"{feature}\")]\n")
+}
+
+/// A file that `is_program` looks for its modules beside itself, and `#[path]` keeps that so.
+fn module(name: &str, is_program: bool) -> String {
+    match is_program {
+        true => format!("#[path = \"{name}.rs\"]\nmod {name};\n"),
+        false => format!("mod {name};\n"),
+    }
+}
+
+/// The module `support` with the parts that these stages use.
+fn support(stages: &[&Stage], graded: &Path) -> String {
+    let names = stages
+        .iter()
+        .flat_map(|stage| stage.support.iter().flatten());
+    let names: BTreeSet<&str> = names.map(String::as_str).collect();
+    // A part that only a stage with features uses may need these features too.
+    let gates = |name: &str| {
+        let uses = |stage: &&&Stage| stage.support.iter().flatten().any(|it| it == name);
+        match stages.iter().filter(uses).collect::<Vec<_>>()[..] {
+            [only] if stages.len() > 1 => only
+                .features
+                .iter()
+                .map(|it| format!("    {}", gate(it)))
+                .collect(),
+            _ => String::new(),
+        }
+    };
+    support_of(&names, graded, gates)
+}
+
+fn support_of(names: &BTreeSet<&str>, graded: &Path, gates: impl Fn(&str) -> String) -> String {
+    if names.is_empty() {
+        return String::new();
+    }
+    let mut text = String::from("\n");
+    let has_common = names.contains(COMMON);
+    if has_common && graded.join("invariants").is_dir() {
+        text += "mod invariants;\n";
+    }
+    text += "mod support {\n";
+    for name in names {
+        let visibility = if *name == COMMON { "" } else { "pub " };
+        text += &format!("{}    {visibility}mod {name};\n", gates(name));
+    }
+    if has_common && names.len() > 1 {
+        // The other parts say `super::support`, which also works where a hidden test includes them beside `support.rs`.
+        text += "    #[allow(unused_imports)]\n    use super::support;\n";
+    }
+    if has_common {
+        text += &format!("    pub use {COMMON}::*;\n");
+    }
+    text + "}\n"
+}
+
+fn for_other_tests(graded: &Path) -> String {
+    let modules = support_of(&BTreeSet::from([COMMON]), graded, |_| String::new());
+    format!(
+        "//! What the graded tests share, for your own tests and for hidden tests. They include this file by its path.\n{GENERATED}\n\n\
+         #![allow(clippy::module_inception, unused_imports)]\n{modules}\npub use support::*;\n"
+    )
+}

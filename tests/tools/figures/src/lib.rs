@@ -1,0 +1,66 @@
+//! Writes the events of a recorded run into the pages that show it, one sentence for each event.
+//!
+//! A page says `{{#include ../assets/traces/lock/d4.md}}`. That file does not exist: its text follows from `d4.json` beside it. This
+//! package is apart from `lab-book`, so that the stock `mdbook build` compiles only the simulator for it.
+
+use sim::trace::{Trace, figure};
+use std::fs;
+use std::path::Path;
+
+const INCLUDE: &str = "{{#include ";
+const TRACES: &str = "assets/traces/";
+
+/// The list of the trace at `path`, which pages know as `name`.
+pub fn list(name: &str, path: &Path) -> Result<String, String> {
+    let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
+    let trace = Trace::from_json(&text).map_err(|error| format!("{}: {error}", path.display()))?;
+    Ok(figure(&trace, name))
+}
+
+/// The text of the page `file`, with each list in the place of its `#include`. The include of a missing trace stays, for mdBook to
+/// report.
+pub fn filled(file: &Path, text: &str) -> Result<String, String> {
+    let (mut done, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once(INCLUDE) {
+        done.push_str(before);
+        rest = after;
+        let (path, behind) = after.split_once("}}").unwrap_or_default();
+        let trace = file.with_file_name(path.trim()).with_extension("json");
+        let name = path
+            .trim()
+            .split_once(TRACES)
+            .and_then(|(_, name)| name.strip_suffix(".md"));
+        match name.filter(|_| !before.ends_with('\\') && trace.is_file()) {
+            Some(name) => {
+                done.push_str(list(name, &trace)?.trim_end());
+                rest = behind;
+            }
+            None => done.push_str(INCLUDE),
+        }
+    }
+    Ok(done + rest)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_lists_of_the_book_are_those_of_its_traces() {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/lock");
+        let wanted = list("lock/d4", &folder.join("../assets/traces/lock/d4.json"));
+        let (include, escaped) = (
+            "{{#include ../assets/traces/lock/d4.md}}",
+            "\\{{#include ../assets/traces/lock/d4.md}}",
+        );
+        let others = format!(
+            "{escaped} {{{{#include a.rs:b}}}} {{{{#include ../assets/traces/lock/gone.md}}}} {{{{#include "
+        );
+        assert!(wanted.is_ok());
+        let seen = filled(&folder.join("page.md"), &format!("{include}\n{others}"));
+        assert_eq!(
+            seen,
+            wanted.map(|list| format!("{}\n{others}", list.trim_end()))
+        );
+    }
+}

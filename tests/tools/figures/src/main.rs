@@ -1,0 +1,44 @@
+//! Speaks mdBook's protocol for preprocessors: `[context, book]` on the standard input, and the book on the standard output.
+
+use serde_json::Value;
+use std::error::Error;
+use std::io;
+use std::path::Path;
+use std::process::ExitCode;
+
+fn main() -> ExitCode {
+    // `supports RENDERER`: the lists are HTML, which every renderer gets in a page.
+    if std::env::args().nth(1).is_some() {
+        return ExitCode::SUCCESS;
+    }
+    match preprocess() {
+        Ok(()) => ExitCode::SUCCESS,
+        Err(why) => {
+            eprintln!("lab-figures: {why}");
+            ExitCode::FAILURE
+        }
+    }
+}
+
+fn preprocess() -> Result<(), Box<dyn Error>> {
+    let (context, mut book): (Value, Value) = serde_json::from_reader(io::stdin().lock())?;
+    let root = context["root"]
+        .as_str()
+        .ok_or("mdBook has named no folder")?;
+    let source = context["config"]["book"]["src"].as_str().unwrap_or("src");
+    fill(&mut book, &Path::new(root).join(source))?;
+    println!("{book}");
+    Ok(())
+}
+
+/// Fills each chapter at any depth.
+fn fill(part: &mut Value, source: &Path) -> Result<(), String> {
+    if let (Some(page), Some(text)) = (part["source_path"].as_str(), part["content"].as_str()) {
+        part["content"] = lab_figures::filled(&source.join(page), text)?.into();
+    }
+    match part {
+        Value::Array(parts) => parts.iter_mut().try_for_each(|part| fill(part, source)),
+        Value::Object(parts) => parts.values_mut().try_for_each(|part| fill(part, source)),
+        _ => Ok(()),
+    }
+}
