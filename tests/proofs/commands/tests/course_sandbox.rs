@@ -8,6 +8,7 @@
 use crate::support::class::Class;
 use std::net::TcpListener;
 use std::path::Path;
+use std::process::Command;
 
 const WHY: &str = "needs bubblewrap: tests/proofs/scripts/course.sh runs it";
 
@@ -43,6 +44,47 @@ fn it_includes_no_part_of_the_reference() {
     );
     class.hand_in("a/src/lib.rs", &code);
     assert_eq!(points(&class), ["0", "27"]);
+    assert_eq!(class.result("out", "a")["status"], "does_not_compile");
+}
+
+#[test]
+#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+fn its_own_tests_include_no_part_of_the_reference() {
+    let class = Class::new("sandbox_include_own");
+    class.hand_in("a/src/lib.rs", &class.reference());
+    let code = "#[test]\nfn tell() {\n    panic!(\"{}\", &include_str!(\"../../../solutions/toy/src/lib.rs\")[..40]);\n}\n";
+    class.hand_in("a/tests/mine.rs", code);
+    assert_eq!(points(&class), ["27", "27"]);
+    let stolen = class.reference().lines().next().unwrap().to_string();
+    let has_leaked = |results| class.result(results, "a").to_string().contains(&stolen);
+    assert_eq!(["out", "out--no-sandbox"].map(has_leaked), [false, true]);
+}
+
+#[test]
+#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+fn it_includes_nothing_that_was_compiled_from_the_reference() {
+    let class = Class::new("sandbox_compiled");
+    // As in the real workbook.
+    let (without, with) = ("incremental = false", "incremental = true");
+    class.copy.edit("Cargo.toml", without, with);
+    class.hand_in("a/src/lib.rs", &class.reference());
+    class.grade("--out first").ends_with(0);
+    let find = |pattern: &str| {
+        let mut find = Command::new("find");
+        find.arg(class.copy.path("target"))
+            .args(["-type", "f", "-path", pattern]);
+        String::from_utf8(find.output().unwrap().stdout).unwrap()
+    };
+    assert_eq!(find("*/clean/*/deps/libtoy-*"), "");
+    let caches = find("*/clean/*/incremental/toy-*/*.bin");
+    let cache = caches.lines().next().expect("the compiler keeps a cache");
+    let code = format!(
+        "{}\npub const STOLEN: &[u8] = include_bytes!({:?});\n",
+        class.reference(),
+        cache.replace("/clean/", "/now/")
+    );
+    class.hand_in("a/src/lib.rs", &code);
+    class.grade("--out out").ends_with(0);
     assert_eq!(class.result("out", "a")["status"], "does_not_compile");
 }
 

@@ -211,7 +211,9 @@ pub fn around_compiler(compiler: Command) -> Result<Command, String> {
     show(&mut command, "--ro-bind", &sandbox.workbook);
     show(&mut command, "--bind", &sandbox.target);
     let package = env::var("CARGO_PKG_NAME").unwrap_or_default();
-    if package.ends_with("-lab") {
+    let name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
+    // A student's own tests are compiled in a copy of the reference's package.
+    if package.ends_with("-lab") || name == "mine" {
         for hidden in sandbox.answers() {
             match hidden.is_dir() {
                 true => command.arg("--tmpfs").arg(hidden),
@@ -219,8 +221,15 @@ pub fn around_compiler(compiler: Command) -> Result<Command, String> {
             };
         }
     }
+    let is_library = compiler.get_args().all(|word| word != "--test");
+    if package.ends_with("-lab") && is_library {
+        // What the compiler has kept of the reference.
+        let caches = compiler
+            .get_args()
+            .filter_map(|word| word.to_str()?.strip_prefix("incremental="));
+        caches.for_each(|folder| _ = command.arg("--tmpfs").arg(folder));
+    }
     // Only the two test programs that contain the hidden tests may read them. The student's code could `include_str!` them.
-    let name = env::var("CARGO_CRATE_NAME").unwrap_or_default();
     let graded = sandbox.workbook.join("tests/graded");
     let unread = |error| {
         format!(
@@ -234,8 +243,9 @@ pub fn around_compiler(compiler: Command) -> Result<Command, String> {
             command.arg("--tmpfs").arg(hidden);
         }
     }
-    command.args(["--remount-ro", "/", "--chdir"]);
-    command.arg(env::current_dir().unwrap_or_else(|_| "/".into()));
+    let folder = env::current_dir().unwrap_or_else(|_| "/".into());
+    command.arg("--dir").arg(&folder);
+    command.args(["--remount-ro", "/", "--chdir"]).arg(folder);
     command.arg("--").arg(sandbox.sysroot.join("bin/rustc"));
     command.args(compiler.get_args());
     tell(&mut command, env::vars_os(), &FOR_THE_COMPILER);

@@ -10,6 +10,7 @@ use lab::archive;
 use lab::error::Error;
 use lab_core::build::build_folder;
 use lab_core::source::learner_sources::Files;
+use lab_core::source::scratch::read_table;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::checksums;
 use lab_core::workbook::durable::{self, Claim};
@@ -120,12 +121,26 @@ impl CleanCopy {
         durable::replace(&self.folder.join("ready"), release.as_bytes())
     }
 
-    /// Removes the reference's test programs, and the incremental caches of the crates that no student changes.
+    /// Removes the compiled reference, which a student's code could include, and the incremental caches of the crates that no student changes.
     fn remove_unneeded_output(&self) -> Result<(), Error> {
         let entries = |folder: &Path| {
             let found = fs::read_dir(folder).into_iter().flatten().flatten();
             found.map(|entry| entry.path()).collect::<Vec<_>>()
         };
+        let manifest = read_table(
+            &self
+                .workbook()
+                .join("tests/graded")
+                .join(&self.lab)
+                .join("Cargo.toml"),
+        )?;
+        let library = manifest
+            .get("lib")
+            .and_then(|lib| lib.get("name")?.as_str());
+        let library = library.map_or_else(
+            || format!("{}_lab", self.lab.replace('-', "_")),
+            str::to_string,
+        );
         for built in entries(&self.target().join("lab")) {
             let built = built.join(build_folder::PROFILE);
             for kept in entries(&built.join("incremental")) {
@@ -137,10 +152,12 @@ impl CleanCopy {
                     remove(&kept)?;
                 }
             }
-            // A program has no file ending.
-            for program in entries(&built.join("deps")) {
-                if program.extension().is_none() {
-                    remove(&program)?;
+            let library = format!("lib{library}-");
+            for file in entries(&built.join("deps")) {
+                let name = file.file_name().unwrap_or_default().to_string_lossy();
+                // A program has no file ending.
+                if file.extension().is_none() || name.starts_with(&library) {
+                    remove(&file)?;
                 }
             }
         }
