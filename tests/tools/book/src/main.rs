@@ -12,6 +12,7 @@ Usage:
   lab-book build [--book DIR] [--out DIR]      build the book (default: book/ into book/book)
   lab-book serve [--book DIR] [--out DIR] [--port N] [--results FILE] [--trace FILE]
                                                build, serve on 127.0.0.1, rebuild on change
+  lab-book figures [--book DIR] [--check]      check that each trace can be read
   lab-book figure FILE NAME                    print one trace's list";
 
 fn main() -> ExitCode {
@@ -102,12 +103,9 @@ fn run() -> Result<(), Failure> {
             results: given.results,
             trace: given.trace,
         }),
-        ["figures"] => {
-            println!(
-                "there is nothing to write: each build of the book makes the lists from the traces"
-            );
-            Ok(())
-        }
+        ["figures"] => render::read_traces(&book).map(|count| {
+            println!("{count} traces can be read; each build of the book makes their lists")
+        }),
         _ => return Err(Failure::Usage("say what to do".to_owned())),
     };
     done.map_err(Failure::Work)

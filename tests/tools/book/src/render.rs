@@ -4,6 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use mdbook_driver::MDBook;
+use mdbook_driver::config::Config;
 use mdbook_driver::errors::Error;
 use mdbook_html::HtmlHandlebars;
 use mdbook_renderer::{RenderContext, Renderer};
@@ -29,7 +30,7 @@ pub fn build(book: &Path, out: &Path) -> Result<(), String> {
     copy_files(&book.join("src"), out)
         .map_err(|error| format!("{}: {error}", book.join("src").display()))?;
     let traces = book.join("src/assets/traces");
-    for page in pages(out)? {
+    for page in files(out, "html")? {
         let html =
             fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
         let name = page
@@ -56,7 +57,8 @@ pub fn build(book: &Path, out: &Path) -> Result<(), String> {
 /// Writes the pages, without the files beside them. Returns what is wrong with their traces.
 fn render(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let out = std::path::absolute(out)?;
-    let mut config = MDBook::load(book)?.config;
+    let mut config = Config::from_disk(book.join("book.toml"))?;
+    config.update_from_env()?;
     // The stock mdBook starts cargo for this preprocessor. Here it is a function.
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
@@ -91,7 +93,7 @@ if (location.protocol !== "file:") history.replaceState(null, "",
 
 /// Makes each folder's README its `index.html` too, so that the folder's address shows the page.
 fn index_pages(book: &Path, out: &Path) -> Result<(), String> {
-    for page in pages(out)? {
+    for page in files(out, "html")? {
         let index = page.with_file_name("index.html");
         let inside = index.strip_prefix(out).unwrap_or(&index);
         let source = book.join("src").join(inside).with_extension("md");
@@ -130,8 +132,15 @@ fn copy_files(from: &Path, to: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Every HTML file below `out`.
-fn pages(out: &Path) -> Result<Vec<PathBuf>, String> {
+/// Reads every trace of the book, and returns their number.
+pub fn read_traces(book: &Path) -> Result<usize, String> {
+    let traces = files(&book.join("src/assets/traces"), "json")?;
+    let read = |path: &PathBuf| lab_figures::list("", path).map(drop);
+    traces.iter().try_for_each(read).map(|()| traces.len())
+}
+
+/// Every file below `out` with this ending.
+fn files(out: &Path, wanted: &str) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
     let mut open = vec![out.to_path_buf()];
     while let Some(place) = open.pop() {
@@ -140,7 +149,7 @@ fn pages(out: &Path) -> Result<Vec<PathBuf>, String> {
         for path in entries.flatten().map(|entry| entry.path()) {
             if path.is_dir() {
                 open.push(path);
-            } else if path.extension().is_some_and(|ending| ending == "html") {
+            } else if path.extension().is_some_and(|ending| ending == wanted) {
                 found.push(path);
             }
         }
