@@ -13,12 +13,8 @@ use std::sync::atomic::AtomicBool;
 
 const WASM: &str = "wasm32-unknown-unknown";
 
-/// The settings of a module, which a page must download.
-const SMALL: [&str; 3] = [
-    "profile.dev.opt-level='s'",
-    "profile.dev.lto=true",
-    "profile.dev.codegen-units=1",
-];
+/// The settings of a module, which a page must download. Link-time optimisation makes it no smaller, and the build a sixth longer.
+const SMALL: [&str; 2] = ["profile.dev.opt-level='s'", "profile.dev.codegen-units=1"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Platform {
