@@ -68,10 +68,14 @@ fn faults(kind: Option<FaultKind>, aspect: Aspect) -> Faults<Frail> {
         FaultKind::BadSync => faults.bad_sync = 0.05,
         FaultKind::FullDisk => faults.full_disk = 0.1,
         FaultKind::Cancel => faults.cancel = 0.2,
-        // `judge.rs` has the tests of the kinds that it needs.
-        _ => {}
+        other => unreachable!("{other:?} has no rate of its own"),
     }
     faults
+}
+
+/// `judge.rs` and `search.rs` have the tests of the other kinds.
+fn has_a_rate(kind: FaultKind) -> bool {
+    kind <= FaultKind::FullDisk || kind == FaultKind::Cancel
 }
 
 /// The first seed that breaks the belief when only faults of this kind happen.
@@ -106,7 +110,7 @@ fn each_fault_breaks_its_own_belief_and_no_other() {
         if let Some(seed) = broken_by(None, *aspect, HARMLESS_SEEDS) {
             wrong.push(format!("{aspect:?} breaks without a fault, seed {seed}"));
         }
-        for kind in FaultKind::ALL {
+        for kind in FaultKind::ALL.iter().filter(|kind| has_a_rate(**kind)) {
             // Slow syncs are what gives a client the time to go away.
             if *kind == FaultKind::Cancel && *aspect == Aspect::SyncsAreFast {
                 continue;

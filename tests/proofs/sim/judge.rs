@@ -11,7 +11,7 @@ use sim::{After, Ask, Faults, Retries, RunSpec, Scenario, Strike, Turn, grade, m
 use std::sync::Arc;
 
 const SEEDS: u64 = 60;
-const JUDGE: (Linearizable<OneCopy>, Progress) = (
+pub const JUDGE: (Linearizable<OneCopy>, Progress) = (
     Linearizable(OneCopy),
     Progress {
         invariant: "Progress",
@@ -19,7 +19,7 @@ const JUDGE: (Linearizable<OneCopy>, Progress) = (
     },
 );
 
-fn scenario(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
+pub fn scenario(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
     let mut scenario = Scenario::new("toy");
     for node in NODES {
         scenario = scenario.node(node, format!("server {}", node.0), "server", design);

@@ -11,6 +11,7 @@ mod own_traits;
 mod protocols;
 mod reports;
 mod runs;
+mod search;
 mod shrinking;
 mod stops;
 mod success;

@@ -70,6 +70,11 @@ pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
     fn at_end(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
     }
+    /// Looks at a run that a [search](crate::judge::Search) has cut short, while faults still happen. A checker that looks only at the
+    /// end checks here what no later event could repair.
+    fn so_far(&mut self, _step: &Step<'_, N>) -> Result<(), Violation> {
+        Ok(())
+    }
     /// True if `after` is to be called with [`Event::Sent`] as well, and if [`Event::Message`] is to
     /// hold the message. It costs a copy of every message.
     fn watches_messages(&self) -> bool {
@@ -252,6 +257,12 @@ macro_rules! checkers {
             fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
                 let ($($name,)*) = self;
                 $($name.at_end(step)?;)*
+                Ok(())
+            }
+            #[allow(non_snake_case, unused_variables)]
+            fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+                let ($($name,)*) = self;
+                $($name.so_far(step)?;)*
                 Ok(())
             }
             #[allow(non_snake_case)]

@@ -14,11 +14,20 @@ impl<N: Node> Erased<N> {
     pub fn new(checker: impl Checker<N>) -> Self {
         Erased(Box::new(checker))
     }
+
+    /// As [`Erased::new`], but a checker that is erased already is not wrapped again.
+    pub(crate) fn of(checker: impl Checker<N>) -> Self {
+        match (&checker as &dyn Any).downcast_ref::<Erased<N>>() {
+            Some(erased) => erased.clone(),
+            None => Erased::new(checker),
+        }
+    }
 }
 
 trait Inner<N: Node>: Any {
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
+    fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;
     fn watches_messages(&self) -> bool;
     fn copy(&self) -> Box<dyn Inner<N>>;
     fn same(&self, other: &dyn Any) -> bool;
@@ -32,6 +41,9 @@ impl<N: Node, C: Checker<N>> Inner<N> for C {
     }
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         Checker::at_end(self, step)
+    }
+    fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        Checker::so_far(self, step)
     }
     fn watches_messages(&self) -> bool {
         Checker::watches_messages(self)
@@ -74,6 +86,9 @@ impl<N: Node> Checker<N> for Erased<N> {
     }
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         self.0.at_end(step)
+    }
+    fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        self.0.so_far(step)
     }
     fn watches_messages(&self) -> bool {
         self.0.watches_messages()

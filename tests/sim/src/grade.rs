@@ -11,7 +11,7 @@ use crate::judge::Costs;
 use crate::key::print_keys;
 use crate::panics;
 use crate::protocol::{Cost, DEFAULT_SEEDS, Verdict};
-use crate::regress::{Regression, Regressions};
+use crate::regress::{self, Regression, Regressions};
 use crate::report::{Channel, Settings};
 use crate::runs::Failure;
 use crate::scenario::Scenario;
@@ -23,6 +23,7 @@ use crate::trace::Trace;
 use failed::Failed;
 use node::Node;
 use std::fmt::{Debug, Display};
+use std::io::Write;
 use std::panic::{Location, resume_unwind};
 
 /// What a graded test checks with.
@@ -43,6 +44,8 @@ pub struct Test {
     costs: Vec<Cost>,
     /// The length of the trace of a failed random run.
     events: Option<usize>,
+    /// A replay runs its seed in each of the test's calls. Of the runs that pass, the one with the most of its faults is shown.
+    replayed_faults: Option<usize>,
 }
 
 /// What a failed test unwinds with.
@@ -56,16 +59,23 @@ struct Ended;
 pub fn grade(invariant: &'static str, body: impl FnOnce(&mut Test)) {
     // A `Box<dyn FnOnce>` would be plainer, but it takes much longer to compile for each test.
     let mut body = Some(body);
-    run(invariant, &mut |test| {
+    run(invariant, true, &mut |test| {
         if let Some(body) = body.take() {
             body(test)
         }
     });
 }
 
+/// As [`grade`], for a step that earns a star and no points. If a learner's code fails it under plain `cargo test`, the failure is
+/// printed and the test passes, so that a finished lab stays green.
+#[track_caller]
+pub fn star(invariant: &'static str, mut body: fn(&mut Test)) {
+    run(invariant, !regress::is_learners_code(), &mut body);
+}
+
 /// Not generic, so that it is compiled only once: a lab has more than a hundred test bodies.
 #[track_caller]
-fn run(invariant: &'static str, body: &mut dyn FnMut(&mut Test)) {
+fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Test)) {
     let place = here();
     panics::install();
     panics::forget();
@@ -82,13 +92,22 @@ fn run(invariant: &'static str, body: &mut dyn FnMut(&mut Test)) {
         judged: 0,
         costs: Vec::new(),
         events: None,
+        replayed_faults: None,
     };
     let result = panics::caught(|| body(&mut test));
     let stray = panics::first_stray(channel.is_some());
     let record = test.verdict(result.err(), stray, place).shortened();
     let (passed, text) = (record.outcome == Verdict::Passed, record.tell());
-    if let Some(channel) = channel {
-        channel.send(record);
+    match channel {
+        Some(channel) => channel.send(record),
+        // `eprintln!` would be hidden, because the test passes.
+        None if !passed && !is_required => {
+            let note = format!("no star for {}: {text}\n", record.test);
+            return std::io::stderr()
+                .write_all(note.as_bytes())
+                .expect("standard error is open");
+        }
+        None => {}
     }
     if !passed {
         panic!("{text}");
@@ -263,7 +282,10 @@ impl Test {
         if let Some(trace) = &mut trace {
             trace.title = self.settings.story();
             self.traced = true;
-            self.settings.keep_trace(trace, found.is_some());
+            if found.is_some() || Some(trace.kept.len()) > self.replayed_faults {
+                self.replayed_faults = Some(trace.kept.len());
+                self.settings.keep_trace(trace, found.is_some());
+            }
         }
         if let Some(shrunk) = found {
             self.report(scenario.lab, shrunk, trace.as_ref());

@@ -10,6 +10,7 @@
 //! | a checker of safety | [`Linearizable`], or your own over [`operations`] |
 //! | a checker of progress | [`Progress`] |
 //! | many runs over several mixes of faults | [`Test::judge`] |
+//! | runs that provoke a mistake, and expose it at once | [`Test::search`], [`Search`] |
 //! | budgets | [`Costs`], [`Test::cost`] |
 //!
 //! Higher rates of faults find few more mistakes. Several scenarios that each have one or two kinds of faults find many more.
@@ -29,6 +30,7 @@
 //! [`Faults::node_gone`]: crate::Faults::node_gone
 //! [`Faults::link_gone`]: crate::Faults::link_gone
 //! [`Test::judge`]: crate::Test::judge
+//! [`Test::search`]: crate::Test::search
 //! [`Test::cost`]: crate::Test::cost
 //! [`Violation::about`]: crate::Violation::about
 
@@ -37,9 +39,11 @@ mod explain;
 mod linearizable;
 mod operation;
 mod progress;
+mod search;
 
 pub use costs::{Costs, Counts};
 pub(crate) use explain::explain;
 pub use linearizable::{Linearizable, Service};
 pub use operation::{Operation, operations};
 pub use progress::Progress;
+pub use search::{Question, Search};

@@ -127,6 +127,14 @@ kinds! {
     AfterAnswer = 22 "answered",
     /// A fault that strikes a node just after a handler in which it has synced a file.
     AfterSync = 23 "synced",
+    /// A scene of a [search](crate::judge::Search): links are cut, nodes stop or restart, and some clients ask.
+    Scene = 24 "scene",
+    /// Step `n` of the probe that follows scene `a` of a search.
+    Probe = 25 "probe",
+    /// In a search, an old message arrives again just after a handler of its receiver.
+    Echo = 26 "echo",
+    /// In a search, a node crashes and restarts just after a handler.
+    Reboot = 27 "reboot",
 }
 
 /// Names one fault of a run. As text: `drop:1>2#3`, `pause:4@12`, `drift:2`. A fault inside a handler
@@ -175,6 +183,10 @@ impl FaultKey {
             name,
             ..FaultKey::node(kind, a, n)
         }
+    }
+    /// Whether it is a scene of a search, or a step of a probe.
+    pub(crate) fn is_scene(&self) -> bool {
+        matches!(self.kind, FaultKind::Scene | FaultKind::Probe)
     }
     /// Its draw in the run `seed`.
     pub fn draw(self, seed: u64) -> Draw {

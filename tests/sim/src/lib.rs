@@ -20,7 +20,7 @@
 //! | [`steered`] | the world of the book's live pictures: time passes, and a reader causes the faults |
 //! | [`check`], [`small`] | what an invariant looks like, and collections for what it remembers |
 //! | [`history`], [`linear`], [`txn`] | checks of what clients were told: linearizability, isolation levels |
-//! | [`judge`] | judges a node of any design from outside: histories, progress, costs |
+//! | [`judge`] | judges a node of any design from outside: histories, progress, costs, and a search for mistakes |
 //! | [`trace`] | a run as a reader sees it |
 //! | [`grade()`], [`regress`], `protocol` | a graded test, recorded failures, and what the runner is told |
 //!
@@ -68,7 +68,7 @@ pub use call::Call;
 pub use check::{Checker, Event, Step, Violation};
 pub use erased::Erased;
 pub use fault::{After, Aim, Faults, Strike};
-pub use grade::{Test, grade};
+pub use grade::{Test, grade, star};
 pub use key::{FaultKey, FaultKind};
 pub use name::Name;
 pub use panics::Panic;

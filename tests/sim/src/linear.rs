@@ -47,6 +47,12 @@ pub trait Model {
         op: &Self::Op,
         ret: Option<&Self::Ret>,
     ) -> Option<Self::State>;
+
+    /// True if `op` with this answer changes no state in which it can happen. The search then places it as early as it can, and
+    /// tries no later place. Without this, 20 reads that overlap can use up the budget.
+    fn only_reads(&self, _op: &Self::Op, _ret: &Self::Ret) -> bool {
+        false
+    }
 }
 
 /// The budget for one history, in steps of the search. 10,000 operations that overlap little take about 10,000.

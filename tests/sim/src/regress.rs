@@ -121,6 +121,11 @@ impl Regressions {
     }
 }
 
+/// Whether the code under test is a learner's, and not a reference.
+pub(crate) fn is_learners_code() -> bool {
+    TestLocation::here().is_lab
+}
+
 /// Where a test runs: the workbook's folder, and whether the code under test is a learner's.
 struct TestLocation {
     root: PathBuf,

@@ -47,6 +47,8 @@ pub struct Outcome<N: Node> {
     pub counts: Vec<Counts>,
     /// The clients' calls with their answers.
     pub calls: Vec<Call<N::Op, N::Ret>>,
+    /// The scenes of a search in words, if [`RunSpec::trace`] was set.
+    pub scenes: Vec<String>,
     /// The trace, if [`RunSpec::trace`] was set.
     pub trace: Option<Trace>,
 }
@@ -79,5 +81,8 @@ pub fn run_shared<N: Node, C: Checker<N>>(
     checker: C,
     spec: &RunSpec,
 ) -> Outcome<N> {
-    World::run(scenario, checker, spec)
+    match scenario.search {
+        Some(search) => (search.run)(scenario, Erased::of(checker), spec),
+        None => World::run(scenario, checker, spec),
+    }
 }

@@ -9,6 +9,7 @@ pub use recording::Recording;
 
 use crate::drift::DRIFT_PPM;
 use crate::fault::Faults;
+use crate::judge::Search;
 use crate::panics::Panic;
 use crate::time::ms;
 use crate::trace::{Class, Trace};
@@ -41,6 +42,8 @@ pub struct Scenario<N: Node> {
     pub retired: Option<Retired<N>>,
     /// If set, the trace of a failure shows only the events near the violation. [`crate::Test::judge`] sets it.
     pub focused: bool,
+    /// If set, it directs each random run. [`crate::Test::search`] sets it.
+    pub search: Option<Search<N>>,
     /// If set, it makes the trace from all recorded events, for a lab that shows its runs in its own way.
     pub draw: Option<fn(&Recording<'_, N>, &mut Trace)>,
     /// What to look for when two runs of one seed differ.
@@ -200,6 +203,7 @@ impl<N: Node> Scenario<N> {
             asks_after_faults: Duration::ZERO,
             retired: None,
             focused: false,
+            search: None,
             draw: None,
             replay_advice: "Look for a HashMap or HashSet, a static, a clock or randomness that is not the context's",
             faults: Faults::none(),

@@ -27,6 +27,8 @@ pub struct Shrunk {
 
 /// The maximum number of replays, because a learner waits for the result.
 const BUDGET: usize = 600;
+/// The maximum number of handlers in all replays of a judge's failure, whose runs can be large.
+const HANDLERS: u64 = 1_000_000;
 /// The number of ranges of one client's operations that shrinking tries to leave out.
 const PARTS: usize = 16;
 
@@ -36,6 +38,7 @@ struct Replay {
     faults: Vec<FaultKey>,
     /// The client of each call.
     calls: Vec<Option<u32>>,
+    handlers: u64,
 }
 
 impl Replay {
@@ -44,6 +47,7 @@ impl Replay {
             failure: outcome.failure.clone(),
             faults: outcome.faults.clone(),
             calls: outcome.calls.iter().map(|call| call.client).collect(),
+            handlers: outcome.handlers,
         }
     }
 }
@@ -59,6 +63,7 @@ struct Shrinker<'a> {
     /// The client of each call in the best run so far.
     calls: Vec<Option<u32>>,
     replays: usize,
+    handlers_left: u64,
 }
 
 /// What stays the same while a failure shrinks. All panics break the same invariant, so their location counts too. A run on
@@ -103,6 +108,7 @@ fn shrink_with(
         failure,
         calls: first.calls,
         replays: 0,
+        handlers_left: if is_focused { HANDLERS } else { u64::MAX },
     };
     let of = shrinker.best.len();
     shrinker.best.sort_unstable();
@@ -122,9 +128,13 @@ fn shrink_with(
 }
 
 impl Shrinker<'_> {
+    fn is_spent(&self) -> bool {
+        self.replays >= BUDGET || self.handlers_left == 0
+    }
+
     /// Runs with these faults; if it fails in the same way, they are the best so far.
     fn try_with(&mut self, kept: Vec<FaultKey>) -> bool {
-        if self.replays >= BUDGET {
+        if self.is_spent() {
             return false;
         }
         self.replays += 1;
@@ -134,6 +144,7 @@ impl Shrinker<'_> {
             ..RunSpec::default()
         };
         let outcome = (self.run)(&spec);
+        self.handlers_left = self.handlers_left.saturating_sub(outcome.handlers);
         match outcome.failure {
             Some(failure) if kind(&failure) == self.like => {
                 self.failure = failure;
@@ -172,7 +183,7 @@ impl Shrinker<'_> {
             }
             if size > 1 {
                 size = size.div_ceil(2);
-            } else if !dropped || self.replays >= BUDGET {
+            } else if !dropped || self.is_spent() {
                 return;
             }
         }

@@ -67,7 +67,8 @@ impl Swarm {
     }
 }
 
-/// Runs `usual` seeds, or those that `settings` say, recorded ones first. The seed chooses one of the scenarios.
+/// Runs `usual` seeds, or those that `settings` say, recorded ones first. The seed chooses one of the scenarios. For a search, `usual`
+/// is a number of handlers.
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
     (scenarios, usual): (&[Scenario<N>], u64),
     checker: &C,
@@ -80,11 +81,17 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         whole: settings.whole,
         swarm: Swarm::default(),
     };
+    // The faults of a run say whether a search has made it.
+    let is_search = scenarios[0].search.is_some();
+    let is_own =
+        |kept: &Option<Vec<FaultKey>>| kept.iter().flatten().any(FaultKey::is_scene) == is_search;
     if let Some(seed) = settings.seed {
-        seeds.replay(seed, settings.keep.clone());
+        if is_own(&settings.keep) {
+            seeds.replay(seed, settings.keep.clone());
+        }
         return seeds.swarm;
     }
-    for old in recorded {
+    for old in recorded.iter().filter(|old| is_own(&old.kept())) {
         let outcome = seeds.run(old.seed, old.kept());
         if outcome.failure.is_some() && !settings.count {
             seeds.keep_smallest(vec![(old.seed, outcome)]);
@@ -95,10 +102,14 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     seeds.swarm.costs = Costs::default();
     let turns = scenarios.len() as u64;
     let count = settings.seed_count(usual, turns);
+    let handlers = match is_search && settings.seeds.is_none() {
+        true => seeds.swarm.handlers + count,
+        false => u64::MAX,
+    };
     let mut failing = Vec::new();
     let mut until = count;
     let mut i = 0;
-    while i < until {
+    while i < until && (i < turns || seeds.swarm.handlers < handlers) {
         let seed = settings.nth_seed(i, turns);
         let outcome = seeds.run_nth(i, seed);
         i += 1;
@@ -243,7 +254,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             let traced = self.outcome(&spec);
             // A checker explains more in a traced run.
             found.failure = traced.failure.unwrap_or(found.failure);
-            explain(&scenario, &traced.calls, &mut found);
+            explain(&scenario, &traced.calls, &traced.scenes, &mut found);
             (self.swarm.found, self.swarm.trace) = (Some(found), traced.trace);
         }
     }
@@ -271,7 +282,12 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 failure,
                 replays: 1,
             };
-            explain(&self.scenario(seed), &outcome.calls, &mut found);
+            explain(
+                &self.scenario(seed),
+                &outcome.calls,
+                &outcome.scenes,
+                &mut found,
+            );
             self.swarm.found = Some(found);
         }
     }

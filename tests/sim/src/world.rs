@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `run.rs` | a random run, from the first boot to its outcome |
 //! | `control.rs`, `host_control.rs`, `link_script.rs` | what scripts read and order |
+//! | `search.rs` | a run that a search directs: scenes, probes and echoes |
 //! | `steered.rs` | a seeded run whose faults come from outside, for the book's live pictures |
 //! | `look.rs` | what checkers see |
 //! | `queue.rs` | the scheduled events |
@@ -39,6 +40,7 @@ mod queue;
 mod random;
 mod recorder;
 mod run;
+pub(crate) mod search;
 mod snapshot;
 pub mod steered;
 mod triggers;
@@ -50,6 +52,7 @@ use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::time::{SimTime, micros};
+use crate::world::cause::Why;
 use crate::world::chaos::Chaos;
 use crate::world::clients::Process;
 use crate::world::host::Waiting;
@@ -75,6 +78,8 @@ struct Core<N: Node> {
     views: Vec<OnceCell<Option<N::View>>>,
     looked: Cell<bool>,
     handlers: u64,
+    /// The index of the node whose handler ran last, and why it ran.
+    last_handler: (usize, Why),
     events_this_ms: u32,
     this_ms: u64,
     /// The handler that just ran was paused between two of its effects.
@@ -134,6 +139,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             views,
             looked: Cell::new(false),
             handlers: 0,
+            last_handler: (0, Why::Other),
             events_this_ms: 0,
             this_ms: 0,
             paused_in_handler: false,

@@ -1,6 +1,7 @@
 //! [`Branches`]: enumerates a handler's randomness. The handler runs once for each combination of results of its draws.
 
 use super::execution::Drawn;
+use crate::key::mix;
 use crate::machine::RandomSource;
 use std::ops::Range;
 use std::time::Duration;
@@ -15,14 +16,17 @@ struct Draw {
 pub(super) struct Branches {
     /// The length of a tick, in tick mode.
     tick: Option<Duration>,
+    /// If set, `choose` has only one result, which follows from this number.
+    seed: Option<u64>,
     draws: Vec<Draw>,
     at: usize,
 }
 
 impl Branches {
-    pub(super) fn new(tick: Option<Duration>) -> Self {
+    pub(super) fn new(tick: Option<Duration>, seed: Option<u64>) -> Self {
         Branches {
             tick,
+            seed,
             draws: Vec::new(),
             at: 0,
         }
@@ -50,7 +54,7 @@ impl Branches {
         let len = self
             .draws
             .iter()
-            .rposition(|d| d.chosen > 0)
+            .rposition(|d| d.chosen > 0 || matches!(d.value, Drawn::Number(1..)))
             .map_or(0, |i| i + 1);
         self.draws[..len].iter().map(|d| d.value).collect()
     }
@@ -73,7 +77,14 @@ impl Branches {
 
 impl RandomSource for Branches {
     fn choose(&mut self, n: u32) -> u32 {
-        match self.draw(n, Drawn::Number) {
+        let (first, ways) = match self.seed {
+            Some(seed) => (
+                (mix(seed ^ mix(self.at as u64)) % u64::from(n.max(1))) as u32,
+                1,
+            ),
+            None => (0, n),
+        };
+        match self.draw(ways, |chosen| Drawn::Number(first + chosen)) {
             Drawn::Number(n) => n,
             Drawn::Time(_) => 0,
         }

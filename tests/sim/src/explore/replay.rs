@@ -54,6 +54,17 @@ impl<N: Node> Script<N> {
     /// ends the script as a failure; so does a search that gave up, which does not count as passed.
     #[track_caller]
     pub fn explore(&mut self, scope: &Scope<N>) -> Explored {
+        let seen = self.explore_up_to_the_limit(scope);
+        self.explored.add(seen.tally);
+        if !seen.passed() {
+            self.give_up(seen.to_string());
+        }
+        seen
+    }
+
+    /// Only a counterexample ends the script.
+    #[track_caller]
+    pub(crate) fn explore_up_to_the_limit(&mut self, scope: &Scope<N>) -> Explored {
         if let Some(schedule) = self.told_schedule() {
             self.follow(scope, &schedule, |_| ());
             self.fail("the schedule of LAB_SCHEDULE breaks no invariant".to_owned());
@@ -62,10 +73,8 @@ impl<N: Node> Script<N> {
             Ok(seen) => seen,
             Err(why) => self.fail(why.to_string()),
         };
-        self.explored.add(seen.tally);
         match &seen.verdict {
-            Verdict::Exhausted => seen,
-            Verdict::Unknown(_) => self.give_up(seen.to_string()),
+            Verdict::Exhausted | Verdict::Unknown(_) => seen,
             Verdict::Violated(found) => {
                 let places = self.world.scenario().places.iter();
                 let nodes: Vec<_> = places

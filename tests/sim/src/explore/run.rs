@@ -110,7 +110,9 @@ impl<N: Node> Explorer<N> {
             now,
             clock,
         };
-        let mut random = Branches::new(self.ground.scope.tick.map(|tick| tick.len));
+        let scope = &self.ground.scope;
+        let seed = scope.one_draw.then_some(state.hosts[host].core);
+        let mut random = Branches::new(scope.tick.map(|tick| tick.len), seed);
         loop {
             random.rewind();
             self.once(&step, &mut random, visit)?;

@@ -62,6 +62,8 @@ pub struct Scope<N: Node> {
     pub(crate) prompt: bool,
     pub(crate) bag: bool,
     pub(crate) torn: bool,
+    /// `cx.choose` has one pseudo-random result in each state. An unknown design may choose among billions of numbers.
+    pub(crate) one_draw: bool,
     pub(crate) may_fire: fn(Addr, &N::Timer) -> bool,
     pub(crate) limit: usize,
     pub(crate) at_end: bool,
@@ -118,6 +120,7 @@ impl<N: Node> Scope<N> {
             prompt: false,
             bag: false,
             torn: false,
+            one_draw: false,
             may_fire: |_, _| true,
             limit: STATES,
             at_end: false,

@@ -3,7 +3,8 @@
 use super::Test;
 use crate::check::Checker;
 use crate::erased::Erased;
-use crate::judge::Costs;
+use crate::explore::Scope;
+use crate::judge::{Costs, Search};
 use crate::protocol::Cost;
 use crate::scenario::Scenario;
 use node::Node;
@@ -29,6 +30,44 @@ impl Test {
         let costs = self.run_swarm((&scenarios, runs), &Erased::new(checker));
         self.judged += costs.runs;
         costs
+    }
+
+    /// As [`Test::judge`], but `search` directs the runs. It makes new runs until `handlers` handlers have run, in all copies of the
+    /// runs together. So a design with many messages gets fewer runs and takes no longer, and the verdict is the same on every machine.
+    /// A million handlers take a few seconds.
+    ///
+    /// The scenarios need several clients that [retry](Scenario::retrying), because a client that waits at a cut-off node cannot ask.
+    #[track_caller]
+    pub fn search<N: Node>(
+        &mut self,
+        scenarios: &[Scenario<N>],
+        checker: impl Checker<N>,
+        search: Search<N>,
+        handlers: u64,
+    ) {
+        let mut scenarios = scenarios.to_vec();
+        // Encoding each message would take a quarter of the time, and a judge's other runs check it.
+        scenarios
+            .iter_mut()
+            .for_each(|it| (it.search, it.wire) = (Some(search), false));
+        self.judge(&scenarios, checker, handlers);
+    }
+
+    /// As [`Test::explore`], for a node of any design. A design can have more states than the scope's limit, or need a timer to answer
+    /// at all. Both mean that no failure was found, so this proves nothing unless it fails. Each `cx.choose` has one result.
+    #[track_caller]
+    pub fn search_orders<N: Node>(
+        &mut self,
+        scenario: &Scenario<N>,
+        checker: impl Checker<N>,
+        scope: &Scope<N>,
+    ) {
+        let scope = Scope {
+            one_draw: true,
+            ..scope.clone()
+        };
+        let seen = self.script(scenario, checker, |w| w.explore_up_to_the_limit(&scope));
+        self.checks += seen.states as u64;
     }
 
     /// Reports a cost, and fails the test if it is above the budget. `name` includes the unit: `messages per operation`.

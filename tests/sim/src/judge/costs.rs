@@ -108,7 +108,7 @@ impl Costs {
 
 fn median_ms(micros: &[u64]) -> f64 {
     let mut sorted = micros.to_vec();
-    sorted.sort_unstable();
+    crate::sort::by_key(&mut sorted, |time| *time);
     sorted
         .get(sorted.len() / 2)
         .map_or(0.0, |median| *median as f64 / 1e3)

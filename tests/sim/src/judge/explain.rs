@@ -17,6 +17,7 @@ const MOST: usize = 8;
 pub(crate) fn explain<N: Node>(
     scenario: &Scenario<N>,
     calls: &[Call<N::Op, N::Ret>],
+    scenes: &[String],
     found: &mut Shrunk,
 ) {
     if !scenario.focused {
@@ -37,18 +38,31 @@ pub(crate) fn explain<N: Node>(
             rows.push(row(scenario, &operation, found.failure.at));
         }
     }
-    write(found, &rows, &|key| fault(scenario, key));
+    write(found, &rows, scenes, &|key| fault(scenario, key));
 }
 
-fn write(found: &mut Shrunk, rows: &[Row], fault: &dyn Fn(FaultKey) -> String) {
+fn write(found: &mut Shrunk, rows: &[Row], scenes: &[String], fault: &dyn Fn(FaultKey) -> String) {
     let earlier = rows.len().saturating_sub(MOST);
     let mut lines = vec![found.failure.violation.message.clone()];
     if earlier > 0 {
         lines.push(format!("  … {earlier} earlier operations"));
     }
     lines.extend(history(&rows[earlier..]));
-    let faults = found.kept.iter().filter(|key| key.kind != FaultKind::Skip);
-    let faults: Vec<String> = faults.map(|key| fault(*key)).collect();
+    if !scenes.is_empty() {
+        lines.push("The scenes of the run:".to_string());
+    }
+    lines.extend(
+        (1..)
+            .zip(scenes)
+            .map(|(number, text)| format!("  {number}. {text}")),
+    );
+    let is_listed = |key: &&FaultKey| key.kind != FaultKind::Skip && !key.is_scene();
+    let faults: Vec<String> = found
+        .kept
+        .iter()
+        .filter(is_listed)
+        .map(|key| fault(*key))
+        .collect();
     if !faults.is_empty() {
         lines.push("The faults that remain after shrinking:".to_string());
     }
@@ -119,7 +133,7 @@ fn row<N: Node>(scenario: &Scenario<N>, it: &Operation<'_, N::Op, N::Ret>, until
 fn history(rows: &[Row]) -> Vec<String> {
     let ends = |row: &Row| [Some(row.asked), row.answered];
     let mut moments: Vec<u64> = rows.iter().flat_map(ends).flatten().collect();
-    moments.sort_unstable();
+    crate::sort::by_key(&mut moments, |moment| *moment);
     let column = |order: u64| 2 * moments.partition_point(|moment| *moment < order);
     let width = 2 * moments.len() + 1;
     let line = |row: &Row| {

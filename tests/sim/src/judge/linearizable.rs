@@ -35,6 +35,10 @@ impl<N: Node, S: Service<Op = N::Op, Ret = N::Ret>> Checker<N> for Linearizable<
         }
     }
 
+    fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        self.at_end(step)
+    }
+
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
         let mut keys: Map<S::Key, Vec<_>> = Map::new();
         for operation in operations(step.calls(), S::is_try_again) {

@@ -176,6 +176,12 @@ impl<'a, M: Model> Search<'a, M> {
             self.unlink(answer);
         }
         let before = std::mem::replace(&mut self.state, after);
+        // If any order begins here, then one that begins with this read does.
+        let only_reads = |ret| self.model.only_reads(&asked.op, ret);
+        let resume = match asked.ret().is_some_and(only_reads) {
+            true => Cursor::Lost(self.operations.len(), 0),
+            false => resume,
+        };
         self.path.push(Placed {
             operation,
             before,

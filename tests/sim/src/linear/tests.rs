@@ -44,6 +44,9 @@ impl Model for Kv {
         };
         ret.is_none_or(|ret| *ret == right).then_some(after)
     }
+    fn only_reads(&self, op: &Op, ret: &Ret) -> bool {
+        matches!(op, Op::Get(_)) || *ret == Ret::Done(false)
+    }
 }
 
 type Row = (u64, Option<u64>, Op, Option<Ret>);
@@ -82,6 +85,19 @@ fn judge(rows: impl IntoIterator<Item = Row>) -> Verdict {
 fn overlapping_reads_may_see_either_value() {
     assert!(judge([put(0, 1, 1), put(2, 9, 2), get(3, 8, 2), get(4, 8, 1)]).passed());
     assert!(judge([]).passed());
+}
+
+#[test]
+fn many_overlapping_reads_take_few_steps() {
+    // The write is asked first and must come after the last read, so the search has to take everything back.
+    let rows = |last| {
+        let reads = (1..=40).map(|from| get(from, 100, 1));
+        let all = [put(0, 100, 1)].into_iter().chain(reads);
+        history(all.chain([get(50, 60, last)]))
+    };
+    assert!(check(&Kv, &rows(0), 5_000).passed());
+    let wrong = check(&Kv, &rows(2), 5_000);
+    assert!(matches!(wrong, Verdict::NotLinearizable(_)), "{wrong}");
 }
 
 #[test]

@@ -78,6 +78,7 @@ pub type IsGood<N> = fn(&<N as Node>::Ret) -> bool;
 pub type NextOp<N> = Arc<dyn Fn(&Turn<'_, N>) -> Option<Ask<N>> + Send + Sync>;
 
 /// One operation of a client.
+#[derive(Clone)]
 pub struct Ask<N: Node> {
     /// The node that is asked.
     pub node: Addr,

@@ -56,5 +56,8 @@ pub(crate) fn fault_text(key: FaultKey, name: &dyn Fn(u32) -> String) -> String 
             key.a
         ),
         Kind::AfterSync => format!("a fault follows sync {n} of {node}"),
+        Kind::Scene | Kind::Probe => "the search changes the links, and lets clients ask".into(),
+        Kind::Echo => format!("an old message reaches {node}"),
+        Kind::Reboot => format!("{node} crashes and restarts just after a handler"),
     }
 }

@@ -1,11 +1,11 @@
 //! One sentence an event.
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 
 use serde_json::Value;
 
 use super::{Class, Event, Kind, Trace};
+use crate::small::Map;
 use crate::time::SimTime;
 
 /// A field of a node's view that an event changed.
@@ -22,9 +22,9 @@ pub struct Change {
 /// Tells a run, event by event and in order: a delivery's sentence needs what was sent, a change needs what was before.
 pub struct Narrator<'t> {
     trace: &'t Trace,
-    messages: BTreeMap<u64, &'t Event>,
-    operations: BTreeMap<u64, &'t str>,
-    views: BTreeMap<u32, BTreeMap<&'t str, &'t Value>>,
+    messages: Map<u64, &'t Event>,
+    operations: Map<u64, &'t str>,
+    views: Map<u32, Map<&'t str, &'t Value>>,
     booted: Vec<u32>,
 }
 
@@ -33,9 +33,9 @@ impl<'t> Narrator<'t> {
     pub fn new(trace: &'t Trace) -> Self {
         Self {
             trace,
-            messages: BTreeMap::new(),
-            operations: BTreeMap::new(),
-            views: BTreeMap::new(),
+            messages: Map::new(),
+            operations: Map::new(),
+            views: Map::new(),
             booted: Vec::new(),
         }
     }

@@ -21,6 +21,15 @@ pub(super) enum Cause<'a, T> {
     Cancel(Option<u32>, u32),
 }
 
+/// The kind of a [`Cause`], as far as a search tells them apart.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Why {
+    Boot,
+    Client,
+    Timer,
+    Other,
+}
+
 /// A flag in the number of a message: the message is the network's copy.
 pub(super) const COPY: u32 = 1 << 31;
 
@@ -56,6 +65,15 @@ impl<T: Hash + Debug> Cause<'_, T> {
             }
         };
         HandlerKey { a, b, n }
+    }
+
+    pub(super) fn why(&self) -> Why {
+        match self {
+            Cause::Boot => Why::Boot,
+            Cause::Op(..) => Why::Client,
+            Cause::Timer(_) => Why::Timer,
+            _ => Why::Other,
+        }
     }
 
     fn name(&self) -> Name {

@@ -39,7 +39,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             if may_strike && bound > 0 && self.core.net.injector.injects(key, scenario.faults.drift)
             {
                 let draw = key.draw(self.core.net.injector.seed).again(1);
-                let ppm = draw.below(2 * bound + 1) as i64 - bound as i64;
+                let mut ppm = draw.below(2 * bound + 1) as i64 - bound as i64;
+                if scenario.search.is_some() {
+                    ppm = ppm.signum() * bound as i64;
+                }
                 self.core.net.injector.record(key);
                 self.core.hosts[i].clock.set_ppm(0, ppm as i32);
                 self.tell(i, Kind::Clock, rate_text(ppm as i32));

@@ -12,6 +12,7 @@ use node::{Addr, Node, OpId};
 use std::ops::Range;
 
 /// The state of one client.
+#[derive(Clone)]
 pub(super) struct Process<N: Node> {
     nth: u64,
     number: u64,
@@ -19,6 +20,7 @@ pub(super) struct Process<N: Node> {
     next: Option<Ask<N>>,
     /// Its open call.
     open: Option<usize>,
+    /// It begins no further operation by itself.
     ended: bool,
     /// The operations that a shrunk run leaves out.
     skips: Vec<Range<u64>>,
@@ -83,20 +85,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return;
         }
         (process.first_try, process.failed_tries) = (None, 0);
-        let nth = process.nth;
-        process.nth += 1;
-        let turn = Turn {
-            client,
-            nth,
-            draw: Draw::new(
-                self.core.net.injector.seed,
-                Draw::key(CLIENT, client, 0, nth),
-            ),
-            now: SimTime(self.core.net.now),
-            calls: &self.core.net.calls,
-        };
+        let key = Draw::key(CLIENT, client, 0, process.nth);
+        let turn = self.next_turn(client, Draw::new(self.core.net.injector.seed, key));
         let ask = (scenario.clients[client as usize].next)(&turn);
         let process = &mut self.core.clients[client as usize];
+        process.nth += 1;
         let Some(ask) = ask else {
             process.ended = true;
             return;
@@ -104,6 +97,52 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let at = self.core.net.now + micros(ask.after);
         process.next = Some(ask);
         self.core.net.queue.push(at, Scheduled::Ask(client));
+    }
+
+    /// From here on, the clients retry, but begin an operation only when they are prompted.
+    pub(super) fn rest_clients(&mut self) {
+        self.core.clients.iter_mut().for_each(|it| it.ended = true);
+    }
+
+    pub(super) fn wake_clients(&mut self) {
+        for (number, process) in (0..).zip(&mut self.core.clients) {
+            process.ended = false;
+            let net = &mut self.core.net;
+            net.queue.push(net.now, Scheduled::Turn(number));
+        }
+    }
+
+    /// Whether a client has no operation under way.
+    pub(super) fn is_idle(&self, client: u32) -> bool {
+        let process = &self.core.clients[client as usize];
+        process.open.is_none() && process.next.is_none()
+    }
+
+    /// `None` if there is no such client.
+    pub(super) fn idle_clients(&self) -> Option<Vec<u32>> {
+        let all = 0..self.core.clients.len() as u32;
+        let idle: Vec<u32> = all.filter(|client| self.is_idle(*client)).collect();
+        (!idle.is_empty()).then_some(idle)
+    }
+
+    /// What a client knows when it decides on its next operation.
+    pub(super) fn next_turn(&self, client: u32, draw: Draw) -> Turn<'_, N> {
+        Turn {
+            client,
+            nth: self.core.clients[client as usize].nth,
+            draw,
+            now: SimTime(self.core.net.now),
+            calls: &self.core.net.calls,
+        }
+    }
+
+    /// An idle client begins this operation at once.
+    pub(super) fn prompt(&mut self, client: u32, ask: Ask<N>) {
+        let process = &mut self.core.clients[client as usize];
+        (process.first_try, process.failed_tries) = (None, 0);
+        process.nth += 1;
+        process.next = Some(ask);
+        self.client_asks(client);
     }
 
     /// A try at `failed` had no result. The client retries, or abandons the operation.

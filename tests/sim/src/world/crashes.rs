@@ -3,7 +3,7 @@
 use crate::check::{Checker, Event};
 use crate::disk::{Kept, size};
 use crate::key::{Draw, FaultKind};
-use crate::machine::Interruption;
+use crate::machine::{Interruption, count_effects};
 use crate::trace::Kind;
 use crate::world::World;
 use crate::world::cause::Cause;
@@ -11,7 +11,7 @@ use crate::world::injector::draw_within;
 use crate::world::queue::Scheduled;
 use crate::world::random::HANDLER;
 use node::Node;
-use node::driver::DiskOp;
+use node::driver::{DiskOp, Effect};
 
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// True if one more node may be down or paused: see [`crate::Faults::max_down`].
@@ -119,6 +119,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .take()
                 .unwrap_or_default();
         }
+        if let Some(k) = self.crash_between_syncs(i, cause) {
+            return Interruption::CrashAfter(k);
+        }
         let host = &self.core.hosts[i];
         let injector = &self.core.net.injector;
         let (crash, pause) = (
@@ -151,6 +154,33 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             FaultKind::CrashInHandler => Interruption::CrashAfter(k),
             _ => Interruption::PauseAfter(k),
         }
+    }
+
+    /// The number of effects after which the handler crashes with one half of its work on the disk, if it does.
+    fn crash_between_syncs(&mut self, i: usize, cause: &Cause<'_, N::Timer>) -> Option<usize> {
+        let host = &self.core.hosts[i];
+        if host.crash_between_syncs == 0.0 {
+            return None;
+        }
+        let effects = &self.core.out.effects;
+        let last_write = effects
+            .iter()
+            .rposition(|it| matches!(it, Effect::Disk { .. }))?;
+        let syncs = (0..last_write).filter(|at| matches!(effects[*at], Effect::Sync { .. }));
+        let key = cause.fault(FaultKind::CrashInHandler, host.handler_key);
+        let draw = key.draw(self.core.net.injector.seed);
+        let sync = syncs.min_by_key(|at| draw.again(2 + *at as u64).bits())?;
+        let done = count_effects(&effects[..=sync]);
+        let strikes = self
+            .core
+            .net
+            .injector
+            .injects(key, host.crash_between_syncs);
+        let may_strike = self.core.scenario.faults.may_strike(key.kind, self.addr(i));
+        (strikes && may_strike && self.may_take_down()).then(|| {
+            self.core.net.injector.record(key);
+            done
+        })
     }
 
     /// Crashes a machine; `draw` decides what its disk keeps of what was not synced.

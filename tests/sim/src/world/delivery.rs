@@ -86,6 +86,26 @@ impl<N: Node> Network<N> {
         }
     }
 
+    /// Loses the messages that are on their way over a link that is cut.
+    pub(super) fn lose_on_cut_links(&mut self) {
+        let mut lost = Vec::new();
+        for (_, what) in self.queue.iter() {
+            if let Scheduled::Deliver(place) = what
+                && let Some(packet) = self.packets.get(place)
+                && self.is_cut(packet.from, packet.to)
+            {
+                lost.push((packet.id, place));
+            }
+        }
+        crate::sort::by_key(&mut lost, |(id, _)| *id);
+        for (_, place) in lost {
+            self.queue.cancel(Scheduled::Deliver(place));
+            if let Some(packet) = self.packets.take(place) {
+                self.lose(&packet);
+            }
+        }
+    }
+
     pub(crate) fn is_cut(&self, from: u16, to: u16) -> bool {
         let n = self.addrs.len();
         self.links[usize::from(from) * n + usize::from(to)].cuts > 0

@@ -14,11 +14,12 @@ mod steps;
 use crate::call::Call;
 use crate::runs::Failure;
 use crate::scenario::Scenario;
+use crate::small::{Map, Set};
+use crate::sort;
 use crate::time::{SimTime, micros};
 use crate::trace::Kind;
 use crate::world::lines::Line;
 use node::{Node, OpId};
-use std::collections::{BTreeMap, BTreeSet};
 use steps::Steps;
 
 /// The number of events that a focused trace aims at. The first rank is always shown.
@@ -61,7 +62,7 @@ impl Focus {
             // The first try and the last two.
             shown.extend(tries.first().into_iter().chain(tries.iter().rev().take(2)));
         }
-        shown.sort_unstable_by(|a: &u64, b| b.cmp(a));
+        sort::by_key(&mut shown, |id: &u64| !id);
         shown.dedup();
         Focus {
             calls: shown,
@@ -81,7 +82,7 @@ impl Focus {
         let mut answered: Vec<usize> = self.steps_of_calls(&steps, Kind::Ret);
         // A violation that a checker saw at once, or a panic, is in the last step.
         answered.extend(steps.last_at(self.until).filter(|_| answered.is_empty()));
-        let mut chosen: BTreeSet<usize> = asked.iter().chain(&answered).copied().collect();
+        let mut chosen: Set<usize> = asked.iter().chain(&answered).copied().collect();
         chosen.extend(steps.faults());
         let causes = answered
             .iter()
@@ -90,7 +91,9 @@ impl Focus {
             .iter()
             .map(|step| steps.effects(*step, DEPTH))
             .collect();
-        effects.sort_by_key(|chain| !chain.iter().any(|step| steps.writes(*step)));
+        sort::by_key(&mut effects, |chain| {
+            u64::from(!chain.iter().any(|step| steps.writes(*step)))
+        });
         let sources = answered.first().map(|step| steps.sources(*step));
         let ranked = causes
             .chain(sources.into_iter().flatten())
@@ -118,8 +121,8 @@ impl Focus {
 }
 
 /// The lines at the indices `shown`. Changes of a view in the omitted lines appear at the node's next handler.
-fn keep(lines: Vec<Line>, shown: &BTreeSet<usize>) -> Vec<Line> {
-    let mut missed: BTreeMap<u32, Line> = BTreeMap::new();
+fn keep(lines: Vec<Line>, shown: &Set<usize>) -> Vec<Line> {
+    let mut missed: Map<u32, Line> = Map::new();
     let mut kept = Vec::new();
     for (place, mut line) in lines.into_iter().enumerate() {
         let begins = matches!(

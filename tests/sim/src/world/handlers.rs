@@ -161,6 +161,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         result: Result<(), Panic>,
     ) -> Progress {
         self.core.handlers += 1;
+        self.core.last_handler = (i, cause.why());
         if let Err(panic) = result {
             self.core.out = Output::default();
             if self.core.scenario.is_stop(&panic) {

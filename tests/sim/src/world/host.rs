@@ -46,6 +46,7 @@ impl<N: Node> Clone for Waiting<N> {
 }
 
 /// One simulated computer.
+#[derive(Clone)]
 pub(crate) struct Host<N: Node> {
     pub(super) machine: Machine<N>,
     pub(super) clock: Clock,
@@ -58,10 +59,14 @@ pub(crate) struct Host<N: Node> {
     pub(super) handler_key: HandlerKey,
     /// How often each timer has fired so far, and how often the node has booted.
     firings: Map<u32, u64>,
+    /// The number at which these counts begin.
+    first_firing: u64,
     /// Syncs asked for so far.
     pub(super) syncs: u64,
     /// Applies to the next handler that has more effects than the interruption's count.
     pub(super) planned_interruption: Option<Interruption>,
+    /// In a search, the chance of a crash in a handler that writes again after a sync.
+    pub(super) crash_between_syncs: f64,
     /// The next sync is slow: until a script ends it, or for this number of microseconds.
     pub(super) slow_next: Option<Option<u64>>,
     pub(super) fail_next_sync: bool,
@@ -93,8 +98,10 @@ impl<N: Node> Host<N> {
             random: HostRandomness::new(seed),
             handler_key: HandlerKey::default(),
             firings: Map::new(),
+            first_firing: 0,
             syncs: 0,
             planned_interruption: None,
+            crash_between_syncs: 0.0,
             slow_next: None,
             fail_next_sync: false,
             scripted_syncs: VecDeque::new(),
@@ -114,6 +121,7 @@ impl<N: Node> Host<N> {
         let mut handler_key = cause.at(self.machine.addr().0);
         if let Cause::Boot | Cause::Timer(_) = cause {
             let firings = self.firings.entry(handler_key.what()).or_default();
+            *firings = self.first_firing.max(*firings);
             handler_key = handler_key.nth(*firings);
             *firings += 1;
         }
@@ -122,6 +130,12 @@ impl<N: Node> Host<N> {
             Cause::Op(..) | Cause::Cancel(..) => self.random.begin_try(handler_key),
             _ => self.random.begin(handler_key),
         }
+    }
+
+    /// The next firing of each timer, the next boot and the next sync get at least this number.
+    pub(super) fn count_from(&mut self, first: u64) {
+        self.first_firing = first;
+        self.syncs = self.syncs.max(first);
     }
 
     #[inline]

@@ -3,12 +3,12 @@
 use crate::check::Violation;
 use crate::clock::Clock;
 use crate::scenario::{BandLabel, Label};
+use crate::small::{self, Set};
 use crate::trace::{self, Band, Event, Kind, Trace, clock_text};
 use crate::world::focus::Focus;
 use node::Addr;
 use node::driver::{DiskOp, FileName};
 use serde_json::{Map, Value};
-use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone)]
 pub(super) struct Line {
@@ -30,9 +30,9 @@ pub(super) struct Lines {
     group: u64,
     /// The index of this handler's first event.
     first: usize,
-    views: BTreeMap<Addr, Map<String, Value>>,
-    bands: BTreeMap<Addr, Vec<Band>>,
-    dull: BTreeSet<u64>,
+    views: small::Map<Addr, Map<String, Value>>,
+    bands: small::Map<Addr, Vec<Band>>,
+    dull: Set<u64>,
     /// Added to every time: a schedule of the explorer has many steps at one moment, and a reader
     /// wants them one after another.
     pub(super) shift: u64,
@@ -46,9 +46,9 @@ impl Lines {
             lines: Vec::new(),
             group: 0,
             first: 0,
-            views: BTreeMap::new(),
-            bands: BTreeMap::new(),
-            dull: BTreeSet::new(),
+            views: small::Map::new(),
+            bands: small::Map::new(),
+            dull: Set::new(),
             shift: 0,
         }
     }
@@ -164,7 +164,11 @@ impl Lines {
         let fields = match (view.fields)() {
             Ok(Value::Object(fields)) => fields,
             Ok(Value::Null) => Map::new(),
-            Ok(value) => Map::from_iter([("view".to_string(), value)]),
+            Ok(value) => {
+                let mut fields = Map::new();
+                fields.insert("view".to_string(), value);
+                fields
+            }
             Err(_) => return,
         };
         let before = self.views.entry(n).or_default();
@@ -240,10 +244,10 @@ impl Lines {
     }
 
     /// The dull messages whose receipt changed nothing and caused no event that is shown.
-    fn hidden(&self) -> BTreeSet<u64> {
+    fn hidden(&self) -> Set<u64> {
         let mut hidden = self.dull.clone();
         // Latest first: a receipt that only led to hidden messages may be hidden itself.
-        let mut busy: BTreeSet<u64> = BTreeSet::new();
+        let mut busy = None;
         for line in self.lines.iter().rev() {
             let event = &line.event;
             let shown_id = event
@@ -251,13 +255,11 @@ impl Lines {
                 .is_none_or(|id| is_call(event.k) || !hidden.contains(&id));
             let changes = !event.s.is_empty() || event.b.is_some();
             match (event.k, event.id) {
-                (Kind::Recv, Some(id)) if changes || busy.contains(&line.group) => {
+                (Kind::Recv, Some(id)) if changes || busy == Some(line.group) => {
                     hidden.remove(&id);
                 }
                 (Kind::Recv, _) => {}
-                _ if shown_id => {
-                    busy.insert(line.group);
-                }
+                _ if shown_id => busy = Some(line.group),
                 _ => {}
             }
         }
@@ -268,13 +270,13 @@ impl Lines {
 /// Every timer is shown, because it may cause what comes next. Consecutive firings on one node that led to nothing are
 /// folded into the last one, which is the nearest to what comes next.
 fn fold(lines: Vec<Line>) -> Vec<Event> {
-    let mut sizes: BTreeMap<u64, usize> = BTreeMap::new();
+    let mut sizes: small::Map<u64, usize> = small::Map::new();
     for line in &lines {
         *sizes.entry(line.group).or_default() += 1;
     }
     // Iterates backwards. For each node and timer: the index of its last firing, the number of firings, and the time of the
     // first.
-    let mut idle: BTreeMap<(u32, String), (usize, u32, u64)> = BTreeMap::new();
+    let mut idle: small::Map<(u32, String), (usize, u32, u64)> = small::Map::new();
     let mut events: Vec<Event> = Vec::with_capacity(lines.len());
     let tell = |events: &mut Vec<Event>, (at, count, since): (usize, u32, u64)| {
         if count > 1 {
@@ -293,14 +295,16 @@ fn fold(lines: Vec<Line>) -> Vec<Event> {
             }
             idle.insert(key, (events.len(), 1, event.t));
         } else {
-            let over = idle.extract_if(.., |(n, _), _| *n == event.n);
-            for (_, folded) in over.collect::<Vec<_>>() {
-                tell(&mut events, folded);
-            }
+            idle.retain(|(n, _), folded| {
+                if *n == event.n {
+                    tell(&mut events, *folded);
+                }
+                *n != event.n
+            });
         }
         events.push(event);
     }
-    for folded in idle.into_values() {
+    for (_, folded) in idle {
         tell(&mut events, folded);
     }
     events.reverse();

@@ -50,9 +50,12 @@ pub(super) struct Rates {
     any: bool,
 }
 
+fn threshold(rate: f64) -> u64 {
+    (rate * (1u64 << 21) as f64) as u64
+}
+
 impl Rates {
     fn of<N: Node>(faults: &Faults<N>) -> Self {
-        let threshold = |rate: f64| (rate * (1u64 << 21) as f64) as u64;
         Rates {
             drop: threshold(faults.drop),
             duplicate: threshold(faults.duplicate),
@@ -63,11 +66,13 @@ impl Rates {
 }
 
 /// An answer that checkers have not seen yet.
+#[derive(Clone)]
 pub(super) struct FreshRet {
     pub(super) call: usize,
     pub(super) ret: usize,
 }
 
+#[derive(Clone)]
 pub(crate) struct Network<N: Node> {
     pub(super) now: u64,
     pub(super) queue: Queue,
@@ -82,6 +87,8 @@ pub(crate) struct Network<N: Node> {
     pub(super) fresh: Vec<FreshRet>,
     /// Messages that a checker wants to see.
     pub(super) watched: Option<Vec<(u16, Addr, N::Msg)>>,
+    /// In a search: the messages between nodes that it has not seen yet, each with the time at which it was sent.
+    pub(super) outbox: Option<Vec<(u64, Packet<N::Msg>)>>,
     pub(super) injector: FaultInjector,
     pub(super) rates: Rates,
     pub(super) delay_from: u64,
@@ -99,6 +106,7 @@ pub(crate) struct Network<N: Node> {
     pub(super) next_id: u64,
     pub(super) delivered: u64,
     pub(super) answers: u64,
+    pub(super) successes: u64,
     /// What each node has sent and written.
     pub(super) counts: Vec<Counts>,
 }
@@ -149,6 +157,7 @@ impl<N: Node> Network<N> {
             order: 0,
             fresh: Vec::new(),
             watched: None,
+            outbox: None,
             injector,
             rates: Rates::of(&scenario.faults),
             delay_from,
@@ -165,6 +174,7 @@ impl<N: Node> Network<N> {
             next_id: 0,
             delivered: 0,
             answers: 0,
+            successes: 0,
         }
     }
 
@@ -177,6 +187,29 @@ impl<N: Node> Network<N> {
     pub(super) fn link(&mut self, from: u16, to: u16) -> &mut Link<N::Msg> {
         let n = self.addrs.len();
         &mut self.links[usize::from(from) * n + usize::from(to)]
+    }
+
+    /// Sets the chance that a message is lost.
+    pub(super) fn set_drop(&mut self, rate: f64) {
+        self.rates.drop = threshold(rate);
+        self.rates.any |= rate > 0.0;
+    }
+
+    /// The next message of each link gets at least this number.
+    pub(super) fn count_from(&mut self, first: u64) {
+        for link in &mut self.links {
+            link.sent = link.sent.max(first);
+        }
+    }
+
+    /// A copy of an old message. It has a new number, so that its handler draws other random numbers than that of any other copy.
+    pub(super) fn echo(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
+        let link = self.link(packet.from, packet.to);
+        link.sent += 1;
+        Packet {
+            nth: (link.sent - 1) as u32 | COPY,
+            ..self.copy(packet)
+        }
     }
 
     pub(super) fn fail(&mut self, violation: Violation) {
@@ -221,6 +254,9 @@ impl<N: Node> Network<N> {
         if let Some(recorder) = &mut self.recorder {
             let (a, b) = (self.addrs[usize::from(from)], to_addr);
             recorder.send(self.now, a, b, packet.id, &packet.msg);
+        }
+        if let Some(outbox) = self.outbox.as_mut().filter(|_| from != to) {
+            outbox.push((self.now, packet.clone()));
         }
         if self.scripted {
             return self.route_scripted(packet);

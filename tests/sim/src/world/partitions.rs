@@ -42,14 +42,19 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if links.is_empty() {
             return false;
         }
+        let n = self.partition(links);
+        let at = self.core.net.now + time;
+        self.core.net.queue.push(at, Scheduled::Heal(n as u32));
+        true
+    }
+
+    /// Cuts these links, and returns the partition's index.
+    pub(super) fn partition(&mut self, links: Vec<(u16, u16)>) -> usize {
         for (from, to) in &links {
             self.cut_link(*from, *to);
         }
         self.core.chaos.partitions.push(links);
-        let n = self.core.chaos.partitions.len() - 1;
-        let at = self.core.net.now + time;
-        self.core.net.queue.push(at, Scheduled::Heal(n as u32));
-        true
+        self.core.chaos.partitions.len() - 1
     }
 
     pub(super) fn heal_partition(&mut self, n: usize) {

@@ -2,9 +2,10 @@
 
 use crate::key::Draw;
 use crate::machine::RandomSource;
+use crate::small::Map;
 use crate::time::micros;
 use crate::world::cause::HandlerKey;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -14,6 +15,10 @@ const CHOOSE: u8 = 101;
 pub(super) const MESSAGE: u8 = 102;
 pub(super) const CLIENT: u8 = 103;
 pub(super) const HANDLER: u8 = 104;
+pub(super) const SEARCH: u8 = 105;
+
+/// How many microseconds a timeout that a search has chosen can differ from the end of its range.
+const NEARLY: u64 = 2_000;
 
 /// A node's randomness: keyed by the handler and the number of the draw in it, or set by a script.
 #[derive(Clone, Default)]
@@ -24,7 +29,9 @@ pub(super) struct HostRandomness {
     handler_key: HandlerKey,
     draws: u64,
     /// For each client, the key of its last operation here, and how often it has been tried.
-    tries: BTreeMap<u32, (HandlerKey, u64)>,
+    tries: Map<u32, (HandlerKey, u64)>,
+    /// In a search: whether each random timeout is nearly as short as it may be, or nearly as long.
+    pub(super) is_quick: Option<bool>,
     pub(super) scripted_times: VecDeque<Duration>,
     pub(super) scripted_choices: VecDeque<u32>,
 }
@@ -71,7 +78,13 @@ impl RandomSource for HostRandomness {
             return time.max(within.start).min(within.end);
         }
         let span = micros(within.end.saturating_sub(within.start));
-        within.start + Duration::from_micros(self.draw(WITHIN).below(span.max(1)))
+        let (draw, near) = (self.draw(WITHIN), span.clamp(1, NEARLY));
+        let drawn = match self.is_quick {
+            None => draw.below(span.max(1)),
+            Some(true) => draw.below(near),
+            Some(false) => span.max(1) - 1 - draw.below(near),
+        };
+        within.start + Duration::from_micros(drawn)
     }
 }
 

@@ -14,6 +14,14 @@ use std::sync::Arc;
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Runs `scenario` to its end, or to the first broken invariant.
     pub(crate) fn run(scenario: &Arc<Scenario<N>>, checker: C, spec: &RunSpec) -> Outcome<N> {
+        let mut world = World::of_run(scenario, checker, spec);
+        world.begin();
+        world.run_to_end();
+        world.outcome(spec)
+    }
+
+    /// The world of a random run, before its nodes have booted.
+    pub(super) fn of_run(scenario: &Arc<Scenario<N>>, checker: C, spec: &RunSpec) -> Self {
         let injector = FaultInjector::new(spec.seed, spec.kept.clone());
         let mut world = World::new(scenario.clone(), checker, Some(spec.seed), injector);
         if spec.trace {
@@ -22,19 +30,25 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if spec.hash {
             world.core.net.digest = Some(Digest::default());
         }
-        world.begin_chaos();
-        world.boot_all();
-        world.begin_clients();
-        let until = micros(scenario.horizon + scenario.quiet);
-        while !world.failed() && world.advance(until) {}
-        if !world.failed() {
-            world.skip_to(until);
-            world.end();
-        }
-        world.outcome(spec)
+        world
     }
 
-    fn outcome(mut self, spec: &RunSpec) -> Outcome<N> {
+    pub(super) fn begin(&mut self) {
+        self.begin_chaos();
+        self.boot_all();
+        self.begin_clients();
+    }
+
+    pub(super) fn run_to_end(&mut self) {
+        let until = micros(self.core.scenario.horizon + self.core.scenario.quiet);
+        while !self.failed() && self.advance(until) {}
+        if !self.failed() {
+            self.skip_to(until);
+            self.end();
+        }
+    }
+
+    pub(super) fn outcome(mut self, spec: &RunSpec) -> Outcome<N> {
         let failure = self.take_failure();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
         let kept = match &spec.kept {
@@ -52,6 +66,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             answers: net.answers,
             counts: net.counts,
             calls: net.calls,
+            scenes: Vec::new(),
             trace,
         }
     }

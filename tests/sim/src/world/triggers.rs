@@ -10,7 +10,7 @@ use node::Node;
 use node::driver::Effect;
 
 /// The state of a host under [`crate::Faults::postponed_syncs`].
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Postponement {
     /// Whether this host postpones its syncs.
     pub(super) is_on: bool,
@@ -85,6 +85,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let retired = scenario.retired.map(|nodes| nodes(&call.op, answer));
         let is_success = scenario.success.is_none_or(|good| good(answer));
         let client = call.client.filter(|_| is_success);
+        net.successes += u64::from(is_success);
         for node in retired.into_iter().flatten() {
             if let Some(host) = net.place(node) {
                 net.queue.push(net.now, Scheduled::Retire(host));

@@ -1,9 +1,8 @@
 //! [`Steps`]: a recorded run as handlers and faults, with the messages that connect them.
 
+use crate::small::{Map, Set};
 use crate::trace::{Event, Kind};
 use crate::world::lines::Line;
-use std::cmp::Reverse;
-use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 /// A handler that writes nothing is periodic if the run has more than this number of its kind.
@@ -27,9 +26,9 @@ pub(super) struct Steps<'l> {
     steps: Vec<Range<usize>>,
     /// The step of each line.
     step_of: Vec<usize>,
-    messages: BTreeMap<u64, Message>,
+    messages: Map<u64, Message>,
     /// The line at which each call was made.
-    calls: BTreeMap<u64, usize>,
+    calls: Map<u64, usize>,
     /// For each step, how many steps of its kind there are.
     frequency: Vec<usize>,
 }
@@ -57,11 +56,11 @@ impl<'l> Steps<'l> {
             frequency: Vec::new(),
         };
         let kinds: Vec<String> = (0..all.steps.len()).map(|step| all.kind(step)).collect();
-        let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut counts: Map<&str, usize> = Map::new();
         kinds
             .iter()
             .for_each(|kind| *counts.entry(kind).or_default() += 1);
-        all.frequency = kinds.iter().map(|kind| counts[kind.as_str()]).collect();
+        all.frequency = kinds.iter().map(|kind| counts[&kind.as_str()]).collect();
         all
     }
 
@@ -96,7 +95,7 @@ impl<'l> Steps<'l> {
             let mut variants = words.filter(|word| word.starts_with(char::is_uppercase));
             format!("{:?} {:?} {:?}", event.k, variants.next(), variants.next())
         };
-        let words: BTreeSet<String> = events.map(word).collect();
+        let words: Set<String> = events.map(word).collect();
         words.into_iter().collect()
     }
 
@@ -127,7 +126,7 @@ impl<'l> Steps<'l> {
             .clone()
             .map(|step| self.head(step))
             .filter(|head| head.k == Kind::Up && head.t > 0);
-        let restarted: BTreeSet<u32> = restarts.map(|head| head.n).collect();
+        let restarted: Set<u32> = restarts.map(|head| head.n).collect();
         let is_fault = |step: &usize| match self.head(*step).k {
             Kind::Crash | Kind::Pause | Kind::Resume | Kind::Part | Kind::Heal | Kind::Clock => {
                 true
@@ -212,8 +211,8 @@ impl<'l> Steps<'l> {
 
     /// The steps with a causal path to one of `ends` that are not periodic: the rarest kinds first, and of one kind the latest.
     pub(super) fn rarest_before(&self, ends: &[usize]) -> Vec<usize> {
-        let mut needed: BTreeSet<usize> = ends.iter().copied().collect();
-        let (mut nodes, mut past) = (BTreeSet::new(), Vec::new());
+        let mut needed: Set<usize> = ends.iter().copied().collect();
+        let (mut nodes, mut past) = (Set::new(), Vec::new());
         for step in (0..self.steps.len()).rev() {
             if needed.contains(&step) || nodes.contains(&self.head(step).n) {
                 nodes.insert(self.head(step).n);
@@ -222,13 +221,14 @@ impl<'l> Steps<'l> {
             }
         }
         past.retain(|step| !self.is_periodic(*step) && self.steps[*step].len() > 1);
-        past.sort_by_key(|step| (self.frequency[*step].ilog2(), Reverse(*step)));
+        // The sort is stable, and the latest step comes first already.
+        crate::sort::by_key(&mut past, |step| self.frequency[*step].ilog2().into());
         past
     }
 
     /// The indices of the lines that show these steps. A message is shown if its receipt is, or if it was lost.
-    pub(super) fn lines(&self, steps: &BTreeSet<usize>) -> BTreeSet<usize> {
-        let mut shown = BTreeSet::new();
+    pub(super) fn lines(&self, steps: &Set<usize>) -> Set<usize> {
+        let mut shown = Set::new();
         for place in steps.iter().flat_map(|step| self.steps[*step].clone()) {
             let event = &self.lines[place].event;
             match (event.k, self.message(event)) {
@@ -244,7 +244,7 @@ impl<'l> Steps<'l> {
                 (Kind::Send | Kind::Drop | Kind::Dup, _) => {}
                 (Kind::Ret, _) => {
                     let asked = event.id.and_then(|id| self.calls.get(&id));
-                    shown.extend(asked.into_iter().chain([&place]));
+                    shown.extend(asked.copied().into_iter().chain([place]));
                 }
                 _ => _ = shown.insert(place),
             }
@@ -253,9 +253,9 @@ impl<'l> Steps<'l> {
     }
 }
 
-fn messages(lines: &[Line], longest_delay: u64) -> BTreeMap<u64, Message> {
-    let mut messages: BTreeMap<u64, Message> = BTreeMap::new();
-    let (mut cut, mut resumed) = (BTreeSet::new(), None);
+fn messages(lines: &[Line], longest_delay: u64) -> Map<u64, Message> {
+    let mut messages: Map<u64, Message> = Map::new();
+    let (mut cut, mut resumed) = (Set::new(), None);
     for (place, Line { event, .. }) in lines.iter().enumerate() {
         let id = event.id.unwrap_or_default();
         let known = messages.get(&event.of.unwrap_or(id)).copied();
