@@ -35,6 +35,7 @@ mod release;
 mod shared_work;
 #[cfg(unix)]
 mod site;
+mod stars;
 mod submissions;
 mod support;
 mod update;

@@ -23,6 +23,10 @@ pub enum Check {
         words: Vec<String>,
         seeds: Option<u64>,
     },
+    Foreign {
+        words: Vec<String>,
+        seeds: Option<u64>,
+    },
     Variants {
         words: Vec<String>,
         seeds: Option<u64>,
@@ -46,6 +50,12 @@ impl Check {
             Some("mutants") => return Ok(Check::Mutants { words }),
             Some("further") => {
                 return Ok(Check::Further {
+                    words,
+                    seeds: seeds(),
+                });
+            }
+            Some("foreign") => {
+                return Ok(Check::Foreign {
                     words,
                     seeds: seeds(),
                 });

@@ -60,7 +60,7 @@ fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
     Ok(all)
 }
 
-fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
+pub fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
     let complain = |(line, message)| Error::Manifest {
         file: file.to_path_buf(),
         line,
@@ -174,7 +174,7 @@ pub fn who_notices<'l>(
             let results =
                 testing::run_built(package, lab, &stages, built, &settings, &NEVER, |_| ())?;
             // The latest stage first.
-            let mut tests = results.into_iter().rev().flat_map(|stage| stage.tests);
+            let mut tests = results.iter().rev().flat_map(|stage| stage.all()).cloned();
             // A test that is missing, cannot tell or was stopped on a busy machine has noticed nothing.
             let nothing = [Verdict::Passed, Verdict::NotBuilt, Verdict::Unknown];
             if let Some(test) =

@@ -14,7 +14,7 @@ use lab_core::source::schemata::Copies;
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Kind, Lab, Stage};
-use lab_core::workbook::verdict::{TestResult, Verdict};
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
@@ -193,11 +193,12 @@ impl<'a> Mutant<'a> {
         }
     }
 
-    fn run(&self, stages: &[&Stage], settings: &Settings) -> Result<Vec<TestResult>, Error> {
+    /// The results of the tests, then those of the steps for stars.
+    pub fn run(&self, stages: &[&Stage], settings: &Settings) -> Result<Vec<TestResult>, Error> {
         let (package, built) = (&self.package, &self.built);
         let results =
             testing::run_built(package, self.lab, stages, built, settings, &NEVER, |_| ())?;
-        Ok(results.into_iter().flat_map(|stage| stage.tests).collect())
+        Ok(results.iter().flat_map(StageResult::all).cloned().collect())
     }
 
     fn run_only(&self, stages: &[&Stage], filter: Filter) -> Result<Vec<TestResult>, Error> {
@@ -302,14 +303,22 @@ fn check_variant(
     variant: &Variant,
     seeds: Option<u64>,
 ) -> Result<bool, Error> {
+    let program = program.map_err(|why| format!("{why} ({})", variant.file.display()));
+    check_right(program, lab, (&variant.id, variant.last_stage), seeds)
+}
+
+/// Whether the right solution `id` passes every stage up to its last one, with the steps for stars.
+pub fn check_right(
+    program: Result<(Package, Built), String>,
+    lab: &Lab,
+    (id, last_stage): (&str, Option<u32>),
+    seeds: Option<u64>,
+) -> Result<bool, Error> {
     let (package, built) = match program {
         Ok(program) => program,
-        Err(why) => {
-            let text = format!("{}: {why} ({})", variant.id, variant.file.display());
-            return Ok(say(false, "variant", &text));
-        }
+        Err(why) => return Ok(say(false, "variant", &format!("{id}: {why}"))),
     };
-    let solves = |stage: &&Stage| variant.last_stage.is_none_or(|last| stage.number() <= last);
+    let solves = |stage: &&Stage| last_stage.is_none_or(|last| stage.number() <= last);
     let stages: Vec<&Stage> = lab.stages.iter().filter(solves).collect();
     let settings = Settings {
         seeds,
@@ -318,21 +327,15 @@ fn check_variant(
     let results = testing::run_built(&package, lab, &stages, &built, &settings, &NEVER, |_| ())?;
     let failed: Vec<&TestResult> = results
         .iter()
-        .flat_map(|stage| &stage.tests)
+        .flat_map(StageResult::all)
         .filter(|test| test.verdict != Verdict::Passed)
         .collect();
-    let up_to = variant
-        .last_stage
-        .map_or_else(String::new, |last| format!(" up to {last}"));
+    let up_to = last_stage.map_or_else(String::new, |last| format!(" up to {last}"));
     let over = seeds.map_or_else(String::new, |n| format!(", over {n} seeds a swarm"));
     let text = match failed.is_empty() {
-        true => format!(
-            "{}: another right solution passes every stage{up_to}{over}",
-            variant.id
-        ),
+        true => format!("{id}: another right solution passes every stage{up_to}{over}"),
         false => format!(
-            "{}: a right solution is accused: {}",
-            variant.id,
+            "{id}: a right solution is accused: {}",
             super::ends(&failed)
         ),
     };

@@ -5,6 +5,7 @@ mod args;
 mod chosen;
 mod costs;
 mod diffs;
+mod foreign;
 mod further;
 mod generated;
 mod kills;
@@ -67,6 +68,9 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Further { words, seeds } => {
             further::check(workbook, &Chosen::of(workbook, &words)?, seeds)
         }
+        Check::Foreign { words, seeds } => {
+            foreign::check(workbook, &Chosen::of(workbook, &words)?, seeds)
+        }
         Check::Variants { words, seeds } => {
             kills::check_variants(workbook, &Chosen::of(workbook, &words)?, seeds)
         }
@@ -100,7 +104,7 @@ fn check_labs(workbook: &Workbook, args: &Labs) -> Result<bool, Error> {
 fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error> {
     // What cannot be read is told before anything is built.
     let mut good = diffs::check(workbook, lab, args.write)?;
-    good &= generated::check(workbook, lab, args.write)?;
+    good &= generated::check(workbook, lab, args.write)? & foreign::check_diffs(workbook, lab)?;
     let mut pages = kills::read(workbook, lab)?;
     let begun_with = match args.write {
         true => Some(Inputs::of(workbook, lab)?),
@@ -294,7 +298,7 @@ fn check_red(skeleton: Result<(Package, Built), String>, lab: &Lab) -> Result<bo
 }
 
 fn check_green(results: &[StageResult], lab: &Lab) -> bool {
-    let all: Vec<&TestResult> = results.iter().flat_map(|stage| &stage.tests).collect();
+    let all: Vec<&TestResult> = results.iter().flat_map(StageResult::all).collect();
     let failed: Vec<&TestResult> = all
         .iter()
         .copied()

@@ -341,6 +341,7 @@ pub static COMMANDS: &[Command] = &[
                   check release                   tests/release.sha256 lists the files as they are\n  \
                   check stages [LAB [N…]]         each stage passes without the tasks of later stages\n  \
                   check further [LAB [ID…]]       a test kills each further wrong solution\n  \
+                  check foreign [LAB [ID…]]       the tests catch the mistakes in a solution that they have not seen\n  \
                   check variants [LAB [NAME…]]    each right variant passes\n  \
                   check mutants [LAB [FILE…]]     a test kills each change of cargo-mutants",
         options: &[

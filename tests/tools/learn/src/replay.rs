@@ -40,7 +40,7 @@ fn own(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, E
         return Ok(None);
     };
     let lab = workbook.lab(lab)?;
-    let is_graded = |stage: &Stage| stage.tests().iter().any(|test| test.name == name);
+    let is_graded = |stage: &Stage| stage.all_tests().any(|test| test.name == name);
     let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
     // Reading a pipe would not end.
     let text = match file.is_file() {
@@ -169,7 +169,7 @@ fn run(
 ) -> Result<TestResult, Error> {
     let result = tell(workbook, lab, settings.clone(), |package, settings| {
         let (results, _) = testing::run_stages(package, lab, &[stage], settings, cancel, |_| ())?;
-        Ok(results.into_iter().flat_map(|stage| stage.tests).next())
+        Ok(results.iter().flat_map(|stage| stage.all()).next().cloned())
     })?;
     result.ok_or_else(|| {
         Error::Usage(format!(

@@ -55,9 +55,9 @@ pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<
 
 /// The test that `word` means; the error names all.
 fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Error> {
-    let mut tests = stage.tests().iter();
+    let mut tests = stage.all_tests();
     tests.find(|test| test.is_called(word)).ok_or_else(|| {
-        let names: Vec<&str> = stage.tests().iter().map(|test| &*test.name).collect();
+        let names: Vec<&str> = stage.all_tests().map(|test| &*test.name).collect();
         Error::Usage(format!(
             "{} {} has no test `{word}`; it has: {}",
             lab.name,
@@ -69,7 +69,7 @@ fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Erro
 
 /// The stage that has the test of this name.
 fn stage_of<'l>(lab: &'l Lab, test: &str) -> Result<&'l Stage, Error> {
-    let has = |stage: &&Stage| stage.tests().iter().any(|one| one.is_called(test));
+    let has = |stage: &&Stage| stage.all_tests().any(|one| one.is_called(test));
     lab.stages.iter().find(has).ok_or_else(|| {
         Error::Usage(format!(
             "the lab `{}` has no stage and no test `{test}`; `cargo lab list` shows the stages",
@@ -141,6 +141,7 @@ pub fn run(
     let package = testing::package(workbook, lab, Side::Learner);
     let code = freshness::number(&package.parts);
     let mut settings = settings.clone();
+    settings.first_failure = Some(screen::first_failure);
     if !settings.is_partial() {
         settings.failures = Some(trace::folder_of_failures(workbook, &lab.name)?);
     }

@@ -370,6 +370,7 @@ pub fn command(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let mut results: Vec<StageResult> = own
         .iter()
         .map(|stage| StageResult {
+            stars: Vec::new(),
             stage: stage.number(),
             title: stage.title.clone(),
             points: Points::default(),

@@ -47,7 +47,7 @@ pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
         paint(Color::Bold, &heading),
         summary(result)
     );
-    let width = result.tests.iter().map(|test| test.shown().len()).max();
+    let width = result.all().map(|test| test.shown().len()).max();
     let width = width.unwrap_or(0);
     let (each, mut room) = match result.tests.len() {
         1 => (OUTPUT_LINES, OUTPUT_LINES),
@@ -82,6 +82,7 @@ pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
             room -= one.output.lines().count().min(each).min(room);
         }
     }
+    text += &stars(result, width, detail);
     let command = format!("cargo lab test {lab} {}", result.stage);
     if shortened > 0 {
         text += &fit(&format!("    `{command}` explains every failure\n"));
@@ -95,12 +96,45 @@ pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
     text
 }
 
+/// The steps for stars. The window explains only the failure that its keys replay.
+fn stars(result: &StageResult, width: usize, detail: Detail) -> String {
+    let replayed = regressions::most_telling(std::slice::from_ref(result));
+    let mut text = String::new();
+    for one in &result.stars {
+        let word = if one.verdict == Verdict::Passed {
+            "★"
+        } else {
+            "no star"
+        };
+        text += &line_of(one, (Color::Yellow, word), width, &beside(one));
+        if detail == Detail::Full || replayed.is_some_and(|(_, test)| test.name == one.name) {
+            text += &below(one, detail);
+        }
+    }
+    if result.stars.iter().any(has_failed) {
+        text += &fit(
+            "    A step for a star asks for more than the chapter's promises, and costs no points.\n",
+        );
+    }
+    text
+}
+
+/// Says at once that a test has failed, while the others of its stage still run.
+pub fn first_failure(test: &TestResult) {
+    let broken = what_broke(test);
+    let line = broken.lines().next().unwrap_or_default();
+    style::put(&fit(&format!("  found: {line}\n")));
+}
+
 fn has_failed(test: &TestResult) -> bool {
     !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
 }
 
 fn summary(result: &StageResult) -> String {
     let total = result.tests.len();
+    if total == 0 && !result.stars.is_empty() {
+        return "for a star".into();
+    }
     let passed = result.count(Verdict::Passed);
     let todo = result.count(Verdict::Todo);
     let not_built = result.count(Verdict::NotBuilt);
@@ -134,7 +168,11 @@ fn heading_of(test: &TestResult, width: usize, beside: &str) -> String {
         Verdict::Todo | Verdict::NotBuilt => Color::Yellow,
         _ => Color::Red,
     };
-    let word = paint(color, &format!("{:<10}", test.word()));
+    line_of(test, (color, test.word()), width, beside)
+}
+
+fn line_of(test: &TestResult, (color, word): (Color, &str), width: usize, beside: &str) -> String {
+    let word = paint(color, &format!("{word:<10}"));
     let line = format!("    {word}  {:<width$}   {beside}", test.shown());
     fit(&format!("{}\n", line.trim_end()))
 }

@@ -87,7 +87,7 @@ fn is_found(test: &TestResult) -> bool {
 pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results
         .iter()
-        .flat_map(|stage| stage.tests.iter().map(move |test| (stage.stage, test)));
+        .flat_map(|stage| stage.all().map(move |test| (stage.stage, test)));
     let is_red = |test: &TestResult| {
         !matches!(
             test.verdict,
@@ -120,7 +120,7 @@ pub fn record(
         code,
     };
     write(&last_file(workbook), &failure)?;
-    let tests = results.iter().flat_map(|stage| &stage.tests);
+    let tests = results.iter().flat_map(StageResult::all);
     let seeded: Vec<&TestResult> = tests
         .filter(|test| is_found(test) && test.seed.is_some())
         .collect();
@@ -249,6 +249,7 @@ mod tests {
         ];
         let last = |tests: &[TestResult]| {
             let stage = StageResult {
+                stars: Vec::new(),
                 stage: 2,
                 title: String::new(),
                 points: Points::default(),

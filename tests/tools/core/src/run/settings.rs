@@ -2,6 +2,7 @@
 
 use crate::run::protocol::DEFAULT_SEEDS;
 use crate::workbook::manifest::{Kind, Test};
+use crate::workbook::verdict::TestResult;
 use std::path::PathBuf;
 
 /// How the tests run.
@@ -23,6 +24,8 @@ pub struct Settings {
     pub whole: bool,
     /// Begin no test of a stage after one that did not pass.
     pub until_one_fails: bool,
+    /// Receives a judge's first failure in a stage at once, if other tests of the stage still run.
+    pub first_failure: Option<fn(&TestResult)>,
     pub filter: Filter,
 }
 

@@ -2,6 +2,7 @@
 
 mod graded;
 mod packages;
+mod stage;
 
 pub use packages::{Side, package, proofs};
 
@@ -17,9 +18,7 @@ use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::error::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::thread;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Builds once, and runs the stages in order. `shown` receives each result when its stage ends.
 pub fn run_stages(
@@ -141,83 +140,6 @@ struct StageRunner<'a> {
 }
 
 impl StageRunner<'_> {
-    fn run_stage(&self, stage: &Stage, built: &Built) -> Result<StageResult, Error> {
-        let points = stage.test_points();
-        let tests: Vec<(&Test, Points)> = stage
-            .tests()
-            .iter()
-            .zip(points)
-            .filter(|(test, _)| self.settings.filter.takes(test))
-            .collect();
-        let results = match built.program(&stage.target()) {
-            Some(program) => self.run_all(stage, program, &tests)?,
-            None => {
-                let reason = built.error_of(&stage.target());
-                let not_built = |(test, max): &(&Test, Points)| {
-                    blank(test, *max, Verdict::NotBuilt, reason.clone())
-                };
-                tests.iter().map(not_built).collect()
-            }
-        };
-        Ok(StageResult {
-            stage: stage.number(),
-            title: stage.title.clone(),
-            points: results.iter().map(|test| test.points).sum(),
-            max: results.iter().map(|test| test.max).sum(),
-            hints_used: 0,
-            tests: results,
-        })
-    }
-
-    /// As many at a time as there are processors; results in the manifest's order.
-    fn run_all(
-        &self,
-        stage: &Stage,
-        program: &Path,
-        tests: &[(&Test, Points)],
-    ) -> Result<Vec<TestResult>, Error> {
-        let present = names(program, &self.package.folder, self.cancel)?;
-        // The stage's file is a module of the program, or its root.
-        let modules = [format!("{}::", stage.target()), String::new()];
-        let module_of = |test: &Test| {
-            let has = |module: &&String| present.contains(&format!("{module}{}", test.name));
-            modules.iter().find(has)
-        };
-        let (next, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
-        let done: Mutex<Vec<(usize, Result<TestResult, Error>)>> = Mutex::default();
-        let workers = thread::available_parallelism().map_or(1, usize::from);
-        thread::scope(|scope| {
-            for _ in 0..workers.min(tests.len()) {
-                scope.spawn(|| {
-                    loop {
-                        let index = next.fetch_add(1, Ordering::Relaxed);
-                        let Some((test, max)) = tests.get(index) else {
-                            break;
-                        };
-                        if self.settings.until_one_fails && failed.load(Ordering::Relaxed) {
-                            break;
-                        }
-                        let result = match module_of(test) {
-                            Some(module) => self.run_graded(program, module, (test, *max)),
-                            None => Ok(blank(test, *max, Verdict::NotBuilt, absent(&test.name))),
-                        };
-                        if !matches!(&result, Ok(test) if test.verdict == Verdict::Passed) {
-                            failed.store(true, Ordering::Relaxed);
-                        }
-                        if let Ok(mut done) = done.lock() {
-                            done.push((index, result));
-                        }
-                    }
-                });
-            }
-        });
-        let mut done = done
-            .into_inner()
-            .unwrap_or_else(|poisoned| poisoned.into_inner());
-        done.sort_by_key(|(index, _)| *index);
-        done.into_iter().map(|(_, result)| result).collect()
-    }
-
     fn run_one(
         &self,
         program: &Path,
@@ -306,10 +228,6 @@ impl StageRunner<'_> {
             command.env("LAB_COUNT", "1");
         }
     }
-}
-
-fn absent(name: &str) -> String {
-    format!("the stage's file has no test `{name}`: restore tests/graded, or mend lab.toml")
 }
 
 fn blank(test: &Test, max: Points, verdict: Verdict, message: String) -> TestResult {

@@ -75,6 +75,12 @@ impl Scratch {
         &self.sources
     }
 
+    /// With another solution in the reference's place: these files replace the reference's.
+    pub fn replacing(mut self, files: Sources) -> Scratch {
+        self.sources.extend(files);
+        self
+    }
+
     /// The reference with `patch`, or why it does not fit.
     pub fn patched(&self, patch: &Patch) -> Result<Sources, String> {
         let mut sources = self.sources.clone();
@@ -159,6 +165,10 @@ fn workspace_manifest(root: &Path, lab: &str) -> Result<String, Error> {
             .or_insert_with(|| Value::Table(Table::new()));
         if let Value::Table(runner) = runner {
             runner.insert("debug".into(), Value::Integer(0));
+            // Here the reference changes from build to build.
+            if let Some(Value::Table(packages)) = runner.get_mut("package") {
+                packages.remove(&format!("{lab}-solution"));
+            }
         }
     }
     Ok(table.to_string())

@@ -1,5 +1,7 @@
 //! Reads `tests/graded/<lab>/lab.toml` and `tests/graded/catalogue.toml`, and says file and line of what is wrong.
 
+mod validation;
+
 use crate::run::launcher::Limits;
 use crate::workbook::design_costs::{self, DesignCosts};
 use crate::workbook::hint_rules::HintRules;
@@ -11,9 +13,9 @@ use lab::error::Error;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::fs;
-use std::ops::Range;
 use std::path::Path;
 use toml::Spanned;
+use validation::{validate, validate_points};
 
 /// What holds for the whole workbook. The labs are not listed here: each folder with a `lab.toml` is one.
 #[derive(Debug, Default, Deserialize)]
@@ -107,6 +109,9 @@ pub struct Stage {
     hints: Spanned<Vec<String>>,
     /// A row a test.
     tests: Spanned<Vec<Test>>,
+    /// Further steps, which run when all tests pass. Each earns a star and no points.
+    #[serde(default)]
+    pub stars: Vec<Test>,
 }
 
 #[derive(Debug, Deserialize)]
@@ -121,7 +126,7 @@ pub struct Test {
     #[serde(default)]
     pub task: Option<String>,
     /// The share of the stage; what the test is worth comes from [`Stage::test_points`].
-    points: Points,
+    points: Option<Points>,
     pub kind: Kind,
     #[serde(default)]
     pub fault_free: bool,
@@ -144,7 +149,7 @@ impl Test {
             title: None,
             invariant: String::new(),
             task: None,
-            points: Points::default(),
+            points: None,
             kind: Kind::Scripted,
             fault_free: false,
         }
@@ -236,6 +241,11 @@ impl Stage {
         self.tests.get_ref()
     }
 
+    /// The tests, then the steps for stars.
+    pub fn all_tests(&self) -> impl Iterator<Item = &Test> {
+        self.tests().iter().chain(&self.stars)
+    }
+
     /// The name of the `[[test]]` target and of its file, without `.rs`.
     pub fn target(&self) -> String {
         format!("s{}_{}", self.number(), self.slug.replace('-', "_"))
@@ -250,7 +260,7 @@ impl Stage {
 
     /// What each test is worth, in order: the stage's points, less those of the learner's own tests.
     pub fn test_points(&self) -> Vec<Points> {
-        let weights: Vec<Points> = self.tests().iter().map(|test| test.points).collect();
+        let weights: Vec<Points> = self.tests().iter().flat_map(|test| test.points).collect();
         (self.points() - self.own_points()).split(&weights)
     }
 }
@@ -327,67 +337,6 @@ pub fn parse<T: for<'de> Deserialize<'de>>(file: &Path, text: &str) -> Result<T,
 
 fn line_of(text: &str, offset: usize) -> usize {
     1 + text.bytes().take(offset).filter(|b| *b == b'\n').count()
-}
-
-type ParseError = (Range<usize>, String);
-
-fn validate(lab: &Lab) -> Result<(), ParseError> {
-    for (index, stage) in lab.stages.iter().enumerate() {
-        validate_stage(stage, index as u32 + 1)?;
-    }
-    Ok(())
-}
-
-fn validate_points(lab: &Lab) -> Result<(), ParseError> {
-    for stage in &lab.stages {
-        let weights: Points = stage.tests().iter().map(|test| test.points).sum();
-        let allowed = [stage.points(), stage.points() - stage.own_points()];
-        if !allowed.contains(&weights) {
-            let message = format!(
-                "the tests of stage {} add up to {weights} points, the stage says {}: make them equal",
-                stage.number(),
-                stage.points()
-            );
-            return Err((stage.points.span(), message));
-        }
-    }
-    let (total, stated) = (lab.points(), lab.stated_points.get_ref());
-    if total != *stated {
-        let message =
-            format!("the stages add up to {total} points, the lab says {stated}: make them equal");
-        return Err((lab.stated_points.span(), message));
-    }
-    Ok(())
-}
-
-fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ParseError> {
-    if stage.number() != expected {
-        let message = format!(
-            "stage {} stands where stage {expected} is due: number them 1, 2, 3, …",
-            stage.number()
-        );
-        return Err((stage.number.span(), message));
-    }
-    if stage.hints().len() != 3 {
-        let message = format!(
-            "stage {expected} has {} hints: it needs three, from the idea to nearly the code",
-            stage.hints().len()
-        );
-        return Err((stage.hints.span(), message));
-    }
-    for (index, test) in stage.tests().iter().enumerate() {
-        if stage.tests()[..index]
-            .iter()
-            .any(|other| other.name == test.name)
-        {
-            let message = format!(
-                "stage {expected} names the test `{}` twice: keep one",
-                test.name
-            );
-            return Err((stage.tests.span(), message));
-        }
-    }
-    Ok(())
 }
 
 #[cfg(test)]

@@ -44,7 +44,8 @@ pub struct StageProgress {
     /// The tests that did not pass in their last run.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub red: BTreeSet<String>,
-    /// The costs in which a solution that passed the whole stage has beaten the authors' designs. They earn no points.
+    /// The costs in which a solution that passed the whole stage has beaten the authors' designs, and its steps for stars. They
+    /// earn no points.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub honours: BTreeSet<String>,
     /// The stage's points under an earlier release, before the cost of hints. New tests never lower them.
@@ -141,6 +142,13 @@ impl Progress {
             let costs = result.tests.iter().flat_map(|test| &test.costs);
             let beaten = costs.filter(|cost| cost.beats_all());
             stage.honours.extend(beaten.map(|cost| cost.name.clone()));
+            let passed = result
+                .stars
+                .iter()
+                .filter(|it| it.verdict == Verdict::Passed);
+            stage
+                .honours
+                .extend(passed.map(|it| it.shown().replace('_', " ")));
         }
     }
 

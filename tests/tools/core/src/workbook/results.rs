@@ -158,6 +158,7 @@ fn merge(
                 max: stage.points(),
                 hints_used: 0,
                 tests: Vec::new(),
+                stars: Vec::new(),
             });
         }
     }
@@ -183,6 +184,7 @@ fn merge(
 /// A run of one test leaves the others as they were.
 fn update(old: &mut StageResult, fresh: &StageResult) {
     old.title.clone_from(&fresh.title);
+    old.stars.clone_from(&fresh.stars);
     for test in &fresh.tests {
         let same = |other: &&mut TestResult| other.name == test.name;
         match old.tests.iter_mut().find(same) {

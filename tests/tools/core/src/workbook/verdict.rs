@@ -151,6 +151,9 @@ pub struct StageResult {
     pub max: Points,
     pub hints_used: u8,
     pub tests: Vec<TestResult>,
+    /// The steps for stars, if all tests have passed. They affect no points and no exit code.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stars: Vec<TestResult>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -197,6 +200,11 @@ impl TestResult {
 }
 
 impl StageResult {
+    /// The tests, then the steps for stars.
+    pub fn all(&self) -> impl Iterator<Item = &TestResult> {
+        self.tests.iter().chain(&self.stars)
+    }
+
     pub fn is_green(&self) -> bool {
         self.tests
             .iter()

@@ -1,0 +1,71 @@
+//! What a `lab.toml` must keep beyond its format.
+
+use super::{Lab, Stage};
+use crate::workbook::points::Points;
+use std::ops::Range;
+
+type ParseError = (Range<usize>, String);
+
+pub(super) fn validate(lab: &Lab) -> Result<(), ParseError> {
+    for (index, stage) in lab.stages.iter().enumerate() {
+        validate_stage(stage, index as u32 + 1)?;
+    }
+    Ok(())
+}
+
+pub(super) fn validate_points(lab: &Lab) -> Result<(), ParseError> {
+    for stage in &lab.stages {
+        let weights: Points = stage.tests().iter().flat_map(|test| test.points).sum();
+        let allowed = [stage.points(), stage.points() - stage.own_points()];
+        if !allowed.contains(&weights) {
+            let message = format!(
+                "the tests of stage {} add up to {weights} points, the stage says {}: make them equal",
+                stage.number(),
+                stage.points()
+            );
+            return Err((stage.points.span(), message));
+        }
+    }
+    let (total, stated) = (lab.points(), lab.stated_points.get_ref());
+    if total != *stated {
+        let message =
+            format!("the stages add up to {total} points, the lab says {stated}: make them equal");
+        return Err((lab.stated_points.span(), message));
+    }
+    Ok(())
+}
+
+fn validate_stage(stage: &Stage, expected: u32) -> Result<(), ParseError> {
+    if stage.number() != expected {
+        let message = format!(
+            "stage {} stands where stage {expected} is due: number them 1, 2, 3, …",
+            stage.number()
+        );
+        return Err((stage.number.span(), message));
+    }
+    if stage.hints().len() != 3 {
+        let message = format!(
+            "stage {expected} has {} hints: it needs three, from the idea to nearly the code",
+            stage.hints().len()
+        );
+        return Err((stage.hints.span(), message));
+    }
+    for (index, test) in stage.all_tests().enumerate() {
+        let (name, is_star) = (&test.name, index >= stage.tests().len());
+        let message = if stage
+            .all_tests()
+            .take(index)
+            .any(|other| other.name == *name)
+        {
+            format!("stage {expected} names the test `{name}` twice: keep one")
+        } else if is_star && test.points.is_some() {
+            format!("`{name}` earns a star and no points: remove its `points`")
+        } else if !is_star && test.points.is_none() {
+            format!("the test `{name}` has no `points`: add them, or move its row to `stars`")
+        } else {
+            continue;
+        };
+        return Err((stage.tests.span(), message));
+    }
+    Ok(())
+}
