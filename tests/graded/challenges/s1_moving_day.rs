@@ -1,7 +1,9 @@
 //! Moving Day: a store grows and shrinks while its clients write.
 
-use crate::support::moving_day::{Counters, SERVERS, Spread, losing, moving};
-use crate::support::{crashing, lossy, under};
+use crate::support::moving_day::{Counters, SERVERS, Spread, busy, losing, moving};
+use crate::support::moving_day::{SEARCHING, search, with_clients};
+use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
+use crate::support::{long_outages, long_partitions};
 use sim::judge::{Linearizable, Progress};
 use sim::{After, Faults, Strike, grade, ms};
 
@@ -18,22 +20,32 @@ fn moving_day_works_without_faults() {
 #[test]
 fn moving_day_works_with_a_lossy_network() {
     grade("Linearizable", |t| {
+        t.search(
+            &under(&with_clients(SEARCHING, 8, 100), beside_scenes()),
+            JUDGE,
+            search(),
+            600_000,
+        );
         let mut mixes = lossy();
         // Messages of one resize arrive during the next one.
         mixes.push(Faults { duplicate: 0.5, late: 0.3, late_by: ms(1)..ms(600), ..Faults::none() });
         t.judge(&under(&moving(), mixes), JUDGE, 750);
+        t.judge(&large(&busy(), long_partitions()), (Linearizable(Counters), PATIENT), 36);
     });
 }
 
 #[test]
 fn moving_day_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| {
+        let scenes = under(&with_clients(SEARCHING, 8, 100), beside_crashes());
+        t.search(&scenes, JUDGE, search().with_crashes(), 600_000);
         let mut mixes = crashing();
         let hasty = || Faults { down_for: ms(1)..ms(30), ..Faults::none() };
         mixes.push(Faults { crash_in_handler: 0.1, ..hasty() });
         let postponed = Faults { postponed_syncs: 1.0, ..hasty() };
         mixes.push(postponed.after(After::Sync, Strike::Restart, 0.2));
         t.judge(&under(&moving(), mixes), JUDGE, 900);
+        t.judge(&large(&busy(), long_outages()), (Linearizable(Counters), PATIENT), 24);
     });
 }
 

@@ -1,14 +1,20 @@
 //! Price Tag: no front shows an old price after a change is confirmed.
 
-use crate::support::price_tag::{FRONTS, Promises, Shop, with_clients};
-use crate::support::{crashing, lossy, under};
-use sim::judge::Progress;
+use crate::support::price_tag::{FRONTS, Promises, Shop, busy, few_items, search, with_clients};
+use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
+use crate::support::{long_outages, long_partitions};
+use sim::judge::{Progress, Search};
 use sim::{FaultKind, Faults, Test, grade, ms};
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(3_000) };
 
 fn judge(t: &mut Test, mixes: Vec<Faults<Shop>>, runs: u64) {
     t.judge(&under(&with_clients(160, 600), mixes), (Promises::default(), PROGRESS), runs);
+}
+
+fn find(t: &mut Test, search: Search<Shop>, mixes: Vec<Faults<Shop>>, handlers: u64) {
+    let scenes = few_items().map(|it| under(&it, mixes.clone())).concat();
+    t.search(&scenes, (Promises::default(), PROGRESS), search, handlers);
 }
 
 /// Two fronts cannot reach each other, so a change must wait for a lease. `faults` come on top.
@@ -24,6 +30,7 @@ fn price_tag_works_without_faults() {
 #[test]
 fn price_tag_works_with_a_lossy_network() {
     grade("NoOldPrice", |t| {
+        find(t, search(), beside_scenes(), 800_000);
         let mut mixes = lossy();
         mixes.push(apart(Faults { drift: 1.0, wall_step: 0.05, ..Faults::none() }));
         mixes.push(apart(Faults { late: 0.9, late_by: ms(100)..ms(900), ..Faults::none() }));
@@ -39,12 +46,14 @@ fn price_tag_works_with_a_lossy_network() {
             (Promises::default(), PROGRESS),
             600,
         );
+        t.judge(&large(&busy(), long_partitions()), (Promises::default(), PATIENT), 24);
     });
 }
 
 #[test]
 fn price_tag_works_with_crashes_and_power_cuts() {
     grade("NoOldPrice", |t| {
+        find(t, search().with_crashes(), beside_crashes(), 800_000);
         let mut mixes = crashing();
         // Messages for a front's previous life reach its next one.
         let late = Faults { duplicate: 0.3, late: 0.5, late_by: ms(1)..ms(400), ..Faults::none() };
@@ -53,6 +62,7 @@ fn price_tag_works_with_crashes_and_power_cuts() {
             Faults { node_gone: 1.0, ..Faults::network() }.only(FaultKind::NodeGone, &FRONTS),
         );
         judge(t, mixes, 720);
+        t.judge(&large(&busy(), long_outages()), (Promises::default(), PATIENT), 16);
     });
 }
 

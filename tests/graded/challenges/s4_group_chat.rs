@@ -1,12 +1,18 @@
 //! Group Chat: no reply before its question, also offline.
 
-use crate::support::group_chat::{Convergence, Offline, Promises, Users, phones, with_users};
-use crate::support::{crashing, lossy, under};
+use crate::support::group_chat::{
+    Convergence, Offline, Promises, Users, phones, search, with_users,
+};
+use crate::support::{beside_crashes, beside_scenes, crashing, lossy, under};
+use crate::support::{long_outages, long_partitions};
 use challenges::group_chat::Phone;
 use sim::judge::{Costs, Progress};
 use sim::{After, Faults, Scenario, Strike, Test, grade, ms};
 
 const USERS: Users = Users { think_ms: 300, posts: 0.4, tries: u32::MAX };
+/// About 280 posts, as in the runs of the budget, and reads between them.
+const BUSY: Users = Users { think_ms: 30, posts: 0.6, ..USERS };
+const WRITERS: Users = Users { posts: 0.7, ..USERS };
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(1_000) };
 const AFTER_FAULTS: Convergence = Convergence { calm: ms(2_000), within: ms(2_000) };
 const OFFLINE: Offline = Offline(ms(200));
@@ -24,34 +30,42 @@ fn without_faults(t: &mut Test, users: Users, runs: u64) -> Costs {
 fn group_chat_works_without_faults() {
     grade("CausalOrder", |t| {
         without_faults(t, Users { think_ms: 100, ..USERS }, 60);
+        without_faults(t, Users { think_ms: 40, posts: 0.75, ..USERS }, 20);
     });
 }
 
 #[test]
 fn group_chat_works_with_a_lossy_network() {
     grade("CausalOrder", |t| {
+        let promises = (Promises::default(), PROGRESS, AFTER_FAULTS);
+        t.search(&chat(WRITERS, beside_scenes()), promises.clone(), search(), 500_000);
         let mut mixes = lossy();
         mixes.push(Faults { wall_step: 0.1, drop: 0.2, ..Faults::none() });
-        t.judge(&chat(USERS, mixes), (Promises::default(), PROGRESS, AFTER_FAULTS), 1_000);
+        t.judge(&chat(USERS, mixes), promises.clone(), 1_000);
         let apart = vec![
             Faults::none().after(After::Answer, Strike::Isolate, 0.2),
             Faults { link_gone: 1.0, ..Faults::network() },
         ];
         t.judge(&chat(USERS, apart), (Promises::default(), OFFLINE, AFTER_FAULTS), 200);
+        t.judge(&chat(BUSY, long_partitions()), promises, 36);
     });
 }
 
 #[test]
 fn group_chat_works_with_crashes_and_power_cuts() {
     grade("NothingVanishes", |t| {
+        let promises = (Promises::default(), PROGRESS, AFTER_FAULTS);
+        let scenes = [WRITERS, Users { tries: 1, ..WRITERS }].map(|it| chat(it, beside_crashes()));
+        t.search(&scenes.concat(), promises.clone(), search().with_crashes(), 500_000);
         let mut mixes = crashing();
         mixes.push(Faults { node_gone: 1.0, drop: 0.3, ..Faults::network() });
-        t.judge(&chat(USERS, mixes), (Promises::default(), PROGRESS, AFTER_FAULTS), 1_500);
+        t.judge(&chat(USERS, mixes), promises.clone(), 1_500);
         // After a crash, these users write a new post in place of the one that has no answer.
         let impatient = Users { tries: 1, posts: 0.6, ..USERS };
         let cut = Faults { crash_in_handler: 0.05, down_for: ms(1)..ms(50), ..Faults::none() };
         let mixes = vec![Faults { slow_sync: 0.2, crash: 0.1, ..cut.clone() }, cut];
         t.judge(&chat(impatient, mixes), (Promises::default(), AFTER_FAULTS), 600);
+        t.judge(&chat(BUSY, long_outages()), promises, 24);
     });
 }
 

@@ -1,19 +1,33 @@
 //! Trip Desk: all or nothing, at suppliers that offer no prepare.
 
 use crate::support::trip_desk::{
-    Agency, Promises, agency, fees, with_customers, with_hasty_customers,
+    Agency, Promises, agency, fees, popular_agency, search, with_customers, with_hasty_customers,
+    with_queues,
 };
-use crate::support::{crashing, lossy, under};
-use sim::judge::Progress;
-use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms};
+use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
+use crate::support::{long_outages, long_partitions};
+use sim::judge::{Progress, Search};
+use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms, star};
 use std::sync::Mutex;
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(2_000) };
 const WITHOUT_FAULTS: Promises = Promises { calm: ms(0) };
+const WITH_FAULTS: Promises = Promises { calm: ms(2_500) };
 
 fn judge(t: &mut Test, mixes: Vec<Faults<Agency>>, runs: u64) {
     let scenario = with_hasty_customers(with_customers(agency()));
-    t.judge(&under(&scenario, mixes), (Promises { calm: ms(2_500) }, PROGRESS), runs);
+    t.judge(&under(&scenario, mixes), (WITH_FAULTS, PROGRESS), runs);
+}
+
+fn find(t: &mut Test, search: Search<Agency>, mixes: Vec<Faults<Agency>>, handlers: u64) {
+    let scenario = with_hasty_customers(with_customers(agency()));
+    t.search(&under(&scenario, mixes), (WITH_FAULTS, PROGRESS), search, handlers);
+}
+
+/// Up to 300 trips, of three customers at a time.
+fn judge_large(t: &mut Test, mixes: Vec<Faults<Agency>>, runs: u64) {
+    let busy = with_hasty_customers(with_queues(agency(), 2, 10));
+    t.judge(&large(&[busy], mixes), (WITH_FAULTS, PATIENT), runs);
 }
 
 #[test]
@@ -25,12 +39,20 @@ fn trip_desk_works_without_faults() {
 
 #[test]
 fn trip_desk_works_with_a_lossy_network() {
-    grade("AllOrNothing", |t| judge(t, lossy(), 1_600));
+    grade("AllOrNothing", |t| {
+        find(t, search(), beside_scenes(), 400_000);
+        judge(t, lossy(), 1_600);
+        judge_large(t, long_partitions(), 24);
+    });
 }
 
 #[test]
 fn trip_desk_works_with_crashes_and_power_cuts() {
-    grade("AllOrNothing", |t| judge(t, crashing(), 2_400));
+    grade("AllOrNothing", |t| {
+        find(t, search().with_crashes(), beside_crashes(), 400_000);
+        judge(t, crashing(), 2_400);
+        judge_large(t, long_outages(), 24);
+    });
 }
 
 /// The fees and the trips of all runs with the checker [`CountFees`].
@@ -63,5 +85,22 @@ fn trip_desk_stays_within_the_budget() {
         t.cost("requests per operation", each(desk.messages), 20.0, &[]);
         t.cost("syncs of the desk per operation", each(desk.syncs), 12.0, &[]);
         t.cost("median time of an operation, ms", costs.latency_ms(), 150.0, &[]);
+    });
+}
+
+#[test]
+fn trip_desk_compensates_when_a_supplier_sells_out() {
+    star("AllOrNothing", |t| {
+        let scenario = with_hasty_customers(with_customers(popular_agency()));
+        let mixes = lossy().into_iter().chain(crashing());
+        t.judge(&under(&scenario, mixes), (WITH_FAULTS, PROGRESS), 400);
+    });
+}
+
+#[test]
+fn trip_desk_serves_a_crowd() {
+    star("AllOrNothing", |t| {
+        let mixes = long_partitions().into_iter().chain(long_outages()).collect();
+        t.judge(&large(&[with_queues(agency(), 30, 400)], mixes), (WITH_FAULTS, PATIENT), 20);
     });
 }

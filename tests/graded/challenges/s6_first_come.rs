@@ -1,9 +1,13 @@
 //! First Come: user names, without a leader.
 
 use crate::support::first_come::{Names, NoWaiting, Silent, contested, uncontested, watched};
-use crate::support::{crashing, lossy, under};
+use crate::support::first_come::{
+    OneOwner, busy, one_name_at_a_time, registrars, search, three_claims,
+};
+use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
+use crate::support::{long_outages, long_partitions};
 use sim::judge::{Linearizable, Progress};
-use sim::{After, Faults, Strike, grade, ms};
+use sim::{After, Faults, Strike, grade, ms, star};
 
 const JUDGE: (Linearizable<Names>, Progress) =
     (Linearizable(Names), Progress { invariant: "Progress", within: ms(2_000) });
@@ -18,18 +22,22 @@ fn first_come_works_without_faults() {
 #[test]
 fn first_come_works_with_a_lossy_network() {
     grade("Linearizable", |t| {
+        t.search(&under(&one_name_at_a_time(), beside_scenes()), JUDGE, search(), 1_500_000);
         let mut mixes = lossy();
         mixes.push(Faults { drop: 0.25, late: 0.2, late_by: ms(1)..ms(60), ..Faults::none() });
         mixes.push(Faults { link_gone: 1.0, drop: 0.1, ..Faults::none() });
         t.judge(&under(&contested(), mixes), JUDGE, 720);
         let late = Faults { drop: 0.1, late: 0.25, late_by: ms(1)..ms(70), ..Faults::none() };
         t.judge(&[watched().with_faults(late)], JUDGE, 400);
+        t.judge(&large(&busy(), long_partitions()), (Linearizable(Names), PATIENT), 12);
     });
 }
 
 #[test]
 fn first_come_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| {
+        let scenes = under(&one_name_at_a_time(), beside_crashes());
+        t.search(&scenes, JUDGE, search().with_crashes(), 2_500_000);
         let mut mixes = crashing();
         let hasty = Faults {
             drop: 0.15,
@@ -56,6 +64,7 @@ fn first_come_works_with_crashes_and_power_cuts() {
             ..Faults::none()
         };
         t.judge(&[contested().with_faults(forgetful)], JUDGE, 1000);
+        t.judge(&large(&busy(), long_outages()), (Linearizable(Names), PATIENT), 8);
     });
 }
 
@@ -71,4 +80,9 @@ fn first_come_stays_within_the_budget() {
         t.cost("uncontested claim, ms", alone.latency_ms(), 50.0, &[]);
         t.cost("slowest contested operation, ms", rush.longest_wait_ms(), 600.0, &[]);
     });
+}
+
+#[test]
+fn first_come_works_in_any_order_of_messages() {
+    star("Linearizable", |t| t.search_orders(&registrars(), OneOwner::default(), &three_claims()));
 }

@@ -3,26 +3,21 @@
 use crate::support::own_consensus::*;
 use challenges::own_consensus::Server;
 use sim::grade;
+use std::convert::identity;
 
 #[test]
 fn own_consensus_works_without_faults() {
-    grade("Linearizable", |t| {
-        t.judge(&without_faults::<Server>(), PROMISES, RUNS[0]);
-    });
+    grade("Linearizable", |t| check_without_faults::<Server>(t, identity));
 }
 
 #[test]
 fn own_consensus_works_with_a_lossy_network() {
-    grade("Linearizable", |t| {
-        t.judge(&with_a_lossy_network::<Server>(), PROMISES, RUNS[1]);
-    });
+    grade("Linearizable", |t| check_lossy_network::<Server>(t, identity));
 }
 
 #[test]
 fn own_consensus_works_with_crashes_and_power_cuts() {
-    grade("Linearizable", |t| {
-        t.judge(&with_crashes::<Server>(), PROMISES, RUNS[2]);
-    });
+    grade("Linearizable", |t| check_crashes::<Server>(t, identity));
 }
 
 #[test]

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the bugs of the Raft lab against the judge of Your Own Consensus, whose chapter publishes the count. Arguments: ids of bugs.
+# Runs the bugs of the Raft lab against the judge of Your Own Consensus. tests/proofs/docs/bugs.md has the count. Arguments: ids of bugs.
 #
 # In a copy of the workbook, the judge becomes the only stage of the Raft lab, and the bugs become its further wrong solutions.
 # So they are compiled as one program. Some bugs survive, so the last line of `check` is a failure.
@@ -11,7 +11,7 @@ git ls-files -z | tar --null -cf - -T - | tar -xf - -C "$copy"
 cd "$copy/tests/graded/raft"
 
 {
-  printf 'lab = "raft"\ntitle = "Raft"\npoints = 40\n[[stage]]\nnumber = 1\nslug = "judge"\ntitle = "Judge"\n'
+  printf 'lab = "raft"\ntitle = "Raft"\npoints = 40\n[limits]\ncpu_seconds = 60\nwall_seconds = 120\n[[stage]]\nnumber = 1\nslug = "judge"\ntitle = "Judge"\n'
   printf 'points = 40\ntasks = ["1.1"]\nfiles = ["src/kv.rs"]\n'
   sed '1,/src\/own_consensus.rs/d' ../challenges/lab.toml
 } >lab.toml

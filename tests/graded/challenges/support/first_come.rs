@@ -4,9 +4,10 @@ use super::support::run;
 use challenges::first_come::Registrar;
 use challenges::given::first_come::{Config, Name, Op, Ret, User};
 use node::Addr;
-use sim::judge::Service;
+use sim::explore::Scope;
+use sim::judge::{Search, Service};
 use sim::linear::Model;
-use sim::{Ask, Checker, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
+use sim::{Ask, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
 pub const REGISTRARS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
@@ -56,6 +57,55 @@ pub fn watched() -> Scenario<Registrar> {
         .retrying(retries())
 }
 
+fn claim_or_lookup(turn: &Turn<'_, Registrar>, name: Name) -> Op {
+    match turn.draw.again(2).chance(0.7) {
+        true => Op::Claim { name, user: 1_000 * (turn.client + 1) + turn.nth as User },
+        false => Op::Lookup { name },
+    }
+}
+
+fn last_name(turn: &Turn<'_, Registrar>) -> Name {
+    turn.calls().iter().map(|call| Names.key(&call.op)).max().unwrap_or(0)
+}
+
+/// The clients think for at most `think` ms, and `name` chooses the name of each operation.
+fn with_clients(
+    clients: u32,
+    think: u64,
+    name: fn(&Turn<'_, Registrar>) -> Name,
+) -> Scenario<Registrar> {
+    let client = move |turn: &Turn<'_, Registrar>| {
+        let (node, op) = (*turn.one_of(3, &REGISTRARS), claim_or_lookup(turn, name(turn)));
+        Some(Ask { node, op, after: ms(turn.draw.below(think)) })
+    };
+    (0..clients)
+        .fold(registrars(), |run, number| run.client(format!("client {number}"), client))
+        .retrying(retries())
+}
+
+/// Many names, of which the old ones are asked for again; many clients that ask for the same name.
+pub fn busy() -> [Scenario<Registrar>; 2] {
+    [
+        with_clients(4, 20, |turn| turn.draw.again(1).below(1 + 3 * turn.nth) as Name),
+        with_clients(30, 400, |turn| (turn.now.as_micros() / 500_000) as Name),
+    ]
+}
+
+/// The clients of a search. They ask for one name until it has an owner, and perhaps a little longer.
+pub fn one_name_at_a_time() -> Scenario<Registrar> {
+    with_clients(6, 100, |turn| {
+        let name = last_name(turn);
+        let mut calls = turn.calls().iter().filter(|call| Names.key(&call.op) == name);
+        let is_owned = calls.any(|call| matches!(call.answer(), Some(Ret::Owner(_))));
+        name + Name::from(is_owned && turn.draw.again(1).chance(0.8))
+    })
+}
+
+/// A probe claims the last name, or looks it up.
+pub fn search() -> Search<Registrar> {
+    Search::probing(|turn, _| Some(claim_or_lookup(turn, last_name(turn))))
+}
+
 /// One client, which claims another name each time.
 pub fn uncontested() -> Scenario<Registrar> {
     let client = |turn: &Turn<'_, Registrar>| {
@@ -90,6 +140,10 @@ impl Model for Names {
             Op::Lookup { .. } => *owner,
         };
         ret.is_none_or(|ret| *ret == owner.map_or(Ret::Free, Ret::Owner)).then_some(owner)
+    }
+
+    fn only_reads(&self, op: &Op, ret: &Ret) -> bool {
+        !matches!(op, Op::Claim { user, .. } if *ret == Ret::Owner(*user))
     }
 }
 
@@ -147,5 +201,27 @@ impl Checker<Registrar> for Silent {
             return Err(Violation::new("Silent", text).at([step.node]));
         }
         Ok(())
+    }
+}
+
+/// Two claims compete. When the second has its answer, a third asks the registrar between them.
+pub fn three_claims() -> Scope<Registrar> {
+    let claim = |at: usize, user| (REGISTRARS[at], Op::Claim { name: 0, user });
+    Scope::new().client([claim(0, 1)]).client([claim(2, 2), claim(1, 3)])
+}
+
+/// All answers name the same owner. Unlike linearizability, this needs no history, so the explorer can check it.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct OneOwner(Option<User>);
+
+impl Checker<Registrar> for OneOwner {
+    fn after(&mut self, step: &Step<'_, Registrar>) -> Result<(), Violation> {
+        let Event::Ret { id, ret: Ret::Owner(user), .. } = step.event else { return Ok(()) };
+        let first = *self.0.get_or_insert(*user);
+        if first == *user {
+            return Ok(());
+        }
+        let text = format!("the name's owner was user {first}, and now it is user {user}");
+        Err(Violation::new("Linearizable", text).at([step.node]).about([id]))
     }
 }

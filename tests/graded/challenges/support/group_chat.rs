@@ -4,7 +4,7 @@ use super::support::run;
 use challenges::given::group_chat::{Config, Op, Ret, Text};
 use challenges::group_chat::Phone;
 use node::{Addr, OpId};
-use sim::judge::operations;
+use sim::judge::{Search, operations};
 use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
@@ -13,6 +13,9 @@ pub const PHONES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
 const LAST_POST: Duration = Duration::from_millis(2_400);
 /// Then each user reads once more, at this time.
 const LAST_READ: Duration = Duration::from_millis(4_500);
+
+/// Of one user. Each has a text of its own.
+const MOST_OPERATIONS: u64 = 300;
 
 fn since_start(time: SimTime) -> Duration {
     time.since(SimTime(0))
@@ -48,17 +51,31 @@ pub fn with_users(mut scenario: Scenario<Phone>, users: Users) -> Scenario<Phone
     for node in PHONES {
         scenario = scenario.client(format!("user {}", node.0), move |turn: &Turn<'_, Phone>| {
             let (now, after) = (since_start(turn.now), ms(1 + turn.draw.below(users.think_ms)));
-            if now + after >= LAST_POST || turn.nth >= 300 {
+            if now + after >= LAST_POST || turn.nth >= MOST_OPERATIONS {
                 let after = LAST_READ.checked_sub(now).filter(|wait| !wait.is_zero())?;
                 return Some(Ask { node, op: Op::Read, after });
             }
-            // A permutation, so that the order of the texts tells nothing.
-            let text = 100 + (3 * turn.nth as u32 + turn.client) * 557 % 900;
-            let op = if turn.draw.again(1).chance(users.posts) { Op::Post(text) } else { Op::Read };
+            let is_post = turn.draw.again(1).chance(users.posts);
+            let op = if is_post { Op::Post(text(turn)) } else { Op::Read };
             Some(Ask { node, op, after })
         });
     }
     scenario.retrying(Retries { most: users.tries, ..Retries::new(|ret| *ret == Ret::TryAgain) })
+}
+
+/// A permutation, so that the order of the texts tells nothing.
+fn text(turn: &Turn<'_, Phone>) -> Text {
+    100 + (3 * turn.nth as u32 + turn.client) * 557 % 900
+}
+
+/// In a probe, each user reads, and sometimes replies.
+pub fn search() -> Search<Phone> {
+    let probe = Search::probing(|turn, phone| {
+        let replies = turn.nth < MOST_OPERATIONS && turn.draw.chance(0.25);
+        let op = if replies { Op::Post(text(turn)) } else { Op::Read };
+        (phone == PHONES[turn.client as usize]).then_some(op)
+    });
+    probe.asking_each(2).to_the_end(0.3)
 }
 
 /// EachPostOnce, NothingVanishes and CausalOrder.
@@ -129,22 +146,26 @@ impl Promises {
     }
 
     fn check(&self, phone: Addr, chat: &[Text]) -> Result<(), Violation> {
+        let mut places: Map<Text, usize> = Map::new();
+        for (place, text) in chat.iter().enumerate() {
+            places.entry(*text).or_insert(place);
+        }
         let mut known = self.known.starting_at(&(phone, 0)).take_while(|((at, _), _)| *at == phone);
-        if let Some(((_, text), id)) = known.find(|((_, text), _)| !chat.contains(text)) {
+        if let Some(((_, text), id)) = known.find(|((_, text), _)| !places.contains_key(text)) {
             let text = format!("phone {} has confirmed or shown {text}, and now lacks it", phone.0);
             return Err(Violation::new("NothingVanishes", text).about([*id]));
         }
         for (place, text) in chat.iter().enumerate() {
-            let above = &chat[..place];
+            let is_above = |other: &Text| places.get(other).is_some_and(|at| *at < place);
             let Some(post) = self.posts.get(text) else {
                 let text = format!("phone {} shows {text}, which no user has posted", phone.0);
                 return Err(Violation::new("EachPostOnce", text));
             };
-            if above.contains(text) {
+            if is_above(text) {
                 let text = format!("phone {} shows {text} twice", phone.0);
                 return Err(Violation::new("EachPostOnce", text).about([post.id]));
             }
-            if let Some(question) = post.after.iter().find(|it| !above.contains(it)) {
+            if let Some(question) = post.after.iter().find(|it| !is_above(it)) {
                 let how = if chat.contains(question) { "above" } else { "without" };
                 let text = format!(
                     "user {} knew {question} before posting {text}, but phone {} shows {text} {how} {question}",

@@ -4,7 +4,7 @@ use super::support::run;
 use challenges::given::moving_day::{Config, Key, Op, RequestId, Resize, Ret};
 use challenges::moving_day::Server;
 use node::Addr;
-use sim::judge::{Service, operations};
+use sim::judge::{Search, Service, operations};
 use sim::linear::Model;
 use sim::{Ask, Checker, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 
@@ -40,19 +40,45 @@ fn request(turn: &Turn<'_, Server>) -> RequestId {
 
 /// Three clients use six counters, while the operator changes the members again and again.
 pub fn moving() -> Scenario<Server> {
-    let client = |turn: &Turn<'_, Server>| {
-        let (request, key) = (request(turn), turn.draw.again(1).below(6) as Key);
+    with_clients(3, 6, 100)
+}
+
+/// Many counters; many additions to few counters; many clients.
+pub fn busy() -> [Scenario<Server>; 3] {
+    [with_clients(4, 200, 10), with_clients(6, 2, 10), with_clients(48, 12, 300)]
+}
+
+/// The clients think for at most `think` ms. The operator comes after them.
+pub fn with_clients(clients: u32, keys: u64, think: u64) -> Scenario<Server> {
+    let client = move |turn: &Turn<'_, Server>| {
+        let (request, key) = (request(turn), turn.draw.again(1).below(keys) as Key);
         let op = match turn.draw.again(2).chance(0.75) {
             true => Op::Add { request, key, amount: 1 + turn.draw.again(3).below(9) },
             false => Op::Get { request, key },
         };
-        Some(Ask { node: *turn.one_of(4, &SERVERS), op, after: ms(turn.draw.below(100)) })
+        Some(Ask { node: *turn.one_of(4, &SERVERS), op, after: ms(turn.draw.below(think)) })
     };
-    (0..3)
+    (0..clients)
         .fold(servers(), |run, number| run.client(format!("client {number}"), client))
         .retrying(retries().among(&SERVERS))
         .client("operator", operator)
         .retrying(retries())
+}
+
+/// The number of clients in a search.
+pub const SEARCHING: u32 = 4;
+
+/// A probe reads a counter that a client has changed.
+pub fn search() -> Search<Server> {
+    let probe = Search::probing(|turn, _| {
+        let keys = turn.calls().iter().rev().filter_map(|call| match call.op {
+            Op::Add { key, .. } => Some(key),
+            _ => None,
+        });
+        let key = keys.take(1 + turn.draw.below(6) as usize).last()?;
+        (turn.client < SEARCHING).then(|| Op::Get { request: request(turn), key })
+    });
+    probe.to_the_end(0.3)
 }
 
 /// Adds spare servers, removes a member, or does both. It builds on its calls, because shrinking leaves out some of its turns.
@@ -144,6 +170,10 @@ impl Model for Counters {
             Op::Resize(_) => (*value, Ret::Done),
         };
         ret.is_none_or(|ret| *ret == right).then_some(value)
+    }
+
+    fn only_reads(&self, op: &Op, _: &Ret) -> bool {
+        !matches!(op, Op::Add { .. })
     }
 }
 

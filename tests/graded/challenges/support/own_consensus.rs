@@ -1,9 +1,10 @@
 //! The clusters, the clients and the promises of Your Own Consensus.
 
-use super::support::{crashing, lossy, run};
+use super::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, run};
+use super::support::{long_outages, long_partitions};
 use challenges::given::own_consensus::{Config, Id, Key, Op, Ret};
 use node::{Addr, Node, OpId};
-use sim::judge::{Linearizable, Progress, Service, operations};
+use sim::judge::{Linearizable, Progress, Search, Service, operations};
 use sim::linear::Model;
 use sim::{
     After, Ask, Checker, Faults, Map, Retries, Scenario, SimTime, Step, Strike, Test, Turn,
@@ -16,11 +17,8 @@ pub trait Store: Node<Op = Op, Ret = Ret, Config: From<Config>> {}
 impl<N: Node<Op = Op, Ret = Ret, Config: From<Config>>> Store for N {}
 
 pub const SERVERS: [Addr; 5] = [Addr(1), Addr(2), Addr(3), Addr(4), Addr(5)];
-pub const PROMISES: (AtMostOnce, Linearizable<Texts>, Progress) =
+const PROMISES: (AtMostOnce, Linearizable<Texts>, Progress) =
     (AtMostOnce, Linearizable(Texts), Progress { invariant: "Progress", within: ms(2_500) });
-
-/// The number of runs of each of the first three steps.
-pub const RUNS: [u64; 3] = [40, 1_000, 1_100];
 
 /// Long enough for several changes of the leader.
 const FAULTS_FOR: Duration = ms(4_000);
@@ -73,6 +71,51 @@ fn under<N: Store>(size: usize, faults: Faults<N>) -> Scenario<N> {
         .with_faults(faults)
 }
 
+/// An `Append` with the chance `writes`, and otherwise a `Get`.
+fn operation<N: Store>(turn: &Turn<'_, N>, key: Key, writes: f64) -> Option<Op> {
+    let (id, client) = (Id(turn.client, turn.nth + 1), turn.client as usize);
+    let letter = LETTERS[client % 3].chars().cycle().nth(client / 3 * 5 + turn.nth as usize)?;
+    Some(match turn.draw.again(2).chance(writes) {
+        true => Op::Append { id, key, letter },
+        false => Op::Get { id, key },
+    })
+}
+
+/// Clients that use this number of keys, think for up to `think` ms, and end after `most` operations.
+fn with_many<N: Store>(
+    size: usize,
+    (clients, keys): (u32, u64),
+    think: u64,
+    most: u64,
+) -> Scenario<N> {
+    let servers = &SERVERS[..size];
+    let client = move |turn: &Turn<'_, N>| {
+        let op = operation(turn, turn.draw.again(1).below(keys) as Key, 0.8)?;
+        let last = turn.past().next().filter(|_| turn.draw.again(3).chance(0.7));
+        let node = last.map_or(*turn.one_of(4, servers), |call| call.node);
+        (turn.nth < most).then(|| Ask { node, op, after: ms(turn.draw.below(think)) })
+    };
+    (0..clients)
+        .fold(cluster(size), |run, number| run.client(format!("client {number}"), client))
+        .retrying(Retries::new(Texts::is_try_again).among(servers))
+}
+
+/// The runs of a search, all on one key.
+fn scenes<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
+    let of_size = |size| super::support::under(&with_many(size, (6, 1), 300, 100), mixes.clone());
+    [3, 3, 3, 3, 3, 5].map(of_size).concat()
+}
+
+/// A probe reads or appends. A message is at most 1 s late.
+fn search<N: Store>() -> Search<N> {
+    Search::probing(|turn, _| operation(turn, 0, 0.4)).echoes_within(ms(1_000)).to_the_end(0.03)
+}
+
+/// A long log; many clients.
+fn large_runs<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
+    large(&[with_many(3, (4, 8), 60, 80), with_many(3, (30, 8), 700, 10)], mixes)
+}
+
 /// Two thirds of the runs have three servers, where fewer faults are enough for a mistake to show.
 fn clusters<N: Store>(mixes: &[Faults<N>]) -> Vec<Scenario<N>> {
     let sizes = |faults: &Faults<N>| [3, 3, 5].map(|size| under(size, faults.clone()));
@@ -98,17 +141,23 @@ fn echoing<N: Store>() -> Faults<N> {
     Faults { drop: 0.1, duplicate: 0.3, partition: 0.4, partition_for: ms(100)..ms(500), ..late }
 }
 
-pub fn without_faults<N: Store>() -> Vec<Scenario<N>> {
-    clusters(&[Faults::none()])
+/// The scenarios that a step runs in place of the given ones, such as one for each configuration of a design.
+pub type Vary<N> = fn(Vec<Scenario<N>>) -> Vec<Scenario<N>>;
+
+pub fn check_without_faults<N: Store>(t: &mut Test, vary: Vary<N>) {
+    t.judge(&vary(clusters(&[Faults::none()])), PROMISES, 40);
 }
 
-pub fn with_a_lossy_network<N: Store>() -> Vec<Scenario<N>> {
+pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
+    t.search(&vary(scenes(beside_scenes())), PROMISES, search(), 2_000_000);
     let mut mixes = lossy();
     mixes.extend([sluggish(), stormy(), echoing(), echoing()]);
-    clusters(&mixes)
+    t.judge(&vary(clusters(&mixes)), PROMISES, 360);
+    t.judge(&vary(large_runs(long_partitions())), (AtMostOnce, Linearizable(Texts), PATIENT), 12);
 }
 
-pub fn with_crashes<N: Store>() -> Vec<Scenario<N>> {
+pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
+    t.search(&vary(scenes(beside_crashes())), PROMISES, search().with_crashes(), 2_000_000);
     let short = |faults| Faults { down_for: ms(1)..ms(100), postponed_syncs: 1.0, ..faults };
     let mut mixes = crashing();
     mixes.extend([
@@ -116,7 +165,8 @@ pub fn with_crashes<N: Store>() -> Vec<Scenario<N>> {
         Faults { crash: 0.15, ..short(sluggish()) }.after(After::Sync, Strike::Restart, 0.1),
         Faults { crash_in_handler: 0.02, power_cut: 0.03, ..short(stormy()) },
     ]);
-    clusters(&mixes)
+    t.judge(&vary(clusters(&mixes)), PROMISES, 420);
+    t.judge(&vary(large_runs(long_outages())), (AtMostOnce, Linearizable(Texts), PATIENT), 8);
 }
 
 /// The fourth step.
@@ -169,6 +219,10 @@ impl Model for Texts {
         }
         ret.is_none_or(|ret| matches!(ret, Ret::Value(told) if *told == value)).then_some(value)
     }
+
+    fn only_reads(&self, op: &Op, _: &Ret) -> bool {
+        matches!(op, Op::Get { .. })
+    }
 }
 
 impl Service for Texts {
@@ -186,6 +240,10 @@ pub struct AtMostOnce;
 impl<N: Store> Checker<N> for AtMostOnce {
     fn after(&mut self, _: &Step<'_, N>) -> Result<(), Violation> {
         Ok(())
+    }
+
+    fn so_far(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {
+        self.at_end(step)
     }
 
     fn at_end(&mut self, step: &Step<'_, N>) -> Result<(), Violation> {

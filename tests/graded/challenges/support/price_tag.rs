@@ -4,6 +4,7 @@ use super::support::run;
 use challenges::given::price_tag::{Config, Database, Item, Op, Ret, Tag, Wire};
 use challenges::price_tag::Front;
 use node::{Addr, Node, OpId};
+use sim::judge::Search;
 use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, Step, Turn, Violation, ms};
 
 pub const FRONTS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
@@ -59,9 +60,8 @@ pub fn with_clients(shopper_ms: u64, manager_ms: u64) -> Scenario<Shop> {
             scenario = scenario.client(format!("shopper {item} of front {}", node.0), shopper);
         }
         let manager = move |turn: &Turn<'_, Shop>| {
-            let tag = Tag { version: turn.nth + 1, cents: 101 + turn.draw.again(1).below(800) };
             let (node, after) = (*turn.one_of(2, &FRONTS), ms(1 + turn.draw.below(manager_ms)));
-            Some(Ask { node, op: Op::Change { item, tag }, after })
+            Some(Ask { node, op: Op::Change { item, tag: next_tag(turn) }, after })
         };
         scenario = scenario
             .retrying(retries())
@@ -69,6 +69,60 @@ pub fn with_clients(shopper_ms: u64, manager_ms: u64) -> Scenario<Shop> {
             .retrying(Retries { timeout: ms(1_500), ..retries().among(&FRONTS) });
     }
     scenario
+}
+
+/// Each shopper asks for any of the items, and for item 0 most often. The managers come after the shoppers, and share the items.
+fn with_items(shoppers: u32, managers: u32, items: Item, think: u64) -> Scenario<Shop> {
+    let retries = || Retries::new(|ret| *ret == Ret::TryAgain);
+    let shopper = move |turn: &Turn<'_, Shop>| {
+        let item = *turn.one_of(1, &[0, turn.draw.again(2).below(items.into()) as Item]);
+        let after = ms(1 + turn.draw.below(think));
+        Some(Ask { node: front_of(turn), op: Op::Read { item }, after })
+    };
+    let manager = move |turn: &Turn<'_, Shop>| {
+        let own = turn.draw.again(3).below((items / managers).into()) as Item;
+        let (item, node) = (own * managers + turn.client - shoppers, *turn.one_of(2, &FRONTS));
+        let op = Op::Change { item, tag: next_tag(turn) };
+        Some(Ask { node, op, after: ms(1 + turn.draw.below(think)) })
+    };
+    let run = (0..shoppers).fold(shop(), |run, it| run.client(format!("shopper {it}"), shopper));
+    (0..managers)
+        .fold(run.retrying(retries()), |run, it| run.client(format!("manager {it}"), manager))
+        .retrying(Retries { timeout: ms(1_500), ..retries().among(&FRONTS) })
+}
+
+fn front_of(turn: &Turn<'_, Shop>) -> Addr {
+    FRONTS[turn.client as usize % FRONTS.len()]
+}
+
+fn next_tag(turn: &Turn<'_, Shop>) -> Tag {
+    Tag { version: turn.nth + 1, cents: 101 + turn.draw.again(1).below(800) }
+}
+
+/// Many items; many shoppers and managers at once.
+pub fn busy() -> [Scenario<Shop>; 2] {
+    [with_items(6, 8, 80, 30), with_items(36, 20, 20, 150)]
+}
+
+/// The number of shoppers in a search.
+const SEARCHING: u32 = 3;
+
+/// The clients of a search: one item, or two.
+pub fn few_items() -> [Scenario<Shop>; 2] {
+    [with_items(SEARCHING, 1, 1, 100), with_items(SEARCHING, 2, 2, 100)]
+}
+
+/// A probe reads the item that was changed last. A message is at most 900 ms late.
+pub fn search() -> Search<Shop> {
+    let probe = Search::probing(|turn, front| {
+        let mut calls = turn.calls().iter().rev();
+        let item = calls.find_map(|call| match call.op {
+            Op::Change { item, .. } => Some(item),
+            Op::Read { .. } => None,
+        })?;
+        (turn.client < SEARCHING && front == front_of(turn)).then_some(Op::Read { item })
+    });
+    probe.sharing(DATABASE).echoes_within(ms(900))
 }
 
 /// The three promises of safety.

@@ -3,11 +3,12 @@
 use super::support::run;
 use challenges::given::trip_desk::{Config, Msg, Op, Orders, Ret, Status, Supplier, Trip};
 use challenges::trip_desk::Desk;
-use node::{Addr, Node};
+use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::Serialize;
-use sim::judge::{Operation, operations};
+use sim::judge::{Operation, Search, operations};
 use sim::{Ask, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::collections::BTreeSet;
+use std::ops::Range;
 use std::time::Duration;
 
 pub const DESK: Addr = Addr(1);
@@ -38,7 +39,62 @@ node::cast! {
     Desk(Box<Desk>) { node: Desk, config: Config, view: View::Desk }
     /// Given.
     Supplier(Supplier<Desk>) { config: BTreeSet<Trip>, view: View::Supplier }
+    /// Only in the step for a star.
+    Popular(Popular) { config: Places, view: View::Supplier }
 }
+
+/// A given supplier that has one place for each trip. When a hold or a booking ends, another traveller takes the place at once.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Popular(Supplier<Desk>);
+
+/// The trips for which a [`Popular`] supplier is sold out from the start, and all trips.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Places {
+    sold_out: BTreeSet<Trip>,
+    all: BTreeSet<Trip>,
+}
+
+const AS_GIVEN: node::Role<Popular, Supplier<Desk>> =
+    node::Role { dir: "", cfg: |places| &places.sold_out, msg: |msg| msg, timer: |timer| timer };
+
+impl Node for Popular {
+    type Config = Places;
+    type Msg = Msg;
+    type Timer = <Desk as Node>::Timer;
+    type Op = Op;
+    type Ret = Ret;
+    type View = Orders;
+
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        Popular(cx.scope_boot(&AS_GIVEN))
+    }
+
+    fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
+        let (Msg::Hold(order) | Msg::Book(order) | Msg::Cancel(order) | Msg::Reply(order, _)) = msg;
+        let has_ended = |it: &Status| !matches!(it, Status::Held | Status::Booked);
+        let role = match self.view(cx.now()).get(&order.trip) {
+            Some(orders) if orders.iter().any(has_ended) => {
+                node::Role { cfg: |places: &Places| &places.all, ..AS_GIVEN }
+            }
+            _ => AS_GIVEN,
+        };
+        let answers = cx.scope(&role, |cx| self.0.on_message(cx, from, msg));
+        assert!(answers.is_empty(), "a supplier has no clients");
+    }
+
+    fn on_timer(&mut self, _: &mut Ctx<'_, Self>, _: Self::Timer) {}
+
+    fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, _: Op) {
+        cx.ret(id, Ret::TryAgain);
+    }
+
+    fn view(&self, now: LocalTime) -> Orders {
+        self.0.view(now)
+    }
+}
+
+/// The trips of up to 31 queues.
+const TRIPS: Range<Trip> = 0..32_000;
 
 /// Each supplier is sold out for about one trip in six.
 pub fn is_sold_out(supplier: Addr, trip: Trip) -> bool {
@@ -48,10 +104,19 @@ pub fn is_sold_out(supplier: Addr, trip: Trip) -> bool {
 
 /// The desk and the suppliers, without customers.
 pub fn agency() -> Scenario<Agency> {
+    agency_with(Role::Supplier)
+}
+
+/// The same with [`Popular`] suppliers.
+pub fn popular_agency() -> Scenario<Agency> {
+    agency_with(|sold_out| Role::Popular(Places { sold_out, all: TRIPS.collect() }))
+}
+
+fn agency_with(supplier: fn(BTreeSet<Trip>) -> Role) -> Scenario<Agency> {
     let config = Config { suppliers: SUPPLIERS.map(|(addr, _)| addr).to_vec() };
     let add = |run: Scenario<Agency>, (addr, name): (Addr, &str)| {
-        let sold_out = (0..4_000).filter(|trip| is_sold_out(addr, *trip)).collect();
-        run.node(addr, name, "supplier", Role::Supplier(sold_out))
+        let sold_out = TRIPS.filter(|trip| is_sold_out(addr, *trip)).collect();
+        run.node(addr, name, "supplier", supplier(sold_out))
     };
     SUPPLIERS
         .into_iter()
@@ -85,6 +150,27 @@ pub fn with_customers(mut scenario: Scenario<Agency>) -> Scenario<Agency> {
     scenario.retrying(Retries::new(|ret| *ret == Ret::TryAgain))
 }
 
+/// Queues of customers who think for at most `think` ms. Any earlier customer can come back.
+pub fn with_queues(scenario: Scenario<Agency>, queues: u32, think: u64) -> Scenario<Agency> {
+    let queue = move |turn: &Turn<'_, Agency>| {
+        let (new, back) = (new_trip(turn)?, turn.draw.again(2).below(turn.nth) as usize);
+        let again = turn.past().nth(back).filter(|_| turn.draw.again(3).chance(0.2));
+        let op = again.map_or(new.op, |call| call.op);
+        Some(Ask { node: DESK, op, after: ms(turn.draw.below(think)) })
+    };
+    (1..=queues)
+        .fold(scenario, |run, number| run.client(format!("queue {number}"), queue))
+        .retrying(Retries::new(|ret| *ret == Ret::TryAgain))
+}
+
+/// In a probe, the last customers of the first two queues come back. Each probe runs to the end, where the bookings are counted.
+pub fn search() -> Search<Agency> {
+    let probe = Search::probing(|turn, node| {
+        turn.past().next().filter(|_| node == DESK && turn.client < 2).map(|call| call.op)
+    });
+    probe.to_the_end(1.0)
+}
+
 /// One more queue, whose customers leave after one try. They come only while faults happen.
 pub fn with_hasty_customers(scenario: Scenario<Agency>) -> Scenario<Agency> {
     let calm = scenario.horizon;
@@ -99,6 +185,11 @@ pub fn with_hasty_customers(scenario: Scenario<Agency>) -> Scenario<Agency> {
 fn orders<'s>(step: &Step<'s, Agency>, supplier: Addr, trip: Trip) -> Option<&'s [Status]> {
     let View::Supplier(orders) = step.view(supplier)? else { return None };
     Some(orders.get(&trip).map_or(&[], Vec::as_slice))
+}
+
+fn has_no_place(step: &Step<'_, Agency>, supplier: Addr, trip: Trip) -> bool {
+    let has_said_so = |orders: &[Status]| orders.contains(&Status::SoldOut);
+    is_sold_out(supplier, trip) || orders(step, supplier, trip).is_some_and(has_said_so)
 }
 
 fn bookings(orders: &[Status]) -> usize {
@@ -140,7 +231,7 @@ impl Checker<Agency> for Promises {
                 }
             }
         } else if first.since(SimTime(0)) >= self.calm
-            && !SUPPLIERS.iter().any(|(supplier, _)| is_sold_out(*supplier, trip))
+            && !SUPPLIERS.iter().any(|(supplier, _)| has_no_place(step, *supplier, trip))
         {
             let text = format!(
                 "trip {trip} is Refused, but no supplier is sold out, and no fault has happened since its first try"

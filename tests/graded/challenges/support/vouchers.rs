@@ -4,7 +4,8 @@ use super::support::run;
 use challenges::given::vouchers::{Config, Op, Ret};
 use challenges::vouchers::Office;
 use node::Addr;
-use sim::judge::{Operation, operations};
+use sim::explore::Scope;
+use sim::judge::{Operation, Search, operations};
 use sim::{Ask, Checker, Event, Retries, Scenario, Step, Turn, Violation, ms};
 
 pub const OFFICES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
@@ -37,6 +38,34 @@ pub fn with_customers(mut scenario: Scenario<Office>, most: u64) -> Scenario<Off
     scenario.retrying(Retries::new(|ret| *ret == Ret::TryAgain))
 }
 
+/// Most customers of these queues go to one office, and think for at most `think` ms. Any earlier customer can come back.
+pub fn with_queues(scenario: Scenario<Office>, queues: u32, think: u64) -> Scenario<Office> {
+    let queue = move |turn: &Turn<'_, Office>| {
+        let busiest = turn.calls().first().filter(|_| turn.draw.again(4).chance(0.6));
+        let office = busiest.map_or(*turn.one_of(1, &OFFICES), |call| call.node);
+        let back = turn.draw.again(2).below(turn.nth) as usize;
+        let again = turn.past().nth(back).filter(|_| turn.draw.again(3).chance(0.2));
+        let (node, op) = again.map_or((office, new_customer(turn)), |call| (call.node, call.op));
+        (turn.nth < 150).then(|| Ask { node, op, after: ms(turn.draw.below(think)) })
+    };
+    (0..queues)
+        .fold(scenario, |run, number| run.client(format!("queue {number}"), queue))
+        .retrying(Retries::new(|ret| *ret == Ret::TryAgain))
+}
+
+fn new_customer(turn: &Turn<'_, Office>) -> Op {
+    Op::Take { customer: 1_000 * (u64::from(turn.client) + 1) + turn.nth }
+}
+
+/// A probe empties the offices, so that a voucher with two owners, or with none, shows. Some customers come back.
+pub fn search() -> Search<Office> {
+    let probe = Search::probing(|turn, office| {
+        let back = turn.past().filter(|call| call.node == office).nth(turn.draw.below(6) as usize);
+        Some(back.map_or(new_customer(turn), |call| call.op))
+    });
+    probe.asking_each(3).to_the_end(0.3)
+}
+
 /// The three promises of safety, for this number of vouchers.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Promises(pub u32);
@@ -59,6 +88,9 @@ impl Checker<Office> for Promises {
         }
         // Each `NoneLeft` takes one customer out of those who may have a voucher, so it can expose an earlier one.
         let refused = |take: &&Take<'_>| take.ret() == Some(&Ret::NoneLeft);
+        if !refused(&new) {
+            return Ok(());
+        }
         all.iter()
             .filter(refused)
             .min_by_key(|take| take.answer.map(|ret| ret.order))
@@ -86,10 +118,11 @@ fn contradiction(earlier: &Take<'_>, new: &Take<'_>) -> Result<(), Violation> {
 impl Promises {
     /// Enough other customers have a voucher, or still wait and may have one.
     fn all_taken(&self, all: &[Take<'_>], refused: &Take<'_>) -> Result<(), Violation> {
-        let is_refused =
-            |op: &Op| all.iter().any(|take| take.op() == op && take.ret() == Some(&Ret::NoneLeft));
-        let before = all.iter().filter(|take| !refused.precedes(take)).map(Take::op);
-        let holders: sim::Set<&Op> = before.filter(|op| !is_refused(op)).collect();
+        let before = all.iter().filter(|take| !refused.precedes(take));
+        let mut holders: sim::Set<&Op> = before.map(Take::op).collect();
+        for take in all.iter().filter(|take| take.ret() == Some(&Ret::NoneLeft)) {
+            holders.remove(&take.op());
+        }
         if holders.len() >= self.0 as usize {
             return Ok(());
         }
@@ -100,5 +133,26 @@ impl Promises {
         );
         let violation = Violation::new("NoneLeftIsTrue", text).at([office]).about([refused.id()]);
         Err(refused.answer.into_iter().fold(violation, |violation, ret| violation.since(ret.at)))
+    }
+}
+
+/// Two customers compete. When the second has an answer, a third asks the office between them.
+pub fn three_customers() -> Scope<Office> {
+    let take = |at: usize, customer| (OFFICES[at], Op::Take { customer });
+    Scope::new().client([take(0, 1)]).client([take(2, 2), take(1, 3)])
+}
+
+/// NoVoucherTwice for one voucher, and customers who ask once. It needs no history, so the explorer can check it.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct OneHolder(bool);
+
+impl Checker<Office> for OneHolder {
+    fn after(&mut self, step: &Step<'_, Office>) -> Result<(), Violation> {
+        let Event::Ret { id, ret: Ret::Voucher(_), .. } = step.event else { return Ok(()) };
+        if !std::mem::replace(&mut self.0, true) {
+            return Ok(());
+        }
+        let text = "there is one voucher, and two customers have got one";
+        Err(Violation::new("NoVoucherTwice", text).at([step.node]).about([id]))
     }
 }

@@ -93,10 +93,12 @@ impl Node for Adapter {
 }
 
 /// Each scenario with the complete Raft, and with the Raft of the paper: no pre-vote, no check of the quorum, and no lease.
+/// That one also sends its entries one by one, because a few clients never fill a batch.
 fn both(complete: Vec<Scenario<Adapter>>) -> Vec<Scenario<Adapter>> {
     let plain = complete.iter().map(|scenario| {
         scenario.clone().configured(|_, Settings(kv)| {
             (kv.raft.pre_vote, kv.raft.check_quorum, kv.raft.lease) = (false, false, false);
+            kv.raft.max_entries = 1;
         })
     });
     plain.chain(complete.iter().cloned()).collect()
@@ -104,23 +106,17 @@ fn both(complete: Vec<Scenario<Adapter>>) -> Vec<Scenario<Adapter>> {
 
 #[test]
 fn own_consensus_works_without_faults() {
-    grade("Linearizable", |t| {
-        t.judge(&both(without_faults()), PROMISES, RUNS[0]);
-    });
+    grade("Linearizable", |t| check_without_faults::<Adapter>(t, both));
 }
 
 #[test]
 fn own_consensus_works_with_a_lossy_network() {
-    grade("Linearizable", |t| {
-        t.judge(&both(with_a_lossy_network()), PROMISES, RUNS[1]);
-    });
+    grade("Linearizable", |t| check_lossy_network::<Adapter>(t, both));
 }
 
 #[test]
 fn own_consensus_works_with_crashes_and_power_cuts() {
-    grade("Linearizable", |t| {
-        t.judge(&both(with_crashes()), PROMISES, RUNS[2]);
-    });
+    grade("Linearizable", |t| check_crashes::<Adapter>(t, both));
 }
 
 #[test]
