@@ -3,7 +3,7 @@
 use crate::support::crowd::Wish;
 use crate::support::*;
 use services::shop::{ANSWER_WITHIN, Answer, Features};
-use sim::{grade, ms};
+use sim::{Test, grade, ms};
 use world::{Calls, Fault, Run, Service, Trap, shop};
 
 fn theater() -> Theater {
@@ -38,7 +38,21 @@ fn a_repeated_order_is_charged_once() {
                 expect(run, shop(1), &order, Answer::Done);
             }
         });
+        theater().script(t, repeat_after_many_orders);
     });
+}
+
+/// More orders than a table in a process would keep, with the longest ids, and with ids that differ only in their case.
+fn repeat_after_many_orders(run: &mut Run) {
+    let first = [pay("bob-a", 70_000), pay("bob-A", 25), pay("pat-1", 25)];
+    let answers = first.each_ref().map(|order| expect_final(run, shop(1), order));
+    deposit(run, "pat");
+    for number in 0..300 {
+        expect(run, shop(1), &pay(&longest_id("ann", &number.to_string()), 25), Answer::Done);
+    }
+    for (order, answer) in first.iter().zip(answers) {
+        expect(run, shop(1), order, answer);
+    }
 }
 
 #[test]
@@ -81,6 +95,38 @@ fn pay_and_repeat(run: &mut Run, trap: Trap, buyer: &str, impatient: bool, must_
     expect(run, shop(1), &pay("bob-1", 25), Answer::Done);
 }
 
+/// The fault strikes a new order, or the repetition of one that is `decided`. The buyer adds money before a late call
+/// arrives, and repeats the order at both processes.
+fn pay_at_the_limits(run: &mut Run, trap: Trap, buyer: &str, decided: bool) {
+    let order = pay(&format!("{buyer}-1"), 25);
+    if decided {
+        expect_final(run, shop(2), &order);
+    }
+    run.arm(shop(1), Calls::All, trap);
+    let first = try_once(run, shop(1), &order);
+    if trap.outage().is_none() && trap.fault() != Some(PAST_THE_DEADLINE) {
+        demand_final(run, first);
+    }
+    deposit(run, buyer);
+    run.run_for(ms(300));
+    run.disarm(shop(1));
+    until_arrived(run);
+    run.check(|history| theater().verdict(history, false));
+    for door in [shop(1), shop(2)] {
+        expect_final(run, door, &order);
+    }
+    expect(run, shop(1), &pay("bob-1", 25), Answer::Done);
+}
+
+#[track_caller]
+fn pay_at_every_call(t: &mut Test, faults: &[impl Into<Trap> + Copy]) {
+    for (buyer, decided) in [("ann", false), ("pat", false), ("ann", true), ("pat", true)] {
+        theater().at_limits(shop(1)).at_every_call(t, faults, |run, trap| {
+            pay_at_the_limits(run, trap, buyer, decided);
+        });
+    }
+}
+
 #[test]
 fn a_payment_survives_a_fault_at_every_call() {
     grade("H-I1", |t| {
@@ -92,6 +138,8 @@ fn a_payment_survives_a_fault_at_every_call() {
                 pay_and_repeat(run, trap, buyer, impatient, false);
             });
         }
+        use Fault::*;
+        pay_at_every_call(t, &[NotDone, LoseRequest, LoseAnswer, Late(LATE), PAST_THE_DEADLINE]);
     });
 }
 
@@ -124,6 +172,7 @@ fn an_outage_of_the_ledger_is_no_failed_order() {
             expect_final(run, shop(2), &order);
             run.check(|history| theater().verdict(history, false));
         });
+        pay_at_every_call(t, &OUTAGES);
     });
 }
 

@@ -2,13 +2,19 @@
 
 use crate::support::crowd::Wish;
 use crate::support::*;
-use services::shop::{Answer, Features, Seat};
+use node::Addr;
+use services::shop::{ANSWER_WITHIN, Answer, Features, Request, Seat, Show};
 use sim::{grade, ms};
 use std::time::Duration;
-use world::{Calls, Fault, Run, Service, Trap, shop};
+use world::{Calls, Fault, Run, Sent, Service, Trap, shop};
 
 fn theater() -> Theater {
     Theater::new(Features::NONE)
+}
+
+/// It has few seats, so that a shop with a key for each seat has few calls to strike.
+fn small_theater() -> Theater {
+    theater().with_seats(2).at_limits(shop(1))
 }
 
 /// Demands that exactly these seats of the show are sold, and that all others are free.
@@ -77,7 +83,43 @@ fn orders_for_different_seats_all_succeed() {
             }
             expect_sold(run, HAMLET, &orders.into_iter().enumerate().collect::<Vec<_>>());
         });
+        // The longest name, the most seats, and two names that a seat's number must not run into.
+        let shows = [(&*longest_id("arena", ""), 500), ("hall", 130), ("hall1", 2)];
+        let shows = shows.map(|(name, seats)| Show::new(name, seats, 30)).to_vec();
+        Theater { shows, ..theater() }.script(t, sell_many_seats);
     });
+}
+
+/// Thirty orders arrive at once, and many more follow.
+fn sell_many_seats(run: &mut Run) {
+    let order = |show: &str, seat: u32| buy(&longest_id("ann", &format!("{seat}")), show, seat);
+    let crowd = Vec::from_iter((100..130).map(|seat| order("hall", seat)));
+    let ids = Vec::from_iter((0..30).map(|n| run.ask(shop(1 + n % 2), crowd[n as usize].clone())));
+    for id in &ids {
+        run.wait_for(*id, ANSWER_WITHIN + ms(100));
+    }
+    for id in ids {
+        // The ledger can refuse payments that arrive together, and then an order may fail.
+        let is_excuse = |sent: &Sent| sent.failed && sent.request.is_none_or(|it| it == id);
+        if !run.history().sent.iter().any(is_excuse) {
+            demand(run, id, "another answer, because no call has failed", |it| {
+                *it != Answer::Failed
+            });
+        }
+    }
+    seats(run, "hall");
+    let arena = longest_id("arena", "");
+    let far = [243, 256, 435, 499].map(|seat| order(&arena, seat));
+    let near = [buy("bob-1", &arena, 0), buy("bob-2", "hall1", 1)];
+    for order in (0..70).map(|seat| order("hall", seat)).chain(far).chain(near) {
+        expect(run, shop(1), &order, Answer::Done);
+    }
+    for order in crowd {
+        expect_final(run, shop(1), &order);
+    }
+    expect(run, shop(2), &buy("cy-1", "hall", 0), Answer::Failed);
+    expect(run, shop(2), &buy("cy-2", &arena, 499), Answer::Failed);
+    seats(run, "hall");
 }
 
 /// The buyer orders seat 0 at shop 1, where the fault strikes. After `wait`, at shop 2, Bob orders the same seat and Cy
@@ -95,16 +137,69 @@ fn compete(run: &mut Run, trap: Trap, buyer: &str, impatient: bool, wait: Durati
         run.wait_for(id, ms(150));
     }
     run.run_for(ms(1_200));
+    repeat_and_sell(run, &orders, shop(2), true);
+}
+
+/// The buyers repeat their orders, of which the first two are for seat 0. Then Dan orders that seat.
+#[track_caller]
+fn repeat_and_sell(run: &mut Run, orders: &[Request; 3], door: Addr, must_be_free: bool) {
     // The repetitions could repair a sale that a late write has erased.
     seats(run, HAMLET);
-    let answers = orders.each_ref().map(|order| expect_final(run, shop(2), order));
+    let answers = orders.each_ref().map(|order| expect_final(run, door, order));
     // An order that has failed must not keep the seat from a new one.
     let wanted = if answers[..2].contains(&Answer::Done) { Answer::Failed } else { Answer::Done };
     let last = run.ask(shop(1), buy("dan-1", HAMLET, 0));
     demand_final(run, last);
+    let seats = seats(run, HAMLET);
+    let theater = theater().with_seats(seats.len() as u32);
+    run.check(|history| theater.verdict(history, true));
+    if must_be_free {
+        demand_eq(run, last, wanted);
+    }
+}
+
+/// The fault outlasts the request at shop 1. Only then Bob orders the same seat and Cy another one, and the buyer adds money.
+fn compete_after_the_answer(run: &mut Run, trap: Trap, buyer: &str) {
+    let order = buy(&format!("{buyer}-1"), HAMLET, 0);
+    let orders = [order, buy("bob-1", HAMLET, 0), buy("cy-1", HAMLET, 1)];
+    run.arm(shop(1), Calls::All, trap);
+    try_once(run, shop(1), &orders[0]);
     seats(run, HAMLET);
-    run.check(|history| theater().verdict(history, true));
-    demand_eq(run, last, wanted);
+    for order in &orders[1..] {
+        try_once(run, shop(2), order);
+    }
+    deposit(run, buyer);
+    run.disarm(shop(1));
+    until_arrived(run);
+    // A write that arrives late may hold the seat for an order that has failed.
+    repeat_and_sell(run, &orders, shop(1), !matches!(trap.fault(), Some(Fault::Late(_))));
+}
+
+/// The fault strikes a request for the seats. Meanwhile a seat is sold, and the same process gets the request again.
+fn look_at_the_seats(run: &mut Run, trap: Trap) {
+    expect(run, shop(2), &buy("ann-1", HAMLET, 0), Answer::Done);
+    run.arm(shop(1), Calls::All, trap);
+    let first = run.ask(shop(1), exact_seats(HAMLET));
+    until_trap_or_answer(run, first);
+    try_once(run, shop(2), &buy("bob-1", HAMLET, 1));
+    run.run_for(ms(1));
+    try_once(run, shop(1), &exact_seats(HAMLET));
+    run.wait_for(first, ANSWER_WITHIN);
+}
+
+/// Shop 1 crashes during Ann's order. If the seat is then shown as free, Bob's order must not fail.
+fn look_after_a_crash(run: &mut Run, trap: Trap) {
+    run.arm(shop(1), Calls::Writes, trap);
+    let first = run.ask(shop(1), buy("ann-1", HAMLET, 0));
+    until_trap_or_answer(run, first);
+    run.run_for(ms(50));
+    let is_free = seats(run, HAMLET)[0] == Seat::Free;
+    let bob = try_once(run, shop(2), &buy("bob-1", HAMLET, 0));
+    if is_free {
+        demand(run, bob, "another answer, because the seat was shown as free", |it| {
+            *it != Answer::Failed
+        });
+    }
 }
 
 #[test]
@@ -126,6 +221,11 @@ fn a_sale_survives_a_fault_at_every_call() {
             seats(run, HAMLET);
             run.check(|history| theater().verdict(history, false));
         });
+        let play = |run: &mut Run, trap| compete_after_the_answer(run, trap, "ann");
+        small_theater().at_every_call(t, &and_outages(&[PAST_THE_DEADLINE]), play);
+        let faults = [Fault::NotDone.into(), Fault::DelayAnswer(ms(400)).into(), REFUSALS];
+        small_theater().at_every_call(t, &faults, look_at_the_seats);
+        small_theater().at_every_call(t, &[Fault::CrashAfter(FOREVER)], look_after_a_crash);
     });
 }
 
@@ -151,6 +251,39 @@ fn resume_during_a_rivals_hold(run: &mut Run, trap: Trap) {
     seats(run, HAMLET);
 }
 
+/// The fault strikes Ann's order while Pat holds the seat. Then Pat's order fails, and Ann repeats hers at shop 2, which
+/// `crashes` after its payment or does not.
+fn order_a_seat_that_becomes_free(run: &mut Run, trap: Trap, crashes: bool) {
+    let [pat, ann] = ["pat-1", "ann-1"].map(|order| buy(order, HAMLET, 0));
+    let payment = Calls::WritesTo(Service::Ledger);
+    run.arm(shop(2), payment.clone(), Fault::CrashBefore(ms(10)).into());
+    let held = run.ask(shop(2), pat.clone());
+    until_trap_or_answer(run, held);
+    run.run_for(ms(50));
+    run.arm(shop(1), Calls::All, trap);
+    let first = run.ask(shop(1), ann.clone());
+    until_trap_or_answer(run, first);
+    if trap.outage().is_some() {
+        run.wait_for(first, ANSWER_WITHIN);
+    }
+    run.disarm(shop(1));
+    let freed = run.ask(shop(2), pat.clone());
+    run.wait_for(freed, ms(200));
+    if crashes {
+        run.arm(shop(2), payment, Fault::CrashAfter(ms(10)).into());
+    }
+    let second = run.ask(shop(2), ann.clone());
+    run.wait_for(second, ms(200));
+    run.disarm(shop(2));
+    run.wait_for(first, ANSWER_WITHIN);
+    until_arrived(run);
+    seats(run, HAMLET);
+    for order in [ann, pat] {
+        expect_final(run, shop(2), &order);
+    }
+    seats(run, HAMLET);
+}
+
 #[test]
 fn a_refusal_survives_a_fault_at_every_call() {
     grade("H-I3", |t| {
@@ -159,6 +292,13 @@ fn a_refusal_survives_a_fault_at_every_call() {
             theater().at_every_call(t, &all_faults(ms(800)), play);
         }
         theater().at_every_call(t, &[Fault::PauseBefore(ms(800))], resume_during_a_rivals_hold);
+        let play = |run: &mut Run, trap| compete_after_the_answer(run, trap, "pat");
+        small_theater().at_every_call(t, &and_outages(&[PAST_THE_DEADLINE]), play);
+        let pause = [Fault::PauseBefore(ms(800))];
+        let play = |run: &mut Run, trap| order_a_seat_that_becomes_free(run, trap, false);
+        small_theater().at_every_call(t, &and_outages(&pause), play);
+        let play = |run: &mut Run, trap| order_a_seat_that_becomes_free(run, trap, true);
+        small_theater().at_every_call(t, &pause, play);
     });
 }
 

@@ -6,17 +6,25 @@ use node::{Addr, OpId};
 use services::shop::{
     ANSWER_WITHIN, Answer, Features, HOLD, LEASE, REPORT_KEY, Request, SETTLE, Seat,
 };
-use sim::{grade, ms};
-use world::{Calls, Fault, Run, Service, Trap, shop};
+use services::{MAX_CLOCK_SKEW, Receipt};
+use sim::{Test, Violation, grade, ms};
+use std::time::Duration;
+use world::{Call, Calls, Fault, Outage, Reply, Run, Service, Trap, shop};
 
 fn theater() -> Theater {
     Theater::new(Features { sweep: true, ..Features::NONE })
 }
 
+/// It has few seats, so that a shop with a key for each seat has few calls to strike. The holds of shop 1 look younger to
+/// shop 2 than they are.
+fn small_theater() -> Theater {
+    theater().with_seats(2).at_limits(shop(1))
+}
+
 /// Once the shop has settled, Bob gets seat 0 unless it is sold.
 #[track_caller]
-fn settle_and_sell(run: &mut Run) {
-    theater().settle(run);
+fn settle_and_sell(theater: &Theater, run: &mut Run) {
+    theater.settle(run);
     let free = seats(run, TOSCA)[0] == Seat::Free;
     let door = if run.is_up(shop(2)) { shop(2) } else { shop(1) };
     expect(run, door, &buy("bob-1", TOSCA, 0), if free { Answer::Done } else { Answer::Failed });
@@ -54,7 +62,7 @@ fn an_abandoned_hold_ends() {
         let faults = [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)];
         theater().at_every_call(t, &faults, |run, trap| {
             order_and_leave(run, Calls::Writes, trap);
-            settle_and_sell(run);
+            settle_and_sell(&theater(), run);
         });
         // The background jobs go on after an outage.
         for service in [Service::Ledger, Service::Store, Service::Locks] {
@@ -65,11 +73,68 @@ fn an_abandoned_hold_ends() {
                 run.run_for(SETTLE * 2);
                 run.start(service);
                 run.run_for(ms(1_000));
-                settle_and_sell(run);
+                settle_and_sell(&theater(), run);
                 theater().settle(run);
             });
         }
+        abandon_in_other_ways(t);
+        let large = theater().with_seats(MANY);
+        large.script(t, |run| abandon_many_holds(&large, run));
     });
+}
+
+fn abandon_in_other_ways(t: &mut Test) {
+    let small = small_theater();
+    // The process lives on, but its request has given up. Or a write arrives when the order has long been decided.
+    let faults = and_outages(&[Fault::CrashAfter(FOREVER), Fault::Late(HOLD)]);
+    for buyer in ["ann", "pat"] {
+        small.at_every_call(t, &faults, |run, trap| {
+            // The late write finds a record that has been written before.
+            expect(run, shop(2), &buy("cy-1", TOSCA, 1), Answer::Done);
+            let order = buy(&format!("{buyer}-1"), TOSCA, 0);
+            run.arm(shop(1), Calls::Writes, trap);
+            let id = run.ask(shop(1), order.clone());
+            run.wait_for(id, ms(700));
+            run.disarm(shop(1));
+            until_arrived(run);
+            small.settle(run);
+            // The buyer returns after all.
+            deposit(run, buyer);
+            expect_final(run, shop(2), &order);
+            seats(run, TOSCA);
+        });
+    }
+    // `SETTLE` must suffice at each moment of a slow job's round.
+    for step in 1..8 {
+        small.script(t, |run| {
+            run.run_for(ms(650) * step);
+            order_and_leave(
+                run,
+                Calls::WritesTo(Service::Ledger),
+                Fault::CrashAfter(FOREVER).into(),
+            );
+            settle_and_sell(&small, run);
+        });
+    }
+}
+
+/// Ten seats are sold, and all others are held when both processes crash. Only the orders of shop 1 are charged.
+fn abandon_many_holds(theater: &Theater, run: &mut Run) {
+    for seat in 0..10 {
+        expect(run, shop(1), &buy(&format!("cy-{seat}"), TOSCA, seat), Answer::Done);
+    }
+    for (door, fault) in [(shop(1), Fault::LoseAnswer), (shop(2), Fault::LoseRequest)] {
+        run.arm(door, Calls::To(Service::Ledger), Trap::lasting(fault, Outage::OfService(fault)));
+    }
+    for seat in 10..MANY {
+        let door = if seat % 20 == 0 { shop(2) } else { shop(1) };
+        run.ask(door, buy(&format!("ann-{seat}"), TOSCA, seat));
+        run.run_for(ms(25));
+    }
+    run.crash(shop(1));
+    run.crash(shop(2));
+    run.restart(shop(2));
+    theater.settle_within(run, time_for_backlog(MANY));
 }
 
 #[test]
@@ -80,16 +145,58 @@ fn a_late_payment_meets_the_sweeper() {
             run.run_for(SETTLE - ms(300));
             expect_final(run, shop(2), &buy("cy-1", TOSCA, 0));
             run.run_for(ms(600));
-            settle_and_sell(run);
+            settle_and_sell(&theater(), run);
         });
         // The payment is still on its way when its process crashes.
         theater().script(t, |run| {
-            order_and_leave_late(run);
+            order_and_leave_late(run, SETTLE);
             run.run_for(SETTLE + ms(100));
-            settle_and_sell(run);
+            settle_and_sell(&theater(), run);
         });
         theater().script(t, resume_the_sweeper_during_a_payment);
+        for (calls, fault) in [
+            (Calls::To(Service::Store), Fault::PauseAfter(LATE)),
+            (Calls::WritesTo(Service::Store), Fault::Late(LATE)),
+        ] {
+            let play = |run: &mut Run, trap| sweep_too_late(run, calls.clone(), trap);
+            small_theater().at_any_calls(t, &[fault], play);
+        }
+        // The payment arrives between any two calls of the sweeper.
+        small_theater().at_any_calls(t, &[Fault::PauseAfter(ms(1_500))], |run, trap| {
+            order_and_leave_late(run, HOLD + ms(1_400));
+            run.run_for(HOLD + MAX_CLOCK_SKEW);
+            run.arm(shop(2), Calls::All, trap);
+            until_trap(run, ms(1_200));
+            run.disarm(shop(2));
+            run.run_for(ms(1_500));
+            settle_and_sell(&small_theater(), run);
+        });
     });
+}
+
+/// The fault delays a step of the sweeper of shop 2 until Pat's hold has ended and Bob pays for the seat. Then Cy orders it.
+fn sweep_too_late(run: &mut Run, calls: Calls, trap: Trap) {
+    let pat = abandon_a_hold(run);
+    run.run_for(HOLD + MAX_CLOCK_SKEW);
+    run.arm(shop(2), calls, trap);
+    until_trap(run, ms(1_000));
+    run.disarm(shop(2));
+    let struck = run.now();
+    run.restart(shop(1));
+    let repeated = run.ask(shop(1), pat);
+    let is_free = run.wait_for(repeated, ms(500)) == Some(Answer::Failed);
+    wait_until(run, struck + (LATE - ms(200)));
+    let bob = order_with_a_slow_payment(run);
+    wait_until(run, struck + LATE + ms(100));
+    let cy = run.ask(shop(2), buy("cy-1", TOSCA, 0));
+    let answers = [bob, cy].map(|id| run.wait_for(id, ANSWER_WITHIN));
+    run.disarm(shop(1));
+    small_theater().settle(run);
+    let both_failed = answers == [Some(Answer::Failed), Some(Answer::Failed)];
+    run.expect(
+        !(is_free && both_failed),
+        "the orders bob-1 and cy-1 have both failed, although their seat was free",
+    );
 }
 
 /// Pat orders seat 0 and cannot afford it. Shop 1 crashes before the payment, and stays down.
@@ -137,8 +244,8 @@ fn resume_the_sweeper_during_a_payment(run: &mut Run) {
 }
 
 #[track_caller]
-fn order_and_leave_late(run: &mut Run) {
-    run.arm(shop(1), Calls::WritesTo(Service::Ledger), Trap::at(0, Fault::Late(SETTLE)));
+fn order_and_leave_late(run: &mut Run, late: Duration) {
+    run.arm(shop(1), Calls::WritesTo(Service::Ledger), Trap::at(0, Fault::Late(late)));
     let id = run.ask(shop(1), buy("ann-1", TOSCA, 0));
     until_trap_or_answer(run, id);
     run.crash(shop(1));
@@ -167,7 +274,40 @@ fn a_young_hold_is_not_swept() {
                 demand_eq(run, bob, Answer::Done);
             });
         }
+        for ahead in [shop(1), shop(2)] {
+            for start in [0, 330, 660].map(ms) {
+                let play = |run: &mut Run| sweep_just_before_hold(run, start);
+                small_theater().at_limits(ahead).script(t, play);
+            }
+        }
     });
+}
+
+/// Shop 1 crashes before Ann's payment. Shop 2 pauses, so that its sweeper is due when the hold is almost `HOLD` old.
+fn sweep_just_before_hold(run: &mut Run, start: Duration) {
+    run.run_for(start);
+    let (order, asked) = (buy("ann-1", HAMLET, 0), run.now());
+    run.arm(shop(1), Calls::WritesTo(Service::Ledger), Fault::CrashBefore(FOREVER).into());
+    run.ask(shop(1), order.clone());
+    run.run_for(ms(700));
+    run.pause(shop(2));
+    wait_until(run, asked + (HOLD - ms(40)));
+    run.resume(shop(2));
+    wait_until(run, asked + HOLD);
+    let is_void = |it: &&world::Effect| {
+        matches!((&it.call, &it.reply), (Call::Void { .. }, Reply::Receipt(Some(Receipt::Void))))
+    };
+    let void = run.history().effects.iter().find(is_void).map(|it| (it.id, it.at));
+    let repeated = try_once(run, shop(2), &order);
+    if let (Some((void, at)), Some(Answer::Failed)) = (void, run.answer(repeated)) {
+        let text = format!(
+            "order ann-1 was cancelled {:?} after its request, which is less than HOLD. The clocks of the processes differ by MAX_CLOCK_SKEW",
+            at - asked
+        );
+        run.check(|_| Err(Violation::new(ANSWERED, text).about([repeated, void.into()])));
+    }
+    expect_final(run, shop(2), &order);
+    seats(run, HAMLET);
 }
 
 #[test]
@@ -186,11 +326,38 @@ fn the_sweeper_survives_a_fault_at_every_write() {
                     until_counted(run, SETTLE - HOLD - ms(1_500));
                     run.disarm(shop(2));
                     run.run_for(ms(200));
-                    settle_and_sell(run);
+                    settle_and_sell(&theater(), run);
                 });
             }
         }
         t.check(struck > 0, "shop 2 wrote nothing to end an abandoned hold");
+        for crash in [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)] {
+            for service in [Service::Ledger, Service::Store] {
+                small_theater().at_any_calls(t, &OUTAGES, |run, trap| {
+                    order_and_leave(run, Calls::WritesTo(Service::Ledger), crash.into());
+                    run.run_for(HOLD);
+                    run.arm(shop(2), Calls::WritesTo(service), trap);
+                    run.run_for(ms(2_500));
+                    run.disarm(shop(2));
+                    settle_and_sell(&small_theater(), run);
+                });
+            }
+        }
+        // A job neither gives up after many errors, nor waits longer and longer.
+        for service in [Service::Ledger, Service::Store, Service::Locks] {
+            small_theater().script(t, |run| {
+                order_and_leave(
+                    run,
+                    Calls::WritesTo(Service::Ledger),
+                    Fault::CrashAfter(FOREVER).into(),
+                );
+                run.arm(shop(2), Calls::To(service), REFUSALS);
+                run.run_for(LONG_OUTAGE);
+                run.disarm(shop(2));
+                try_once(run, shop(2), &buy("cy-1", HAMLET, 0));
+                settle_and_sell(&small_theater(), run);
+            });
+        }
     });
 }
 
@@ -248,7 +415,42 @@ fn another_process_takes_over_the_report() {
             expect(run, first, &buy("cy-1", HAMLET, 2), Answer::Done);
             theater().settle(run);
         });
+        // No other process takes over, so the writer itself must get over each fault.
+        let faults = and_outages(&[Fault::NotDone, Fault::Late(LATE)]);
+        for calls in [Calls::Key(REPORT_KEY.to_string()), Calls::To(Service::Locks)] {
+            let play = |run: &mut Run, trap| report_alone(run, calls.clone(), trap);
+            small_theater().at_any_calls(t, &faults, play);
+        }
+        // The lock service forgets its lease, so often that the tokens get another digit.
+        small_theater().script(t, |run| {
+            expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+            for _ in 0..12 {
+                run.stop(Service::Locks);
+                run.start(Service::Locks);
+                run.run_for(ms(1_100));
+            }
+            expect(run, shop(1), &buy("bob-1", HAMLET, 1), Answer::Done);
+            small_theater().settle(run);
+        });
     });
+}
+
+/// The fault strikes while shop 1 reports a sale. A second sale follows, unless it would repair a write that has failed.
+fn report_alone(run: &mut Run, calls: Calls, trap: Trap) {
+    let of_the_lock = calls == Calls::To(Service::Locks);
+    run.crash(shop(2));
+    run.arm(shop(1), calls, trap);
+    try_once(run, shop(1), &buy("ann-1", HAMLET, 0));
+    until_trap(run, ms(1_200));
+    if trap.outage().is_some() {
+        run.run_for(LEASE + ms(500));
+    }
+    run.disarm(shop(1));
+    if of_the_lock || matches!(trap.fault(), Some(Fault::Late(_))) {
+        try_once(run, shop(1), &buy("bob-1", HAMLET, 1));
+    }
+    until_arrived(run);
+    small_theater().settle(run);
 }
 
 #[test]

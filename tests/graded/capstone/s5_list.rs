@@ -2,14 +2,19 @@
 
 use crate::support::crowd::Wish;
 use crate::support::*;
-use node::OpId;
-use services::shop::{Answer, Features, LIST_AGE, Request, Seat};
+use node::{Addr, OpId};
+use services::shop::{ANSWER_WITHIN, Answer, Features, LIST_AGE, SETTLE, Seat};
 use sim::{SimTime, Violation, grade, ms};
-use world::{Calls, History, Run, Sent, Service, Trap, shop};
+use world::{Calls, Fault, History, Outage, Run, Sent, Service, Trap, shop};
 
 /// Shops 1 and 2 answer the lists. Shop 3 sells, so that its calls can be told apart.
 fn theater() -> Theater {
     Theater { processes: 3, ..Theater::new(Features::NONE) }
+}
+
+/// It has few seats, so that a shop with a key for each seat has few calls to strike.
+fn small_theater(ahead: Addr) -> Theater {
+    theater().with_seats(2).at_limits(ahead)
 }
 
 /// The calls of shops 1 and 2 to the store.
@@ -23,8 +28,8 @@ fn reads(history: &History, since: SimTime) -> Vec<&Sent> {
 #[track_caller]
 fn within_budget(run: &mut Run, budget: usize, ask: impl FnOnce(&mut Run) -> Vec<OpId>) {
     let start = run.now();
-    let exact = run.ask(shop(1), Request::Seats { show: HAMLET.to_string() });
-    demand_seats(run, exact);
+    let exact = run.ask(shop(1), exact_seats(HAMLET));
+    let theater = theater().with_seats(demand_seats(run, exact).len() as u32);
     let most = budget * reads(&run.history(), start).len();
     let start = run.now();
     let ids = ask(run);
@@ -32,7 +37,7 @@ fn within_budget(run: &mut Run, budget: usize, ask: impl FnOnce(&mut Run) -> Vec
         demand_seats(run, *id);
     }
     run.check(|history| {
-        theater().verdict(history, false)?;
+        theater.verdict(history, false)?;
         let reads = reads(history, start);
         let Some(too_many) = reads.get(most) else { return Ok(()) };
         let (lists, calls) = (ids.len(), reads.len());
@@ -82,6 +87,22 @@ fn a_popular_list_is_fresh_and_needs_few_reads() {
                 ids
             });
         });
+        // A sale every 100 ms, so that one of them follows each read closely.
+        for ahead in [shop(1), shop(2)] {
+            theater().with_seats(40).at_limits(ahead).script(t, |run| {
+                within_budget(run, 24, |run| {
+                    let mut ids = Vec::new();
+                    for step in 0..240 {
+                        ids.push(run.ask(shop(1 + step % 2), list(HAMLET)));
+                        if step % 4 == 0 && step < 160 {
+                            run.ask(shop(3), buy(&format!("ann-{step}"), HAMLET, step / 4));
+                        }
+                        run.run_for(ms(25));
+                    }
+                    ids
+                });
+            });
+        }
     });
 }
 
@@ -107,6 +128,11 @@ fn new_processes_use_the_shared_list() {
     });
 }
 
+/// Twenty requests for the list arrive at the same moment.
+fn herd(run: &mut Run) -> Vec<OpId> {
+    (0..20).map(|n| run.ask(shop(1 + n % 2), list(HAMLET))).collect()
+}
+
 #[test]
 fn an_empty_cache_causes_no_thundering_herd() {
     grade("H-I10", |t| {
@@ -114,10 +140,30 @@ fn an_empty_cache_causes_no_thundering_herd() {
             // The cache is empty at first, and later its list has expired. At last, the list is too old but may still be there.
             for pause in [ms(0), LIST_AGE * 2, LIST_AGE + ms(100)] {
                 run.run_for(pause);
-                within_budget(run, 4, |run| {
-                    (0..20).map(|n| run.ask(shop(1 + n % 2), list(HAMLET))).collect()
-                });
+                within_budget(run, 4, herd);
             }
+        });
+        // More requests than a table of waiters would take, for both shows at once.
+        for ahead in [shop(1), shop(2)] {
+            small_theater(ahead).script(t, |run| {
+                for pause in [ms(0), LIST_AGE + ms(100)] {
+                    run.run_for(pause);
+                    within_budget(run, 8, |run| {
+                        let show = |n| [HAMLET, TOSCA][n as usize / 2 % 2];
+                        (0..280).map(|n| run.ask(shop(1 + n % 2), list(show(n)))).collect()
+                    });
+                }
+            });
+        }
+        // A call that is slow has not failed.
+        let slow = [Fault::Delay(ms(200)), Fault::DelayAnswer(ms(200))];
+        small_theater(shop(1)).at_every_call(t, &slow, |run, trap| {
+            within_budget(run, 4, |run| {
+                run.arm(shop(1), Calls::To(Service::Store), trap);
+                let first = run.ask(shop(1), list(HAMLET));
+                until_counted(run, LIST_AGE);
+                [vec![first], herd(run)].concat()
+            });
         });
     });
 }
@@ -156,7 +202,77 @@ fn a_fill_survives_a_fault_at_every_call() {
                 fill_and_sell(run, trap, busy, true);
             });
         }
+        // The fill is early or late, and comes from the clock that is ahead or from the one that is behind.
+        let faults = [
+            Fault::DelayAnswer(ms(900)),
+            Fault::Late(ms(1_900)),
+            Fault::PauseAfter(ms(1_900)),
+            Fault::PauseAfter(ms(2_300)),
+        ];
+        for ahead in [shop(1), shop(2)] {
+            small_theater(ahead).at_every_call(t, &faults, list_at_the_edge);
+        }
+        let single =
+            [Fault::NotDone, Fault::LoseRequest, Fault::CrashAfter(FOREVER), PAST_THE_DEADLINE];
+        small_theater(shop(1)).at_every_call(t, &and_outages(&single), refresh_a_stale_list);
     });
+}
+
+/// Shop 1 gets a request for the list, and a seat is sold as soon as the fault strikes. Returns at the first moment at
+/// which a list must show that sale.
+#[track_caller]
+fn fill_before_a_sale(run: &mut Run, calls: Calls, trap: Trap) {
+    run.arm(shop(1), calls, trap);
+    let first = run.ask(shop(1), list(HAMLET));
+    until_trap_or_answer(run, first);
+    until_counted(run, LIST_AGE);
+    run.disarm(shop(1));
+    run.run_for(ms(5));
+    expect(run, shop(3), &buy("ann-1", HAMLET, 0), Answer::Done);
+    run.run_for(LIST_AGE + ms(1));
+}
+
+/// Several requests arrive at that moment. The first of them reads the store slowly, so the others have to wait.
+fn list_at_the_edge(run: &mut Run, trap: Trap) {
+    fill_before_a_sale(run, Calls::All, trap);
+    run.arm(shop(2), Calls::To(Service::Store), Fault::Delay(ms(400)).into());
+    for id in [2, 2, 3, 1].map(|door| run.ask(shop(door), list(HAMLET))) {
+        demand_seats(run, id);
+    }
+}
+
+/// A late fill has left a list that lacks a sale, and has just become too old. The fault strikes the request that finds
+/// it at shop 1, while further requests arrive at both processes.
+fn refresh_a_stale_list(run: &mut Run, trap: Trap) {
+    expect(run, shop(3), &buy("bob-1", HAMLET, 1), Answer::Done);
+    run.run_for(LIST_AGE);
+    fill_before_a_sale(run, Calls::To(Service::Store), Fault::PauseAfter(ms(1_900)).into());
+    run.arm(shop(1), Calls::All, trap);
+    let first = run.ask(shop(1), list(HAMLET));
+    until_trap_or_answer(run, first);
+    until_counted(run, LIST_AGE);
+    let [second, other] = [1, 2].map(|door| run.ask(shop(door), list(HAMLET)));
+    let struck =
+        run.history().sent.iter().rfind(|it| it.fault.is_some()).map(|it| it.call.service());
+    let promised = match (trap.outage(), trap.fault()) {
+        (Some(Outage::OfService(_)), _) if struck == Some(Service::Cache) => {
+            vec![first, second, other]
+        }
+        (Some(_), _) => vec![],
+        (None, Some(Fault::CrashAfter(_) | Fault::PauseAfter(_))) => vec![other],
+        (None, _) => vec![first, second, other],
+    };
+    for id in promised {
+        demand_seats(run, id);
+    }
+    for id in [first, second, other] {
+        run.wait_for(id, ANSWER_WITHIN + ms(300));
+    }
+    run.disarm(shop(1));
+    run.restart(shop(1));
+    // The fault has left nothing behind that keeps a later request from its list.
+    let again = run.ask(shop(1), list(HAMLET));
+    demand_seats(run, again);
 }
 
 #[test]
@@ -174,6 +290,28 @@ fn the_list_works_without_the_cache() {
             ask_for_list(run);
             run.start(Service::Cache);
             ask_for_list(run);
+        });
+        // Each call of the cache takes a second to fail, and many requests wait. Afterwards the cache is used again.
+        small_theater(shop(1)).script(t, |run| {
+            run.stop(Service::Cache);
+            for id in herd(run) {
+                demand_seats(run, id);
+            }
+            run.start(Service::Cache);
+            run.run_for(SETTLE);
+            within_budget(run, 4, herd);
+        });
+        // The items vanish between any two calls.
+        small_theater(shop(1)).at_every_call(t, &[Fault::DelayAnswer(ms(100))], |run, trap| {
+            run.arm(shop(1), Calls::All, trap);
+            let ids = [2, 1, 1].map(|door| run.ask(shop(door), list(HAMLET)));
+            until_trap_or_answer(run, ids[2]);
+            run.run_for(ms(30));
+            run.stop(Service::Cache);
+            run.start(Service::Cache);
+            for id in ids {
+                demand_seats(run, id);
+            }
         });
     });
 }

@@ -2,7 +2,10 @@
 
 use crate::support::crowd::Wish;
 use crate::support::*;
-use services::shop::{ANSWER_WITHIN, Answer, Features, REGISTRY_TTL, Request, SERVICE, Seat, Show};
+use node::Addr;
+use services::shop::{
+    ANSWER_WITHIN, Answer, Features, REGISTRY_TTL, Request, SERVICE, SETTLE, Seat, Show, accounts,
+};
 use sim::{SimTime, Violation, grade, ms};
 use std::ops::Range;
 use world::{Asked, BALANCER, Call, Calls, Fault, History, Reply, Run, Service, Trap, shop};
@@ -15,6 +18,11 @@ fn theater() -> Theater {
     Theater::new(Features::ALL)
 }
 
+/// Only the registration runs, and a lost call takes a second to fail.
+fn registry_theater() -> Theater {
+    Theater::new(Features { register: true, ..Features::NONE }).at_limits(shop(1))
+}
+
 fn large_theater() -> Theater {
     let shows = vec![Show::new(HAMLET, 500, 30), Show::new(TOSCA, 100, 45)];
     Theater { shows, loaded: true, ..theater() }
@@ -23,25 +31,43 @@ fn large_theater() -> Theater {
 /// Demands that exactly these processes are passing. `when` completes the message.
 #[track_caller]
 fn expect_passing(run: &mut Run, wanted: &[&str], when: &str) {
+    expect_instances(run, when, &format!("must be {wanted:?}"), |seen, _| seen == wanted);
+}
+
+#[track_caller]
+fn expect_instances(
+    run: &mut Run,
+    when: &str,
+    must: &str,
+    good: impl Fn(&[&str], &History) -> bool,
+) {
     let reply = run.call(Call::Passing { service: SERVICE.to_string() });
     let Reply::Instances(instances) = reply else { unreachable!("the registry lists instances") };
     let seen: Vec<&str> = instances.iter().map(|instance| instance.id.as_str()).collect();
     run.check(|history| {
-        let text = format!("{when}, the passing processes are {seen:?}, but must be {wanted:?}");
+        let text = format!("{when}, the passing processes are {seen:?}, but {must}");
         let calls = history.sent.iter().filter(|sent| sent.call.service() == Service::Registry);
         let latest = calls.rev().take(6).map(|sent| sent.id.into());
-        if seen == wanted { Ok(()) } else { Err(Violation::new(REGISTERED, text).about(latest)) }
+        if good(&seen, history) {
+            Ok(())
+        } else {
+            Err(Violation::new(REGISTERED, text).about(latest))
+        }
     });
 }
 
-/// The buyers of a flash sale. They send each request once, through the balancer.
-#[derive(Default)]
+/// The buyers of a flash sale. They send each request once, to `door`.
 struct Load {
+    door: Addr,
     ticks: u32,
     fans: u32,
 }
 
 impl Load {
+    fn at(door: Addr) -> Load {
+        Load { door, ticks: 0, fans: 0 }
+    }
+
     /// For each second: 10 orders, 20 lists, and `fans` further orders for Hamlet. Returns the time that this has taken.
     #[track_caller]
     fn run(&mut self, run: &mut Run, seconds: u32, fans: u32) -> Range<SimTime> {
@@ -50,12 +76,12 @@ impl Load {
             let (order, phase) = (self.ticks / 5, self.ticks % 5);
             let show = [HAMLET, TOSCA][order as usize % 2];
             match phase {
-                0 => drop(run.ask(BALANCER, buy(&format!("ann-{order}"), show, order / 2))),
-                1 | 3 => drop(run.ask(BALANCER, list(show))),
+                0 => drop(run.ask(self.door, buy(&format!("ann-{order}"), show, order / 2))),
+                1 | 3 => drop(run.ask(self.door, list(show))),
                 _ => {}
             }
             for _ in 0..fans / 50 {
-                run.ask(BALANCER, buy(&format!("bob-{}", self.fans), HAMLET, 499 - self.fans));
+                run.ask(self.door, buy(&format!("bob-{}", self.fans), HAMLET, 499 - self.fans));
                 self.fans += 1;
             }
             if self.ticks.is_multiple_of(25) {
@@ -108,10 +134,16 @@ fn the_usual_load_is_served() {
                 run.ask(shop(1), buy(&format!("cy-{seat}"), TOSCA, seat));
             }
             run.run_for(ms(1_000));
-            let end = Load::default().run(run, 3, 0).end;
+            let end = Load::at(BALANCER).run(run, 3, 0).end;
             run.run_for(ms(1_000));
             expect_served(run, &(start..end), 100, "under the usual load");
             large_theater().settle(run);
+        });
+        large_theater().script(t, |run| {
+            run.run_for(START);
+            let time = Load::at(shop(1)).run(run, 3, 0);
+            run.run_for(ms(1_000));
+            expect_served(run, &time, 100, "with the usual load at one process");
         });
     });
 }
@@ -152,7 +184,7 @@ fn the_shop_sells_during_a_burst_and_recovers() {
     grade("H-I11", |t| {
         large_theater().script(t, |run| {
             run.run_for(START);
-            let mut load = Load::default();
+            let mut load = Load::at(BALANCER);
             load.run(run, 1, 0);
             let burst = [(); 3].map(|()| load.run(run, 1, 150));
             load.run(run, 2, 0);
@@ -164,6 +196,7 @@ fn the_shop_sells_during_a_burst_and_recovers() {
             }
             large_theater().settle(run);
             expect_busy_did_nothing(run);
+            repeat_refused_orders(run);
         });
         // The ledger stalls an order that has begun. No sweeper runs, so a hold stays visible.
         Theater::new(Features { shed: true, ..Features::NONE }).script(t, |run| {
@@ -175,14 +208,73 @@ fn the_shop_sells_during_a_burst_and_recovers() {
             run.run_for(ms(1_000));
             expect_busy_did_nothing(run);
         });
+        let shedding = Theater::new(Features { shed: true, ..Features::NONE }).with_seats(2);
+        shedding.at_limits(shop(1)).at_every_call(t, &OUTAGES, |run, trap| {
+            let orders = [buy("ann-1", HAMLET, 0), pay("bob-1", 25)];
+            run.arm(shop(1), Calls::All, trap);
+            let ids = orders.each_ref().map(|order| try_once(run, shop(1), order));
+            run.disarm(shop(1));
+            until_arrived(run);
+            expect_busy_did_nothing(run);
+            let is_busy = run.answer(ids[1]) == Some(Answer::Busy);
+            let is_charged =
+                run.history().balance(&accounts::wallet("bob")) < Some(funds("bob").into());
+            run.expect(!(is_busy && is_charged), "order bob-1 was told Busy, but is charged");
+            try_once(run, shop(2), &orders[0]);
+            seats(run, HAMLET);
+        });
+        large_theater().script(t, serve_after_lost_requests);
     });
+}
+
+/// After the burst, some buyers repeat their orders. `Failed` is final, and `Busy` is not.
+#[track_caller]
+fn repeat_refused_orders(run: &mut Run) {
+    for refusal in [Answer::Failed, Answer::Busy] {
+        let is_refused = |asked: &&Asked| {
+            asked.request.order().is_some()
+                && asked.answer.as_ref().is_some_and(|it| it.1 == refusal)
+        };
+        let order = run.history().requests.iter().find(is_refused).map(|it| it.request.clone());
+        if let Some(order) = order {
+            let wanted = if refusal == Answer::Busy { Answer::Done } else { Answer::Failed };
+            expect(run, BALANCER, &order, wanted);
+        }
+    }
+}
+
+/// Many requests end with an error, and many are dropped at their deadline. None of them may keep its turn.
+fn serve_after_lost_requests(run: &mut Run) {
+    run.run_for(START);
+    for round in 0..6 {
+        run.arm(shop(1), Calls::To(Service::Store), REFUSALS);
+        for seat in 0..16 {
+            run.ask(shop(1), buy(&format!("cy-{round}-{seat}"), HAMLET, 400 + seat));
+            run.ask(shop(1), exact_seats(TOSCA));
+            run.ask(shop(1), list(TOSCA));
+        }
+        if round % 2 == 0 {
+            run.disarm(shop(1));
+            run.pause(shop(1));
+            run.run_for(ANSWER_WITHIN + ms(100));
+            run.resume(shop(1));
+        }
+        run.run_for(ms(1_000));
+    }
+    run.disarm(shop(1));
+    run.run_for(SETTLE);
+    let mut load = Load::at(shop(1));
+    load.run(run, 2, 0);
+    let after = load.run(run, 1, 0);
+    run.run_for(ms(1_000));
+    expect_served(run, &after, 90, "long after some requests had failed or timed out");
 }
 
 /// The process leaves, and is not passing afterwards.
 #[track_caller]
 fn leave(run: &mut Run) {
     let id = run.leave(shop(1));
-    let deadline = run.now() + REGISTRY_TTL;
+    let deadline = run.now() + REGISTRY_TTL * 2;
     while run.script.answer(id).is_none() && run.now() < deadline {
         run.run_for(ms(10));
     }
@@ -209,6 +301,8 @@ fn processes_come_and_go() {
                 run.run_for(ms(500));
             }
             expect(run, BALANCER, &buy("bob-1", HAMLET, 1), Answer::Done);
+            // A process that has left still answers the requests that reach it.
+            expect(run, shop(1), &buy("cy-1", HAMLET, 2), Answer::Done);
         });
     });
 }
@@ -227,7 +321,39 @@ fn a_forgotten_process_registers_again() {
             }
             expect(run, BALANCER, &buy("ann-1", HAMLET, 0), Answer::Done);
         });
+        // The registry is down when a process starts, for a short or a long time, and returns at any moment of a round.
+        for outage in (0..8).map(|step| ms(10) + ms(400) * step).chain([LONG_OUTAGE]) {
+            registry_theater().script(t, |run| {
+                run.run_for(START);
+                run.stop(Service::Registry);
+                run.crash(shop(1));
+                run.restart(shop(1));
+                run.run_for(outage);
+                run.start(Service::Registry);
+                run.run_for(REGISTRY_TTL);
+                expect_passing(run, &BOTH, "REGISTRY_TTL after a restart of the registry");
+                expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+            });
+        }
+        registry_theater().at_every_call(t, &OUTAGES, |run, trap| {
+            forget_shop_1(run, trap);
+            until_trap(run, REGISTRY_TTL);
+            run.run_for(REGISTRY_TTL * 3);
+            run.disarm(shop(1));
+            run.run_for(REGISTRY_TTL);
+            expect_passing(run, &BOTH, "REGISTRY_TTL after an outage of the registry");
+        });
     });
+}
+
+/// The registry forgets the processes, and the trap waits for the next calls of shop 1.
+#[track_caller]
+fn forget_shop_1(run: &mut Run, trap: Trap) {
+    run.run_for(START);
+    expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+    run.stop(Service::Registry);
+    run.start(Service::Registry);
+    run.arm(shop(1), Calls::WritesTo(Service::Registry), trap);
 }
 
 #[test]
@@ -251,7 +377,90 @@ fn registration_survives_a_fault_at_every_call() {
             expect_passing(run, &["shop-2"], "after shop-1 has left");
         });
         theater.script(t, leave_during_a_heartbeat);
+        registry_theater().at_every_call(t, &faults, lose_one_heartbeat);
+        let faults = [
+            Fault::Delay(ms(400)),
+            Fault::DelayAnswer(ms(400)),
+            Fault::LoseAnswer,
+            Fault::Late(LATE),
+        ];
+        registry_theater().at_every_call(t, &faults, |run, trap| {
+            forget_shop_1(run, trap);
+            leave_during_a_call(run);
+        });
+        // The process has never been registered.
+        registry_theater().at_every_call(t, &faults, |run, trap| {
+            expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+            run.stop(Service::Registry);
+            run.crash(shop(1));
+            run.restart(shop(1));
+            run.run_for(ms(5));
+            run.start(Service::Registry);
+            run.arm(shop(1), Calls::WritesTo(Service::Registry), trap);
+            leave_during_a_call(run);
+        });
+        // A heartbeat becomes due while a call of `deregister` is slow.
+        for start in [START, START + ms(500)] {
+            let slow = [Fault::Delay(ms(900)), Fault::DelayAnswer(ms(900)), Fault::LoseRequest];
+            registry_theater().at_any_calls(t, &slow, |run, trap| {
+                run.run_for(start);
+                expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+                run.arm(shop(1), Calls::WritesTo(Service::Registry), trap);
+                leave_for_good(run);
+            });
+        }
     });
+}
+
+/// No two signs of life of shop 1 are more than `REGISTRY_TTL` apart, although one of its calls fails.
+fn lose_one_heartbeat(run: &mut Run, trap: Trap) {
+    run.run_for(START);
+    expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+    run.arm(shop(1), Calls::To(Service::Registry), trap);
+    run.run_for(REGISTRY_TTL * 3);
+    run.check(|history| {
+        let signs = history.effects.iter().filter(|it| {
+            let is_sign = matches!((&it.call, &it.reply), (Call::Register { .. }, _) | (Call::Beat { .. }, Reply::Whether(true)));
+            is_sign && it.by == shop(1)
+        });
+        let next = signs.clone().skip(1).map(|it| it.at).chain([history.now]);
+        let Some((last, next)) = signs.zip(next).find(|(last, next)| *next - last.at > REGISTRY_TTL) else {
+            return Ok(());
+        };
+        let gap = next - last.at;
+        let text = format!("shop-1 was not passing, because the registry had no heartbeat from it for {gap:?}. A lost call takes a second to fail");
+        Err(Violation::new(REGISTERED, text).about([last.id.into()]).since(next))
+    });
+}
+
+/// Shop 1 leaves while the call that the trap strikes is under way.
+fn leave_during_a_call(run: &mut Run) {
+    until_trap(run, REGISTRY_TTL);
+    run.disarm(shop(1));
+    leave_for_good(run);
+}
+
+/// Shop 1 leaves, and stays out of the registry.
+#[track_caller]
+fn leave_for_good(run: &mut Run) {
+    let told = run.now();
+    leave(run);
+    // Only a registration that has ended with `Unknown` may arrive late.
+    let is_excused = |history: &History| {
+        history.effects.iter().any(|effect| {
+            let is_late = effect.at > told && matches!(effect.call, Call::Register { .. });
+            is_late && history.sent.iter().any(|sent| sent.id == effect.id && sent.failed)
+        })
+    };
+    let (must, is_gone) = ("must not include shop-1", |seen: &[&str]| !seen.contains(&"shop-1"));
+    for wait in [ms(0), ms(500), LATE] {
+        run.run_for(wait);
+        expect_instances(run, "after shop-1 has left", must, |seen, history| {
+            is_gone(seen) || is_excused(history)
+        });
+    }
+    run.run_for(REGISTRY_TTL);
+    expect_instances(run, "REGISTRY_TTL after the last late call", must, |seen, _| is_gone(seen));
 }
 
 /// Shop 1 leaves while its heartbeat is on its way. The registry may then answer that it does not know the process.

@@ -8,13 +8,13 @@ pub mod judge;
 
 use node::{Addr, OpId};
 use services::shop::{
-    ANSWER_WITHIN, Answer, Config, Features, Order, Request, SETTLE, Seat, Show, Ticket, accounts,
-    to_json,
+    ANSWER_WITHIN, Answer, Config, Features, MAX_ID_BYTES, Order, Request, SETTLE, Seat, Show,
+    Ticket, accounts, to_json,
 };
 use services::{Account, Bank, Posted, Transfer};
 use sim::{Test, Violation, ms};
 use std::time::Duration;
-use world::{Call, Calls, Fault, Reply, Ret, Run, Service, Trap, World, shop};
+use world::{Call, Calls, Fault, Outage, Reply, Ret, Run, Service, Trap, World, shop};
 
 pub const ANSWERED: &str = "H-I2 Answered";
 pub const FEW_CALLS: &str = "H-I10 FewCalls";
@@ -28,6 +28,8 @@ pub const FOREVER: Duration = Duration::from_secs(60);
 
 /// The buyers of the scripts. Only Pat cannot afford anything.
 const BUYERS: [&str; 5] = ["ann", "bob", "cy", "dan", "pat"];
+/// A buyer whose account for points does not exist until a script opens it.
+pub const NEWCOMER: &str = "eve";
 
 /// The money with which a buyer's wallet is opened.
 pub fn funds(buyer: &str) -> u32 {
@@ -47,13 +49,26 @@ pub struct Theater {
     pub processes: u32,
     /// If set, the store and the ledger work on one call at a time, for 3 ms.
     pub loaded: bool,
+    /// See [`Theater::at_limits`].
+    pub ahead: Option<Addr>,
 }
 
 impl Theater {
     /// Two processes, and two shows with 12 seats each.
     pub fn new(features: Features) -> Self {
         let shows = vec![Show::new(HAMLET, 12, 30), Show::new(TOSCA, 12, 45)];
-        Theater { features, shows, processes: 2, loaded: false }
+        Theater { features, shows, processes: 2, loaded: false, ahead: None }
+    }
+
+    /// The same with `seats` seats in each show.
+    pub fn with_seats(mut self, seats: u32) -> Self {
+        self.shows.iter_mut().for_each(|show| show.seats = seats);
+        self
+    }
+
+    /// The same at the limits that the traits allow, with the clock of `ahead` ahead. See [`World::at_limits`].
+    pub fn at_limits(self, ahead: Addr) -> Self {
+        Theater { ahead: Some(ahead), ..self }
     }
 
     /// The simulated world, with accounts for these buyers.
@@ -81,19 +96,31 @@ impl Theater {
         if self.loaded {
             world = world.loaded(Store, ms(3)).loaded(Ledger, ms(3));
         }
-        world
+        match self.ahead {
+            Some(ahead) => world.at_limits(ahead),
+            None => world,
+        }
+    }
+
+    fn scripted_world(&self) -> World {
+        self.world(BUYERS).account(accounts::wallet(NEWCOMER), funds(NEWCOMER))
     }
 
     /// Plays a script. The promises are checked throughout.
     #[track_caller]
     pub fn script(&self, t: &mut Test, play: impl FnOnce(&mut Run)) {
-        self.world(BUYERS).script(t, self.judge(), play);
+        self.scripted_world().script(t, self.judge(), play);
     }
 
     /// Plays a script without a fault, and then once for each of `faults` at each call that the script's trap covers.
     #[track_caller]
-    pub fn at_every_call(&self, t: &mut Test, faults: &[Fault], play: impl Fn(&mut Run, Trap)) {
-        self.world(BUYERS).for_every_call(t, self.judge(), faults, play);
+    pub fn at_every_call(
+        &self,
+        t: &mut Test,
+        faults: &[impl Into<Trap> + Copy],
+        play: impl Fn(&mut Run, Trap),
+    ) {
+        self.scripted_world().for_every_call(t, self.judge(), faults, play);
     }
 
     /// The same for calls that a right shop need not make. Returns the number of calls that were struck.
@@ -101,17 +128,23 @@ impl Theater {
     pub fn at_any_calls(
         &self,
         t: &mut Test,
-        faults: &[Fault],
+        faults: &[impl Into<Trap> + Copy],
         play: impl Fn(&mut Run, Trap),
     ) -> usize {
-        self.world(BUYERS).for_any_calls(t, self.judge(), faults, play)
+        self.scripted_world().for_any_calls(t, self.judge(), faults, play)
     }
 
     /// Gives the background work up to `SETTLE`, and then demands that it is complete. All faults must have ended. The wait
     /// ends early if the work is complete at two looks in a row.
     #[track_caller]
     pub fn settle(&self, run: &mut Run) {
-        let (deadline, mut good_looks) = (run.now() + SETTLE, 0);
+        self.settle_within(run, SETTLE);
+    }
+
+    /// The same with another time than `SETTLE`.
+    #[track_caller]
+    pub fn settle_within(&self, run: &mut Run, time: Duration) {
+        let (deadline, mut good_looks) = (run.now() + time, 0);
         while good_looks < 2 && run.now() < deadline {
             run.run_for(ms(600));
             for show in &self.shows {
@@ -140,6 +173,39 @@ pub fn all_faults(time: Duration) -> Vec<Fault> {
     [call_faults(time), process_faults(time)].concat()
 }
 
+/// The call of an outage that arrives late does so after this time.
+pub const LATE: Duration = ms(1_200);
+
+/// From one call on, a service refuses all calls of the shop.
+pub const REFUSALS: Trap = Trap::lasting(Fault::NotDone, Outage::OfService(Fault::NotDone));
+
+/// The ways in which a call fails for longer than any retries: with each error, with and without an effect, and alone or
+/// with its whole service.
+pub const OUTAGES: [Trap; 6] = [
+    REFUSALS,
+    Trap::lasting(Fault::LoseAnswer, Outage::OfService(Fault::NotDone)),
+    Trap::lasting(Fault::Late(ms(1)), Outage::OfService(Fault::Unknown)),
+    Trap::lasting(Fault::Late(ms(1)), Outage::OfCall(Fault::Late(ms(1)))),
+    Trap::lasting(Fault::Late(LATE), Outage::OfCall(Fault::NotDone)),
+    Trap::lasting(Fault::Unknown, Outage::OfCall(Fault::Unknown)),
+];
+
+/// These single faults, and then [`OUTAGES`].
+pub fn and_outages(faults: &[Fault]) -> Vec<Trap> {
+    faults.iter().map(|fault| Trap::from(*fault)).chain(OUTAGES).collect()
+}
+
+/// An outage after which a wait that doubles without a limit is longer than `SETTLE`.
+pub const LONG_OUTAGE: Duration = Duration::from_secs(17);
+
+/// The process pauses for so long that the request is dropped at its deadline.
+pub const PAST_THE_DEADLINE: Fault = Fault::PauseAfter(ms(3_200));
+
+/// An id of the greatest length. Two such ids differ only in `end`.
+pub fn longest_id(start: &str, end: &str) -> String {
+    format!("{start}-{end:_>0$}", MAX_ID_BYTES - start.len() - 1)
+}
+
 /// The name in an order's id: the order `ann-1` is Ann's.
 fn buyer_of(order: &str) -> String {
     order.split('-').next().unwrap_or(order).to_string()
@@ -159,6 +225,10 @@ pub fn buy(order: &str, show: &str, seat: u32) -> Request {
 
 pub fn list(show: &str) -> Request {
     Request::List { show: show.to_string() }
+}
+
+pub fn exact_seats(show: &str) -> Request {
+    Request::Seats { show: show.to_string() }
 }
 
 pub fn sold(order: &str) -> Seat {
@@ -221,8 +291,35 @@ pub fn expect_final(run: &mut Run, to: Addr, request: &Request) -> Answer {
 #[track_caller]
 pub fn seats(run: &mut Run, show: &str) -> Vec<Seat> {
     let to = if run.is_up(shop(2)) { shop(2) } else { shop(1) };
-    let id = run.ask(to, Request::Seats { show: show.to_string() });
+    let id = run.ask(to, exact_seats(show));
     demand_seats(run, id)
+}
+
+/// Sends a request, and waits for any answer, at most until the request's deadline has passed.
+#[track_caller]
+pub fn try_once(run: &mut Run, to: Addr, request: &Request) -> OpId {
+    let id = run.ask(to, request.clone());
+    run.wait_for(id, ANSWER_WITHIN + ms(100));
+    id
+}
+
+/// Waits until a call that the trap has sent late has arrived.
+#[track_caller]
+pub fn until_arrived(run: &mut Run) {
+    let arrival = |sent: &world::Sent| match sent.fault {
+        Some(Fault::Late(time)) => Some(sent.at + time),
+        _ => None,
+    };
+    let last = run.history().sent.iter().filter_map(arrival).max();
+    wait_until(run, last.unwrap_or(run.now()) + ms(50));
+}
+
+/// More holds, sales or records than a batch or a table of a fixed size would take.
+pub const MANY: u32 = 110;
+
+/// The time that the background work gets if many holds, sales or records wait for it. No contract names a throughput.
+pub fn time_for_backlog(items: u32) -> Duration {
+    SETTLE + ms(50) * items
 }
 
 /// Lets time pass until the trap has sprung, or until the request has its answer.

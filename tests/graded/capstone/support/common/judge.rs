@@ -1,9 +1,11 @@
 //! Turns the history of a simulated run into what the promises look at. Of the store, it reads only the sales report.
 
-use super::{Theater, funds};
+use super::{REGISTERED, Theater, funds};
 use node::Addr;
 use services::promises::{self, Exchange, FENCED_REPORT, FRESH_LIST, ONE_BUYER, Observed, Reading};
-use services::shop::{REPORT_KEY, REPORT_LOCK, Report, Request, Ticket, accounts, from_json};
+use services::shop::{
+    LEASE, REGISTRY_TTL, REPORT_KEY, REPORT_LOCK, Report, Request, Ticket, accounts, from_json,
+};
 use services::{Posted, Token};
 use sim::{Map, SimTime, Violation};
 use std::time::Duration;
@@ -31,7 +33,8 @@ impl Theater {
                 _ => violation,
             });
         }
-        tokens_were_granted(history)
+        tokens_were_granted(history)?;
+        ttls_are_as_stated(history)
     }
 
     fn observed(&self, history: &History, settled: bool) -> Observed {
@@ -161,6 +164,26 @@ fn tokens_were_granted(history: &History) -> Result<(), Violation> {
         return Err(Violation::new(FENCED_REPORT.id, text)
             .about([write.id.into()])
             .since(write.at));
+    }
+    Ok(())
+}
+
+/// The report's lock and a registration have the `ttl` that their contracts state.
+fn ttls_are_as_stated(history: &History) -> Result<(), Violation> {
+    for sent in &history.sent {
+        let (invariant, what, ttl, stated) = match &sent.call {
+            Call::Acquire { name, ttl, .. } | Call::Renew { name, ttl, .. }
+                if name == REPORT_LOCK =>
+            {
+                (FENCED_REPORT.id, "the report's lock", *ttl, LEASE)
+            }
+            Call::Register { ttl, .. } => (REGISTERED, "a registration", *ttl, REGISTRY_TTL),
+            _ => continue,
+        };
+        if ttl != stated {
+            let text = format!("{what} has the ttl {ttl:?}, but the contract demands {stated:?}");
+            return Err(Violation::new(invariant, text).about([sent.id.into()]).since(sent.at));
+        }
     }
     Ok(())
 }

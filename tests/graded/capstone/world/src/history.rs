@@ -1,6 +1,7 @@
 //! [`History`]: what has happened in a run, as far as a judge may know it.
 
 use crate::call::{Call, CallId, Reply};
+use crate::trap::Fault;
 use node::{Addr, OpId};
 use services::shop::{Answer, Request};
 use services::{Account, Posted, Record};
@@ -35,6 +36,10 @@ pub struct Sent {
     pub call: Call,
     /// The request whose own task has made the call. It is `None` in a task that the shop has spawned.
     pub request: Option<OpId>,
+    /// What a script has done to the call.
+    pub fault: Option<Fault>,
+    /// Whether the call has ended with an error.
+    pub failed: bool,
 }
 
 /// A call that a service has carried out, whether or not the caller has received the reply.

@@ -11,7 +11,8 @@
 //! | file | what is there |
 //! |---|---|
 //! | `world.rs` | [`World`]: which shops and services there are, and the random runs |
-//! | `run.rs`, `trap.rs` | [`Run`]: a scripted run; [`Trap`]: a fault at the n-th call |
+//! | `run.rs`, `trap.rs` | [`Run`]: a scripted run; [`Trap`]: a fault at the n-th call, which can last |
+//! | `limits.rs` | the clocks, the timeout of a call and the log's offsets: as usual, or at the limits that the traits allow |
 //! | `history.rs`, `watch.rs` | [`History`]: what a judge reads; the checker that writes it |
 //! | `call.rs`, `message.rs`, `address.rs` | what the nodes exchange, and where they are |
 //! | `machine.rs` | [`Machine`]: the one node type, which plays any part |
@@ -25,6 +26,7 @@ mod call;
 mod client;
 mod draw;
 mod history;
+mod limits;
 mod machine;
 mod message;
 mod process;
@@ -41,6 +43,6 @@ pub use history::{Asked, Effect, History, Sent};
 pub use machine::Machine;
 pub use message::{Op, Ret};
 pub use run::Run;
-pub use trap::{Calls, Fault, Trap};
+pub use trap::{Calls, Fault, Outage, Trap};
 pub use watch::Judge;
 pub use world::{Trouble, World};

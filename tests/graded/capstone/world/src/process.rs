@@ -3,10 +3,11 @@
 use crate::address::{BALANCER, Service};
 use crate::call::{CallId, Reply};
 use crate::client::{Client, Outgoing, REQUEST};
+use crate::limits::Limits;
 use crate::machine::{Cx, Input, Part, next_life};
 use crate::message::{Envelope, Msg, Op, Ret, Timer};
 use crate::runtime::Runtime;
-use crate::trap::{Calls, Fault, Trap};
+use crate::trap::{Calls, Fault, SetTrap, Trap};
 use services::shop::{Answer, Config, Request, Shop, Start};
 use services::{Error, Result};
 use sim::key::mix;
@@ -19,12 +20,6 @@ use tokio::sync::oneshot;
 
 /// Tokio does not tell when its next timer is due, so a process looks this often. A timer is late by up to this time.
 const TICK: Duration = ms(10);
-
-/// A call without an answer fails after this time, which is below `services::CALL_TIMEOUT`.
-const TIMEOUT: Duration = ms(500);
-
-/// How far the wall clocks of the processes are ahead, in milliseconds. They stay within `services::MAX_CLOCK_SKEW`.
-const SKEW: [u64; 3] = [40, 0, 80];
 
 /// A call that has no result yet.
 struct Pending {
@@ -41,13 +36,15 @@ pub(crate) struct Process {
     client: Arc<Client>,
     last_call: CallId,
     pending: BTreeMap<CallId, Pending>,
-    trap: (Calls, Trap),
+    trap: SetTrap,
+    limits: Limits,
 }
 
 impl Process {
     pub(crate) fn boot(
         cx: &mut Cx<'_>,
         services: &[Service],
+        limits: Limits,
         shop: Option<(Start, &Config)>,
     ) -> Self {
         let last_call = CallId::first(cx.me(), next_life(cx));
@@ -58,7 +55,8 @@ impl Process {
             client: Client::new(services.to_vec(), seed),
             last_call,
             pending: BTreeMap::new(),
-            trap: (Calls::All, Trap::NONE),
+            trap: SetTrap::new(Calls::All, Trap::NONE),
+            limits,
         };
         if let Some((start, config)) = shop {
             process.set_wall_clock(cx);
@@ -74,8 +72,7 @@ impl Process {
 
     fn set_wall_clock(&self, cx: &Cx<'_>) {
         let millis = cx.wall().as_unix_micros().unsigned_abs() / 1000;
-        let skew = SKEW[cx.me().0 as usize % SKEW.len()];
-        self.client.wall.store(millis + skew, Relaxed);
+        self.client.wall.store(millis + self.limits.skew(cx.me()), Relaxed);
     }
 
     /// Runs the tasks until all of them wait, and sends what they have left in the outbox.
@@ -87,11 +84,10 @@ impl Process {
                 Outgoing::Ret(id, ret) => cx.ret(id, ret),
                 Outgoing::Send(to, msg) => cx.send(to, msg),
                 Outgoing::Call(call, request, task) => {
-                    let (calls, trap) = &mut self.trap;
-                    let fault = calls.include(&call).then(|| trap.count()).flatten();
+                    let fault = self.trap.count(&call);
                     let (id, held) = (self.last_call.advance(), None);
                     self.pending.insert(id, Pending { task, fault, held });
-                    cx.set_timer(Timer::Timeout(id), timeout(fault));
+                    cx.set_timer(Timer::Timeout(id), self.timeout(fault));
                     let to = call.service().front();
                     cx.send(to, Msg::Call(Envelope { id, call, request, fault }));
                 }
@@ -127,6 +123,8 @@ impl Process {
                 pending.held = Some(result);
                 cx.set_timer(Timer::Delayed(id), time);
             }
+            // The task has dropped a call that a script has delayed, so for the shop its outcome is unknown.
+            Some(Fault::Delay(_)) if pending.task.is_closed() => self.give_up(cx, id),
             _ => self.finish(cx, id, result),
         }
     }
@@ -138,13 +136,18 @@ impl Process {
             let _ = pending.task.send(result);
         }
     }
-}
 
-fn timeout(fault: Option<Fault>) -> Duration {
-    match fault {
-        Some(Fault::Late(_)) => ms(1),
-        Some(Fault::PauseBefore(time)) => time + TIMEOUT,
-        _ => TIMEOUT,
+    fn give_up(&mut self, cx: &mut Cx<'_>, id: CallId) {
+        cx.send(cx.me(), Msg::GaveUp(id));
+        self.finish(cx, id, Err(Error::Unknown));
+    }
+
+    fn timeout(&self, fault: Option<Fault>) -> Duration {
+        match fault {
+            Some(Fault::Late(_) | Fault::Unknown) => ms(1),
+            Some(Fault::PauseBefore(time)) => time + self.limits.timeout,
+            _ => self.limits.timeout,
+        }
     }
 }
 
@@ -152,10 +155,7 @@ impl Part for Process {
     fn handle(&mut self, cx: &mut Cx<'_>, input: Input) {
         match input {
             Input::Timer(Timer::Tick) => cx.set_timer(Timer::Tick, TICK),
-            Input::Timer(Timer::Timeout(id)) => {
-                cx.send(cx.me(), Msg::GaveUp(id));
-                self.finish(cx, id, Err(Error::Unknown));
-            }
+            Input::Timer(Timer::Timeout(id)) => self.give_up(cx, id),
             Input::Timer(Timer::Delayed(id)) => {
                 if let Some(result) = self.pending.get_mut(&id).and_then(|it| it.held.take()) {
                     self.finish(cx, id, result);
@@ -184,7 +184,7 @@ impl Part for Process {
                 );
             }
             Input::Op(id, Op::Arm(calls, trap)) => {
-                self.trap = (calls, trap);
+                self.trap = SetTrap::new(calls, trap);
                 cx.ret(id, Ret::Armed);
             }
             _ => {}

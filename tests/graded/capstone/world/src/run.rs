@@ -225,7 +225,7 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// Removes the trap of `shop`.
+    /// Removes the trap of `shop`, and ends its outage.
     #[track_caller]
     pub fn disarm(&mut self, shop: Addr) {
         let end = self.history().sent.len();
@@ -238,17 +238,15 @@ impl<'s> Run<'s> {
         }
     }
 
-    /// Whether a trap has struck a call.
+    /// Whether a call has been struck since the last trap was set.
     pub fn sprung(&self) -> bool {
-        !self.seen.borrow().struck.is_empty()
+        self.armed.last().is_some_and(|armed| self.seen.borrow().struck.len() > armed.struck_before)
     }
 
     /// Whether the trap that was set last has counted a call.
     pub fn has_counted(&self) -> bool {
-        self.armed.last().is_some_and(|armed| {
-            self.seen.borrow().struck.len() > armed.struck_before
-                || armed.counted(&self.history()).next().is_some()
-        })
+        let counts = |armed: &Armed| armed.counted(&self.history()).next().is_some();
+        self.sprung() || self.armed.last().is_some_and(counts)
     }
 
     /// The positions of the calls that [`Trap::NONE`] has counted. A shop that polls makes the same call with the same result

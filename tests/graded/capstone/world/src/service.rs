@@ -13,6 +13,7 @@ mod store;
 
 use crate::address::Service;
 use crate::call::{CallId, Reply};
+use crate::limits::Limits;
 use crate::machine::{Boot, Cx, Input, Part};
 use crate::message::{Envelope, Msg, Timer};
 use crate::trap::Fault;
@@ -26,12 +27,13 @@ pub(crate) fn nodes(
     service: Service,
     load: Option<Duration>,
     accounts: &BTreeMap<Account, u64>,
+    limits: Limits,
 ) -> Vec<(Addr, String, Boot)> {
     let (front, inner) = match service {
         Service::Store => (front(load, proxy::Proxy::boot), store::replicas()),
         Service::Ledger => (front(load, ledger::Ledger::boot), ledger::banks(accounts)),
         Service::Locks => (front(load, locks::Locks::boot), Vec::new()),
-        Service::Log => (front(load, proxy::Proxy::boot), log::replicas()),
+        Service::Log => (front(load, proxy::Proxy::boot), log::replicas(limits.offset_step)),
         Service::Cache => (front(load, cache::Cache::boot), Vec::new()),
         Service::Registry => (front(load, registry::Registry::boot), Vec::new()),
     };
@@ -84,7 +86,7 @@ impl<B: Backend> Front<B> {
     fn arrive(&mut self, cx: &mut Cx<'_>, envelope: Envelope) {
         match (envelope.fault, envelope.fault.and_then(Fault::delay)) {
             (Some(Fault::NotDone), _) => answer(cx, envelope.id, Err(Error::NotDone)),
-            (Some(Fault::LoseRequest | Fault::CrashBefore(_)), _) => {}
+            (Some(Fault::LoseRequest | Fault::Unknown | Fault::CrashBefore(_)), _) => {}
             (_, Some(delay)) => {
                 cx.set_timer(Timer::Delayed(envelope.id), delay);
                 self.delayed.insert(envelope.id, envelope);

@@ -1,9 +1,10 @@
-//! [`Trap`]: a fault that a script aims at one call of a shop.
+//! [`Trap`]: a fault that a script aims at one call of a shop, and the [`Outage`] that can begin there.
 
 use crate::address::Service;
 use crate::call::Call;
 use serde::{Deserialize, Serialize};
 use std::fmt;
+use std::mem::discriminant;
 use std::time::Duration;
 
 /// What happens to a call.
@@ -29,6 +30,8 @@ pub enum Fault {
     PauseBefore(Duration),
     /// The shop pauses for this time when the call has taken effect, and then reads the answer.
     PauseAfter(Duration),
+    /// The call fails with `Unknown` at once, and never arrives.
+    Unknown,
 }
 
 impl Fault {
@@ -46,6 +49,7 @@ impl fmt::Display for Fault {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Fault::NotDone => write!(f, "it fails with NotDone"),
+            Fault::Unknown => write!(f, "it fails with Unknown, and never arrives"),
             Fault::LoseRequest => write!(f, "it never arrives"),
             Fault::LoseAnswer => write!(f, "its answer is lost"),
             Fault::Late(time) => write!(f, "it fails with Unknown, and arrives {time:?} later"),
@@ -86,28 +90,90 @@ impl Calls {
     }
 }
 
+/// The later calls of the shop that fail too, once a trap has struck a call. The outage lasts until the trap is removed.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum Outage {
+    /// Each call of the same service has this fault.
+    OfService(Fault),
+    /// Each call of the same method with the same key has this fault. The service answers all other calls.
+    OfCall(Fault),
+}
+
 /// A fault for one of the next calls of a shop, or no fault.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Trap(Option<(usize, Fault)>);
+pub struct Trap {
+    passing: usize,
+    fault: Option<Fault>,
+    outage: Option<Outage>,
+}
 
 impl Trap {
     /// It strikes no call.
-    pub const NONE: Trap = Trap(None);
+    pub const NONE: Trap = Trap { passing: 0, fault: None, outage: None };
 
     /// It lets `passing` calls pass, and strikes the next one.
-    pub fn at(passing: usize, fault: Fault) -> Trap {
-        Trap(Some((passing, fault)))
+    pub const fn at(passing: usize, fault: Fault) -> Trap {
+        Trap { passing, fault: Some(fault), outage: None }
+    }
+
+    /// It strikes the next call with `fault`, and then `outage` begins.
+    pub const fn lasting(fault: Fault, outage: Outage) -> Trap {
+        Trap { passing: 0, fault: Some(fault), outage: Some(outage) }
     }
 
     /// The fault that it has in store.
     pub fn fault(self) -> Option<Fault> {
-        self.0.map(|(_, fault)| fault)
+        self.fault
     }
 
-    /// Counts a call, and returns the fault if this call is struck.
-    pub(crate) fn count(&mut self) -> Option<Fault> {
-        let (passing, fault) = self.0?;
-        self.0 = passing.checked_sub(1).map(|passing| (passing, fault));
-        (passing == 0).then_some(fault)
+    /// The outage that follows its fault.
+    pub fn outage(self) -> Option<Outage> {
+        self.outage
+    }
+
+    /// The same trap, which first lets `passing` calls pass.
+    pub(crate) fn after(self, passing: usize) -> Trap {
+        Trap { passing, ..self }
+    }
+}
+
+/// The trap that strikes the next call.
+impl From<Fault> for Trap {
+    fn from(fault: Fault) -> Trap {
+        Trap::at(0, fault)
+    }
+}
+
+/// A trap that is set in a process.
+pub(crate) struct SetTrap {
+    calls: Calls,
+    trap: Trap,
+    struck: Option<Call>,
+}
+
+impl SetTrap {
+    pub(crate) fn new(calls: Calls, trap: Trap) -> Self {
+        SetTrap { calls, trap, struck: None }
+    }
+
+    /// Counts the process's next call, and returns its fault.
+    pub(crate) fn count(&mut self, call: &Call) -> Option<Fault> {
+        let first = self.trap.fault?;
+        if let Some(struck) = &self.struck {
+            let is_same = discriminant(call) == discriminant(struck) && call.key() == struck.key();
+            return match self.trap.outage? {
+                Outage::OfService(fault) => (call.service() == struck.service()).then_some(fault),
+                Outage::OfCall(fault) => is_same.then_some(fault),
+            };
+        }
+        if !self.calls.include(call) {
+            return None;
+        }
+        if self.trap.passing > 0 {
+            self.trap.passing -= 1;
+            return None;
+        }
+        self.struck = Some(call.clone());
+        Some(first)
     }
 }

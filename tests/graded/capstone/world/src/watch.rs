@@ -28,11 +28,11 @@ impl<F: Fn(&History) -> Result<(), Violation> + 'static> Judge for F {}
 #[derive(Clone, Default)]
 pub(crate) struct Seen {
     pub(crate) history: History,
-    /// The index in `history.sent` of each call that has not taken effect.
-    open: BTreeMap<CallId, usize>,
+    /// The index in `history.sent` of each call, and whether the call has taken effect.
+    places: BTreeMap<CallId, (usize, bool)>,
     judged: SimTime,
-    /// The calls that traps have struck.
-    pub(crate) struck: Vec<Envelope>,
+    /// The indices in `history.sent` of the calls that traps have struck.
+    pub(crate) struck: Vec<usize>,
     /// The crash or the pause that the script must carry out now.
     pub(crate) due: Vec<(Addr, Fault)>,
     /// A violation that the script has found.
@@ -40,46 +40,64 @@ pub(crate) struct Seen {
 }
 
 impl Seen {
-    /// The faults of the script, as an addition to the message of a failure.
+    /// The faults of the script, as an addition to the message of a failure. An outage takes one line.
     pub(crate) fn faults_text(&self) -> String {
-        let line = |envelope: &Envelope| {
-            let (shop, call) = (envelope.id.caller().0, call_text(&envelope.call));
-            let fault = envelope.fault?;
-            Some(format!("\nThe test's fault strikes the call “{call}” of shop-{shop}: {fault}."))
+        let struck = Vec::from_iter(self.struck.iter().map(|place| &self.history.sent[*place]));
+        let kind = |sent: &Sent| (sent.by, sent.call.service(), sent.fault);
+        let line = |alike: &[&Sent]| {
+            let (shop, call, fault) = (alike[0].by.0, call_text(&alike[0].call), alike[0].fault?);
+            let more = match alike.len() - 1 {
+                0 => String::new(),
+                1 => " It also strikes one later call of that service.".to_string(),
+                more => format!(" It also strikes {more} later calls of that service."),
+            };
+            Some(format!(
+                "\nThe test's fault strikes the call “{call}” of shop-{shop}: {fault}.{more}"
+            ))
         };
-        self.struck.iter().filter_map(line).collect()
+        struck.chunk_by(|a, b| kind(a) == kind(b)).filter_map(line).collect()
+    }
+
+    fn sent(&mut self, id: CallId) -> Option<&mut Sent> {
+        Some(&mut self.history.sent[self.places.get(&id)?.0])
     }
 
     fn on_sent(&mut self, from: Addr, to: Addr, msg: &Msg) {
         let at = self.history.now;
         match msg {
-            Msg::Call(envelope) if Service::of(from).is_none() => {
-                self.open.insert(envelope.id, self.history.sent.len());
+            Msg::Call(Envelope { id, call, request, fault }) if Service::of(from).is_none() => {
+                let place = self.history.sent.len();
+                self.places.insert(*id, (place, false));
                 self.history.sent.push(Sent {
-                    id: envelope.id,
+                    id: *id,
                     by: from,
                     at,
-                    call: envelope.call.clone(),
-                    request: envelope.request.map(OpId::external),
+                    call: call.clone(),
+                    request: request.map(OpId::external),
+                    fault: *fault,
+                    failed: false,
                 });
-                self.struck.extend(envelope.fault.map(|_| envelope.clone()));
-                if let Some(fault @ (Fault::CrashBefore(_) | Fault::PauseBefore(_))) =
-                    envelope.fault
-                {
-                    self.due.push((from, fault));
+                self.struck.extend(fault.map(|_| place));
+                if let Some(fault @ (Fault::CrashBefore(_) | Fault::PauseBefore(_))) = fault {
+                    self.due.push((from, *fault));
                 }
             }
-            Msg::Return(id, _) if to == id.caller() => {
-                let struck = self.struck.iter().find(|envelope| envelope.id == *id);
-                if let Some(fault @ (Fault::CrashAfter(_) | Fault::PauseAfter(_))) =
-                    struck.and_then(|it| it.fault)
-                {
+            Msg::Return(id, result) if to == id.caller() => {
+                let Some(sent) = self.sent(*id) else { return };
+                sent.failed |= result.is_err();
+                if let Some(fault @ (Fault::CrashAfter(_) | Fault::PauseAfter(_))) = sent.fault {
                     self.due.push((to, fault));
                 }
             }
+            Msg::GaveUp(id) => {
+                if let Some(sent) = self.sent(*id) {
+                    sent.failed = true;
+                }
+            }
             Msg::Effect(id, reply) => {
-                if let Some(place) = self.open.remove(id) {
-                    let Sent { id, by, call, .. } = self.history.sent[place].clone();
+                if let Some((place, is_known @ false)) = self.places.get_mut(id) {
+                    *is_known = true;
+                    let Sent { id, by, call, .. } = self.history.sent[*place].clone();
                     let reply = reply.clone();
                     self.history.add(Effect { id, by, at, call, reply });
                 }

@@ -4,12 +4,13 @@ use crate::address::{BALANCER, Service, TESTER, shop};
 use crate::balancer::Balancer;
 use crate::draw;
 use crate::history::History;
+use crate::limits::Limits;
 use crate::machine::{Boot, Machine};
 use crate::message::Ret;
 use crate::process::Process;
 use crate::run::{READY, Run};
 use crate::service;
-use crate::trap::{Fault, Trap};
+use crate::trap::Trap;
 use crate::watch::{Judge, Watch};
 use node::Addr;
 use services::Account;
@@ -46,6 +47,7 @@ pub struct World {
     shops: Vec<Config>,
     accounts: BTreeMap<Account, u64>,
     load: BTreeMap<Service, Duration>,
+    limits: Limits,
     success: fn(&Ret) -> bool,
 }
 
@@ -58,6 +60,7 @@ impl World {
             shops: Vec::new(),
             accounts: BTreeMap::new(),
             load: BTreeMap::new(),
+            limits: Limits::USUAL,
             success: |ret| matches!(ret, Ret::Answer(_)),
         }
     }
@@ -82,6 +85,13 @@ impl World {
         self
     }
 
+    /// Goes to the limits that the traits allow: the wall clock of `ahead` is `MAX_CLOCK_SKEW` ahead of all others, a lost
+    /// call takes almost `CALL_TIMEOUT` to fail, and the offsets in the log are far apart.
+    pub fn at_limits(mut self, ahead: Addr) -> World {
+        self.limits = Limits::reached(ahead);
+        self
+    }
+
     /// Says which answers are a success. A test without any does not pass. By default, each answer of a shop is one.
     pub fn success(mut self, is_success: fn(&Ret) -> bool) -> World {
         self.success = is_success;
@@ -95,6 +105,7 @@ impl World {
             .shown(draw::show())
             .success(self.success)
             .may_stay_unanswered();
+        let limits = self.limits;
         scenario.focused = true;
         scenario.draw = Some(draw::draw);
         scenario.replay_advice = REPLAY_ADVICE;
@@ -103,17 +114,18 @@ impl World {
         }
         for (config, number) in self.shops.iter().cloned().zip(1..) {
             let (start, services, name) = (self.start, self.services.clone(), config.name.clone());
-            let boot = Boot::new(move |cx| Process::boot(cx, &services, Some((start, &config))));
+            let boot =
+                Boot::new(move |cx| Process::boot(cx, &services, limits, Some((start, &config))));
             scenario = scenario.node(shop(number), name, "shop", boot);
         }
         for service in &self.services {
             let load = self.load.get(service).copied();
-            for (addr, name, boot) in service::nodes(*service, load, &self.accounts) {
+            for (addr, name, boot) in service::nodes(*service, load, &self.accounts, limits) {
                 scenario = scenario.node(addr, name, "service", boot);
             }
         }
         let services = self.services.clone();
-        let tester = Boot::new(move |cx| Process::boot(cx, &services, None));
+        let tester = Boot::new(move |cx| Process::boot(cx, &services, limits, None));
         scenario.node(TESTER, "test", "test", tester)
     }
 
@@ -182,6 +194,7 @@ impl World {
     }
 
     /// Plays a script with [`Trap::NONE`], and then once for each of the `faults` at each call that its trap has counted.
+    /// A fault is a [`crate::Fault`], or a [`Trap::lasting`].
     /// The script sets the trap with [`Run::arm`]. Of more than 60 calls, the first 30 are struck, and 30 of the others.
     ///
     /// The test fails if the trap has counted no call, because it has then tried no fault.
@@ -190,7 +203,7 @@ impl World {
         &self,
         t: &mut Test,
         judge: impl Judge,
-        faults: &[Fault],
+        faults: &[impl Into<Trap> + Copy],
         play: impl FnMut(&mut Run<'_>, Trap),
     ) {
         let struck = self.for_any_calls(t, judge, faults, play);
@@ -203,7 +216,7 @@ impl World {
         &self,
         t: &mut Test,
         judge: impl Judge,
-        faults: &[Fault],
+        faults: &[impl Into<Trap> + Copy],
         mut play: impl FnMut(&mut Run<'_>, Trap),
     ) -> usize {
         let judge: Rc<dyn Judge> = Rc::new(judge);
@@ -217,7 +230,7 @@ impl World {
         positions.extend(later.iter().step_by(later.len().div_ceil(half).max(1)));
         for fault in faults {
             for position in &positions {
-                let trap = Trap::at(*position, *fault);
+                let trap = (*fault).into().after(*position);
                 self.play(t, judge.clone(), &mut |run| play(run, trap));
             }
         }

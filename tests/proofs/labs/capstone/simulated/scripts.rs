@@ -3,7 +3,7 @@
 use super::{effect, probes, request};
 use services::shop::Answer;
 use sim::{Violation, grade, ms};
-use world::{Calls, Fault, History, Service, Trap, shop};
+use world::{Calls, Fault, History, Outage, Service, Trap, shop};
 
 fn no_judge(_: &History) -> Result<(), Violation> {
     Ok(())
@@ -18,6 +18,7 @@ fn each_fault_has_its_answer_and_its_effect() {
     let cases = [
         (NotDone, Some(Failed), None),
         (LoseRequest, Some(Unknown), None),
+        (Fault::Unknown, Some(Unknown), None),
         (LoseAnswer, Some(Unknown), Some(0)),
         (Late(time), Some(Unknown), Some(1)),
         (Delay(ms(100)), Some(Done), Some(0)),
@@ -40,6 +41,28 @@ fn each_fault_has_its_answer_and_its_effect() {
                 let after = effect(&run.history(), "struck").map(|it| (it.at - began).as_secs());
                 let seen = (run.answer(ids[2]), after, run.is_up(shop(1)));
                 run.expect(seen == (answer, seconds, true), format!("{seen:?}"));
+            });
+        }
+    });
+}
+
+#[test]
+fn an_outage_strikes_the_later_calls_until_its_trap_is_removed() {
+    use Answer::{Done, Failed, Unknown};
+    let cases = [
+        (Outage::OfService(Fault::NotDone), [Unknown, Failed, Failed, Done, Done]),
+        (Outage::OfCall(Fault::NotDone), [Unknown, Failed, Done, Done, Done]),
+    ];
+    grade("traps", |t| {
+        for (outage, wanted) in cases {
+            probes().script(t, no_judge, |run| {
+                run.arm(shop(1), Calls::All, Trap::lasting(Fault::Unknown, outage));
+                let calls = [("put", "a"), ("put", "a"), ("put", "b"), ("post", "a")];
+                let mut ids = calls.map(|(verb, id)| run.ask(shop(1), request(verb, id))).to_vec();
+                run.disarm(shop(1));
+                ids.push(run.ask(shop(1), request("put", "a")));
+                let seen = Vec::from_iter(ids.iter().flat_map(|id| run.wait_for(*id, ms(600))));
+                run.expect(seen == wanted, format!("{seen:?}"));
             });
         }
     });

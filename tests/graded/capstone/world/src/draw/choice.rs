@@ -89,7 +89,7 @@ pub(super) fn choose<'r>(story: &Story<'r>, violation: Option<&Violation>) -> Ch
     let mut first = calls_with(&|told| is_named(told.envelope.id.into()));
     first.truncate(SUBJECTS);
     let subjects = subjects(story, violation, !first.is_empty());
-    first.extend(calls_with(&|told| told.envelope.fault.is_some()));
+    first.extend(without_repetitions(story, calls_with(&|told| told.envelope.fault.is_some())));
 
     let order_of = |number: &u64| story.requests[number].0?.order();
     let mut choice = Choice {

@@ -221,7 +221,7 @@ impl Told<'_> {
         let micros = |time: Duration| time.as_micros() as u64;
         for Placed { event, says, .. } in events.iter_mut() {
             match (fault, *says, event.k) {
-                (Some(Fault::LoseRequest), Says::Call, Kind::Recv) => {
+                (Some(Fault::LoseRequest | Fault::Unknown), Says::Call, Kind::Recv) => {
                     (event.k, event.n) = (Kind::Drop, self.envelope.id.caller().0);
                 }
                 (Some(Fault::LoseAnswer), Says::Result(_), Kind::Recv) => {

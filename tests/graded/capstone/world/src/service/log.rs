@@ -18,8 +18,9 @@ const CONTROLLER: Addr = Service::Log.inner(4);
 /// A fetch returns at most this number of records.
 const PAGE: usize = 32;
 
-pub(super) fn replicas() -> Vec<(Addr, String, Boot)> {
-    let replica = |(addr, n)| (addr, format!("log replica {n}"), Boot::new(Replica::boot));
+pub(super) fn replicas(offset_step: u64) -> Vec<(Addr, String, Boot)> {
+    let boot = move |cx: &mut Cx<'_>| Replica::boot(cx, offset_step);
+    let replica = |(addr, n)| (addr, format!("log replica {n}"), Boot::new(boot));
     let controller = Boot::new(|cx| {
         let config = ControllerConfig {
             replicas: Service::Log.replicas().to_vec(),
@@ -38,10 +39,12 @@ struct Replica {
     core: Core<lab::Replica>,
     /// The records before this offset are announced.
     announced: Offset,
+    /// The shop sees the lab's offsets this far apart.
+    offset_step: u64,
 }
 
 impl Replica {
-    fn boot(cx: &mut Cx<'_>) -> Self {
+    fn boot(cx: &mut Cx<'_>, offset_step: u64) -> Self {
         let mut config = ReplicaConfig {
             lag_max: ms(400),
             retry_after: ms(150),
@@ -49,7 +52,11 @@ impl Replica {
             ..ReplicaConfig::of_stage(6, Some(CONTROLLER))
         };
         config.log.shown = false;
-        Replica { core: Core::boot(cx, config), announced: Offset(0) }
+        Replica { core: Core::boot(cx, config), announced: Offset(0), offset_step }
+    }
+
+    fn shown(&self, offset: Offset) -> u64 {
+        (offset.0 + 1) * self.offset_step - 1
     }
 
     fn serve(&mut self, cx: &mut Cx<'_>, Envelope { id, call, .. }: Envelope) {
@@ -63,7 +70,8 @@ impl Replica {
         };
         match call {
             Call::Fetch { from } => {
-                let records = self.read(cx, Offset(from), end.min(Offset(from) + PAGE as u64));
+                let from = Offset(from / self.offset_step);
+                let records = self.read(cx, from, end.min(from + PAGE as u64));
                 let reply = Reply::Records(records.into_iter().map(|(_, it)| it).collect());
                 announce(cx, id, &reply);
                 cx.send(FRONT, Msg::Return(id, Ok(reply)));
@@ -87,7 +95,7 @@ impl Replica {
             let record = batch.records()?.pop()?;
             let id = CallId(record.headers.first()?.0.parse().ok()?);
             let (key, value) = (text(record.key)?, text(record.value)?);
-            let offset = batch.base_offset().0;
+            let offset = self.shown(batch.base_offset());
             Some((id, Record { offset, key, value }))
         };
         let batches = self.core.node.log().read(cx, from, end, u32::MAX);
@@ -107,7 +115,7 @@ impl Replica {
         for answer in answers {
             let result = match answer.ret {
                 lab::Ret::Reply(lab::Reply::Produced { base_offset: Some(offset) }) => {
-                    Ok(Reply::Published(offset.0))
+                    Ok(Reply::Published(self.shown(offset)))
                 }
                 lab::Ret::Reply(lab::Reply::Refused(Refusal::NotEnoughReplicas)) => {
                     Err(Error::NotDone)
