@@ -429,7 +429,36 @@ fn nobody_waits_beyond_its_patience() {
         });
         patience_goes_on_when_the_leader_changes(t);
         without_patience_only_a_ready_value_counts(t);
+        a_task_takes_over_at_any_moment_of_its_wait(t);
     });
+}
+
+/// The leader ends at each moment of a task's wait, and perhaps the task has waited for other leaders before.
+fn a_task_takes_over_at_any_moment_of_its_wait(t: &mut Test) {
+    for (waited, leaders) in (0..100).flat_map(|waited| [(waited, 1), (waited, 3)]) {
+        Clockwork::run(|clock| {
+            let (flight, loads, key) = (SingleFlight::new(ms(100)), Loads::default(), key());
+            let task = |value, time| Task::new(flight.run(&key, loads.load(value, ms(time))));
+            let mut tasks: Vec<_> = (0..leaders).map(|_| task(1, 1_000)).collect();
+            tasks.push(task(2, 1));
+            settle(&mut tasks);
+            for left in (1..=leaders).rev() {
+                clock.pass(ms(if left == 1 {
+                    waited - (leaders - 1) * (waited / 4)
+                } else {
+                    waited / 4
+                }));
+                tasks.remove(0).cancel();
+                settle(&mut tasks);
+            }
+            clock.pass(ms(1));
+            settle(&mut tasks);
+            let text = format!(
+                "the result of a task with a patience of 100 ms and a load of 1 ms, when the last of {leaders} other tasks is dropped after {waited} ms"
+            );
+            t.check_eq(tasks[0].answer, Some(Ok(2)), text);
+        });
+    }
 }
 
 fn patience_goes_on_when_the_leader_changes(t: &mut Test) {

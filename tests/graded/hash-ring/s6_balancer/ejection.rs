@@ -311,6 +311,46 @@ fn each_failure_is_on_the_right_account() {
         });
         a_failure_counts_also_without_a_retry(t);
         an_answered_retry_ends_a_row_of_failures(t);
+        (0..6).for_each(|seed| each_try_counts_once_in_a_long_history(t, seed));
+    });
+}
+
+/// Backends fail and recover by chance. The balancer must eject what `Ejections` does when it is told of each try and each probe once.
+fn each_try_counts_once_in_a_long_history(t: &mut Test, seed: u64) {
+    let cfg = BalancerConfig { tries: [2, 3, 5][seed as usize % 3], ..roomy() };
+    t.script(&four(cfg.clone()), (), |w| {
+        w.run_for(SOON);
+        let (mut wanted, mut story) = (Ejections::default(), Vec::new());
+        for step in 0..40 {
+            let draw = sim::key::Draw::new(seed, step);
+            let out: Vec<Addr> = FOUR.into_iter().filter(|it| !wanted.is_in(&id(*it))).collect();
+            let refuses = |addr: Addr| out.contains(&addr) || draw.again(addr.0.into()).chance(0.7);
+            for addr in FOUR {
+                set(w, addr, if refuses(addr) { Answering::Refusing } else { Answering::Yes });
+            }
+            if let Some(back) = out.get(draw.below(6) as usize) {
+                set(w, *back, Answering::Yes);
+                w.run_for(cfg.probe_every + ms(50));
+                wanted.readmit(&id(*back));
+                story.push(format!("{} answers a probe", id(*back)));
+            } else {
+                let way = way_of(step, &FOUR);
+                let before: Vec<usize> = way.iter().map(|addr| sent(w, *addr)).collect();
+                reply(w, FRONT, get(step), ms(50));
+                for (addr, _) in way.into_iter().zip(before).filter(|(it, old)| sent(w, *it) > *old)
+                {
+                    match refuses(addr) {
+                        true => _ = wanted.failed(&id(addr), FOUR.len(), cfg.eject_after),
+                        false => wanted.answered(&id(addr)),
+                    }
+                    let verb = if refuses(addr) { "refuses" } else { "answers" };
+                    story.push(format!("{} {verb}", id(addr)));
+                }
+            }
+            let out: Vec<Addr> = FOUR.into_iter().filter(|it| !wanted.is_in(&id(*it))).collect();
+            let last = story[story.len().saturating_sub(10)..].join(", ");
+            are_out(w, &out, &format!("the last tries and probes: {last}"));
+        }
     });
 }
 

@@ -308,7 +308,32 @@ fn an_overtaken_no_is_a_no() {
                 "the server has answered A's first renewal last: A's lease no longer exists",
             );
         });
+        the_first_answer_to_a_renewal_counts_at_any_age(t);
     });
+}
+
+/// One renewal stays unanswered while up to twelve later ones succeed. Then its answer arrives.
+fn the_first_answer_to_a_renewal_counts_at_any_age(t: &mut Test) {
+    let mut a = session_of(sessions(&[A]));
+    grant(t, &mut a, lock(), Token::NONE);
+    a.run_to(400);
+    let (old, mut answered) = (a.last(t, is_renewal, "a renewal"), a.requests(is_renewal).len());
+    for millis in (450..=4_500).step_by(50) {
+        a.run_to(millis);
+        for (_, id) in a.requests(is_renewal).split_off(answered) {
+            a.reply(id, Reply::Done);
+            answered += 1;
+        }
+        for (reply, wanted) in [(Reply::Done, true), (Reply::Missing, false)] {
+            let mut a = a.clone();
+            a.reply(old, reply.clone());
+            let holds = a.lease(&name()).is_some();
+            let text = format!(
+                "the first answer to an early renewal arrives at {millis} ms, and is {reply:?}. All later ones have succeeded. Whether A may act"
+            );
+            t.check_eq(holds, wanted, text);
+        }
+    }
 }
 
 #[test]
