@@ -13,7 +13,7 @@ use std::sync::atomic::AtomicBool;
 
 const WASM: &str = "wasm32-unknown-unknown";
 
-/// The settings of a module, which a page must download. Link-time optimisation makes it no smaller, and the build a sixth longer.
+/// The settings of a module, which a page must download. Link-time optimisation makes it no smaller.
 const SMALL: [&str; 2] = ["profile.dev.opt-level='s'", "profile.dev.codegen-units=1"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
