@@ -8,6 +8,7 @@ use crate::run::guard::Guard;
 use crate::run::launcher::{self, Limits};
 use crate::run::process::End;
 use crate::run::sandbox;
+use crate::workbook::verdict::machine;
 use serde_json::json;
 use std::ffi::OsString;
 use std::path::PathBuf;
@@ -78,19 +79,24 @@ pub fn run(arguments: &[OsString]) -> u8 {
 /// Why the compiler was stopped, if it was.
 fn reason(end: End, limits: &Limits) -> Option<String> {
     let (seconds, memory) = (limits.cpu_seconds, limits.memory_bytes >> 20);
-    let why = match end {
+    let stopped = match end {
         End::Exited(_) | End::Cancelled => return None,
-        End::WallLimit | End::CpuLimit => format!(
-            "it was not done after {seconds} s of processor time, or waited as long: is there a constant whose evaluation does not end, a macro that expands without end, or a pipe in the place of a file?"
-        ),
-        End::OutputLimit => {
-            "it wrote a file that is too large: is there a very large static?".to_string()
+        End::WallLimit | End::CpuLimit => {
+            return Some(format!(
+                "{} after {seconds} s of processor time, or waited as long: is there a constant whose evaluation does not end, a macro that expands without end, or a pipe in the place of a file?",
+                machine::COMPILER_SLOW
+            ));
         }
-        End::Signalled(signal) => format!(
-            "signal {signal} ended it. It may use {memory} MiB of memory: is there a very large static, a macro that expands without end, or very deep nesting?"
-        ),
+        End::OutputLimit => {
+            let why = "it wrote a file that is too large: is there a very large static?";
+            return Some(format!("the compiler was stopped: {why}"));
+        }
+        End::Signalled(9) => machine::COMPILER_KILLED.to_string(),
+        End::Signalled(signal) => format!("the compiler was stopped: signal {signal} ended it"),
     };
-    Some(format!("the compiler was stopped: {why}"))
+    Some(format!(
+        "{stopped}. It may use {memory} MiB of memory: is there a very large static, a macro that expands without end, or very deep nesting?"
+    ))
 }
 
 /// An error as the compiler writes them for cargo.

@@ -5,7 +5,7 @@
 
 use crate::run::process::{self, End, ProcessOutput};
 use crate::run::protocol::{self, Record};
-use crate::workbook::verdict::Verdict;
+use crate::workbook::verdict::{Verdict, machine};
 use lab::error::Error;
 use lab::style;
 use std::fs;
@@ -53,7 +53,7 @@ pub fn judge(ran: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) 
                 "not finished after {:.0} s: a loop that never ends, or a wait that nobody ends{}",
                 ran.seconds,
                 process::overload().map_or_else(String::new, |load| format!(
-                    "; or the machine was too busy ({load}): run it again when it is not"
+                    "; or {} ({load}): run it again when it is not", machine::BUSY
                 )),
             ),
         ),
@@ -66,6 +66,7 @@ pub fn judge(ran: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) 
             "printed more than a test may: is there a loop that prints, or a debug print in a function that is called very often?".into(),
         ),
         (End::Cancelled, _) => (Verdict::Unknown, "stopped before its end".into()),
+        (End::Signalled(9), _) => (Verdict::Crashed, machine::KILLED.into()),
         (End::Signalled(signal), _) => judge_signal(signal, &ran.output),
         (End::Exited(0), None) => (
             Verdict::EarlyExit,
@@ -124,7 +125,6 @@ fn name_of(signal: i32) -> &'static str {
         4 => " (illegal instruction)",
         6 => " (abort)",
         8 => " (arithmetic)",
-        9 => " (killed)",
         11 => " (segmentation fault)",
         _ => "",
     }

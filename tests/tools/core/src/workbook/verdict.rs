@@ -107,6 +107,19 @@ pub struct TestResult {
     pub kit: Option<u32>,
 }
 
+/// The phrases by which a message says that the machine may be the cause. They are text, because the reason why a compiler was stopped
+/// reaches the runner only through cargo's output. A system that runs out of memory ends a process with signal 9.
+pub mod machine {
+    pub const BUSY: &str = "the machine was too busy";
+    pub const KILLED: &str = "ended by signal 9 (killed)";
+    pub const COMPILER_KILLED: &str = "the compiler was stopped: signal 9 ended it";
+    pub const COMPILER_SLOW: &str = "the compiler was stopped: it was not done";
+    /// In the place of a hidden test's message.
+    pub const CONCEALED: &str = "the grader's machine may be the cause";
+
+    pub(super) const SIGNS: [&str; 5] = [BUSY, KILLED, COMPILER_KILLED, COMPILER_SLOW, CONCEALED];
+}
+
 impl TestResult {
     /// As the screen lists it.
     pub fn shown(&self) -> String {
@@ -122,7 +135,14 @@ impl TestResult {
 
     /// Whether the test ran out of time on a machine that was overloaded.
     pub fn was_machine_busy(&self) -> bool {
-        self.verdict == Verdict::Timeout && self.message.contains("too busy")
+        self.verdict == Verdict::Timeout && self.message.contains(machine::BUSY)
+    }
+
+    /// Whether the verdict may be the fault of the machine, and not of the code. A learner's own test that runs out of time is reported
+    /// as failed, so any verdict but a pass counts.
+    pub fn may_be_the_machine(&self) -> bool {
+        let blames = |sign: &&str| self.message.contains(sign);
+        self.verdict != Verdict::Passed && machine::SIGNS.iter().any(blames)
     }
 
     /// Whether both tests were not run for the same reason, so that the screen prints the reason once.

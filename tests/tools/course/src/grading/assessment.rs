@@ -48,7 +48,7 @@ fn status(report: &Report, notes: &mut Vec<String>) -> Status {
         public.any(|test| test.verdict != Verdict::NotBuilt)
     };
     let mut all = stages().flat_map(|stage| &stage.tests);
-    let undecided = all.find(|test| test.verdict == Verdict::Unknown || may_be_the_machine(test));
+    let undecided = all.find(|test| test.verdict == Verdict::Unknown || test.may_be_the_machine());
     if undecided.is_none() && tests().all(|test| test.verdict == Verdict::NotBuilt) {
         notes.extend(tests().next().map(|test| test.message.clone()));
         return Status::DoesNotCompile;
@@ -86,23 +86,6 @@ fn status(report: &Report, notes: &mut Vec<String>) -> Status {
         None if lacks_hidden => Status::NeedsALook,
         None => Status::Graded,
     }
-}
-
-/// The message of a hidden test in place of one that blames the machine.
-pub const MACHINE: &str = "the grader's machine may be the cause";
-
-/// Whether the verdict may be the fault of the grader's machine. A system that runs out of memory ends a process with signal 9.
-pub fn may_be_the_machine(test: &TestResult) -> bool {
-    let signs = [
-        MACHINE,
-        "ended by signal 9 ",
-        "the compiler was stopped: signal 9 ",
-        "the compiler was stopped: it was not done",
-    ];
-    // A student's own test that runs out of time is reported as failed.
-    let was_busy = test.was_machine_busy() || test.is_own() && test.message.contains("too busy");
-    was_busy
-        || test.verdict != Verdict::Passed && signs.iter().any(|sign| test.message.contains(sign))
 }
 
 #[cfg(test)]

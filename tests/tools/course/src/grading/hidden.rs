@@ -3,7 +3,7 @@
 //! In the clean copy they are one more stage, so `cargo lab grade` runs them like any other. Afterwards each result is stripped of
 //! everything but its verdict, and is added to the stage that its row names.
 
-use super::{assessment, copied_tests};
+use super::copied_tests;
 use crate::roster::encoding;
 use lab::error::Error;
 use lab_core::report::grade::Report;
@@ -11,7 +11,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::verdict::{TestResult, Verdict};
+use lab_core::workbook::verdict::{TestResult, Verdict, machine};
 use serde::Deserialize;
 use std::fmt::Write;
 use std::fs;
@@ -171,8 +171,8 @@ impl Hidden {
                 verdict.name(),
                 result.message
             );
-            let message = if assessment::may_be_the_machine(&result) {
-                assessment::MACHINE
+            let message = if result.may_be_the_machine() {
+                machine::CONCEALED
             } else {
                 ""
             };
