@@ -18,7 +18,7 @@ use crate::scenario::Scenario;
 use crate::script::{Schedule, Script};
 use crate::shrink::Shrunk;
 use crate::success::Tally;
-use crate::swarm::{Swarm, swarm};
+use crate::swarm::{Effort, Swarm, swarm};
 use crate::trace::Trace;
 use failed::Failed;
 use node::Node;
@@ -254,11 +254,14 @@ impl Test {
     #[track_caller]
     pub fn swarm<N: Node>(&mut self, scenario: &Scenario<N>, checker: impl Checker<N>) {
         let scenarios = std::slice::from_ref(scenario);
-        self.run_swarm((scenarios, DEFAULT_SEEDS), &Erased::new(checker));
+        self.run_swarm(
+            (scenarios, Effort::Runs(DEFAULT_SEEDS)),
+            &Erased::new(checker),
+        );
     }
 
     #[track_caller]
-    fn run_swarm<N: Node>(&mut self, plan: (&[Scenario<N>], u64), checker: &Erased<N>) -> Costs {
+    fn run_swarm<N: Node>(&mut self, plan: (&[Scenario<N>], Effort), checker: &Erased<N>) -> Costs {
         let scenario = &plan.0[0];
         let recorded = Regressions::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);

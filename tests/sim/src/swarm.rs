@@ -67,10 +67,17 @@ impl Swarm {
     }
 }
 
-/// Runs `usual` seeds, or those that `settings` say, recorded ones first. The seed chooses one of the scenarios. For a search, `usual`
-/// is a number of handlers.
+/// How much a swarm tries under one seed key, unless the settings name a number of seeds.
+#[derive(Clone, Copy)]
+pub(crate) enum Effort {
+    Runs(u64),
+    /// New runs begin until this many handlers have run.
+    Handlers(u64),
+}
+
+/// Runs seeds until one fails, recorded ones first. The seed chooses one of the scenarios.
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
-    (scenarios, usual): (&[Scenario<N>], u64),
+    (scenarios, effort): (&[Scenario<N>], Effort),
     checker: &C,
     settings: &Settings,
     recorded: &[Regression],
@@ -101,10 +108,12 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     // Recorded runs are shrunk and differ from learner to learner, so they do not count for a budget.
     seeds.swarm.costs = Costs::default();
     let turns = scenarios.len() as u64;
-    let count = settings.seed_count(usual, turns);
-    let handlers = match is_search && settings.seeds.is_none() {
-        true => seeds.swarm.handlers + count,
-        false => u64::MAX,
+    let (count, handlers) = match (effort, settings.seeds) {
+        (Effort::Runs(runs), _) | (_, Some(runs)) => (settings.seed_count(runs, turns), u64::MAX),
+        (Effort::Handlers(handlers), None) => {
+            let keys = settings.keys.unwrap_or(1);
+            (u64::MAX, seeds.swarm.handlers + handlers * keys)
+        }
     };
     let mut failing = Vec::new();
     let mut until = count;

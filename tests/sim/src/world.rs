@@ -44,6 +44,7 @@ pub(crate) mod search;
 mod snapshot;
 pub mod steered;
 mod triggers;
+mod variant;
 
 use crate::call::Call;
 use crate::check::{Checker, Event, Step, Violation};

@@ -7,6 +7,7 @@ use crate::explore::Scope;
 use crate::judge::{Costs, Search};
 use crate::protocol::Cost;
 use crate::scenario::Scenario;
+use crate::swarm::Effort;
 use node::Node;
 
 impl Test {
@@ -24,10 +25,23 @@ impl Test {
         checker: impl Checker<N>,
         runs: u64,
     ) -> Costs {
+        self.judge_with(
+            scenarios.to_vec(),
+            &Erased::new(checker),
+            Effort::Runs(runs),
+        )
+    }
+
+    #[track_caller]
+    fn judge_with<N: Node>(
+        &mut self,
+        mut scenarios: Vec<Scenario<N>>,
+        checker: &Erased<N>,
+        effort: Effort,
+    ) -> Costs {
         assert!(!scenarios.is_empty(), "a judge needs at least one scenario");
-        let mut scenarios = scenarios.to_vec();
         scenarios.iter_mut().for_each(|it| it.focused = true);
-        let costs = self.run_swarm((&scenarios, runs), &Erased::new(checker));
+        let costs = self.run_swarm((&scenarios, effort), checker);
         self.judged += costs.runs;
         costs
     }
@@ -50,7 +64,7 @@ impl Test {
         scenarios
             .iter_mut()
             .for_each(|it| (it.search, it.wire) = (Some(search), false));
-        self.judge(&scenarios, checker, handlers);
+        self.judge_with(scenarios, &Erased::new(checker), Effort::Handlers(handlers));
     }
 
     /// As [`Test::explore`], for a node of any design. A design can have more states than the scope's limit, or need a timer to answer

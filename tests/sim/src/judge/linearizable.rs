@@ -99,9 +99,17 @@ impl<S: Service<Op: Clone, Ret: Clone>> Search<'_, S> {
 
     fn violation(&self, explains: bool) -> Option<Violation> {
         let none = Set::new();
-        let verdict = self.check(u64::MAX, &none, linear::STEPS);
-        if !matches!(verdict, Verdict::NotLinearizable(_)) {
-            return verdict.judge(S::INVARIANT).err();
+        match self.check(u64::MAX, &none, linear::STEPS) {
+            Verdict::Linearizable { .. } => return None,
+            Verdict::NotLinearizable(_) => {}
+            Verdict::Unknown(at) => {
+                let text = format!(
+                    "unknown, which is no pass: too many operations on key {} overlap, so the judge cannot try all their orders. \
+                     An operation overlaps with all others until it has an answer: look for one that waits for long",
+                    at.key
+                );
+                return Some(Violation::unknown(S::INVARIANT, text));
+            }
         }
         let answered = self.operations.iter().enumerate();
         let mut answers: Vec<_> = answered

@@ -18,8 +18,8 @@ type Run<N> = fn(&Arc<Scenario<N>>, Erased<N>, &RunSpec) -> Outcome<N>;
 /// A random run often does damage that no client sees, because the protocol repairs it a moment later. A search has three means
 /// against that.
 ///
-/// - **Scenes.** The run is a series of short scenes. In each, only some nodes reach each other, and a few clients ask. A scene
-///   often ends in the middle of the work, directly after a write.
+/// - **Scenes.** The run is a series of short scenes. In each, only some nodes reach each other, or links lose some kinds of
+///   messages, and a few clients ask. A scene often ends in the middle of the work, directly after a write.
 /// - **Probes.** After each scene, a copy of the run is questioned at once. For example, a majority restarts and is asked, and then
 ///   the nodes that were cut off. Hidden damage becomes a wrong answer.
 /// - **Echoes.** After a handler, old messages to its node are tried on a copy of that node. One that would change the node arrives

@@ -18,6 +18,8 @@ pub(super) struct Chaos {
     pub(super) planned: Vec<(FaultKey, Option<u16>)>,
     pub(super) partitions: Vec<Vec<(u16, u16)>>,
     pub(super) erased: usize,
+    /// Whether a clock that drifts does so as far as the scenario allows.
+    pub(super) drifts_to_the_bound: bool,
 }
 
 const PER_NODE: [FaultKind; 5] = [
@@ -40,7 +42,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             {
                 let draw = key.draw(self.core.net.injector.seed).again(1);
                 let mut ppm = draw.below(2 * bound + 1) as i64 - bound as i64;
-                if scenario.search.is_some() {
+                if self.core.chaos.drifts_to_the_bound {
                     ppm = ppm.signum() * bound as i64;
                 }
                 self.core.net.injector.record(key);

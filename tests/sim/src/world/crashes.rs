@@ -119,68 +119,39 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .take()
                 .unwrap_or_default();
         }
-        if let Some(k) = self.crash_between_syncs(i, cause) {
-            return Interruption::CrashAfter(k);
-        }
-        let host = &self.core.hosts[i];
-        let injector = &self.core.net.injector;
-        let (crash, pause) = (
-            self.core.scenario.faults.crash_in_handler,
-            self.core.scenario.faults.pause_in_handler,
-        );
-        if self.core.net.scripted || injector.disabled || crash + pause <= 0.0 {
+        let faults = &self.core.scenario.faults;
+        let (crash, pause) = (faults.crash_in_handler, faults.pause_in_handler);
+        let (host, injector) = (&self.core.hosts[i], &self.core.net.injector);
+        let half_done = host.crash_half_done;
+        if self.core.net.scripted || injector.disabled || crash + pause + half_done <= 0.0 {
             return Interruption::Never;
         }
-        // One draw for both, with thresholds: this is asked for every handler of a run.
+        // One draw for all, with thresholds: this is asked for every handler of a run.
         let (addr, handler_key) = (host.machine.addr(), host.handler_key);
-        let bits = handler_key.draw(HANDLER, injector.seed).bits();
+        let draw = handler_key.draw(HANDLER, injector.seed);
         let below = |word: u64, rate: f64| (word as f64) < rate * (1u64 << 32) as f64;
-        let kind = if below(bits & 0xffff_ffff, crash) {
+        let aimed = below(draw.bits() & 0xffff_ffff, half_done)
+            .then(|| half_done_after(&self.core.out.effects, draw))
+            .flatten();
+        let kind = if aimed.is_some() || below(draw.bits() & 0xffff_ffff, crash) {
             FaultKind::CrashInHandler
-        } else if below(bits >> 32, pause) {
+        } else if below(draw.bits() >> 32, pause) {
             FaultKind::PauseInHandler
         } else {
             return Interruption::Never;
         };
         let key = cause.fault(kind, handler_key);
-        let may_strike = self.core.scenario.faults.may_strike(kind, addr);
+        let may_strike = faults.may_strike(kind, addr);
         if !injector.allows(key) || !may_strike || !self.may_take_down() {
             return Interruption::Never;
         }
         self.core.net.injector.record(key);
         let draw = key.draw(self.core.net.injector.seed);
-        let k = draw.again(1).below(effects as u64 + 1) as usize;
+        let k = aimed.unwrap_or(draw.again(1).below(effects as u64 + 1) as usize);
         match kind {
             FaultKind::CrashInHandler => Interruption::CrashAfter(k),
             _ => Interruption::PauseAfter(k),
         }
-    }
-
-    /// The number of effects after which the handler crashes with one half of its work on the disk, if it does.
-    fn crash_between_syncs(&mut self, i: usize, cause: &Cause<'_, N::Timer>) -> Option<usize> {
-        let host = &self.core.hosts[i];
-        if host.crash_between_syncs == 0.0 {
-            return None;
-        }
-        let effects = &self.core.out.effects;
-        let last_write = effects
-            .iter()
-            .rposition(|it| matches!(it, Effect::Disk { .. }))?;
-        let syncs = (0..last_write).filter(|at| matches!(effects[*at], Effect::Sync { .. }));
-        let key = cause.fault(FaultKind::CrashInHandler, host.handler_key);
-        let draw = key.draw(self.core.net.injector.seed);
-        let sync = syncs.min_by_key(|at| draw.again(2 + *at as u64).bits())?;
-        let done = count_effects(&effects[..=sync]);
-        let strikes = self
-            .core
-            .net
-            .injector
-            .injects(key, host.crash_between_syncs);
-        let may_strike = self.core.scenario.faults.may_strike(key.kind, self.addr(i));
-        (strikes && may_strike && self.may_take_down()).then(|| {
-            self.core.net.injector.record(key);
-            done
-        })
     }
 
     /// Crashes a machine; `draw` decides what its disk keeps of what was not synced.
@@ -244,4 +215,24 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .push(at, Scheduled::Restart { host, epoch });
         }
     }
+}
+
+/// A number of effects after which a handler has synced or sent something, and has not yet done its last write or sync. `None` for
+/// most handlers, which write once, sync, and only then send.
+fn half_done_after<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize> {
+    let is_write = |it: &Effect<M, R>| matches!(it, Effect::Disk { .. });
+    let is_sync = |it: &Effect<M, R>| matches!(it, Effect::Sync { .. });
+    let last_write = effects.iter().rposition(is_write)?;
+    let last = effects
+        .iter()
+        .rposition(is_sync)
+        .unwrap_or(0)
+        .max(last_write);
+    let leaves_a_mark = |at: &usize| match &effects[*at] {
+        Effect::Send { .. } | Effect::Ret { .. } => true,
+        other => is_sync(other) && *at < last_write,
+    };
+    let marks = (0..last).filter(leaves_a_mark);
+    let at = marks.min_by_key(|at| draw.again(2 + *at as u64).bits())?;
+    Some(count_effects(&effects[..=at]))
 }

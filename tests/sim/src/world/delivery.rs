@@ -6,7 +6,11 @@ use crate::world::cause::COPY;
 use crate::world::injector::FaultInjector;
 use crate::world::network::{Network, Packet};
 use crate::world::queue::Scheduled;
+use crate::world::variant::variant_of;
 use node::Node;
+
+/// The share of the kinds of messages that a link loses, in a scene that loses kinds.
+const LOST_KINDS: f64 = 0.3;
 
 impl<N: Node> Network<N> {
     #[inline]
@@ -42,11 +46,8 @@ impl<N: Node> Network<N> {
             }
             hit
         };
-        if inject(
-            &mut self.injector,
-            FaultKind::Drop,
-            bits & MASK < self.rates.drop,
-        ) {
+        let lost = bits & MASK < self.rates.drop || self.loses_its_kind(&packet);
+        if inject(&mut self.injector, FaultKind::Drop, lost) {
             return self.lose(&packet);
         }
         let late = self.fifo.is_none() && (bits >> 42) & MASK < self.rates.late;
@@ -64,6 +65,15 @@ impl<N: Node> Network<N> {
             self.put(copy, later);
         }
         self.put(packet, delay);
+    }
+
+    /// Whether the link loses all messages of this kind at present.
+    fn loses_its_kind(&self, packet: &Packet<N::Msg>) -> bool {
+        self.rates.lost_kinds.is_some_and(|draw| {
+            let link = u64::from(packet.from) << 16 | u64::from(packet.to);
+            let kind = draw.again(variant_of(&packet.msg));
+            kind.again(link).chance(LOST_KINDS)
+        })
     }
 
     pub(super) fn copy(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {

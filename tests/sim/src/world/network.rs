@@ -47,6 +47,7 @@ pub(super) struct Rates {
     pub(super) drop: u64,
     pub(super) duplicate: u64,
     pub(super) late: u64,
+    pub(super) lost_kinds: Option<Draw>,
     any: bool,
 }
 
@@ -60,6 +61,7 @@ impl Rates {
             drop: threshold(faults.drop),
             duplicate: threshold(faults.duplicate),
             late: threshold(faults.late),
+            lost_kinds: None,
             any: faults.drop + faults.duplicate + faults.late > 0.0,
         }
     }
@@ -189,10 +191,10 @@ impl<N: Node> Network<N> {
         &mut self.links[usize::from(from) * n + usize::from(to)]
     }
 
-    /// Sets the chance that a message is lost.
-    pub(super) fn set_drop(&mut self, rate: f64) {
-        self.rates.drop = threshold(rate);
-        self.rates.any |= rate > 0.0;
+    /// Sets the chance that a message is lost, and the draw that chooses the kinds of messages that are always lost.
+    pub(super) fn set_drop(&mut self, rate: f64, lost_kinds: Option<Draw>) {
+        (self.rates.drop, self.rates.lost_kinds) = (threshold(rate), lost_kinds);
+        self.rates.any |= rate > 0.0 || lost_kinds.is_some();
     }
 
     /// The next message of each link gets at least this number.

@@ -77,6 +77,7 @@ impl<N: Node> Searched<N> {
         let rules = scenario.search.map(|search| search.rules);
         let addrs: Vec<Addr> = world.core.net.addrs.clone();
         world.core.net.outbox = Some(Vec::new());
+        world.core.chaos.drifts_to_the_bound = true;
         Searched {
             plans: Plans::new(rules.unwrap_or_default(), &addrs, spec.seed),
             old: OldMessages::new(addrs.len()),

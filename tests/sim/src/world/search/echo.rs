@@ -5,9 +5,9 @@ use crate::key::{Draw, FaultKey, FaultKind, mix};
 use crate::machine::RandomSource;
 use crate::time::micros;
 use crate::world::network::{Network, Packet};
+use crate::world::variant::variant_of;
 use node::Node;
 use node::driver::{Input, Output};
-use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::rc::Rc;
 use std::time::Duration;
@@ -42,32 +42,13 @@ impl<N: Node> OldMessages<N> {
     /// Adds the messages that were sent since the last call.
     pub(super) fn take_in(&mut self, net: &mut Network<N>) {
         for (sent_at, packet) in net.outbox.iter_mut().flat_map(|sent| sent.drain(..)) {
-            let mut variant = Variant::default();
-            packet.msg.hash(&mut variant);
             self.envelopes[usize::from(packet.to)].push(Envelope {
                 sent_at,
-                variant: variant.finish(),
+                variant: variant_of(&packet.msg),
                 name: u64::from(packet.from) << 32 | u64::from(packet.nth),
             });
             self.packets[usize::from(packet.to)].push(Rc::new(packet));
         }
-    }
-}
-
-/// Hashes only the first two enum variants of a value: that of a wrapper, and that of the message inside it. A derived `Hash`
-/// writes a variant as an `isize`.
-#[derive(Default)]
-struct Variant(u64, u8);
-
-impl Hasher for Variant {
-    fn write(&mut self, _: &[u8]) {}
-    fn write_isize(&mut self, variant: isize) {
-        if self.1 < 2 {
-            *self = Variant(mix(self.0 + 1) ^ variant as u64, self.1 + 1);
-        }
-    }
-    fn finish(&self) -> u64 {
-        self.0
     }
 }
 

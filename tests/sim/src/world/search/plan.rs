@@ -96,8 +96,10 @@ pub(super) struct Plan {
     pub(super) frail: Nodes,
     pub(super) reboot: f64,
     pub(super) echo: f64,
-    /// The chance of a crash in a handler that writes again after a sync. Such handlers are rare, and their order is often wrong.
-    pub(super) crash_between_syncs: f64,
+    /// If set, chooses for each link the kinds of messages of which none arrives.
+    pub(super) lost_kinds: Option<Draw>,
+    /// The chance of a crash in a handler that writes after it has synced or sent. Such handlers are rare, and their order is often wrong.
+    pub(super) crash_half_done: f64,
     /// How often old messages are tried on each node that is asked, before the first operation.
     pub(super) first_echoes: u32,
     /// The nodes that clients ask, if they can.

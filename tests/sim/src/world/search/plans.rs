@@ -66,6 +66,8 @@ enum Style {
     Relay,
     /// Nodes compete for the one between them, with timeouts that end at the same moment.
     Duel,
+    /// Nodes compete, and each link loses some kinds of messages. So a node takes part in one phase of a protocol, and misses another.
+    Gaps,
 }
 
 /// The plans of one run. Runs differ in their style, because a few kinds of faults at a time find more than all kinds at once.
@@ -104,7 +106,13 @@ impl Plans {
             loss: dice.one_of(&[0.0, 0.0, 0.0, 0.2, 0.45]),
             restarts: dice.one_of(&[0.0, 0.2, 0.5]) * f64::from(u8::from(rules.crashes)),
             echoes: dice.one_of(&[0.0, 0.2, 0.5, 0.8]),
-            style: dice.one_of(&[Style::Mixed, Style::Mixed, Style::Relay, Style::Duel]),
+            style: dice.one_of(&[
+                Style::Mixed,
+                Style::Mixed,
+                Style::Relay,
+                Style::Duel,
+                Style::Gaps,
+            ]),
             is_large: dice.chance(0.06),
         }
     }
@@ -164,13 +172,14 @@ impl Plans {
             FaultKind::Scene => match self.style {
                 Style::Relay if dice.chance(0.9) => self.relay(active.actor, &mut dice),
                 Style::Duel if dice.chance(0.8) => self.duel(&mut dice),
+                Style::Gaps => self.gaps(&mut dice),
                 _ => self.mixed(active.actor, &mut dice),
             },
             _ => self.of_probe(key, active, &mut dice),
         };
         plan.loses_in_flight = dice.chance(0.8);
         if self.rules.crashes && key.kind == FaultKind::Scene {
-            plan.crash_between_syncs = self.dice(5, 2).one_of(&[0.0, 0.0, 0.1, 0.3]);
+            plan.crash_half_done = self.dice(5, 2).one_of(&[0.0, 0.0, 0.1, 0.3]);
         }
         plan.spared = if dice.chance(0.8) { self.shared } else { NONE };
         plan
@@ -280,6 +289,18 @@ impl Plans {
             handlers: 40 * self.peers.len() as u64,
             time: 500_000,
             ..self.with(links)
+        }
+    }
+
+    fn gaps(&self, dice: &mut Dice) -> Plan {
+        Plan {
+            links: Links::All,
+            drop: 0.0,
+            lost_kinds: Some(dice.next()),
+            echo: 0.7,
+            gap: 4_000,
+            last: Some((Deed::Answer, 1)),
+            ..self.duel(dice)
         }
     }
 

@@ -96,10 +96,14 @@ impl<N: Node> Searched<N> {
         core.handlers += SETTING_UP;
         core.net.injector.record(key);
         core.net.count_from(first);
-        core.net.set_drop(plan.drop.max(core.scenario.faults.drop));
+        let drop = plan.drop.max(core.scenario.faults.drop);
+        core.net.set_drop(drop, plan.lost_kinds);
         for (i, host) in core.hosts.iter_mut().enumerate() {
             host.count_from(first);
-            host.crash_between_syncs = plan.crash_between_syncs;
+            host.crash_half_done = match plan.frail.has(i) {
+                true => plan.crash_half_done.max(plan.reboot),
+                false => plan.crash_half_done,
+            };
             self.decisions[i] = first.max(self.decisions[i]);
         }
         if core.net.recorder.is_some() {

@@ -1,0 +1,27 @@
+//! Tells the kinds of a design's messages apart, without knowing what they mean.
+
+use crate::key::mix;
+use std::hash::{Hash, Hasher};
+
+/// A number for the first two enum variants of a message: that of a wrapper, and that of the message inside it.
+pub(super) fn variant_of(message: &impl Hash) -> u64 {
+    let mut variant = Variant::default();
+    message.hash(&mut variant);
+    variant.finish()
+}
+
+/// A derived `Hash` writes a variant as an `isize`.
+#[derive(Default)]
+struct Variant(u64, u8);
+
+impl Hasher for Variant {
+    fn write(&mut self, _: &[u8]) {}
+    fn write_isize(&mut self, variant: isize) {
+        if self.1 < 2 {
+            *self = Variant(mix(self.0 + 1) ^ variant as u64, self.1 + 1);
+        }
+    }
+    fn finish(&self) -> u64 {
+        self.0
+    }
+}
