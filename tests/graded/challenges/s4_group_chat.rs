@@ -1,13 +1,14 @@
 //! Group Chat: no reply before its question, also offline.
 
 use crate::support::group_chat::{
-    Convergence, Offline, Promises, Users, phones, search, with_users,
+    Convergence, Offline, Promises, QuestionFirst, Users, phones, question_and_reply, search,
+    with_users,
 };
 use crate::support::{beside_crashes, beside_scenes, crashing, lossy, under};
 use crate::support::{long_outages, long_partitions};
 use challenges::group_chat::Phone;
 use sim::judge::{Costs, Progress};
-use sim::{After, Faults, Scenario, Strike, Test, grade, ms};
+use sim::{After, Faults, Scenario, Strike, Test, grade, ms, star};
 
 const USERS: Users = Users { think_ms: 300, posts: 0.4, tries: u32::MAX };
 /// About 280 posts, as in the runs of the budget, and reads between them.
@@ -79,5 +80,14 @@ fn group_chat_stays_within_the_budget() {
         t.cost("bytes sent per operation", each(total.bytes), 300.0, &[]);
         t.cost("messages per operation", each(total.messages), 30.0, &[]);
         t.cost("syncs per operation", each(total.syncs), 15.0, &[]);
+    });
+}
+
+#[test]
+fn group_chat_works_in_any_order_of_messages() {
+    star("CausalOrder", |t| {
+        for scope in question_and_reply() {
+            t.search_orders(&phones(), QuestionFirst::default(), &scope);
+        }
     });
 }

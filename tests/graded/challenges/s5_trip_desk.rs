@@ -2,7 +2,7 @@
 
 use crate::support::trip_desk::{
     Agency, Promises, agency, fees, popular_agency, search, with_customers, with_hasty_customers,
-    with_queues,
+    with_hasty_queue, with_queues,
 };
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
@@ -100,7 +100,14 @@ fn trip_desk_compensates_when_a_supplier_sells_out() {
 #[test]
 fn trip_desk_serves_a_crowd() {
     star("AllOrNothing", |t| {
-        let mixes = long_partitions().into_iter().chain(long_outages()).collect();
-        t.judge(&large(&[with_queues(agency(), 30, 400)], mixes), (WITH_FAULTS, PATIENT), 20);
+        // A restart during a long partition finds many open trips.
+        let both = |faults| Faults { crash: 0.1, down_for: ms(1)..ms(30), ..faults };
+        let both = long_partitions().into_iter().map(both);
+        let mixes = long_partitions().into_iter().chain(long_outages()).chain(both).collect();
+        let hasty = (1..=20).fold(with_queues(agency(), 10, 400), |run, number| {
+            with_hasty_queue(run, &format!("hasty queue {number}"))
+        });
+        let crowds = [with_queues(agency(), 30, 400), hasty];
+        t.judge(&large(&crowds, mixes), (WITH_FAULTS, PATIENT), 48);
     });
 }

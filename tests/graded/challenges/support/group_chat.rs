@@ -4,6 +4,7 @@ use super::support::run;
 use challenges::given::group_chat::{Config, Op, Ret, Text};
 use challenges::group_chat::Phone;
 use node::{Addr, OpId};
+use sim::explore::{Budget, Scope};
 use sim::judge::{Search, operations};
 use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
@@ -285,6 +286,48 @@ impl Checker<Phone> for Offline {
                 let deadline = asked + self.0;
                 return Err(violation.about([it.id()]).since(deadline));
             }
+        }
+        Ok(())
+    }
+}
+
+const QUESTION: Text = 1;
+const REPLY: Text = 2;
+
+/// One user asks, a second one reads and replies, and the third one reads. One timer fires, and one phone crashes in a handler. Designs
+/// sort by address, so the first two users take both roles.
+pub fn question_and_reply() -> [Scope<Phone>; 2] {
+    let budget = Budget { fires: 1, crashes_in_handler: 1, ..Budget::NONE };
+    [(0, 1), (1, 0)].map(|(asks, replies)| {
+        let ops = [
+            (asks, Op::Post(QUESTION)),
+            (replies, Op::Read),
+            (replies, Op::Post(REPLY)),
+            (2, Op::Read),
+        ];
+        Scope::new().client(ops.map(|(at, op)| (PHONES[at], op))).budget(budget).limit(100_000)
+    })
+}
+
+/// CausalOrder for [`question_and_reply`]. It needs no history, so the explorer can check it.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct QuestionFirst {
+    was_read: bool,
+}
+
+impl Checker<Phone> for QuestionFirst {
+    fn after(&mut self, step: &Step<'_, Phone>) -> Result<(), Violation> {
+        let Event::Ret { id, ret: Ret::Chat(chat), .. } = step.event else { return Ok(()) };
+        if step.node != PHONES[2] {
+            self.was_read = chat.contains(&QUESTION);
+        }
+        let reply = chat.iter().position(|text| *text == REPLY);
+        if self.was_read && reply.is_some_and(|reply| !chat[..reply].contains(&QUESTION)) {
+            let text = format!(
+                "{} shows {chat:?}, but the author of {REPLY} had read {QUESTION}",
+                step.node
+            );
+            return Err(Violation::new("CausalOrder", text).at([step.node]).about([id]));
         }
         Ok(())
     }

@@ -149,7 +149,7 @@ pub fn check_without_faults<N: Store>(t: &mut Test, vary: Vary<N>) {
 }
 
 pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
-    t.search(&vary(scenes(beside_scenes())), PROMISES, search(), 2_000_000);
+    t.search(&vary(scenes(beside_scenes())), PROMISES, search(), 2_600_000);
     let mut mixes = lossy();
     mixes.extend([sluggish(), stormy(), echoing(), echoing()]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 360);
@@ -157,7 +157,7 @@ pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
 }
 
 pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
-    t.search(&vary(scenes(beside_crashes())), PROMISES, search().with_crashes(), 2_000_000);
+    t.search(&vary(scenes(beside_crashes())), PROMISES, search().with_crashes(), 2_600_000);
     let short = |faults| Faults { down_for: ms(1)..ms(100), postponed_syncs: 1.0, ..faults };
     let mut mixes = crashing();
     mixes.extend([

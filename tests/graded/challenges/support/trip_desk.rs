@@ -173,12 +173,16 @@ pub fn search() -> Search<Agency> {
 
 /// One more queue, whose customers leave after one try. They come only while faults happen.
 pub fn with_hasty_customers(scenario: Scenario<Agency>) -> Scenario<Agency> {
+    with_hasty_queue(scenario, "hasty queue")
+}
+
+pub fn with_hasty_queue(scenario: Scenario<Agency>, name: &str) -> Scenario<Agency> {
     let calm = scenario.horizon;
     let next = move |turn: &Turn<'_, Agency>| {
         new_trip(turn).filter(|ask| turn.now.since(SimTime(0)) + ask.after < calm)
     };
     let once = Retries { most: 1, ..Retries::new(|ret| *ret == Ret::TryAgain) };
-    scenario.client("hasty queue", next).retrying(once)
+    scenario.client(name, next).retrying(once)
 }
 
 /// The statuses of a trip's orders at a supplier; `None` if the supplier is down or in the middle of a step.
