@@ -284,6 +284,21 @@ fn order_a_seat_that_becomes_free(run: &mut Run, trap: Trap, crashes: bool) {
     seats(run, HAMLET);
 }
 
+/// An answer of the store to an earlier request of shop 1 is slow. Meanwhile Pat's order fails, and then Ann orders the free seat.
+fn order_during_a_slow_read(run: &mut Run, trap: Trap) {
+    let finished = buy("cy-1", HAMLET, 1);
+    expect(run, shop(1), &finished, Answer::Done);
+    run.arm(shop(2), Calls::WritesTo(Service::Ledger), Fault::Delay(ms(150)).into());
+    let pat = run.ask(shop(2), buy("pat-1", HAMLET, 0));
+    run.run_for(ms(100));
+    run.arm(shop(1), Calls::To(Service::Store), trap);
+    let repeated = run.ask(shop(1), finished);
+    demand_eq(run, pat, Answer::Failed);
+    run.disarm(shop(1));
+    expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+    run.wait_for(repeated, ANSWER_WITHIN);
+}
+
 #[test]
 fn a_refusal_survives_a_fault_at_every_call() {
     grade("H-I3", |t| {
@@ -299,6 +314,7 @@ fn a_refusal_survives_a_fault_at_every_call() {
         small_theater().at_every_call(t, &and_outages(&pause), play);
         let play = |run: &mut Run, trap| order_a_seat_that_becomes_free(run, trap, true);
         small_theater().at_every_call(t, &pause, play);
+        small_theater().at_any_calls(t, &[Fault::DelayAnswer(ms(300))], order_during_a_slow_read);
     });
 }
 

@@ -7,7 +7,7 @@ use services::shop::{
     ANSWER_WITHIN, Answer, Features, HOLD, LEASE, REPORT_KEY, Request, SETTLE, Seat,
 };
 use services::{MAX_CLOCK_SKEW, Receipt};
-use sim::{Test, Violation, grade, ms};
+use sim::{Test, Violation, grade, ms, star};
 use std::time::Duration;
 use world::{Call, Calls, Fault, Outage, Reply, Run, Service, Trap, shop};
 
@@ -79,7 +79,7 @@ fn an_abandoned_hold_ends() {
         }
         abandon_in_other_ways(t);
         let large = theater().with_seats(MANY);
-        large.script(t, |run| abandon_many_holds(&large, run));
+        large.script(t, |run| abandon_many_holds(&large, run, time_for_backlog(MANY)));
     });
 }
 
@@ -119,7 +119,7 @@ fn abandon_in_other_ways(t: &mut Test) {
 }
 
 /// Ten seats are sold, and all others are held when both processes crash. Only the orders of shop 1 are charged.
-fn abandon_many_holds(theater: &Theater, run: &mut Run) {
+fn abandon_many_holds(theater: &Theater, run: &mut Run, time: Duration) {
     for seat in 0..10 {
         expect(run, shop(1), &buy(&format!("cy-{seat}"), TOSCA, seat), Answer::Done);
     }
@@ -134,7 +134,7 @@ fn abandon_many_holds(theater: &Theater, run: &mut Run) {
     run.crash(shop(1));
     run.crash(shop(2));
     run.restart(shop(2));
-    theater.settle_within(run, time_for_backlog(MANY));
+    theater.settle_within(run, time);
 }
 
 #[test]
@@ -262,6 +262,14 @@ fn a_young_hold_is_not_swept() {
                 expect(run, shop(1), &buy(&format!("ann-{seat}"), HAMLET, seat), Answer::Done);
                 run.disarm(shop(1));
             }
+        });
+        // A process that starts finds the holds of the others too.
+        theater().script(t, |run| {
+            run.crash(shop(2));
+            let bob = order_with_a_slow_payment(run);
+            run.run_for(ms(100));
+            run.restart(shop(2));
+            demand_eq(run, bob, Answer::Done);
         });
         // Bob's hold replaces one that is about to be swept. It does not inherit that hold's age.
         for step in 0..6 {
@@ -456,4 +464,12 @@ fn report_alone(run: &mut Run, calls: Calls, trap: Trap) {
 #[test]
 fn sweeping_survives_random_faults() {
     grade("H-I5", |t| theater().swarm(t, &[Wish::Buy], ms(4_000), 24));
+}
+
+#[test]
+fn a_hundred_holds_end_in_time() {
+    star("H-I5", |t| {
+        let large = theater().with_seats(MANY);
+        large.script(t, |run| abandon_many_holds(&large, run, SETTLE));
+    });
 }
