@@ -14,7 +14,7 @@ package=$lab-solution
 tests=$(awk -F'"' '/^\[\[stage\]\]/ { slug = "" } /^number/ { split($0, n, " = ") } /^slug/ { slug = $2; gsub(/-/, "_", slug) }
   /^ *{ name = .* kind = "swarm"/ { print "s" n[2] "_" slug, $2 }' \
   "tests/graded/$lab/lab.toml")
-[ -n "$tests" ] || { echo "soak: tests/graded/$lab/lab.toml names no swarm test"; exit 1; }
+[ -n "$tests" ] || { echo "soak: tests/graded/$lab/lab.toml names no swarm test; soak-designs.sh runs judged tests"; exit 1; }
 cargo test --quiet -p "$package" --no-run || exit 1
 echo "soak: base key $base, $keys keys"
 logs=$(mktemp -d)
