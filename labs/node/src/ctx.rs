@@ -1,6 +1,6 @@
 //! [`Ctx`]: everything that a handler may do.
 
-use crate::driver::{Effect, Env, Moment, Output, TimerChange};
+use crate::driver::{Deed, Effect, Env, Moment, Output, TimerChange, mark};
 use crate::{Addr, Answer, DiskRef, LocalTime, Node, OpId, Role, WallTime};
 use std::fmt::Display;
 use std::ops::Range;
@@ -56,11 +56,14 @@ impl<'a, N: Node> Ctx<'a, N> {
     }
 
     /// Sends a message. It may be lost, late, duplicated, or overtake another.
+    #[track_caller]
     pub fn send(&mut self, to: Addr, msg: N::Msg) {
+        mark(self.env, Deed::Send);
         self.out.effects.push(Effect::Send { to, msg });
     }
 
     /// Sends the same message to each of `to`, in order, except to this node itself.
+    #[track_caller]
     pub fn send_all<'p>(&mut self, to: impl IntoIterator<Item = &'p Addr>, msg: N::Msg) {
         for addr in to {
             if *addr != self.at.me {
@@ -71,11 +74,14 @@ impl<'a, N: Node> Ctx<'a, N> {
 
     /// Starts a timer, or starts it anew: the pending instance is gone, even if it was due. It fires
     /// `after` this long on the node's own clock.
+    #[track_caller]
     pub fn set_timer(&mut self, timer: N::Timer, after: Duration) {
+        mark(self.env, Deed::Timer);
         self.out.timers.push(TimerChange::Set(timer, after));
     }
 
     /// Starts a timer that fires at a random moment in `within`.
+    #[track_caller]
     pub fn set_timer_within(&mut self, timer: N::Timer, within: Range<Duration>) {
         let after = self.env.within(within);
         self.set_timer(timer, after);
@@ -83,7 +89,9 @@ impl<'a, N: Node> Ctx<'a, N> {
 
     /// Stops a timer if it is pending: once this handler has ended it does not fire any more, not
     /// even if it has been due for long because the node stood still.
+    #[track_caller]
     pub fn cancel_timer(&mut self, timer: N::Timer) {
+        mark(self.env, Deed::Timer);
         self.out.timers.push(TimerChange::Cancel(timer));
     }
 
@@ -94,16 +102,20 @@ impl<'a, N: Node> Ctx<'a, N> {
     }
 
     /// Answers the operation `id`, for the last time.
+    #[track_caller]
     pub fn ret(&mut self, id: OpId, ret: N::Ret) {
         self.push_ret(id, ret, true);
     }
 
     /// Answers the operation `id`; more answers may follow (a watch answers many times).
+    #[track_caller]
     pub fn ret_more(&mut self, id: OpId, ret: N::Ret) {
         self.push_ret(id, ret, false);
     }
 
+    #[track_caller]
     fn push_ret(&mut self, id: OpId, ret: N::Ret, last: bool) {
+        mark(self.env, Deed::Ret(id));
         self.out.effects.push(Effect::Ret { id, ret, last });
     }
 

@@ -4,7 +4,7 @@
 //! prefix of what was written since the last `sync`, and a torn piece of the append after it.
 
 use crate::Node;
-use crate::driver::{DiskOp, Effect, Env, FileName};
+use crate::driver::{Deed, DiskOp, Effect, Env, FileName, mark};
 use std::fmt;
 
 /// The disk has no room. Nothing was written.
@@ -61,11 +61,13 @@ impl<N: Node> DiskRef<'_, N> {
     }
 
     /// Adds bytes at a file's end. On a full disk the node stops at this effect.
+    #[track_caller]
     pub fn append(&mut self, file: &str, bytes: impl AsRef<[u8]>) {
         self.write(file, DiskOp::Append(bytes.as_ref().into()));
     }
 
     /// As [`DiskRef::append`], but a full disk is an answer and the node goes on.
+    #[track_caller]
     pub fn try_append(&mut self, file: &str, bytes: impl AsRef<[u8]>) -> Result<(), DiskFull> {
         if bytes.as_ref().len() as u64 > self.env.free_bytes() {
             return Err(DiskFull);
@@ -76,16 +78,19 @@ impl<N: Node> DiskRef<'_, N> {
 
     /// Puts `bytes` in place of a file's content. A crash leaves the old content or the new one,
     /// never a mixture; before `sync` it may be either.
+    #[track_caller]
     pub fn replace(&mut self, file: &str, bytes: impl AsRef<[u8]>) {
         self.write(file, DiskOp::Replace(bytes.as_ref().into()));
     }
 
     /// Keeps the first `len` bytes of a file.
+    #[track_caller]
     pub fn truncate(&mut self, file: &str, len: u64) {
         self.write(file, DiskOp::Truncate(len));
     }
 
     /// Deletes a file.
+    #[track_caller]
     pub fn remove(&mut self, file: &str) {
         self.write(file, DiskOp::Remove);
     }
@@ -93,11 +98,14 @@ impl<N: Node> DiskRef<'_, N> {
     /// Makes the file's content, or its absence, durable. It returns nothing, it orders: effects
     /// that come after it wait until it is done, those of later handlers too. A node's effects are one
     /// queue. The handlers themselves do not wait.
+    #[track_caller]
     pub fn sync(&mut self, file: &str) {
         let file = self.name(file);
+        mark(self.env, Deed::Sync);
         self.effects.push(Effect::Sync { file });
     }
 
+    #[track_caller]
     fn write(&mut self, file: &str, op: DiskOp) {
         let needs = match &op {
             DiskOp::Append(bytes) | DiskOp::Replace(bytes) => bytes.len() as u64,
@@ -108,6 +116,7 @@ impl<N: Node> DiskRef<'_, N> {
         if fits {
             self.env.apply(&file, &op);
         }
+        mark(self.env, Deed::Write);
         self.effects.push(Effect::Disk { file, op, fits });
     }
 }

@@ -2,8 +2,11 @@
 //! A lab's core needs nothing from here.
 
 mod files;
+mod origin;
 
 pub use files::Files;
+pub(crate) use origin::mark;
+pub use origin::{Deed, Origin};
 
 use crate::{Addr, Ctx, LocalTime, Node, OpId, WallTime};
 use std::ops::Range;
@@ -106,6 +109,10 @@ pub trait Env {
     fn choose(&mut self, n: u32) -> u32;
     /// A duration in `within`, drawn for a timer.
     fn within(&mut self, within: Range<Duration>) -> Duration;
+    /// A driver that returns a list here finds in it the line of code behind each effect and timer.
+    fn origins(&mut self) -> Option<&mut Vec<Origin>> {
+        None
+    }
 }
 
 /// Where and when a handler runs.

@@ -1,12 +1,23 @@
 //! Values on a disk: one value in a file, or a log of records.
 
+mod describe;
+
+use crate::driver::Env;
 use crate::{DiskRef, Node};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// Puts `value` in place of the content of `file`. It is durable after `disk.sync(file)`.
+#[track_caller]
 pub fn save<N: Node>(disk: &mut DiskRef<'_, N>, file: &str, value: &impl Serialize) {
     disk.replace(file, encode(value));
+    describe_last_write(disk.env, value);
+}
+
+fn describe_last_write(env: &mut dyn Env, value: &impl Serialize) {
+    if let Some(origin) = env.origins().and_then(|all| all.last_mut()) {
+        origin.value = Some(describe::describe(value));
+    }
 }
 
 /// The value that [`save`] put there; `None` if there is no such file.
@@ -48,8 +59,10 @@ const HEADER: usize = 8;
 const SECTOR: usize = 512;
 
 /// Adds one record to a log, see [`record`].
+#[track_caller]
 pub fn append_record<N: Node>(disk: &mut DiskRef<'_, N>, file: &str, value: &impl Serialize) {
     disk.append(file, record(value));
+    describe_last_write(disk.env, value);
 }
 
 /// The bytes of one record of a log: length (u32), CRC-32 (u32), both little-endian, then the value.

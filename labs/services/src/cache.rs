@@ -36,14 +36,17 @@ pub enum Mode {
 #[async_trait]
 pub trait Cache: Send + Sync {
     /// The item under `key`. Reading does not extend an item's life.
+    #[track_caller]
     async fn get(&self, key: &str) -> Result<Option<Cached>>;
 
     /// Stores `value` under `key` if the condition `mode` holds, and returns whether it did.
     ///
     /// `ttl` is rounded up to whole seconds, from 1 second to 30 days. The cache's clock ticks once a second, so the item
     /// expires during the last second of that time.
+    #[track_caller]
     async fn put(&self, key: &str, value: &str, ttl: Duration, mode: Mode) -> Result<bool>;
 
     /// Removes the item under `key`, if there is one.
+    #[track_caller]
     async fn delete(&self, key: &str) -> Result<()>;
 }

@@ -87,22 +87,27 @@ pub enum Receipt {
 pub trait Ledger: Send + Sync {
     /// Carries out `transfer` and uses `key`, in one transaction, unless the key is used already. The ledger does not compare
     /// `transfer` with the one that has used the key.
+    #[track_caller]
     async fn post(&self, key: &str, transfer: &Transfer) -> Result<Posted>;
 
     /// Uses `key` without moving money, unless the key is used already. Returns the key's receipt, so the caller learns for
     /// certain whether a transfer under this key has happened or never will.
+    #[track_caller]
     async fn void(&self, key: &str) -> Result<Receipt>;
 
     /// How `key` was used. After a call has returned [`Posted::Before`] for the key, there is a receipt.
     ///
     /// `None` proves nothing: a transfer may be on its way, and even one that has just succeeded can take a moment to show.
+    #[track_caller]
     async fn receipt(&self, key: &str) -> Result<Option<Receipt>>;
 
     /// Opens `account` with `balance`. Returns `false`, and changes nothing, if the account exists. A new account can take a
     /// moment to show in other calls.
+    #[track_caller]
     async fn open(&self, account: &Account, balance: u32) -> Result<bool>;
 
     /// The balance of `account`; `None` if there is no such account. A transfer that has just succeeded can take a moment to
     /// show.
+    #[track_caller]
     async fn balance(&self, account: &Account) -> Result<Option<u64>>;
 }

@@ -90,7 +90,7 @@ impl Services {
         format!("{:016x}", self.host.random())
     }
 
-    /// Writes a line to the process's error output. The simulator discards it, because a replay shows each failed call.
+    /// Writes a line to the process's error output. In the simulator, it appears in the replay of a failure.
     pub fn warn(&self, line: impl Display) {
         self.host.warn(&line.to_string());
     }

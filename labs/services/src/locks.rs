@@ -22,12 +22,15 @@ pub trait Locks: Send + Sync {
     /// Takes the lock `name` for `owner`, without waiting. Returns `None` if another owner holds it.
     ///
     /// If `owner` holds the lock already, the result is the same token again, and the lease is not extended.
+    #[track_caller]
     async fn acquire(&self, name: &str, owner: &str, ttl: Duration) -> Result<Option<Token>>;
 
     /// Lets the lease with this token expire `ttl` from now. Returns `false`, and changes nothing, if that lease no longer
     /// exists.
+    #[track_caller]
     async fn renew(&self, name: &str, token: Token, ttl: Duration) -> Result<bool>;
 
     /// Ends the lease with this token. If that lease no longer exists, nothing changes.
+    #[track_caller]
     async fn release(&self, name: &str, token: Token) -> Result<()>;
 }

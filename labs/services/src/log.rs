@@ -25,6 +25,7 @@ pub struct Record {
 #[async_trait]
 pub trait Log: Send + Sync {
     /// Appends a record. It comes after every record whose `publish` had succeeded before this call began.
+    #[track_caller]
     async fn publish(&self, key: &str, value: &str) -> Result<()>;
 
     /// The next records whose offsets are at least `from`, in order and with none left out. `from` is 0, the offset of a
@@ -32,5 +33,6 @@ pub trait Log: Send + Sync {
     ///
     /// The call does not wait for new records, and it need not return all that exist. A record that was just published can
     /// take a moment to show.
+    #[track_caller]
     async fn fetch(&self, from: Offset) -> Result<Vec<Record>>;
 }

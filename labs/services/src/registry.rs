@@ -24,15 +24,19 @@ pub struct Instance {
 #[async_trait]
 pub trait Registry: Send + Sync {
     /// Adds `instance`, or replaces the one with the same id. `ttl` counts in whole milliseconds, and is at least 1 ms.
+    #[track_caller]
     async fn register(&self, instance: &Instance, ttl: Duration) -> Result<()>;
 
     /// A heartbeat: the instance is passing for another `ttl`, even if its `ttl` had passed. Returns `false` if the registry
     /// does not know the id. Then the process must register again.
+    #[track_caller]
     async fn beat(&self, id: &str) -> Result<bool>;
 
     /// Removes the instance with this id, if there is one.
+    #[track_caller]
     async fn deregister(&self, id: &str) -> Result<()>;
 
     /// The passing instances of `service`, sorted by id.
+    #[track_caller]
     async fn passing(&self, service: &str) -> Result<Vec<Instance>>;
 }

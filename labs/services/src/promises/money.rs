@@ -41,8 +41,10 @@ pub(super) fn charged_once(observed: &Observed, orders: &Orders<'_>) -> Finding 
         });
         let problem = if spent > all {
             format!("the price is only {all}")
+        } else if spent > most && most == 0 {
+            "was told Failed".to_string()
         } else if spent > most {
-            format!("was told Failed for {} of the price of {all}", all - most)
+            format!("the orders that have not failed cost only {most}")
         } else if spent < least {
             format!("was told Done for {least}")
         } else if own.len() == 1 && spent != 0 && spent != all {
@@ -84,7 +86,10 @@ pub(super) fn paid_seat(observed: &Observed, orders: &Orders<'_>) -> Finding {
             let text = format!("{paid}, but has got seats for {seats}");
             finding.breach(text, exchanges_of(&own));
         } else if swept && spent > most {
-            let text = format!("{paid}, but has no seat for {} of it", spent - most);
+            let text = match most {
+                0 => format!("{paid}, but has no seat"),
+                _ => format!("{paid}, but what this buyer has got costs only {most}"),
+            };
             finding.breach(text, exchanges_of(&own));
         }
     }

@@ -62,9 +62,14 @@ fn check_sales(orders: &Orders<'_>, list: &List<'_>, age: Duration, finding: &mu
         {
             let (seat, show, id) = (ticket.seat, list.show, order.id);
             let ago = (list.asked - told.at).as_millis();
-            let text = format!(
-                "a list shows seat {seat} of {show} as {shown:?}, but its sale to order {id} was confirmed {ago} ms before the request"
-            );
+            let text = match list.cached {
+                true => format!(
+                    "a list shows seat {seat} of {show} as {shown:?}, but its sale to order {id} was confirmed {ago} ms before the request"
+                ),
+                false => format!(
+                    "a sale is final, but seat {seat} of {show} is {shown:?} {ago} ms after its sale to order {id} was confirmed"
+                ),
+            };
             finding.breach(text, [told.exchange, list.told.exchange]);
         }
     }

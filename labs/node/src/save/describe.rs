@@ -1,0 +1,211 @@
+//! A saved value in the notation of `Debug`. A saved value need not implement `Debug`, and JSON has no maps with tuple keys.
+
+use serde::ser::{self, Serialize};
+use std::fmt::{Debug, Error};
+
+pub(super) fn describe(value: &impl Serialize) -> String {
+    let mut text = Text::default();
+    match value.serialize(&mut text) {
+        Ok(()) => text.out,
+        Err(_) => "(its `Serialize` has failed)".into(),
+    }
+}
+
+#[derive(Default)]
+struct Text {
+    out: String,
+    /// For each open bracket: what closes it, and whether it has an item yet.
+    open: Vec<(&'static str, bool)>,
+}
+
+impl Text {
+    fn word(&mut self, word: &str) -> Result<(), Error> {
+        self.out.push_str(word);
+        Ok(())
+    }
+
+    fn plain(&mut self, value: &dyn Debug) -> Result<(), Error> {
+        self.word(&format!("{value:?}"))
+    }
+
+    fn begin(&mut self, name: &str, [open, close]: [&'static str; 2]) -> Result<&mut Self, Error> {
+        self.out.extend([name, open]);
+        self.open.push((close, false));
+        Ok(self)
+    }
+
+    /// Begins an item, which has a `field` name unless that is empty.
+    fn item(&mut self, field: &str) -> &mut Self {
+        if let Some((_, has_items)) = self.open.last_mut()
+            && std::mem::replace(has_items, true)
+        {
+            self.out.push_str(", ");
+        }
+        if !field.is_empty() {
+            self.out.extend([field, ": "]);
+        }
+        self
+    }
+
+    fn close(&mut self) -> Result<(), Error> {
+        let (close, _) = self.open.pop().ok_or(Error)?;
+        self.word(close)
+    }
+
+    fn wrapped<T: Serialize + ?Sized>(&mut self, name: &str, value: &T) -> Result<(), Error> {
+        // As the `Debug` of an address.
+        let brackets = if name == "Addr" { ["n", ""] } else { TUPLE };
+        value.serialize(self.begin(if name == "Addr" { "" } else { name }, brackets)?)?;
+        self.close()
+    }
+}
+
+const TUPLE: [&str; 2] = ["(", ")"];
+const FIELDS: [&str; 2] = [" { ", " }"];
+type Name = &'static str;
+
+/// Methods that take these arguments after `self`, and return this.
+macro_rules! methods {
+    ($text:ident -> $ok:ty; $($method:ident($($argument:tt: $type:ty),*) => $body:expr,)*) => {
+        $(fn $method(self, $($argument: $type),*) -> Result<$ok, Error> {
+            let $text = self;
+            $body
+        })*
+    };
+}
+
+macro_rules! plain {
+    ($($method:ident: $type:ty),*) => {
+        methods! { text -> (); $($method(value: $type) => text.plain(&value),)* }
+    };
+}
+
+impl ser::Serializer for &mut Text {
+    type Ok = ();
+    type Error = Error;
+    type SerializeSeq = Self;
+    type SerializeTuple = Self;
+    type SerializeTupleStruct = Self;
+    type SerializeTupleVariant = Self;
+    type SerializeMap = Self;
+    type SerializeStruct = Self;
+    type SerializeStructVariant = Self;
+
+    plain! { serialize_bool: bool, serialize_char: char, serialize_str: &str, serialize_bytes: &[u8], serialize_f32: f32 }
+    plain! { serialize_i8: i8, serialize_i16: i16, serialize_i32: i32, serialize_i64: i64, serialize_i128: i128 }
+    plain! { serialize_u8: u8, serialize_u16: u16, serialize_u32: u32, serialize_u64: u64, serialize_u128: u128 }
+    plain! { serialize_f64: f64 }
+
+    methods! { text -> ();
+        serialize_none() => text.word("None"),
+        serialize_unit() => text.word("()"),
+        serialize_unit_struct(name: Name) => text.word(name),
+        serialize_unit_variant(_: Name, _: u32, name: Name) => text.word(name),
+    }
+
+    methods! { text -> Self;
+        serialize_seq(_: Option<usize>) => text.begin("", ["[", "]"]),
+        serialize_map(_: Option<usize>) => text.begin("", ["{", "}"]),
+        serialize_tuple(_: usize) => text.begin("", TUPLE),
+        serialize_tuple_struct(name: Name, _: usize) => text.begin(name, TUPLE),
+        serialize_tuple_variant(_: Name, _: u32, name: Name, _: usize) => text.begin(name, TUPLE),
+        serialize_struct(name: Name, _: usize) => text.begin(name, FIELDS),
+        serialize_struct_variant(_: Name, _: u32, name: Name, _: usize) => text.begin(name, FIELDS),
+    }
+
+    fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Error> {
+        self.wrapped("Some", value)
+    }
+
+    fn serialize_newtype_struct<T: Serialize + ?Sized>(
+        self,
+        name: Name,
+        value: &T,
+    ) -> Result<(), Error> {
+        self.wrapped(name, value)
+    }
+
+    fn serialize_newtype_variant<T: Serialize + ?Sized>(
+        self,
+        _: Name,
+        _: u32,
+        name: Name,
+        value: &T,
+    ) -> Result<(), Error> {
+        self.wrapped(name, value)
+    }
+}
+
+macro_rules! compounds {
+    ($($trait:ident: $method:ident($($field:ident)?),)*) => {
+        $(impl ser::$trait for &mut Text {
+            type Ok = ();
+            type Error = Error;
+
+            fn $method<T: Serialize + ?Sized>(&mut self, $($field: Name,)? value: &T) -> Result<(), Error> {
+                value.serialize(self.item([$($field,)? ""][0]))
+            }
+
+            fn end(self) -> Result<(), Error> {
+                self.close()
+            }
+        })*
+    };
+}
+
+compounds! {
+    SerializeSeq: serialize_element(),
+    SerializeTuple: serialize_element(),
+    SerializeTupleStruct: serialize_field(),
+    SerializeTupleVariant: serialize_field(),
+    SerializeStruct: serialize_field(field),
+    SerializeStructVariant: serialize_field(field),
+}
+
+impl ser::SerializeMap for &mut Text {
+    type Ok = ();
+    type Error = Error;
+
+    fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Error> {
+        key.serialize(self.item(""))?;
+        self.word(": ")
+    }
+
+    fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
+        value.serialize(&mut **self)
+    }
+
+    fn end(self) -> Result<(), Error> {
+        self.close()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::Addr;
+    use std::collections::BTreeMap;
+
+    #[derive(Debug, serde::Serialize)]
+    enum Phase {
+        Idle,
+        Voted(Addr),
+        Both(u8, char),
+        Led { term: i64, log: Vec<String> },
+    }
+
+    #[test]
+    fn a_value_reads_as_its_debug_text() {
+        let (term, log) = (-3, vec!["a \"b\"".to_string(), String::new()]);
+        let phases = [
+            Phase::Idle,
+            Phase::Voted(Addr(2)),
+            Phase::Both(1, '}'),
+            Phase::Led { term, log },
+        ];
+        let value: BTreeMap<_, _> = (0..)
+            .zip(phases)
+            .map(|(n, it)| ((Addr(n), true), Some(it)))
+            .collect();
+        assert_eq!(super::describe(&value), format!("{value:?}"));
+    }
+}
