@@ -42,6 +42,7 @@ const TracePicture = (() => {
   };
 
   return class Picture {
+    static MARKS = MARKS;
     /** Draws `run` at least `width` pixels wide, and wider if its labels need that. @param {TraceRunData} run @param {number} width @param {string} id */
     static of(run, width, id) {
       let picture = new Picture(run, new TraceScale(run, width), id);

@@ -11,7 +11,7 @@ fn theater() -> Theater {
 }
 
 #[test]
-fn orders_are_charged_or_refused() {
+pub fn orders_are_charged_or_refused() {
     grade("H-I1", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &pay("ann-1", 25), Answer::Done);
@@ -24,7 +24,7 @@ fn orders_are_charged_or_refused() {
 }
 
 #[test]
-fn a_repeated_order_is_charged_once() {
+pub fn a_repeated_order_is_charged_once() {
     grade("H-I1", |t| {
         theater().script(t, |run| {
             // The first charge empties Pat's wallet.
@@ -56,7 +56,7 @@ fn repeat_after_many_orders(run: &mut Run) {
 }
 
 #[test]
-fn a_failed_order_stays_failed() {
+pub fn a_failed_order_stays_failed() {
     grade("H-I1", |t| {
         theater().script(t, |run| {
             let order = pay("pat-1", 25);
@@ -128,7 +128,7 @@ fn pay_at_every_call(t: &mut Test, faults: &[impl Into<Trap> + Copy]) {
 }
 
 #[test]
-fn a_payment_survives_a_fault_at_every_call() {
+pub fn a_payment_survives_a_fault_at_every_call() {
     grade("H-I1", |t| {
         for (buyer, impatient) in [("ann", false), ("pat", false), ("ann", true), ("pat", true)] {
             theater().at_every_call(t, &call_faults(ms(1_000)), |run, trap| {
@@ -144,7 +144,7 @@ fn a_payment_survives_a_fault_at_every_call() {
 }
 
 #[test]
-fn an_outage_of_the_ledger_is_no_failed_order() {
+pub fn an_outage_of_the_ledger_is_no_failed_order() {
     grade("H-I1", |t| {
         theater().script(t, |run| {
             let orders = [pay("ann-1", 25), pay("bob-1", 25), pay("cy-1", 25)];
@@ -177,6 +177,6 @@ fn an_outage_of_the_ledger_is_no_failed_order() {
 }
 
 #[test]
-fn payments_survive_random_faults() {
+pub fn payments_survive_random_faults() {
     grade("H-I1", |t| theater().swarm(t, &[Wish::Pay], ms(3_000), 48));
 }

@@ -30,7 +30,7 @@ fn expect_sold(run: &mut Run, show: &str, sales: &[(usize, &str)]) {
 }
 
 #[test]
-fn seats_are_sold_and_shown() {
+pub fn seats_are_sold_and_shown() {
     grade("H-I3", |t| {
         theater().script(t, |run| {
             expect_sold(run, HAMLET, &[]);
@@ -47,7 +47,7 @@ fn seats_are_sold_and_shown() {
 }
 
 #[test]
-fn one_of_two_buyers_gets_the_seat() {
+pub fn one_of_two_buyers_gets_the_seat() {
     grade("H-I3", |t| {
         // The second order is a rival's, or another order of the same buyer.
         for (rival, door) in [("bob", 2), ("bob", 1), ("ann", 2)] {
@@ -69,7 +69,7 @@ fn one_of_two_buyers_gets_the_seat() {
 }
 
 #[test]
-fn orders_for_different_seats_all_succeed() {
+pub fn orders_for_different_seats_all_succeed() {
     grade("H-I3", |t| {
         theater().script(t, |run| {
             let orders = ["ann-1", "bob-1", "cy-1", "dan-1", "ann-2", "bob-2"];
@@ -203,7 +203,7 @@ fn look_after_a_crash(run: &mut Run, trap: Trap) {
 }
 
 #[test]
-fn a_sale_survives_a_fault_at_every_call() {
+pub fn a_sale_survives_a_fault_at_every_call() {
     grade("H-I4", |t| {
         for impatient in [false, true] {
             let play = |run: &mut Run, trap| compete(run, trap, "ann", impatient, ms(20));
@@ -300,7 +300,7 @@ fn order_during_a_slow_read(run: &mut Run, trap: Trap) {
 }
 
 #[test]
-fn a_refusal_survives_a_fault_at_every_call() {
+pub fn a_refusal_survives_a_fault_at_every_call() {
     grade("H-I3", |t| {
         for impatient in [false, true] {
             let play = |run: &mut Run, trap| compete(run, trap, "pat", impatient, ms(20));
@@ -319,6 +319,6 @@ fn a_refusal_survives_a_fault_at_every_call() {
 }
 
 #[test]
-fn sales_survive_random_faults() {
+pub fn sales_survive_random_faults() {
     grade("H-I3", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 48));
 }

@@ -41,7 +41,7 @@ fn order_and_leave(run: &mut Run, calls: Calls, trap: Trap) {
 }
 
 #[test]
-fn the_report_counts_the_sales() {
+pub fn the_report_counts_the_sales() {
     grade("H-I6", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -57,7 +57,7 @@ fn the_report_counts_the_sales() {
 }
 
 #[test]
-fn an_abandoned_hold_ends() {
+pub fn an_abandoned_hold_ends() {
     grade("H-I5", |t| {
         let faults = [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)];
         theater().at_every_call(t, &faults, |run, trap| {
@@ -138,7 +138,7 @@ fn abandon_many_holds(theater: &Theater, run: &mut Run, time: Duration) {
 }
 
 #[test]
-fn a_late_payment_meets_the_sweeper() {
+pub fn a_late_payment_meets_the_sweeper() {
     grade("H-I4", |t| {
         theater().at_every_call(t, &[Fault::PauseBefore(SETTLE)], |run, trap| {
             order_and_leave(run, Calls::Writes, trap);
@@ -252,7 +252,7 @@ fn order_and_leave_late(run: &mut Run, late: Duration) {
 }
 
 #[test]
-fn a_young_hold_is_not_swept() {
+pub fn a_young_hold_is_not_swept() {
     grade("H-I2", |t| {
         theater().script(t, |run| {
             // Each payment takes 400 ms. Together they outlast a round of any sweeper.
@@ -319,7 +319,7 @@ fn sweep_just_before_hold(run: &mut Run, start: Duration) {
 }
 
 #[test]
-fn the_sweeper_survives_a_fault_at_every_write() {
+pub fn the_sweeper_survives_a_fault_at_every_write() {
     grade("H-I5", |t| {
         let faults = [Fault::NotDone, Fault::LoseAnswer, Fault::CrashAfter(ms(100))];
         // Ann's order is not charged in the first case, and charged in the second.
@@ -370,7 +370,7 @@ fn the_sweeper_survives_a_fault_at_every_write() {
 }
 
 #[test]
-fn an_old_holder_cannot_overwrite_the_report() {
+pub fn an_old_holder_cannot_overwrite_the_report() {
     grade("H-I6", |t| {
         let long = LEASE + ms(2_500);
         let faults = [Fault::PauseBefore(long), Fault::PauseAfter(long), Fault::Late(long)];
@@ -407,7 +407,7 @@ fn last_writer(run: &mut Run) -> Addr {
 }
 
 #[test]
-fn another_process_takes_over_the_report() {
+pub fn another_process_takes_over_the_report() {
     grade("H-I6", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -462,12 +462,12 @@ fn report_alone(run: &mut Run, calls: Calls, trap: Trap) {
 }
 
 #[test]
-fn sweeping_survives_random_faults() {
+pub fn sweeping_survives_random_faults() {
     grade("H-I5", |t| theater().swarm(t, &[Wish::Buy], ms(4_000), 24));
 }
 
 #[test]
-fn a_hundred_holds_end_in_time() {
+pub fn a_hundred_holds_end_in_time() {
     star("H-I5", |t| {
         let large = theater().with_seats(MANY);
         large.script(t, |run| abandon_many_holds(&large, run, SETTLE));

@@ -17,7 +17,7 @@ fn small_theater() -> Theater {
 }
 
 #[test]
-fn each_sale_is_published_and_earns_a_point() {
+pub fn each_sale_is_published_and_earns_a_point() {
     grade("H-I7", |t| {
         theater().script(t, |run| {
             expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
@@ -34,7 +34,7 @@ fn each_sale_is_published_and_earns_a_point() {
 }
 
 #[test]
-fn a_repeated_record_earns_one_point() {
+pub fn a_repeated_record_earns_one_point() {
     grade("H-I8", |t| {
         theater().script(t, |run| {
             publish_at_box_office(run, "dan-1");
@@ -88,7 +88,7 @@ fn order_with_the_key_of_a_point(run: &mut Run) {
 }
 
 #[test]
-fn the_sale_of_a_crashed_process_is_published() {
+pub fn the_sale_of_a_crashed_process_is_published() {
     grade("H-I7", |t| {
         let faults = [Fault::CrashBefore(FOREVER), Fault::CrashAfter(FOREVER)];
         theater().at_every_call(t, &faults, |run, trap| {
@@ -159,7 +159,7 @@ fn overtake_a_job(run: &mut Run, trap: Trap) {
 }
 
 #[test]
-fn publishing_survives_a_fault_at_every_write() {
+pub fn publishing_survives_a_fault_at_every_write() {
     grade("H-I8", |t| {
         use Fault::*;
         let faults =
@@ -200,7 +200,7 @@ fn sell_while_publishing(theater: &Theater, run: &mut Run) {
 }
 
 #[test]
-fn sales_and_points_outlast_an_outage() {
+pub fn sales_and_points_outlast_an_outage() {
     grade("H-I7", |t| {
         theater().script(t, |run| {
             run.stop(Service::Log);
@@ -263,7 +263,7 @@ fn publish_a_backlog(theater: &Theater, run: &mut Run) {
 }
 
 #[test]
-fn finished_work_is_not_repeated() {
+pub fn finished_work_is_not_repeated() {
     grade("H-I10", |t| {
         theater().script(t, |run| {
             for seat in 0..3 {
@@ -333,12 +333,12 @@ fn expect_no_work(run: &mut Run, time: Duration, restart: impl FnOnce(&mut Run))
 }
 
 #[test]
-fn publishing_survives_random_faults() {
+pub fn publishing_survives_random_faults() {
     grade("H-I7", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 24));
 }
 
 #[test]
-fn a_repeated_order_is_not_published_again() {
+pub fn a_repeated_order_is_not_published_again() {
     star("H-I10", |t| {
         small_theater().script(t, |run| {
             let order = buy("ann-1", HAMLET, 0);

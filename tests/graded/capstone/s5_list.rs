@@ -50,7 +50,7 @@ fn within_budget(run: &mut Run, budget: usize, ask: impl FnOnce(&mut Run) -> Vec
 }
 
 #[test]
-fn the_list_follows_the_sales() {
+pub fn the_list_follows_the_sales() {
     grade("H-I9", |t| {
         theater().script(t, |run| {
             let mut wanted = vec![Seat::Free; 12];
@@ -71,7 +71,7 @@ fn the_list_follows_the_sales() {
 }
 
 #[test]
-fn a_popular_list_is_fresh_and_needs_few_reads() {
+pub fn a_popular_list_is_fresh_and_needs_few_reads() {
     grade("H-I10", |t| {
         theater().script(t, |run| {
             // For 6 seconds, a list every 25 ms and a sale every 500 ms.
@@ -107,7 +107,7 @@ fn a_popular_list_is_fresh_and_needs_few_reads() {
 }
 
 #[test]
-fn new_processes_use_the_shared_list() {
+pub fn new_processes_use_the_shared_list() {
     grade("H-I10", |t| {
         theater().script(t, |run| {
             // For 3 seconds, each list comes from a process that has just started.
@@ -134,7 +134,7 @@ fn herd(run: &mut Run) -> Vec<OpId> {
 }
 
 #[test]
-fn an_empty_cache_causes_no_thundering_herd() {
+pub fn an_empty_cache_causes_no_thundering_herd() {
     grade("H-I10", |t| {
         theater().script(t, |run| {
             // The cache is empty at first, and later its list has expired. At last, the list is too old but may still be there.
@@ -192,7 +192,7 @@ fn fill_and_sell(run: &mut Run, trap: Trap, busy: bool, must_answer: bool) {
 }
 
 #[test]
-fn a_fill_survives_a_fault_at_every_call() {
+pub fn a_fill_survives_a_fault_at_every_call() {
     grade("H-I9", |t| {
         for busy in [false, true] {
             theater().at_every_call(t, &process_faults(ms(2_500)), |run, trap| {
@@ -276,7 +276,7 @@ fn refresh_a_stale_list(run: &mut Run, trap: Trap) {
 }
 
 #[test]
-fn the_list_works_without_the_cache() {
+pub fn the_list_works_without_the_cache() {
     grade("H-I2", |t| {
         theater().script(t, |run| {
             let ask_for_list = |run: &mut Run| {
@@ -317,7 +317,7 @@ fn the_list_works_without_the_cache() {
 }
 
 #[test]
-fn lists_survive_random_faults() {
+pub fn lists_survive_random_faults() {
     let theater = Theater::new(Features::NONE);
     grade("H-I9", |t| theater.swarm(t, &[Wish::Buy, Wish::List, Wish::List], ms(6_000), 32));
 }

@@ -125,7 +125,7 @@ fn expect_served(run: &mut Run, time: &Range<SimTime>, percent: usize, when: &st
 }
 
 #[test]
-fn the_usual_load_is_served() {
+pub fn the_usual_load_is_served() {
     grade("H-I11", |t| {
         large_theater().script(t, |run| {
             run.run_for(START);
@@ -180,7 +180,7 @@ fn expect_busy_did_nothing(run: &mut Run) {
 }
 
 #[test]
-fn the_shop_sells_during_a_burst_and_recovers() {
+pub fn the_shop_sells_during_a_burst_and_recovers() {
     grade("H-I11", |t| {
         large_theater().script(t, |run| {
             run.run_for(START);
@@ -283,7 +283,7 @@ fn leave(run: &mut Run) {
 }
 
 #[test]
-fn processes_come_and_go() {
+pub fn processes_come_and_go() {
     grade("H-I12", |t| {
         theater().script(t, |run| {
             run.run_for(START);
@@ -308,7 +308,7 @@ fn processes_come_and_go() {
 }
 
 #[test]
-fn a_forgotten_process_registers_again() {
+pub fn a_forgotten_process_registers_again() {
     grade("H-I12", |t| {
         theater().script(t, |run| {
             run.run_for(START);
@@ -357,7 +357,7 @@ fn forget_shop_1(run: &mut Run, trap: Trap) {
 }
 
 #[test]
-fn registration_survives_a_fault_at_every_call() {
+pub fn registration_survives_a_fault_at_every_call() {
     grade("H-I12", |t| {
         let theater = Theater::new(Features { register: true, ..Features::NONE });
         let faults = [Fault::NotDone, Fault::LoseRequest, Fault::LoseAnswer];
@@ -482,7 +482,7 @@ fn leave_during_a_heartbeat(run: &mut Run) {
 }
 
 #[test]
-fn the_whole_shop_survives_random_faults() {
+pub fn the_whole_shop_survives_random_faults() {
     let wishes = &[Wish::Pay, Wish::Buy, Wish::Buy, Wish::List];
     grade("H-I11", |t| theater().swarm(t, wishes, ms(4_000), 24));
 }

@@ -11,14 +11,14 @@ const JUDGE: (Linearizable<Counters>, Progress) =
     (Linearizable(Counters), Progress { invariant: "Progress", within: ms(2_000) });
 
 #[test]
-fn moving_day_works_without_faults() {
+pub fn moving_day_works_without_faults() {
     grade("Linearizable", |t| {
         t.judge(&[moving()], JUDGE, 100);
     });
 }
 
 #[test]
-fn moving_day_works_with_a_lossy_network() {
+pub fn moving_day_works_with_a_lossy_network() {
     grade("Linearizable", |t| {
         t.search(
             &under(&with_clients(SEARCHING, 8, 100), beside_scenes()),
@@ -35,7 +35,7 @@ fn moving_day_works_with_a_lossy_network() {
 }
 
 #[test]
-fn moving_day_works_with_crashes_and_power_cuts() {
+pub fn moving_day_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| {
         let scenes = under(&with_clients(SEARCHING, 8, 100), beside_crashes());
         t.search(&scenes, JUDGE, search().with_crashes(), 600_000);
@@ -50,7 +50,7 @@ fn moving_day_works_with_crashes_and_power_cuts() {
 }
 
 #[test]
-fn moving_day_stays_within_the_budget() {
+pub fn moving_day_stays_within_the_budget() {
     grade("Budget", |t| {
         let costs = t.judge(&[moving()], JUDGE, 40);
         t.judge(&SERVERS.map(losing), (Linearizable(Counters), Spread), 5);

@@ -23,12 +23,12 @@ fn apart(faults: Faults<Shop>) -> Faults<Shop> {
 }
 
 #[test]
-fn price_tag_works_without_faults() {
+pub fn price_tag_works_without_faults() {
     grade("NoOldPrice", |t| judge(t, vec![Faults::none()], 100));
 }
 
 #[test]
-fn price_tag_works_with_a_lossy_network() {
+pub fn price_tag_works_with_a_lossy_network() {
     grade("NoOldPrice", |t| {
         find(t, search(), beside_scenes(), 800_000);
         let mut mixes = lossy();
@@ -51,7 +51,7 @@ fn price_tag_works_with_a_lossy_network() {
 }
 
 #[test]
-fn price_tag_works_with_crashes_and_power_cuts() {
+pub fn price_tag_works_with_crashes_and_power_cuts() {
     grade("NoOldPrice", |t| {
         find(t, search().with_crashes(), beside_crashes(), 800_000);
         let mut mixes = crashing();
@@ -67,7 +67,7 @@ fn price_tag_works_with_crashes_and_power_cuts() {
 }
 
 #[test]
-fn price_tag_stays_within_the_budget() {
+pub fn price_tag_stays_within_the_budget() {
     grade("Budget", |t| {
         let costs = t.judge(&[with_clients(30, 1_500)], (Promises::default(), PROGRESS), 20);
         // The database sends one message for each request.

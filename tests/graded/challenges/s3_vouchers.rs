@@ -33,14 +33,14 @@ fn judge_large(t: &mut Test, mixes: Vec<Faults<Office>>, runs: u64) {
 }
 
 #[test]
-fn vouchers_work_without_faults() {
+pub fn vouchers_work_without_faults() {
     grade("NoVoucherTwice", |t| {
         judge(t, vec![Faults::none()], 100);
     });
 }
 
 #[test]
-fn vouchers_work_with_a_lossy_network() {
+pub fn vouchers_work_with_a_lossy_network() {
     grade("NoVoucherTwice", |t| {
         find(t, search(), beside_scenes(), 500_000);
         let mut mixes = lossy();
@@ -51,7 +51,7 @@ fn vouchers_work_with_a_lossy_network() {
 }
 
 #[test]
-fn vouchers_work_with_crashes_and_power_cuts() {
+pub fn vouchers_work_with_crashes_and_power_cuts() {
     grade("NoVoucherTwice", |t| {
         find(t, search().with_crashes(), beside_crashes(), 500_000);
         judge(t, crashing(), 1_600);
@@ -64,7 +64,7 @@ fn vouchers_work_with_crashes_and_power_cuts() {
 }
 
 #[test]
-fn vouchers_stay_within_the_budget() {
+pub fn vouchers_stay_within_the_budget() {
     grade("Budget", |t| {
         // Office 1 needs vouchers of the others, and they do not run out.
         let costs = t.judge(&[with_customers(offices(60), 16)], (Promises(60), PROGRESS), 40);
@@ -76,7 +76,7 @@ fn vouchers_stay_within_the_budget() {
 }
 
 #[test]
-fn vouchers_work_in_any_order_of_messages() {
+pub fn vouchers_work_in_any_order_of_messages() {
     star("NoVoucherTwice", |t| {
         t.search_orders(&offices(1), OneHolder::default(), &three_customers())
     });

@@ -28,7 +28,7 @@ fn without_faults(t: &mut Test, users: Users, runs: u64) -> Costs {
 }
 
 #[test]
-fn group_chat_works_without_faults() {
+pub fn group_chat_works_without_faults() {
     grade("CausalOrder", |t| {
         without_faults(t, Users { think_ms: 100, ..USERS }, 60);
         without_faults(t, Users { think_ms: 40, posts: 0.75, ..USERS }, 20);
@@ -36,7 +36,7 @@ fn group_chat_works_without_faults() {
 }
 
 #[test]
-fn group_chat_works_with_a_lossy_network() {
+pub fn group_chat_works_with_a_lossy_network() {
     grade("CausalOrder", |t| {
         let promises = (Promises::default(), PROGRESS, AFTER_FAULTS);
         t.search(&chat(WRITERS, beside_scenes()), promises.clone(), search(), 500_000);
@@ -53,7 +53,7 @@ fn group_chat_works_with_a_lossy_network() {
 }
 
 #[test]
-fn group_chat_works_with_crashes_and_power_cuts() {
+pub fn group_chat_works_with_crashes_and_power_cuts() {
     grade("NothingVanishes", |t| {
         let promises = (Promises::default(), PROGRESS, AFTER_FAULTS);
         let scenes = [WRITERS, Users { tries: 1, ..WRITERS }].map(|it| chat(it, beside_crashes()));
@@ -71,7 +71,7 @@ fn group_chat_works_with_crashes_and_power_cuts() {
 }
 
 #[test]
-fn group_chat_stays_within_the_budget() {
+pub fn group_chat_stays_within_the_budget() {
     grade("Budget", |t| {
         // About 280 posts, so that sending the whole chat is expensive.
         let costs = without_faults(t, Users { think_ms: 50, posts: 1.0, ..USERS }, 10);
@@ -84,7 +84,7 @@ fn group_chat_stays_within_the_budget() {
 }
 
 #[test]
-fn group_chat_works_in_any_order_of_messages() {
+pub fn group_chat_works_in_any_order_of_messages() {
     star("CausalOrder", |t| {
         for scope in question_and_reply() {
             t.search_orders(&phones(), QuestionFirst::default(), &scope);

@@ -31,14 +31,14 @@ fn judge_large(t: &mut Test, mixes: Vec<Faults<Agency>>, runs: u64) {
 }
 
 #[test]
-fn trip_desk_works_without_faults() {
+pub fn trip_desk_works_without_faults() {
     grade("AllOrNothing", |t| {
         t.judge(&[with_customers(agency())], (WITHOUT_FAULTS, PROGRESS), 100);
     });
 }
 
 #[test]
-fn trip_desk_works_with_a_lossy_network() {
+pub fn trip_desk_works_with_a_lossy_network() {
     grade("AllOrNothing", |t| {
         find(t, search(), beside_scenes(), 400_000);
         judge(t, lossy(), 1_600);
@@ -47,7 +47,7 @@ fn trip_desk_works_with_a_lossy_network() {
 }
 
 #[test]
-fn trip_desk_works_with_crashes_and_power_cuts() {
+pub fn trip_desk_works_with_crashes_and_power_cuts() {
     grade("AllOrNothing", |t| {
         find(t, search().with_crashes(), beside_crashes(), 400_000);
         judge(t, crashing(), 2_400);
@@ -75,7 +75,7 @@ impl Checker<Agency> for CountFees {
 }
 
 #[test]
-fn trip_desk_stays_within_the_budget() {
+pub fn trip_desk_stays_within_the_budget() {
     grade("Budget", |t| {
         let costs = t.judge(&[with_customers(agency())], (WITHOUT_FAULTS, PROGRESS, CountFees), 40);
         let desk = costs.nodes.first().copied().unwrap_or_default();
@@ -89,7 +89,7 @@ fn trip_desk_stays_within_the_budget() {
 }
 
 #[test]
-fn trip_desk_compensates_when_a_supplier_sells_out() {
+pub fn trip_desk_compensates_when_a_supplier_sells_out() {
     star("AllOrNothing", |t| {
         let scenario = with_hasty_customers(with_customers(popular_agency()));
         let mixes = lossy().into_iter().chain(crashing());
@@ -98,7 +98,7 @@ fn trip_desk_compensates_when_a_supplier_sells_out() {
 }
 
 #[test]
-fn trip_desk_serves_a_crowd() {
+pub fn trip_desk_serves_a_crowd() {
     star("AllOrNothing", |t| {
         // A restart during a long partition finds many open trips.
         let both = |faults| Faults { crash: 0.1, down_for: ms(1)..ms(30), ..faults };

@@ -13,14 +13,14 @@ const JUDGE: (Linearizable<Names>, Progress) =
     (Linearizable(Names), Progress { invariant: "Progress", within: ms(2_000) });
 
 #[test]
-fn first_come_works_without_faults() {
+pub fn first_come_works_without_faults() {
     grade("Linearizable", |t| {
         t.judge(&[contested()], JUDGE, 100);
     });
 }
 
 #[test]
-fn first_come_works_with_a_lossy_network() {
+pub fn first_come_works_with_a_lossy_network() {
     grade("Linearizable", |t| {
         t.search(&under(&one_name_at_a_time(), beside_scenes()), JUDGE, search(), 1_500_000);
         let mut mixes = lossy();
@@ -34,7 +34,7 @@ fn first_come_works_with_a_lossy_network() {
 }
 
 #[test]
-fn first_come_works_with_crashes_and_power_cuts() {
+pub fn first_come_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| {
         let scenes = under(&one_name_at_a_time(), beside_crashes());
         t.search(&scenes, JUDGE, search().with_crashes(), 2_500_000);
@@ -69,7 +69,7 @@ fn first_come_works_with_crashes_and_power_cuts() {
 }
 
 #[test]
-fn first_come_stays_within_the_budget() {
+pub fn first_come_stays_within_the_budget() {
     grade("Budget", |t| {
         let one_is_gone = uncontested().with_faults(Faults { node_gone: 1.0, ..Faults::none() });
         t.judge(&[one_is_gone], (JUDGE, NoWaiting), 60);
@@ -83,6 +83,6 @@ fn first_come_stays_within_the_budget() {
 }
 
 #[test]
-fn first_come_works_in_any_order_of_messages() {
+pub fn first_come_works_in_any_order_of_messages() {
     star("Linearizable", |t| t.search_orders(&registrars(), OneOwner::default(), &three_claims()));
 }

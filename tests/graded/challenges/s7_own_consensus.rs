@@ -6,21 +6,21 @@ use sim::grade;
 use std::convert::identity;
 
 #[test]
-fn own_consensus_works_without_faults() {
+pub fn own_consensus_works_without_faults() {
     grade("Linearizable", |t| check_without_faults::<Server>(t, identity));
 }
 
 #[test]
-fn own_consensus_works_with_a_lossy_network() {
+pub fn own_consensus_works_with_a_lossy_network() {
     grade("Linearizable", |t| check_lossy_network::<Server>(t, identity));
 }
 
 #[test]
-fn own_consensus_works_with_crashes_and_power_cuts() {
+pub fn own_consensus_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| check_crashes::<Server>(t, identity));
 }
 
 #[test]
-fn own_consensus_stays_within_the_budget() {
+pub fn own_consensus_stays_within_the_budget() {
     grade("Budget", check_budget::<Server>);
 }

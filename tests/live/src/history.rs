@@ -36,6 +36,7 @@ impl History {
             m: event.m.clone(),
             s: BTreeMap::new(),
             b: None,
+            d: None,
             ..*event
         });
     }

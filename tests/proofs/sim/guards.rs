@@ -84,8 +84,8 @@ fn a_node_that_is_not_deterministic_is_named_with_the_first_difference() {
             odd,
             &[
                 "determinism",
-                "your node is not deterministic",
-                "first run: Left asks right",
+                "your code is not deterministic",
+                "First run: Left asks right",
                 "HashMap",
             ],
         );

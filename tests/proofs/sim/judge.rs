@@ -3,12 +3,8 @@
 use crate::highest::{Design, Highest, NODES, OneCopy, Op, Ret};
 use node::Addr;
 use sim::judge::{Linearizable, Progress, operations};
-use sim::key::{parse_keys, print_keys};
 use sim::runs::Outcome;
-use sim::shrink::shrink;
-use sim::trace::Kind;
 use sim::{After, Ask, Faults, Retries, RunSpec, Scenario, Strike, Turn, grade, ms, run};
-use std::sync::Arc;
 
 const SEEDS: u64 = 60;
 pub const JUDGE: (Linearizable<OneCopy>, Progress) = (
@@ -221,58 +217,8 @@ fn a_report_draws_the_two_operations_that_contradict_each_other() {
         "{said}"
     );
     assert!(
-        lines[4].contains("the power fails just after the answer"),
+        lines[4].contains("ms, the power fails")
+            && lines[4].ends_with("just after the answer to writer"),
         "{said}"
     );
-}
-
-#[test]
-fn a_focused_trace_is_short_ends_at_the_wrong_answer_and_replays_from_its_text() {
-    let faults = Faults {
-        postponed_syncs: 1.0,
-        ..Faults::network()
-    };
-    let mut scenario = scenario(
-        Design::AcksBeforeSync,
-        faults.after(After::Answer, Strike::PowerCut, 0.1),
-    );
-    scenario.focused = true;
-    let failing = (0..300).map(|number| (number, seed(&scenario, number)));
-    let failing: Vec<_> = failing
-        .filter(|(_, it)| it.failure.is_some())
-        .take(5)
-        .collect();
-    assert_eq!(failing.len(), 5);
-    for (seed, outcome) in failing {
-        let shrunk = shrink(&Arc::new(scenario.clone()), &JUDGE, seed, &outcome).unwrap();
-        let kept = Some(parse_keys(&print_keys(&shrunk.kept)).unwrap());
-        let replay = run(
-            &scenario,
-            JUDGE,
-            &RunSpec {
-                seed,
-                kept,
-                trace: true,
-                hash: false,
-            },
-        );
-        assert!(replay.calls.len() < outcome.calls.len());
-        let trace = replay.trace.unwrap();
-        let text = sim::trace::text(&trace);
-        let last = trace.events.last().unwrap();
-        assert_eq!(
-            (last.k, last.t),
-            (Kind::Ret, shrunk.failure.at.as_micros()),
-            "{text}"
-        );
-        assert!(
-            trace.events.len() <= 60 && text.contains("the power fails"),
-            "{text}"
-        );
-        assert!(
-            !text.contains("receives a message"),
-            "every receipt has its sending: {text}"
-        );
-        println!("{text}");
-    }
 }

@@ -1,6 +1,7 @@
 //! The kit's own tests, as one program: what they have in common, the simulator of each toy, is compiled once.
 
 mod consistency_page;
+mod debugger;
 mod explorer;
 mod explorer_agrees;
 mod faults;

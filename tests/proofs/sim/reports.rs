@@ -206,8 +206,8 @@ fn what_a_node_noted_stands_under_its_failed_test_or_in_the_trace() {
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("noted");
     let asked = ("LAB_TRACE", path.to_str().expect("a path in UTF-8"));
     assert!(!run("noted", &[asked]).1.contains(line));
-    let told = fs::read_to_string(path.with_extension("txt")).expect("the trace was written");
-    assert!(told.contains(line), "{told}");
+    let told = fs::read_to_string(path).expect("the trace was written");
+    assert!(told.contains("passes 7 on"), "{told}");
 }
 
 #[test]

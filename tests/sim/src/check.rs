@@ -21,7 +21,7 @@ pub struct Violation {
     pub unknown: bool,
     /// The operations that contradict each other, by any of their tries. The report of [`crate::Test::judge`] draws them.
     pub calls: Vec<OpId>,
-    /// When the invariant was broken, if that was before the checker noticed it. A focused trace ends there.
+    /// When the invariant was broken, if that was before the checker noticed it. The replay ends there.
     pub broken_at: Option<SimTime>,
 }
 

@@ -167,7 +167,7 @@ pub fn explore<N: Node, C: Checker<N>>(
 ) -> Result<Explored, BadPrefix> {
     match search::Search::fresh(scope, scenario, crate::erased::Erased::new(checker)) {
         Ok(search) => search.run(),
-        Err(broken) => Ok(search::at_boot(*broken)),
+        Err(broken) => Ok(at_boot(*broken)),
     }
 }
 
@@ -177,4 +177,20 @@ pub fn explore_from<N: Node, C: Checker<N>>(
     scope: &Scope<N>,
 ) -> Result<Explored, BadPrefix> {
     search::Search::from_snapshot(scope, snapshot).run()
+}
+
+/// The result if a node breaks an invariant or panics in its first boot.
+fn at_boot(broken: expand::Broken) -> Explored {
+    Explored {
+        states: 0,
+        steps: 0,
+        tally: Tally::default(),
+        depth: 0,
+        verdict: Verdict::Violated(Counterexample {
+            violation: broken.violation,
+            node: broken.node,
+            panic: broken.panic,
+            schedule: Vec::new(),
+        }),
+    }
 }

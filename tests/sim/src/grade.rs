@@ -2,7 +2,10 @@
 
 mod failed;
 mod judged;
+mod kept;
 mod verdict;
+
+pub use kept::KeptRun;
 
 use crate::check::Checker;
 use crate::erased::Erased;
@@ -46,6 +49,8 @@ pub struct Test {
     events: Option<usize>,
     /// A replay runs its seed in each of the test's calls. Of the runs that pass, the one with the most of its faults is shown.
     replayed_faults: Option<usize>,
+    /// In a replay: the first run of the last [`Test::judge`], which is shown if a cost is above its budget.
+    sample: Option<Trace>,
 }
 
 /// What a failed test unwinds with.
@@ -93,7 +98,9 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         costs: Vec::new(),
         events: None,
         replayed_faults: None,
+        sample: None,
     };
+    let is_required = kept::narrow(&mut test.settings) || is_required;
     let result = panics::caught(|| body(&mut test));
     let stray = panics::first_stray(channel.is_some());
     let record = test.verdict(result.err(), stray, place).shortened();
@@ -180,18 +187,18 @@ impl Test {
     ) {
         // Not in a closure, because the caller's location would then be this file.
         let (asked_at, place) = (Location::caller(), here());
-        let whole = (self.settings.whole && scenario.focused).then(|| Scenario {
-            focused: false,
-            ..scenario.clone()
-        });
-        let scenario = whole.as_ref().unwrap_or(scenario);
+        let is_wanted = self.settings.begin_part();
+        let detailed = self.settings.with_details(scenario);
+        let scenario = detailed.as_ref().unwrap_or(scenario);
         let mut played = Script::run(scenario, checker, self.invariant, schedule, asked_at);
         self.checks += played.checks;
         self.tally.add(played.tally);
-        played.trace.title = self.settings.story();
+        self.settings.sign(&mut played.trace);
         self.traced = true;
         let failed = played.failure.is_some();
-        self.settings.keep_trace(&played.trace, failed);
+        if is_wanted || failed {
+            self.settings.keep_trace(&played.trace, failed);
+        }
         self.lab.get_or_insert(scenario.lab);
         match (played.value, played.failure) {
             (Some(()), None) => {}
@@ -262,6 +269,9 @@ impl Test {
 
     #[track_caller]
     fn run_swarm<N: Node>(&mut self, plan: (&[Scenario<N>], Effort), checker: &Erased<N>) -> Costs {
+        if !self.settings.begin_part() && self.settings.seed.is_some() {
+            return Costs::default();
+        }
         let scenario = &plan.0[0];
         let recorded = Regressions::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);
@@ -283,7 +293,7 @@ impl Test {
             return costs;
         }
         if let Some(trace) = &mut trace {
-            trace.title = self.settings.story();
+            self.settings.sign(trace);
             self.traced = true;
             if found.is_some() || Some(trace.kept.len()) > self.replayed_faults {
                 self.replayed_faults = Some(trace.kept.len());
@@ -318,12 +328,9 @@ impl Test {
             };
             Regressions::remember(lab, entry);
         }
-        if let Some(trace) = trace
-            && failed.verdict != Verdict::Todo
-            && trace.folded == 0
-        {
-            let events = trace.events.len();
-            failed.message += &format!(" (at {}, event {events} of its trace)", shrunk.failure.at);
+        // A judge's message has the times of its operations.
+        if failed.verdict != Verdict::Todo && !failed.message.contains('\n') {
+            failed.message += &format!(" (at {})", shrunk.failure.at);
         }
         self.end_as(failed)
     }

@@ -16,8 +16,8 @@
 //! Higher rates of faults find few more mistakes. Several scenarios that each have one or two kinds of faults find many more.
 //!
 //! **A failure.** [`Test::judge`] shrinks the faults and the operations. Its report draws the operations that the checker has named
-//! ([`Violation::about`]), and lists the faults that remain. The trace ends at the violation, and shows about 60 events: these
-//! operations, the faults, and the handlers that are nearest to both.
+//! ([`Violation::about`]), and lists the faults that remain. `cargo lab replay` shows these operations, the faults, and the
+//! handlers that concern them.
 //!
 //! **What a judge cannot see.** It finds a mistake only if some client gets a wrong answer, or none, in one of its runs. So a pass
 //! means "no failure found in N runs", and not "correct".

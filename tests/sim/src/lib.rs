@@ -24,11 +24,12 @@
 //! | [`trace`] | a run as a reader sees it |
 //! | [`grade()`], [`regress`], `protocol` | a graded test, recorded failures, and what the runner is told |
 //!
-//! Architecture invariant: checkers, traces and reports see a node's `View` and its messages, and nothing else.
+//! Architecture invariant: checkers see a node's `View` and its messages, and nothing else. Only a detailed trace shows its fields.
 //!
 //! Generic code is compiled again for each lab, and a learner waits for that. So a function that needs the node's type only for a
 //! label or a run passes the rest to a function that is not generic, and generic code avoids B-trees and the standard sorts.
 
+mod breadcrumb;
 pub mod call;
 pub mod check;
 mod clock;
@@ -47,6 +48,7 @@ pub mod linear;
 pub mod machine;
 mod name;
 mod panics;
+mod printed;
 mod protocol;
 pub mod regress;
 mod report;
@@ -68,7 +70,7 @@ pub use call::Call;
 pub use check::{Checker, Event, Step, Violation};
 pub use erased::Erased;
 pub use fault::{After, Aim, Faults, Strike};
-pub use grade::{Test, grade, star};
+pub use grade::{KeptRun, Test, grade, star};
 pub use key::{FaultKey, FaultKind};
 pub use name::Name;
 pub use panics::Panic;

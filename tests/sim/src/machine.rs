@@ -2,17 +2,18 @@
 //! the same machine, so that they cannot disagree on what a crash point, a pause or a slow sync means.
 
 mod effects;
+mod env;
 
+use crate::breadcrumb;
 use crate::disk::{Disk, Kept};
 use crate::panics::{self, Panic};
 use crate::shared::Shared;
-use node::driver::{self, DiskOp, Effect, Env, FileName, Input, Moment, Output};
+use env::HandlerEnv;
+use node::driver::{self, DiskOp, Effect, FileName, Input, Moment, Origin, Output};
 use node::{Addr, AfterFailedSync, LocalTime, Node};
 use std::collections::VecDeque;
 use std::hash::{Hash, Hasher};
-use std::ops::Range;
 use std::sync::Arc;
-use std::time::Duration;
 
 pub use effects::{EffectSink, Interruption, Progress, RandomSource, Stop, SyncOutcome};
 
@@ -27,6 +28,8 @@ pub struct Machine<N: Node> {
     paused: bool,
     syncing: bool,
     boots: u32,
+    /// If set, each handler adds the lines of code behind its effects. A copy of the machine collects none.
+    pub(crate) origins: Option<Vec<Origin>>,
 }
 
 impl<N: Node> Clone for Machine<N> {
@@ -40,6 +43,7 @@ impl<N: Node> Clone for Machine<N> {
             paused: self.paused,
             syncing: self.syncing,
             boots: self.boots,
+            origins: None,
         }
     }
 }
@@ -77,32 +81,6 @@ impl<N: Node> Hash for Machine<N> {
     }
 }
 
-struct HandlerEnv<'a, D> {
-    disk: &'a mut Shared<Disk>,
-    random: &'a mut D,
-}
-
-impl<D: RandomSource> Env for HandlerEnv<'_, D> {
-    fn read(&self, file: &str) -> Option<&[u8]> {
-        self.disk.read(file)
-    }
-    fn list(&self, prefix: &str) -> Vec<String> {
-        self.disk.list(prefix)
-    }
-    fn free_bytes(&self) -> u64 {
-        self.disk.free_bytes()
-    }
-    fn apply(&mut self, file: &FileName, op: &DiskOp) {
-        self.disk.write(file, op);
-    }
-    fn choose(&mut self, n: u32) -> u32 {
-        self.random.choose(n)
-    }
-    fn within(&mut self, within: Range<Duration>) -> Duration {
-        self.random.within(within)
-    }
-}
-
 /// The number of effects, notes excluded: an added note does not move a crash point.
 pub fn count_effects<M, R>(effects: &[Effect<M, R>]) -> usize {
     let counts = |effect: &&Effect<M, R>| !matches!(effect, Effect::Note(_));
@@ -121,6 +99,7 @@ impl<N: Node> Machine<N> {
             paused: false,
             syncing: false,
             boots: 0,
+            origins: None,
         }
     }
 
@@ -153,6 +132,11 @@ impl<N: Node> Machine<N> {
         self.boots
     }
 
+    /// The node, unless it is down.
+    pub(crate) fn node(&self) -> Option<&N> {
+        self.node.as_ref()
+    }
+
     /// What the node shows; `None` if it is down or in the middle of a step.
     pub fn view(&self, now: LocalTime) -> Option<N::View> {
         if self.is_mid_step() {
@@ -169,8 +153,20 @@ impl<N: Node> Machine<N> {
         out: &mut Output<N>,
     ) -> Result<(), Panic> {
         self.boots += 1;
-        let (disk, cfg) = (&mut self.disk, &*self.cfg);
-        let node = panics::caught(|| driver::boot(at, cfg, &mut HandlerEnv { disk, random }, out));
+        let _running = breadcrumb::begin::<(), (), ()>(&at, None);
+        let (disk, cfg, origins) = (&mut self.disk, &*self.cfg, &mut self.origins);
+        let node = panics::caught(|| {
+            driver::boot(
+                at,
+                cfg,
+                &mut HandlerEnv {
+                    disk,
+                    random,
+                    origins,
+                },
+                out,
+            )
+        });
         self.node = Some(node?);
         Ok(())
     }
@@ -184,11 +180,25 @@ impl<N: Node> Machine<N> {
         input: Input<N::Msg, N::Timer, N::Op>,
         out: &mut Output<N>,
     ) -> Result<(), Panic> {
-        let (disk, cfg) = (&mut self.disk, &*self.cfg);
+        let (disk, cfg, origins) = (&mut self.disk, &*self.cfg, &mut self.origins);
         let Some(node) = &mut self.node else {
             return Ok(());
         };
-        panics::caught(|| driver::step(node, at, cfg, &mut HandlerEnv { disk, random }, input, out))
+        let _running = breadcrumb::begin(&at, Some(&input));
+        panics::caught(|| {
+            driver::step(
+                node,
+                at,
+                cfg,
+                &mut HandlerEnv {
+                    disk,
+                    random,
+                    origins,
+                },
+                input,
+                out,
+            )
+        })
     }
 
     /// Carries out the effects of one handler, as far as `interruption` allows. `effects` is empty afterwards.

@@ -2,7 +2,9 @@
 
 use crate::key::{FaultKey, mix, parse_keys, print_keys};
 use crate::protocol::Record;
+use crate::scenario::{Scenario, Takeover};
 use crate::trace::{self, Trace};
+use node::Node;
 use std::env;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -29,7 +31,8 @@ impl Record {
 
     /// What a person reads under plain `cargo test`.
     pub(crate) fn tell(&self) -> String {
-        let mut text = format!("{}: {}", self.invariant, self.message);
+        let invariant = self.invariant.trim_start_matches("the kit: ");
+        let mut text = format!("{invariant}: {}", self.message);
         if let Some(place) = &self.location {
             text += &format!("\n  at {place}");
         }
@@ -37,6 +40,7 @@ impl Record {
             let faults = self.kept.iter().filter(|k| !k.starts_with("skip:"));
             let enough = match (faults.count(), self.of.unwrap_or_default()) {
                 (0, _) => "it fails without any fault".to_string(),
+                (left, 0) => format!("with {left} of its faults"),
                 (1, of) => format!("1 of its {of} faults is enough"),
                 (left, of) => format!("{left} of its {of} faults are enough"),
             };
@@ -110,8 +114,14 @@ pub(crate) struct Settings {
     pub(crate) bug: Option<String>,
     /// `LAB_COUNT`: count the failing seeds of a swarm instead of ending at the first.
     pub(crate) count: bool,
-    /// `LAB_WHOLE`: a trace is not focused on its violation.
-    pub(crate) whole: bool,
+    /// `LAB_DETAILED`: the trace is [detailed](crate::Scenario::detailed).
+    pub(crate) detailed: bool,
+    /// `LAB_PART`: the [part](Trace::part) of the test whose run is wanted.
+    pub(crate) part: Option<u64>,
+    /// `LAB_TAKEOVER`: [`Takeover::after`] and then the choices, with commas between them.
+    takeover: Option<Takeover>,
+    /// The number of the test's scripts and swarms that have begun.
+    pub(crate) parts: u64,
 }
 
 impl Settings {
@@ -139,7 +149,18 @@ impl Settings {
             lab: text("LAB_NAME"),
             bug: text("LAB_BUG"),
             count: text("LAB_COUNT").is_some_and(|t| t != "0"),
-            whole: text("LAB_WHOLE").is_some_and(|t| t != "0"),
+            part: number("LAB_PART"),
+            takeover: text("LAB_TAKEOVER").map(|text| {
+                let mut numbers = text
+                    .split(',')
+                    .map(|it| it.parse().expect("LAB_TAKEOVER has whole numbers"));
+                Takeover {
+                    after: numbers.next().unwrap_or(0),
+                    choices: numbers.collect(),
+                }
+            }),
+            parts: 0,
+            detailed: text("LAB_DETAILED").is_some_and(|t| t != "0"),
         }
     }
 
@@ -160,16 +181,38 @@ impl Settings {
         drawn % ((1 << 53) / scenarios) * scenarios + i % scenarios
     }
 
-    /// What a reader sees above a trace: the test's title, or its name as a sentence, and the bug that was put in.
-    pub(crate) fn story(&self) -> String {
+    /// Counts a script or a swarm that begins, and says whether its run is wanted.
+    pub(crate) fn begin_part(&mut self) -> bool {
+        self.parts += 1;
+        self.is_wanted()
+    }
+
+    fn is_wanted(&self) -> bool {
+        self.part.is_none_or(|part| part == self.parts)
+    }
+
+    /// The scenario for the traced run of a replay; `None` unless the details of this part are wanted.
+    pub(crate) fn with_details<N: Node>(&self, scenario: &Scenario<N>) -> Option<Scenario<N>> {
+        (self.detailed && self.is_wanted()).then(|| {
+            let mut scenario = scenario.clone();
+            (scenario.detailed, scenario.takeover) = (true, self.takeover.clone());
+            scenario
+        })
+    }
+
+    /// Gives a trace its title: the test's title, or its name as a sentence, and the bug that was put in.
+    pub(crate) fn sign(&self, trace: &mut Trace) {
+        if self.detailed || self.failure.is_some() {
+            (trace.test, trace.part) = (self.test.clone(), self.parts as usize);
+        }
         let name = self.test.replace('_', " ");
         let (first, rest) = name.split_at(name.chars().next().map_or(0, char::len_utf8));
         let named = first.to_uppercase() + rest;
         let story = self.title.clone().unwrap_or(named);
-        match &self.bug {
+        trace.title = match &self.bug {
             Some(bug) => format!("{story} \u{2013} with bug {bug}"),
             None => story,
-        }
+        };
     }
 
     /// The command that shows the failure again, event by event if there are any. A `>` in it is in
@@ -205,10 +248,7 @@ impl Settings {
 }
 
 fn write_trace(path: &Path, trace: &Trace) {
-    // The text file next to the trace is what a terminal shows: the runner makes no sentences of its own.
-    let written = fs::write(path, trace.to_json())
-        .and_then(|()| fs::write(path.with_extension("txt"), trace::text(trace)));
-    if let Err(why) = written {
+    if let Err(why) = fs::write(path, trace.to_json()) {
         eprintln!(
             "the trace could not be written to {}: {why}",
             path.display()

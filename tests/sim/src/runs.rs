@@ -6,6 +6,7 @@ use crate::erased::Erased;
 use crate::judge::Counts;
 use crate::key::FaultKey;
 use crate::panics::Panic;
+use crate::printed::Printed;
 use crate::scenario::Scenario;
 use crate::time::SimTime;
 use crate::trace::Trace;
@@ -47,8 +48,6 @@ pub struct Outcome<N: Node> {
     pub counts: Vec<Counts>,
     /// The clients' calls with their answers.
     pub calls: Vec<Call<N::Op, N::Ret>>,
-    /// The scenes of a search in words, if [`RunSpec::trace`] was set.
-    pub scenes: Vec<String>,
     /// The trace, if [`RunSpec::trace`] was set.
     pub trace: Option<Trace>,
 }
@@ -81,8 +80,11 @@ pub fn run_shared<N: Node, C: Checker<N>>(
     checker: C,
     spec: &RunSpec,
 ) -> Outcome<N> {
-    match scenario.search {
+    let printed = Printed::from_here();
+    let outcome = match scenario.search {
         Some(search) => (search.run)(scenario, Erased::of(checker), spec),
         None => World::run(scenario, checker, spec),
-    }
+    };
+    printed.discard();
+    outcome
 }

@@ -1,11 +1,13 @@
 //! [`Scenario`]: the nodes of a run, the operations of its clients, the faults that may happen, and how a trace shows it.
 
 mod clients;
+mod fields;
 mod names;
 mod recording;
 
 pub use clients::{Ask, Client, IsGood, NextOp, Retired, Retries, Turn};
-pub use recording::Recording;
+pub use fields::WithoutDebug;
+pub use recording::{Recording, Takeover};
 
 use crate::drift::DRIFT_PPM;
 use crate::fault::Faults;
@@ -40,8 +42,14 @@ pub struct Scenario<N: Node> {
     pub asks_after_faults: Duration,
     /// See [`Scenario::retiring`].
     pub retired: Option<Retired<N>>,
-    /// If set, the trace of a failure shows only the events near the violation. [`crate::Test::judge`] sets it.
+    /// If set, a failure is judged from outside: its operations are shrunk too, and its report lists them. [`crate::Test::judge`] sets it.
     pub focused: bool,
+    /// If set, a trace has every event, with the node's fields and the lines of its code. `cargo lab replay` sets it.
+    pub detailed: bool,
+    /// If set, a traced run ends with the choices of a reader. `cargo lab replay --from` sets it.
+    pub takeover: Option<Takeover>,
+    /// See [`Scenario::showing_fields`].
+    pub fields: Option<fn(&N) -> String>,
     /// If set, it directs each random run. [`crate::Test::search`] sets it.
     pub search: Option<Search<N>>,
     /// If set, it makes the trace from all recorded events, for a lab that shows its runs in its own way.
@@ -176,6 +184,7 @@ impl<N: Node> Clone for Scenario<N> {
             delay: self.delay.clone(),
             faults: self.faults.clone(),
             stops: self.stops.clone(),
+            takeover: self.takeover.clone(),
             ..*self
         }
     }
@@ -203,6 +212,9 @@ impl<N: Node> Scenario<N> {
             asks_after_faults: Duration::ZERO,
             retired: None,
             focused: false,
+            detailed: false,
+            takeover: None,
+            fields: None,
             search: None,
             draw: None,
             replay_advice: "Look for a HashMap or HashSet, a static, a clock or randomness that is not the context's",

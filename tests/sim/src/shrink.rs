@@ -23,6 +23,16 @@ pub struct Shrunk {
     pub failure: Failure,
     /// The number of runs that shrinking took.
     pub replays: usize,
+    /// The number of handlers in these runs.
+    pub handlers: u64,
+}
+
+impl Shrunk {
+    /// The number of its faults. Leaving out operations is none, and neither is the frame of a search's scene.
+    pub fn faults(&self) -> usize {
+        let is_fault = |key: &&FaultKey| key.kind != FaultKind::Skip && !key.is_scene();
+        self.kept.iter().filter(is_fault).count()
+    }
 }
 
 /// The maximum number of replays, because a learner waits for the result.
@@ -63,7 +73,8 @@ struct Shrinker<'a> {
     /// The client of each call in the best run so far.
     calls: Vec<Option<u32>>,
     replays: usize,
-    handlers_left: u64,
+    handlers: u64,
+    most_handlers: u64,
 }
 
 /// What stays the same while a failure shrinks. All panics break the same invariant, so their location counts too. A run on
@@ -108,7 +119,8 @@ fn shrink_with(
         failure,
         calls: first.calls,
         replays: 0,
-        handlers_left: if is_focused { HANDLERS } else { u64::MAX },
+        handlers: 0,
+        most_handlers: if is_focused { HANDLERS } else { u64::MAX },
     };
     let of = shrinker.best.len();
     shrinker.best.sort_unstable();
@@ -124,12 +136,13 @@ fn shrink_with(
         of,
         failure: shrinker.failure,
         replays: shrinker.replays,
+        handlers: shrinker.handlers,
     })
 }
 
 impl Shrinker<'_> {
     fn is_spent(&self) -> bool {
-        self.replays >= BUDGET || self.handlers_left == 0
+        self.replays >= BUDGET || self.handlers >= self.most_handlers
     }
 
     /// Runs with these faults; if it fails in the same way, they are the best so far.
@@ -144,7 +157,7 @@ impl Shrinker<'_> {
             ..RunSpec::default()
         };
         let outcome = (self.run)(&spec);
-        self.handlers_left = self.handlers_left.saturating_sub(outcome.handlers);
+        self.handlers += outcome.handlers;
         match outcome.failure {
             Some(failure) if kind(&failure) == self.like => {
                 self.failure = failure;

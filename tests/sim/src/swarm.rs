@@ -20,6 +20,10 @@ const LOOK_ON: u64 = 40;
 /// The maximum number of failing seeds that are shrunk.
 const SHRINK_AT_MOST: usize = 3;
 
+/// A shrunk failure with more faults is long. The swarm then looks for a shorter one, with this number of handlers at most.
+const SHORT: usize = 5;
+const LOOK_FOR_SHORTER: u64 = 2_000_000;
+
 /// What a swarm found.
 #[derive(Clone, Debug, Default)]
 pub struct Swarm {
@@ -85,7 +89,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     let mut seeds = Seeds {
         scenarios: scenarios.iter().cloned().map(Arc::new).collect(),
         checker,
-        whole: settings.whole,
+        settings,
         swarm: Swarm::default(),
     };
     // The faults of a run say whether a search has made it.
@@ -102,6 +106,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         let outcome = seeds.run(old.seed, old.kept());
         if outcome.failure.is_some() && !settings.count {
             seeds.keep_smallest(vec![(old.seed, outcome)]);
+            seeds.trace_failure();
             return seeds.swarm;
         }
     }
@@ -141,15 +146,22 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
             break;
         }
     }
-    seeds.keep_smallest(failing);
+    let mut spent = seeds.keep_smallest(failing);
+    let is_long = |found: &Shrunk| found.faults() > SHORT;
+    while i < count && spent < LOOK_FOR_SHORTER && seeds.swarm.found.as_ref().is_some_and(is_long) {
+        let seed = settings.nth_seed(i, turns);
+        let outcome = seeds.run(seed, None);
+        i += 1;
+        spent += outcome.handlers + seeds.keep_smallest(vec![(seed, outcome)]);
+    }
+    seeds.trace_failure();
     seeds.swarm
 }
 
 struct Seeds<'c, N: Node, C> {
     scenarios: Vec<Arc<Scenario<N>>>,
     checker: &'c C,
-    /// Whether a trace shows all events, even if its scenario is focused.
-    whole: bool,
+    settings: &'c Settings,
     swarm: Swarm,
 }
 
@@ -161,8 +173,10 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
     /// Runs one seed, and counts nothing.
     fn outcome(&self, spec: &RunSpec) -> Outcome<N> {
         let mut scenario = self.scenario(spec.seed);
-        if self.whole && spec.trace {
-            Arc::make_mut(&mut scenario).focused = false;
+        if spec.trace
+            && let Some(detailed) = self.settings.with_details(&scenario)
+        {
+            scenario = Arc::new(detailed);
         }
         run_shared(&scenario, self.checker.clone(), spec)
     }
@@ -231,18 +245,24 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 panic: None,
             },
             replays: 2,
+            handlers: 0,
         });
         self.swarm.trace = Some(trace);
     }
 
-    fn keep_smallest(&mut self, failing: Vec<(u64, Outcome<N>)>) {
+    /// Shrinks those of these runs that have failed, and returns the number of handlers that this took.
+    fn keep_smallest(&mut self, failing: Vec<(u64, Outcome<N>)>) -> u64 {
+        let mut spent = 0;
         for (seed, outcome) in failing {
             let Some(shrunk) = shrink(&self.scenario(seed), self.checker, seed, &outcome) else {
                 continue;
             };
             self.swarm.hits = self.swarm.hits.max(1);
+            spent += shrunk.handlers;
             // A certain failure is preferred to an unknown result.
-            let size = |s: &Shrunk| (s.failure.violation.unknown, s.kept.len(), s.failure.at);
+            let is_judged = self.scenarios[0].focused;
+            let faults = |s: &Shrunk| if is_judged { s.faults() } else { s.kept.len() };
+            let size = |s: &Shrunk| (s.failure.violation.unknown, faults(s), s.failure.at);
             if self
                 .swarm
                 .found
@@ -252,6 +272,10 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 self.swarm.found = Some(shrunk);
             }
         }
+        spent
+    }
+
+    fn trace_failure(&mut self) {
         if let Some(mut found) = self.swarm.found.take() {
             let spec = RunSpec {
                 seed: found.seed,
@@ -263,7 +287,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             let traced = self.outcome(&spec);
             // A checker explains more in a traced run.
             found.failure = traced.failure.unwrap_or(found.failure);
-            explain(&scenario, &traced.calls, &traced.scenes, &mut found);
+            explain(&scenario, &traced.calls, traced.trace.as_ref(), &mut found);
             (self.swarm.found, self.swarm.trace) = (Some(found), traced.trace);
         }
     }
@@ -277,7 +301,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             hash: true,
         };
         let outcome = self.run_as(&spec);
-        let second = run_shared(&self.scenario(seed), self.checker.clone(), &spec);
+        let second = self.outcome(&spec);
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
             return self.not_deterministic(&spec, &outcome);
         }
@@ -286,15 +310,17 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             self.swarm.hits = 1;
             let mut found = Shrunk {
                 seed,
-                of: outcome.faults.len(),
+                // A replay does not know how many faults there were before shrinking.
+                of: spec.kept.as_ref().map_or(outcome.faults.len(), |_| 0),
                 kept: outcome.faults,
                 failure,
                 replays: 1,
+                handlers: 0,
             };
             explain(
                 &self.scenario(seed),
                 &outcome.calls,
-                &outcome.scenes,
+                self.swarm.trace.as_ref(),
                 &mut found,
             );
             self.swarm.found = Some(found);
@@ -320,10 +346,21 @@ fn first_difference<N: Node, C: Checker<N>>(
         let trace = run_shared(&scenario, checker.clone(), &spec).trace;
         trace.expect("a trace was wanted")
     };
-    difference(run(), run(), scenario.replay_advice)
+    // Two runs of such code can be equal by chance.
+    let first = run();
+    let other = (0..TWICE)
+        .map(|_| run())
+        .find(|other| other.events != first.events);
+    difference(first, other, scenario.replay_advice)
 }
 
-fn difference(one: Trace, two: Trace, advice: &str) -> (String, Addr, SimTime, Trace) {
+fn difference(one: Trace, two: Option<Trace>, advice: &str) -> (String, Addr, SimTime, Trace) {
+    let Some(two) = two else {
+        let message = format!(
+            "your code is not deterministic: the same seed ran twice, and the two runs differed. {advice}"
+        );
+        return (message, Addr(0), SimTime(0), one);
+    };
     let sentences = (Narrator::sentences(&one), Narrator::sentences(&two));
     let parts = one.events.iter().zip(&two.events).position(|(a, b)| a != b);
     let at = parts.unwrap_or(one.events.len().min(two.events.len()));
@@ -332,12 +369,12 @@ fn difference(one: Trace, two: Trace, advice: &str) -> (String, Addr, SimTime, T
     let event = one.events.get(at).or(two.events.get(at));
     let (node, time) = event.map_or((0, 0), |e| (e.n, e.t));
     let how = if a == b {
-        format!("in both runs: {a} But what it left behind differs.")
+        format!("Both runs have: {a} But the state after it differs.")
     } else {
-        format!("first run: {a} Second run: {b}")
+        format!("First run: {a} Second run: {b}")
     };
     let message = format!(
-        "your node is not deterministic: the same seed ran twice and parted at event {at}, {}. {how} {advice}",
+        "your code is not deterministic: the same seed ran twice and parted at event {at}, {}. {how} {advice}",
         SimTime(time)
     );
     (message, Addr(node), SimTime(time), one)

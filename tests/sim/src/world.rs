@@ -6,6 +6,7 @@
 //! | `control.rs`, `host_control.rs`, `link_script.rs` | what scripts read and order |
 //! | `search.rs` | a run that a search directs: scenes, probes and echoes |
 //! | `steered.rs` | a seeded run whose faults come from outside, for the book's live pictures |
+//! | `by_hand.rs` | a replay that a reader takes over |
 //! | `look.rs` | what checkers see |
 //! | `queue.rs` | the scheduled events |
 //! | `host.rs`, `random.rs` | one simulated computer: machine, clocks, timers, randomness |
@@ -16,16 +17,19 @@
 //! | `crashes.rs`, `partitions.rs` | crashes and pauses; links that are cut |
 //! | `outages.rs`, `triggers.rs` | power cuts, and nodes and links that are gone; faults that follow an effect, and postponed syncs |
 //! | `clients.rs` | the clients of random runs |
-//! | `recorder.rs`, `lines.rs`, `focus.rs`, `snapshot.rs` | the trace: its labels, and its events; its events near a violation; a state from which an exploration can start |
+//! | `recorder.rs`, `lines.rs`, `details.rs`, `fault_words.rs` | the trace: its labels, its events, what a replay adds, and its faults in words |
+//! | `snapshot.rs` | a state from which an exploration can start |
 
+mod by_hand;
 mod cause;
 mod chaos;
 mod clients;
 mod control;
 mod crashes;
 mod delivery;
+mod details;
 mod effects;
-mod focus;
+mod fault_words;
 mod handlers;
 mod host;
 mod host_control;
@@ -46,6 +50,7 @@ pub mod steered;
 mod triggers;
 mod variant;
 
+use crate::breadcrumb;
 use crate::call::Call;
 use crate::check::{Checker, Event, Step, Violation};
 use crate::machine::count_effects;
@@ -131,6 +136,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .iter()
             .map(|p| Host::new(p.addr, p.cfg.clone(), p.disk, seed))
             .collect();
+        for place in &scenario.places {
+            breadcrumb::name(place.addr, &place.name);
+        }
         let views = hosts.iter().map(|_| OnceCell::new()).collect();
         let core = Core {
             scenario,
@@ -155,6 +163,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     fn record(&mut self, seed: Option<u64>) {
         let recorder = Recorder::new(&self.core.scenario, seed);
         self.core.net.recorder = Some(Box::new(recorder));
+        for host in &mut self.core.hosts {
+            host.machine.origins = self.core.scenario.detailed.then(Vec::new);
+        }
     }
 
     fn recorder(&mut self) -> Option<&mut Recorder<N>> {
@@ -239,6 +250,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// Carries out the next event at or before `until`; false if there is none.
     pub(crate) fn advance(&mut self, until: u64) -> bool {
+        if self.may_take_over() {
+            return true;
+        }
         let Some((at, what)) = self.core.net.queue.pop_until(until) else {
             return false;
         };
@@ -317,6 +331,19 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         id
     }
 
+    /// Runs the checks of a run that is cut short.
+    fn check_so_far(&mut self) {
+        if self.failed() {
+            return;
+        }
+        self.core.refresh();
+        let (now, addr) = (SimTime(self.core.net.now), self.addr(0));
+        let step = Step::new(now, addr, Event::End, &self.core);
+        if let Err(violation) = self.checker.so_far(&step) {
+            self.fail(addr, violation);
+        }
+    }
+
     /// Runs the checks at the end of the run.
     pub(crate) fn end(&mut self) {
         self.core.refresh();
@@ -331,11 +358,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 .iter()
                 .find(|c| !c.done && !c.gone && c.rets.is_empty());
             if let Some(call) = open {
-                let (node, op, asked) = (call.node, call.op.clone(), call.asked);
+                let (id, node, op, asked) = (call.id, call.node, call.op.clone(), call.asked);
                 let text = format!("{node} was asked {op:?} at {asked} and never answered");
                 self.fail(
                     node,
-                    Violation::new("the kit: every operation is answered", text).at([node]),
+                    Violation::new("the kit: every operation is answered", text)
+                        .at([node])
+                        .about([id]),
                 );
                 return;
             }

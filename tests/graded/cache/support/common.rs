@@ -58,7 +58,7 @@ pub fn leases() -> LeaseConfig {
 /// A scenario of this lab without nodes.
 pub fn scene(title: &str) -> Scenario<Cast> {
     let good = |ret: &Ret| matches!(ret, Ret::Row(_) | Ret::Written(_));
-    Scenario::new("cache").titled(title).shown(show()).success(good)
+    Scenario::new("cache").showing_fields().titled(title).shown(show()).success(good)
 }
 
 /// Stage 4: frontends, one cache server, and the database.

@@ -7,6 +7,8 @@ use node::Addr;
 use sim::explore::Scope;
 use sim::judge::{Search, Service};
 use sim::linear::Model;
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Checker, Event, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
@@ -18,7 +20,10 @@ pub fn registrars() -> Scenario<Registrar> {
     let add = |run: Scenario<Registrar>, node: Addr| {
         run.node(node, format!("registrar {}", node.0), "registrar", config.clone())
     };
-    REGISTRARS.into_iter().fold(run("First Come"), add).success(|ret| matches!(ret, Ret::Owner(_)))
+    REGISTRARS
+        .into_iter()
+        .fold(run::<Registrar>("First Come").showing_fields(), add)
+        .success(|ret| matches!(ret, Ret::Owner(_)))
 }
 
 fn retries() -> Retries<Registrar> {
@@ -216,7 +221,9 @@ pub struct OneOwner(Option<User>);
 
 impl Checker<Registrar> for OneOwner {
     fn after(&mut self, step: &Step<'_, Registrar>) -> Result<(), Violation> {
-        let Event::Ret { id, ret: Ret::Owner(user), .. } = step.event else { return Ok(()) };
+        let Event::Ret { id, ret: Ret::Owner(user), .. } = step.event else {
+            return Ok(());
+        };
         let first = *self.0.get_or_insert(*user);
         if first == *user {
             return Ok(());

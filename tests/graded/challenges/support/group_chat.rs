@@ -6,6 +6,8 @@ use challenges::group_chat::Phone;
 use node::{Addr, OpId};
 use sim::explore::{Budget, Scope};
 use sim::judge::{Search, operations};
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Call, Checker, Event, Map, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 use std::time::Duration;
 
@@ -30,7 +32,7 @@ pub fn phones() -> Scenario<Phone> {
     };
     PHONES
         .into_iter()
-        .fold(run("Group Chat"), add)
+        .fold(run::<Phone>("Group Chat").showing_fields(), add)
         .lasting(ms(2_000), ms(3_600))
         .asking_after_faults(ms(2_600))
         .success(|ret| *ret != Ret::TryAgain)
@@ -101,7 +103,9 @@ struct Post {
 
 impl Checker<Phone> for Promises {
     fn after(&mut self, step: &Step<'_, Phone>) -> Result<(), Violation> {
-        let Event::Ret { id, ret, .. } = step.event else { return Ok(()) };
+        let Event::Ret { id, ret, .. } = step.event else {
+            return Ok(());
+        };
         let calls = step.calls();
         let Some(call) = calls.get(id.number() as usize).filter(|call| !call.gone) else {
             return Ok(());
@@ -317,7 +321,9 @@ pub struct QuestionFirst {
 
 impl Checker<Phone> for QuestionFirst {
     fn after(&mut self, step: &Step<'_, Phone>) -> Result<(), Violation> {
-        let Event::Ret { id, ret: Ret::Chat(chat), .. } = step.event else { return Ok(()) };
+        let Event::Ret { id, ret: Ret::Chat(chat), .. } = step.event else {
+            return Ok(());
+        };
         if step.node != PHONES[2] {
             self.was_read = chat.contains(&QUESTION);
         }

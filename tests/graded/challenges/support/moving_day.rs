@@ -6,6 +6,8 @@ use challenges::moving_day::Server;
 use node::Addr;
 use sim::judge::{Search, Service, operations};
 use sim::linear::Model;
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Checker, Retries, Scenario, SimTime, Step, Turn, Violation, ms};
 
 pub const SERVERS: [Addr; 5] = [Addr(1), Addr(2), Addr(3), Addr(4), Addr(5)];
@@ -21,7 +23,7 @@ pub fn servers() -> Scenario<Server> {
     let add = |run: Scenario<Server>, server: Addr| {
         run.node(server, format!("server {}", server.0), "server", config.clone())
     };
-    let scenario = SERVERS.into_iter().fold(run("Moving Day"), add);
+    let scenario = SERVERS.into_iter().fold(run::<Server>("Moving Day").showing_fields(), add);
     scenario.success(|ret| *ret != Ret::TryAgain).retiring(|op, ret| match (op, ret) {
         (Op::Resize(Resize { from, to, .. }), Ret::Done) => {
             from.iter().filter(|server| !to.contains(server)).copied().collect()
@@ -198,7 +200,9 @@ impl Checker<Server> for Spread {
         let all = operations(step.calls(), Counters::is_try_again);
         let resize = all.iter().find(|it| matches!(it.op(), Op::Resize(_)));
         let victim = SERVERS.into_iter().find(|server| step.is_gone(*server));
-        let (Some(resize), Some(victim)) = (resize, victim) else { return Ok(()) };
+        let (Some(resize), Some(victim)) = (resize, victim) else {
+            return Ok(());
+        };
         let blocked: Vec<_> = all.iter().filter(|it| it.answer.is_none()).collect();
         if blocked.len() <= MOST_BLOCKED {
             return Ok(());

@@ -3,13 +3,17 @@
 use super::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, run};
 use super::support::{long_outages, long_partitions};
 use challenges::given::own_consensus::{Config, Id, Key, Op, Ret};
+use challenges::own_consensus::Server;
 use node::{Addr, Node, OpId};
 use sim::judge::{Linearizable, Progress, Search, Service, operations};
 use sim::linear::Model;
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::{
     After, Ask, Checker, Faults, Map, Retries, Scenario, SimTime, Step, Strike, Test, Turn,
     Violation, ms,
 };
+use std::any::Any;
 use std::time::Duration;
 
 /// A server of any design.
@@ -34,7 +38,11 @@ pub fn cluster<N: Store>(size: usize) -> Scenario<N> {
         let config = Config { servers: servers.to_vec() };
         run.node(*server, format!("server {}", server.0), "server", config.into())
     };
-    let run = run("Your Own Consensus").lasting(FAULTS_FOR, ms(3_000));
+    let mut run = run("Your Own Consensus").lasting(FAULTS_FOR, ms(3_000));
+    // Only for the learner's own type can the compiler tell whether it has `Debug`.
+    if let Some(run) = (&mut run as &mut dyn Any).downcast_mut::<Scenario<Server>>() {
+        *run = run.clone().showing_fields();
+    }
     servers.iter().fold(run, add).success(|ret| *ret != Ret::TryAgain)
 }
 

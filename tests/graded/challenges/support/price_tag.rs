@@ -37,7 +37,7 @@ pub fn shop() -> Scenario<Shop> {
     };
     FRONTS
         .into_iter()
-        .fold(run("Price Tag"), add)
+        .fold(run::<Shop>("Price Tag").showing_fields(), add)
         .node(DATABASE, "database", "database", Role::Database)
         .with_drift_ppm(100_000)
         .lasting(ms(3_000), ms(3_600))
@@ -186,7 +186,9 @@ impl Promises {
     ) -> Result<(), Violation> {
         let (front, mut is_real) = (read.node, shown == Tag::FIRST);
         for change in self.changes.iter().map(|id| &step.calls()[id.number() as usize]) {
-            let Op::Change { item: changed, tag } = change.op else { continue };
+            let Op::Change { item: changed, tag } = change.op else {
+                continue;
+            };
             is_real |= (changed, tag) == (item, shown);
             let done = change.rets.last().filter(|ret| ret.value == Ret::Done);
             if let Some(done) = done.filter(|done| done.order < read.asked_order)

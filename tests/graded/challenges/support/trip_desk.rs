@@ -121,6 +121,7 @@ fn agency_with(supplier: fn(BTreeSet<Trip>) -> Role) -> Scenario<Agency> {
     SUPPLIERS
         .into_iter()
         .fold(run("Trip Desk").node(DESK, "desk", "desk", Role::Desk(config)), add)
+        .showing_fields()
         .lasting(ms(2_000), ms(5_000))
         .asking_after_faults(ms(1_000))
         .success(|ret| *ret != Ret::TryAgain)
@@ -187,7 +188,9 @@ pub fn with_hasty_queue(scenario: Scenario<Agency>, name: &str) -> Scenario<Agen
 
 /// The statuses of a trip's orders at a supplier; `None` if the supplier is down or in the middle of a step.
 fn orders<'s>(step: &Step<'s, Agency>, supplier: Addr, trip: Trip) -> Option<&'s [Status]> {
-    let View::Supplier(orders) = step.view(supplier)? else { return None };
+    let View::Supplier(orders) = step.view(supplier)? else {
+        return None;
+    };
     Some(orders.get(&trip).map_or(&[], Vec::as_slice))
 }
 
@@ -211,7 +214,9 @@ type Book<'c> = Operation<'c, Op, Ret>;
 
 impl Checker<Agency> for Promises {
     fn after(&mut self, step: &Step<'_, Agency>) -> Result<(), Violation> {
-        let Event::Ret { id, ret, .. } = step.event else { return Ok(()) };
+        let Event::Ret { id, ret, .. } = step.event else {
+            return Ok(());
+        };
         let call = step.calls().get(id.number() as usize);
         let Some(call) = call.filter(|call| !call.gone && *ret != Ret::TryAgain) else {
             return Ok(());

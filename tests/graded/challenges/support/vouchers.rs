@@ -6,6 +6,8 @@ use challenges::vouchers::Office;
 use node::Addr;
 use sim::explore::Scope;
 use sim::judge::{Operation, Search, operations};
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Checker, Event, Retries, Scenario, Step, Turn, Violation, ms};
 
 pub const OFFICES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
@@ -16,7 +18,10 @@ pub fn offices(vouchers: u32) -> Scenario<Office> {
     let add = |run: Scenario<Office>, office: Addr| {
         run.node(office, format!("office {}", office.0), "office", config.clone())
     };
-    OFFICES.into_iter().fold(run("Vouchers"), add).success(|ret| matches!(ret, Ret::Voucher(_)))
+    OFFICES
+        .into_iter()
+        .fold(run::<Office>("Vouchers").showing_fields(), add)
+        .success(|ret| matches!(ret, Ret::Voucher(_)))
 }
 
 /// Three queues, each of at most `most` customers. The customers of two queues go to office 1, and those of the third to any office.
@@ -74,7 +79,9 @@ type Take<'c> = Operation<'c, Op, Ret>;
 
 impl Checker<Office> for Promises {
     fn after(&mut self, step: &Step<'_, Office>) -> Result<(), Violation> {
-        let Event::Ret { id, .. } = step.event else { return Ok(()) };
+        let Event::Ret { id, .. } = step.event else {
+            return Ok(());
+        };
         let all = operations(step.calls(), |ret| *ret == Ret::TryAgain);
         let Some(new) = all.iter().find(|take| take.last.id == id && take.answer.is_some()) else {
             return Ok(());
@@ -127,9 +134,17 @@ impl Promises {
             return Ok(());
         }
         let (office, count) = (refused.last.node, holders.len());
+        let given: sim::Set<Ret> = all.iter().filter_map(|take| take.ret().copied()).collect();
+        let missing = (0..self.0).filter(|voucher| !given.contains(&Ret::Voucher(*voucher)));
+        let mut missing: Vec<String> =
+            missing.map(|voucher| format!("voucher {voucher}")).collect();
+        if missing.len() > 6 {
+            missing.splice(3..missing.len() - 2, ["…".to_string()]);
+        }
         let text = format!(
-            "{office} answers NoneLeft, but at most {count} of the {} vouchers belong to customers",
-            self.0
+            "{office} answers NoneLeft, but at most {count} of the {} vouchers belong to customers. No customer has received {}",
+            self.0,
+            missing.join(", ")
         );
         let violation = Violation::new("NoneLeftIsTrue", text).at([office]).about([refused.id()]);
         Err(refused.answer.into_iter().fold(violation, |violation, ret| violation.since(ret.at)))
@@ -148,7 +163,9 @@ pub struct OneHolder(bool);
 
 impl Checker<Office> for OneHolder {
     fn after(&mut self, step: &Step<'_, Office>) -> Result<(), Violation> {
-        let Event::Ret { id, ret: Ret::Voucher(_), .. } = step.event else { return Ok(()) };
+        let Event::Ret { id, ret: Ret::Voucher(_), .. } = step.event else {
+            return Ok(());
+        };
         if !std::mem::replace(&mut self.0, true) {
             return Ok(());
         }

@@ -89,7 +89,7 @@ pub fn report(addr: Addr, report: Report) -> Op {
 
 /// A scenario of this lab. A message takes one millisecond, and clocks drift by up to 1 %.
 pub fn scene_of(title: &str) -> Scenario<Cast> {
-    Scenario::new("hash-ring").titled(title).shown(show()).success(is_success)
+    Scenario::new("hash-ring").showing_fields().titled(title).shown(show()).success(is_success)
 }
 
 /// Whether the request had an effect: something was registered, found or answered.

@@ -70,7 +70,7 @@ pub fn write(text: &str) -> Op {
 /// A scenario of this lab without nodes.
 pub fn scene(title: &str) -> Scenario<Cast> {
     let good = |ret: &Ret| matches!(ret, Ret::Locked { .. } | Ret::Written);
-    Scenario::new("lock").titled(title).shown(show()).success(good)
+    Scenario::new("lock").showing_fields().titled(title).shown(show()).success(good)
 }
 
 /// Stage 1: plain clients and one server.

@@ -41,7 +41,7 @@ pub fn scene(title: &str) -> Scenario<Cast> {
         Ret::Polled(records) => !records.is_empty(),
         _ => false,
     };
-    Scenario::new("message-log").titled(title).shown(show()).success(good)
+    Scenario::new("message-log").showing_fields().titled(title).shown(show()).success(good)
 }
 
 /// Adds a broker.

@@ -29,6 +29,8 @@ use dist_raft::{
     Payload, Raft, RequestVote, Ret, Role, Term, Timer, View, Vote,
 };
 use node::{Addr, Node, OpId};
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::{Ask, Checker, Faults, Scenario, Script, Strike, Turn, ms};
 use std::time::Duration;
 
@@ -140,7 +142,11 @@ pub fn with_logs(
     log: impl Fn(Addr) -> Vec<Entry>,
 ) -> Scenario<Raft> {
     let title = format!("{} servers {}", servers.len(), part(&cfg));
-    let mut scene = Scenario::new("raft").titled(title).shown(show()).success(is_success);
+    let mut scene = Scenario::<Raft>::new("raft")
+        .showing_fields()
+        .titled(title)
+        .shown(show())
+        .success(is_success);
     for addr in servers.iter().copied() {
         let initial_log = log(addr);
         let cfg = Config { initial_log, ..cfg.clone() };

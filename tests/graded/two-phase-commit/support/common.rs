@@ -76,7 +76,7 @@ pub fn scene(title: &str) -> Scenario<Cast> {
         }
         _ => false,
     };
-    let scene = Scenario::new("two-phase-commit").titled(title).shown(show());
+    let scene = Scenario::new("two-phase-commit").showing_fields().titled(title).shown(show());
     scene.success(good).fifo().stops_on("broken disk")
 }
 

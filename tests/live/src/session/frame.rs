@@ -64,9 +64,8 @@ impl<N: Node> Session<N> {
             kept: Vec::new(),
             nodes: lanes.collect(),
             violation: None,
-            left_out: 0,
-            folded: 0,
             events: Vec::new(),
+            ..Trace::default()
         }
     }
 

@@ -37,14 +37,16 @@ fn a_test_run_tells_verdicts_keeps_progress_and_a_failure_to_replay() {
         .ends_with(1)
         .has("toy 1   4 tests: 3 passed, 1 failed")
         .has("FAILED      the_order_does_not_matter")
-        .has("seed 12, 1 fault left of 9 · cargo lab replay toy the_order_does_not_matter --seed 12 --keep \"drop:0>1#12\"");
+        .has("seed 12, 1 fault left of 9 · cargo lab replay toy the_order_does_not_matter\n");
+    copy.lab("replay toy the_order_does_not_matter --seed 12 --keep drop:0>1#12")
+        .ends_with(1);
     let regressions: Value = serde_json::from_str(&copy.read(".lab/regressions/toy.json")).unwrap();
     assert_eq!(regressions["entries"][0]["seed"], 12);
     copy.lab("list").has("0 of 3 stages done · 8/45 points");
     copy.lab("replay")
         .ends_with(1)
-        .has("Add 2 → server")
-        .has("BROKEN: Order");
+        .has("sends Add 2 to server")
+        .has("BROKEN at 2.000 ms: Order");
     copy.lab("replay toy the_order_does_not_matter --seed 3")
         .ends_with(0)
         .has("as it should be");

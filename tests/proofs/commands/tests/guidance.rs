@@ -53,7 +53,7 @@ fn the_window_leads_from_the_first_task_to_the_end_of_the_lab() {
         "{failure}"
     );
     seat.press(b'p');
-    seat.wait_for("BROKEN: Order");
+    seat.wait_for("BROKEN at 2.000 ms: Order");
     seat.wait_for("This window has no book");
 
     copy.write(SOURCE, &copy.read("solutions/toy/src/lib.rs"));
@@ -94,6 +94,35 @@ fn a_later_stage_names_its_task_and_lines_fit_the_terminal() {
         "{screen}"
     );
     assert!(screen.contains("labs/toy/src/lib.rs"), "{screen}");
+}
+
+#[test]
+fn a_failure_with_much_output_fits_80_by_24_with_its_header_and_its_questions() {
+    let copy = with_chapters("guidance_fits");
+    let questions = "[questions]\nOrder = [\"Which number came first?\"]\n\n[[stage]]";
+    copy.edit(MANIFEST, "[[stage]]", questions);
+    save_a_bug(&copy);
+    copy.edit(
+        SOURCE,
+        "return 0;",
+        "for i in 0..99 { println!(\"{i:-<300}\"); } return 0;",
+    );
+    let mut seat = Seat::of(copy.command("watch"));
+    seat.wait_for(KEYS);
+    seat.resize(80);
+    seat.press(b't');
+    let printed = seat.wait_for(KEYS);
+    let screen = without_colors(printed.rsplit("\x1b[H\x1b[J").next().unwrap());
+    let fits = screen.lines().count() < 24 && screen.lines().all(|it| it.chars().count() <= 80);
+    assert!(fits, "{screen}");
+    for said in [
+        "toy 1: Sums",
+        "Order: another order",
+        "? Which number came first?",
+        "| 98--",
+    ] {
+        assert!(screen.contains(said), "no {said:?} in {screen}");
+    }
 }
 
 #[test]

@@ -58,13 +58,13 @@ fn what_needs_no_build_does_not_wait_for_one() {
     let replay = at_once(&copy, "replay");
     replay
         .ends_with(1)
-        .has("Add 2 → server")
-        .has("BROKEN: Order");
+        .has("sends Add 2 to server")
+        .has("BROKEN at 2.000 ms: Order");
     assert!(!replay.out.contains("has changed since"), "{}", replay.out);
     copy.edit("labs/toy/src/lib.rs", WRONG, RIGHT);
     at_once(&copy, "replay")
         .ends_with(1)
-        .has("Add 2 → server")
+        .has("sends Add 2 to server")
         .has("your code has changed since. `cargo lab test toy 1` (process ")
         .has("is compiling");
     // What needs a build says who has the folder, and goes on when it is free.

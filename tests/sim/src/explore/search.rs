@@ -11,6 +11,7 @@ use super::{BadPrefix, Budget, Counterexample, Explored, Scope, Verdict};
 use crate::check::{Checker, Event, Step};
 use crate::clock::Clock;
 use crate::machine::Machine;
+use crate::printed::Printed;
 use crate::scenario::Scenario;
 use crate::script::Snapshot;
 use crate::success::Tally;
@@ -267,6 +268,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
         let mut found = None;
         let mut nth = 0;
         let mut over = true;
+        let printed = Printed::from_here();
         let _ = self
             .explorer
             .expand(state, &mut |ground, next: Next<'_, N, C>| {
@@ -294,6 +296,7 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 nth += 1;
                 ControlFlow::Continue(())
             });
+        printed.discard();
         if over && found.is_none() && self.explorer.ground.scope.at_end {
             found = self.at_end(state).map(|broken| Found {
                 before: id,
@@ -380,21 +383,5 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             depth,
             verdict,
         }
-    }
-}
-
-/// The result if a node breaks an invariant or panics in its first boot.
-pub(super) fn at_boot(broken: Broken) -> Explored {
-    Explored {
-        states: 0,
-        steps: 0,
-        tally: Tally::default(),
-        depth: 0,
-        verdict: Verdict::Violated(Counterexample {
-            violation: broken.violation,
-            node: broken.node,
-            panic: broken.panic,
-            schedule: Vec::new(),
-        }),
     }
 }

@@ -5,10 +5,13 @@ use crate::check::Checker;
 use crate::erased::Erased;
 use crate::explore::Scope;
 use crate::judge::{Costs, Search};
-use crate::protocol::Cost;
+use crate::protocol::{Cost, Verdict};
+use crate::runs::{RunSpec, run_shared};
 use crate::scenario::Scenario;
 use crate::swarm::Effort;
+use crate::trace::Violation;
 use node::Node;
+use std::sync::Arc;
 
 impl Test {
     /// Makes `runs` random runs, and returns what they have cost. The scenarios take turns, under every seed key, and each
@@ -43,6 +46,15 @@ impl Test {
         scenarios.iter_mut().for_each(|it| it.focused = true);
         let costs = self.run_swarm((&scenarios, effort), checker);
         self.judged += costs.runs;
+        if self.settings.seed.is_none()
+            && let Some(scenario) = self.settings.with_details(&scenarios[0])
+        {
+            let spec = RunSpec {
+                trace: true,
+                ..RunSpec::default()
+            };
+            self.sample = run_shared(&Arc::new(scenario), checker.clone(), &spec).trace;
+        }
         costs
     }
 
@@ -105,11 +117,26 @@ impl Test {
                 .map(|(name, cost)| (name.to_string(), *cost))
                 .collect(),
         });
-        if self.settings.key == 0 {
-            self.check(
-                seen <= budget,
-                format!("{name}: {seen:.1}, and the budget is {budget}"),
-            );
+        self.checks += u64::from(self.settings.key == 0);
+        if self.settings.key != 0 || seen <= budget {
+            return;
         }
+        let message = format!("{name}: {seen:.1}, and the budget is {budget}");
+        self.traced = self.judged > 0;
+        if let Some(mut trace) = self.sample.take() {
+            trace.violation = Some(Violation {
+                t: trace.events.last().map_or(0, |event| event.t),
+                invariant: self.invariant.to_string(),
+                message: message.clone(),
+                nodes: Vec::new(),
+                calls: Vec::new(),
+                is_about_load: true,
+            });
+            // The budget is checked only in a run of all seeds.
+            trace.seed = None;
+            self.settings.sign(&mut trace);
+            self.settings.keep_trace(&trace, true);
+        }
+        self.end(Verdict::Failed, message)
     }
 }

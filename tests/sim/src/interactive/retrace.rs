@@ -74,7 +74,16 @@ impl<'t, N: Node> Follower<'_, 't, N> {
                     self.sent.insert(id, original);
                 }
             }
-            (Kind::Write | Kind::Sync | Kind::Note | Kind::Ret | Kind::Send | Kind::Dup, _) => {}
+            (
+                Kind::Write
+                | Kind::Sync
+                | Kind::Note
+                | Kind::Print
+                | Kind::Ret
+                | Kind::Send
+                | Kind::Dup,
+                _,
+            ) => {}
             _ => return self.step(event, rest),
         }
         true

@@ -2,13 +2,11 @@
 
 use super::operation::{Operation, of_run};
 use crate::call::Call;
-use crate::fault::Strike;
-use crate::key::{FaultKey, FaultKind};
 use crate::scenario::Scenario;
 use crate::shrink::Shrunk;
 use crate::time::SimTime;
-use crate::trace::fault_text;
-use node::{Addr, Node};
+use crate::trace::{Fault, Trace, clock_text};
+use node::Node;
 
 /// The report lists at most this number of operations, and of faults.
 const MOST: usize = 8;
@@ -17,7 +15,7 @@ const MOST: usize = 8;
 pub(crate) fn explain<N: Node>(
     scenario: &Scenario<N>,
     calls: &[Call<N::Op, N::Ret>],
-    scenes: &[String],
+    trace: Option<&Trace>,
     found: &mut Shrunk,
 ) {
     if !scenario.focused {
@@ -38,60 +36,32 @@ pub(crate) fn explain<N: Node>(
             rows.push(row(scenario, &operation, found.failure.at));
         }
     }
-    write(found, &rows, scenes, &|key| fault(scenario, key));
+    write(found, &rows, trace.map_or(&[], |trace| &trace.faults));
 }
 
-fn write(found: &mut Shrunk, rows: &[Row], scenes: &[String], fault: &dyn Fn(FaultKey) -> String) {
+fn write(found: &mut Shrunk, rows: &[Row], faults: &[Fault]) {
     let earlier = rows.len().saturating_sub(MOST);
     let mut lines = vec![found.failure.violation.message.clone()];
     if earlier > 0 {
         lines.push(format!("  … {earlier} earlier operations"));
     }
     lines.extend(history(&rows[earlier..]));
-    if !scenes.is_empty() {
-        lines.push("The scenes of the run:".to_string());
-    }
-    lines.extend(
-        (1..)
-            .zip(scenes)
-            .map(|(number, text)| format!("  {number}. {text}")),
-    );
-    let is_listed = |key: &&FaultKey| key.kind != FaultKind::Skip && !key.is_scene();
-    let faults: Vec<String> = found
-        .kept
-        .iter()
-        .filter(is_listed)
-        .map(|key| fault(*key))
-        .collect();
+    let until = found.failure.at.as_micros();
+    let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
     if !faults.is_empty() {
         lines.push("The faults that remain after shrinking:".to_string());
     }
-    lines.extend(faults.iter().take(MOST).map(|fault| format!("  {fault}")));
+    for (number, fault) in (1..=MOST).zip(faults) {
+        lines.push(format!(
+            "  {number}. at {}, {}",
+            clock_text(fault.t),
+            fault.text
+        ));
+    }
     if faults.len() > MOST {
         lines.push(format!("  … and {} more", faults.len() - MOST));
     }
     found.failure.violation.message = lines.join("\n");
-}
-
-/// A fault in words. The scenario knows more about it than its key does.
-fn fault<N: Node>(scenario: &Scenario<N>, key: FaultKey) -> String {
-    let text = fault_text(key, &|id| scenario.name_of(Addr(id)));
-    let effect = match key.kind {
-        FaultKind::AfterAnswer => {
-            format!("the answer to {}", scenario.clients[key.a as usize].name)
-        }
-        FaultKind::AfterSync => format!("a sync of {}", scenario.name_of(Addr(key.a))),
-        _ => return text,
-    };
-    let strike = match scenario.faults.triggered[key.b as usize].with {
-        Strike::PowerCut => "the power fails",
-        Strike::Crash | Strike::CrashInHandler => "the node crashes",
-        Strike::Restart => "the node crashes and restarts",
-        Strike::Pause | Strike::PauseInHandler => "the node is paused",
-        Strike::Isolate | Strike::Mute | Strike::Deafen => "the node's links are cut",
-        Strike::SlowSync | Strike::Step => return text,
-    };
-    format!("{strike} just after {effect}")
 }
 
 /// One operation: the places of its beginning and of its answer in the run's order, and its text.
@@ -125,7 +95,7 @@ fn row<N: Node>(scenario: &Scenario<N>, it: &Operation<'_, N::Op, N::Ret>, until
     Row {
         asked: it.first.asked_order,
         answered: answer.map(|ret| ret.order),
-        text,
+        text: scenario.with_names(&text),
     }
 }
 

@@ -5,18 +5,18 @@ use node::{Addr, Node};
 
 impl<N: Node> Scenario<N> {
     /// Replaces each address in `text`, such as `n3`, with the node's name: `client C (n3)` the first time, and `client C`
-    /// after that.
+    /// after that. A judge's report has only the names.
     pub fn with_names(&self, text: &str) -> String {
         let mut names = Vec::with_capacity(self.places.len());
         for place in &self.places {
             names.push((place.addr, place.name.as_str()));
         }
-        with_names(&names, text)
+        with_names(&names, text, self.focused)
     }
 }
 
-fn with_names(names: &[(Addr, &str)], text: &str) -> String {
-    let mut told = vec![false; names.len()];
+fn with_names(names: &[(Addr, &str)], text: &str, only_names: bool) -> String {
+    let mut told = vec![only_names; names.len()];
     let mut out = String::with_capacity(text.len() + 32);
     let mut rest = text;
     while let Some(at) = rest.find('n') {

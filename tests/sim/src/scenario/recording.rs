@@ -14,6 +14,8 @@ pub struct Recording<'a, N: Node> {
     pub violation: Option<&'a Violation>,
     /// False if the reader wants the whole run.
     pub focused: bool,
+    /// If set, the trace must keep all that a reader may ask for, and mark what it [has chosen](crate::trace::Detail::chosen).
+    pub detailed: bool,
 }
 
 impl<'a, N: Node> Recording<'a, N> {
@@ -25,4 +27,13 @@ impl<'a, N: Node> Recording<'a, N> {
             .ok()?;
         Some(&self.messages[place].1)
     }
+}
+
+/// Where a reader takes over a replay, and what the reader chooses there.
+#[derive(Clone, Debug)]
+pub struct Takeover {
+    /// The number of the trace's events that happen as they did.
+    pub after: usize,
+    /// Each is a number among the [offers](crate::trace::Trace::offers) of its moment, from 1.
+    pub choices: Vec<usize>,
 }

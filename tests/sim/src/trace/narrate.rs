@@ -10,7 +10,7 @@ use crate::time::SimTime;
 
 /// A field of a node's view that an event changed.
 #[derive(Debug, Clone, PartialEq)]
-pub struct Change {
+pub struct ViewChange {
     /// The field.
     pub field: String,
     /// What it was, if it was known.
@@ -51,7 +51,7 @@ impl<'t> Narrator<'t> {
     }
 
     /// The next event's sentence, and what it changed in the node's view.
-    pub fn tell(&mut self, event: &'t Event) -> (String, Vec<Change>) {
+    pub fn tell(&mut self, event: &'t Event) -> (String, Vec<ViewChange>) {
         match (event.k, event.id) {
             (Kind::Send, Some(id)) => drop(self.messages.insert(id, event)),
             (Kind::Dup, Some(id)) => {
@@ -75,7 +75,7 @@ impl<'t> Narrator<'t> {
             .map_or_else(|| format!("node {id}"), |lane| lane.name.clone())
     }
 
-    fn changes(&mut self, event: &'t Event) -> Vec<Change> {
+    fn changes(&mut self, event: &'t Event) -> Vec<ViewChange> {
         let view = self.views.entry(event.n).or_default();
         if event.k == Kind::Crash {
             view.clear();
@@ -83,7 +83,7 @@ impl<'t> Narrator<'t> {
         event
             .s
             .iter()
-            .map(|(field, now)| Change {
+            .map(|(field, now)| ViewChange {
                 field: field.clone(),
                 before: view.insert(field, now).cloned(),
                 now: now.clone(),
@@ -146,6 +146,11 @@ impl<'t> Narrator<'t> {
             ),
             Kind::Clock => format!("The clock of {}: {text}.", self.name(event.n)),
             Kind::Note => format!("{who} notes: “{text}”."),
+            Kind::Print => format!("{who} prints: {text}"),
+            Kind::Set => format!("{who} starts the timer {text}."),
+            Kind::Unset => format!("{who} stops the timer {text}."),
+            Kind::Found => format!("{who} finds {text} on its disk."),
+            Kind::Loss => format!("The crash {text}."),
             Kind::Op => format!("{who} is asked by its caller: “{text}”."),
             Kind::Ret => match event.id.and_then(|id| self.operations.get(&id)) {
                 Some(asked) => format!("{who} answers its caller's “{asked}”: “{text}”."),
@@ -170,6 +175,18 @@ impl<'t> Narrator<'t> {
         sent.to
             .map_or_else(|| "nobody".to_owned(), |to| self.name(to))
     }
+}
+
+/// What the nodes' code has noted or printed, a line each.
+pub(crate) fn notes(trace: &Trace) -> String {
+    let (mut narrator, mut text) = (Narrator::new(trace), String::new());
+    for event in &trace.events {
+        let is_the_simulators = event.d.as_ref().is_some_and(|detail| detail.begins);
+        if matches!(event.k, Kind::Note | Kind::Print) && !is_the_simulators {
+            text += &format!("{:>12}  {}\n", clock_text(event.t), narrator.tell(event).0);
+        }
+    }
+    text
 }
 
 fn tail(text: &str, otherwise: &str) -> String {

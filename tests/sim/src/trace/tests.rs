@@ -47,6 +47,8 @@ fn sample() -> Trace {
         invariant: "D-I1 ServiceMutex".to_owned(),
         message: "two holders".to_owned(),
         nodes: vec![0],
+        calls: Vec::new(),
+        is_about_load: false,
     };
     Trace {
         v: VERSION,
@@ -57,8 +59,8 @@ fn sample() -> Trace {
         nodes: lanes(),
         violation: Some(violation),
         events,
-        folded: 0,
         left_out: 2,
+        ..Trace::default()
     }
 }
 
@@ -109,7 +111,7 @@ fn a_change_knows_what_was_before() {
         .collect();
     assert_eq!(
         told[3],
-        [Change {
+        [ViewChange {
             field: "holder".to_owned(),
             before: Some(json!(null)),
             now: json!("A")
@@ -152,30 +154,5 @@ fn times_and_values_are_for_people() {
     assert_eq!(
         value_text(&lease),
         "A · token 33 · until 1250.198 ms on its clock · valid until –"
-    );
-}
-
-#[test]
-fn a_terminal_gets_a_line_an_event_and_the_violation() {
-    let mut trace = sample();
-    trace.kept = ["late:1>0#7", "cut:0.Expire#2", "cut:1>0#7+"]
-        .map(str::to_owned)
-        .to_vec();
-    let shown = text(&trace);
-    let events = sample().events.len();
-    assert!(shown.lines().count() > events + 1, "{shown}");
-    assert!(shown.contains("holder = A"), "{shown}");
-    for line in [
-        "nodes: server (n0), client A (n1)",
-        "left out: messages that changed nothing, such as heartbeats (2)",
-        "late:1>0#7  message 7 from client A to server is late",
-        "cut:0.Expire#2  a crash while server handles Expire 2",
-        "cut:1>0#7+  a crash while server handles the copy of message 7 from client A to server",
-    ] {
-        assert!(shown.contains(line), "{shown}");
-    }
-    assert!(
-        shown.contains("3000.000 ms  BROKEN: D-I1 ServiceMutex: "),
-        "{shown}"
     );
 }

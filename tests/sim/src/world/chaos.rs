@@ -45,7 +45,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 if self.core.chaos.drifts_to_the_bound {
                     ppm = ppm.signum() * bound as i64;
                 }
-                self.core.net.injector.record(key);
+                self.core.net.inject(key);
                 self.core.hosts[i].clock.set_ppm(0, ppm as i32);
                 self.tell(i, Kind::Clock, rate_text(ppm as i32));
             }
@@ -62,8 +62,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Scheduled::Slot(slot) => self.slot(slot),
             Scheduled::Fault(n) => {
                 let (key, host) = self.core.chaos.planned[n as usize];
+                let mark = self.recorder().map(|recorder| recorder.lines.len());
                 if !self.core.net.injector.disabled && self.inject(key, host) {
-                    self.core.net.injector.record(key);
+                    let net = &mut self.core.net;
+                    net.injector.record(key);
+                    if let Some(recorder) = &mut net.recorder {
+                        recorder.lines.fault(key, net.now, mark);
+                    }
                 }
             }
             Scheduled::Heal(n) => self.heal_partition(n as usize),

@@ -222,7 +222,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .injector
             .injects(key, self.core.scenario.faults.cancel)
         {
-            self.core.net.injector.record(key);
+            self.core.net.inject(key);
             let draw = key.draw(self.core.net.injector.seed).again(1);
             let slot = micros(self.core.scenario.faults.slot).max(1);
             self.core

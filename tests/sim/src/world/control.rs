@@ -8,7 +8,6 @@ use crate::scenario::{Recording, Scenario};
 use crate::success::Tally;
 use crate::trace::Trace;
 use crate::world::World;
-use crate::world::focus::Focus;
 use crate::world::host::{Host, Waiting};
 use crate::world::injector::FaultInjector;
 use crate::world::network::Network;
@@ -142,7 +141,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         failure: Option<&Failure>,
         kept: Vec<String>,
     ) -> Option<Trace> {
-        let mut recorder = self.core.net.recorder.take()?;
+        let recorder = self.core.net.recorder.take()?;
         let violation = failure.map(|f| (f.at.as_micros(), &f.violation));
         if let Some(draw) = self.core.scenario.draw {
             let mut trace = recorder.lines.finish(violation, kept, true);
@@ -151,17 +150,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 calls: &self.core.net.calls,
                 violation: failure.map(|f| &f.violation),
                 focused: self.core.scenario.focused,
+                detailed: self.core.scenario.detailed,
             };
             draw(&recording, &mut trace);
             return Some(trace);
         }
-        if let Some(failure) = failure.filter(|_| self.core.scenario.focused) {
-            recorder.lines.focus(&Focus::of(
-                &self.core.scenario,
-                &self.core.net.calls,
-                failure,
-            ));
-        }
-        Some(recorder.lines.finish(violation, kept, false))
+        Some(
+            recorder
+                .lines
+                .finish(violation, kept, self.core.scenario.detailed),
+        )
     }
 }

@@ -130,12 +130,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let (addr, handler_key) = (host.machine.addr(), host.handler_key);
         let draw = handler_key.draw(HANDLER, injector.seed);
         let below = |word: u64, rate: f64| (word as f64) < rate * (1u64 << 32) as f64;
-        let aimed = below(draw.bits() & 0xffff_ffff, half_done)
+        let (low, high) = (draw.bits() & 0xffff_ffff, draw.bits() >> 32);
+        let aimed = below(low, half_done)
             .then(|| half_done_after(&self.core.out.effects, draw))
             .flatten();
-        let kind = if aimed.is_some() || below(draw.bits() & 0xffff_ffff, crash) {
+        let kind = if aimed.is_some() || below(low, crash) {
             FaultKind::CrashInHandler
-        } else if below(draw.bits() >> 32, pause) {
+        } else if below(high, pause) {
             FaultKind::PauseInHandler
         } else {
             return Interruption::Never;
@@ -145,7 +146,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if !injector.allows(key) || !may_strike || !self.may_take_down() {
             return Interruption::Never;
         }
-        self.core.net.injector.record(key);
+        self.core.net.inject(key);
         let draw = key.draw(self.core.net.injector.seed);
         let k = aimed.unwrap_or(draw.again(1).below(effects as u64 + 1) as usize);
         match kind {
@@ -177,9 +178,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         mut keep: impl FnMut(&str, &[DiskOp]) -> Kept,
     ) {
         let host = &mut self.core.hosts[i];
-        host.machine.crash(|name, pending| keep(name, pending));
+        let (addr, recorder) = (host.machine.addr(), &mut self.core.net.recorder);
+        host.machine.crash(|name, pending| {
+            let kept = keep(name, pending);
+            if let Some(recorder) = recorder {
+                recorder.lines.crash_keeps(addr, name, pending, kept);
+            }
+            kept
+        });
         host.forget();
-        let (now, addr) = (self.core.net.now, host.machine.addr());
+        let now = self.core.net.now;
         for call in &mut self.core.net.calls {
             if call.node == addr && !call.done && !call.gone {
                 call.gone = true;

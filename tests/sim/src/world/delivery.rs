@@ -3,7 +3,6 @@
 use crate::check::Violation;
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::world::cause::COPY;
-use crate::world::injector::FaultInjector;
 use crate::world::network::{Network, Packet};
 use crate::world::queue::Scheduled;
 use crate::world::variant::variant_of;
@@ -38,24 +37,25 @@ impl<N: Node> Network<N> {
             self.addrs[usize::from(packet.from)].0,
             self.addrs[usize::from(packet.to)].0,
         );
-        let inject = |injector: &mut FaultInjector, kind, hit: bool| {
+        let inject = |net: &mut Self, kind, hit: bool| {
             let key = FaultKey::link(kind, a, b, nth);
-            let hit = hit && injector.allows(key);
+            let hit = hit && net.injector.allows(key);
             if hit {
-                injector.record(key);
+                net.inject(key);
             }
             hit
         };
         let lost = bits & MASK < self.rates.drop || self.loses_its_kind(&packet);
-        if inject(&mut self.injector, FaultKind::Drop, lost) {
+        if inject(self, FaultKind::Drop, lost) {
             return self.lose(&packet);
         }
         let late = self.fifo.is_none() && (bits >> 42) & MASK < self.rates.late;
-        if inject(&mut self.injector, FaultKind::Late, late) {
+        if inject(self, FaultKind::Late, late) {
             delay += self.late_from + draw.again(2).below(self.late_span);
+            self.remark("late");
         }
         let double = (bits >> 21) & MASK < self.rates.duplicate;
-        if inject(&mut self.injector, FaultKind::Duplicate, double) {
+        if inject(self, FaultKind::Duplicate, double) {
             let later = delay + self.late_from + draw.again(3).below(self.late_span);
             let copy = self.copy(&packet);
             if self.fifo.is_some() {
@@ -93,6 +93,9 @@ impl<N: Node> Network<N> {
         if let Some(recorder) = &mut self.recorder {
             let from = self.addrs[usize::from(packet.from)];
             recorder.lines.lost(self.now, from, packet.id);
+            if self.is_cut(packet.from, packet.to) {
+                self.remark("the link is cut");
+            }
         }
     }
 
@@ -112,6 +115,7 @@ impl<N: Node> Network<N> {
             self.queue.cancel(Scheduled::Deliver(place));
             if let Some(packet) = self.packets.take(place) {
                 self.lose(&packet);
+                self.remark("the link is cut while it is on its way");
             }
         }
     }

@@ -36,7 +36,7 @@ impl<N: Node> HostEffects<'_, N> {
         if !self.net.injector.injects(key, rate) || !self.faults.may_strike(kind, self.me()) {
             return None;
         }
-        self.net.injector.record(key);
+        self.net.inject(key);
         Some(key.draw(self.net.injector.seed))
     }
 

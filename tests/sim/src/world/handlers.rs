@@ -3,7 +3,7 @@
 use crate::check::{Checker, Event, Violation};
 use crate::machine::{Interruption, Machine, Progress, Stop};
 use crate::panics::{self, Panic};
-use crate::trace::{GONE, Kind};
+use crate::trace::Kind;
 use crate::world::cause::Cause;
 use crate::world::effects::HostEffects;
 use crate::world::host::Waiting;
@@ -29,6 +29,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin(Kind::Up, now, addr);
         }
+        self.before_handler();
         let Core { hosts, out, .. } = &mut self.core;
         let host = &mut hosts[i];
         host.begin(&Cause::Boot);
@@ -84,8 +85,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             call.op.clone(),
             Cause::Op(call.client, self.core.net.turns[place]),
         );
+        let caller = (call.client, call.retry_of);
         if let Some(recorder) = self.recorder() {
-            recorder.op(now, addr, id.number(), &op);
+            recorder.op(now, addr, (id, &op), caller);
         }
         let progress = self.step(i, &cause, Input::Op(id, op.clone()));
         self.after(i, Event::Op { id, op: &op });
@@ -95,8 +97,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn on_cancel(&mut self, i: usize, id: OpId) {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
-            let text = format!("{GONE} {} goes away", id.number());
-            recorder.lines.begin_text(Kind::Note, now, addr, text);
+            recorder.lines.left(now, addr, id.number());
         }
         let place = id.number() as usize;
         let client = self.core.net.calls[place].client;
@@ -115,6 +116,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.handle(i, input);
         } else if let Waiting::Message(packet) = input {
             self.core.net.lose(&packet);
+            self.core.net.remark("the node is down");
         }
     }
 
@@ -143,6 +145,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         cause: &Cause<'_, N::Timer>,
         input: Input<N::Msg, N::Timer, N::Op>,
     ) -> Progress {
+        self.before_handler();
         let Core {
             hosts, out, net, ..
         } = &mut self.core;
@@ -151,6 +154,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let at = host.moment(net.now);
         let result = host.machine.handle(at, &mut host.random, input, out);
         self.settle(i, cause, result)
+    }
+
+    #[inline]
+    fn before_handler(&mut self) {
+        if let Some(recorder) = self.recorder() {
+            recorder.lines.before_handler();
+        }
     }
 
     /// After a handler: its timers, then its effects.
@@ -162,6 +172,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     ) -> Progress {
         self.core.handlers += 1;
         self.core.last_handler = (i, cause.why());
+        let core = &mut self.core;
+        if let Some(recorder) = &mut core.net.recorder {
+            let out = result.is_ok().then_some(&core.out);
+            recorder.after_handler(core.net.now, &mut core.hosts[i], out);
+        }
         if let Err(panic) = result {
             self.core.out = Output::default();
             if self.core.scenario.is_stop(&panic) {
@@ -267,6 +282,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if std::mem::take(&mut self.core.paused_in_handler) {
             self.paused_in_handler(i);
         }
+        self.may_take_over();
     }
 
     /// After held effects have left: shows it, and the crash if the machine stopped at one of them.

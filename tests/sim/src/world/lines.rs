@@ -1,14 +1,23 @@
 //! [`Lines`]: the events of a run as text, and the trace that is made of them. No code here is generic.
 
+mod fold;
+
 use crate::check::Violation;
 use crate::clock::Clock;
-use crate::scenario::{BandLabel, Label};
+use crate::printed::Printed;
+use crate::scenario::{BandLabel, Label, Takeover};
 use crate::small::{self, Set};
-use crate::trace::{self, Band, Event, Kind, Trace, clock_text};
-use crate::world::focus::Focus;
-use node::Addr;
+use crate::trace::{self, Band, Event, Kind, Offer, Trace};
+use crate::world::by_hand::TAKEN_OVER;
+use crate::world::details::Details;
+use crate::world::fault_words::Struck;
+use fold::fold;
 use node::driver::{DiskOp, FileName};
+use node::{Addr, OpId};
 use serde_json::{Map, Value};
+
+/// The most bytes that a trace keeps of what one handler prints.
+const MOST_PRINTED: u64 = 2_000;
 
 #[derive(Clone)]
 pub(super) struct Line {
@@ -25,11 +34,22 @@ pub(super) struct View<'v> {
 
 #[derive(Clone)]
 pub(super) struct Lines {
-    head: Trace,
-    lines: Vec<Line>,
+    pub(super) head: Trace,
+    /// The names of the scenario's clients.
+    pub(super) clients: Vec<String>,
+    pub(super) lines: Vec<Line>,
+    /// `None` unless the trace is detailed.
+    pub(super) details: Option<Details>,
+    pub(super) faults: Vec<Struck>,
+    /// Until the reader has taken over.
+    takeover: Option<Takeover>,
+    /// The number of the lines that belong to the trace. A script or a scene can add more before it notices the run's end.
+    end: usize,
+    /// Where the output of the running handler begins.
+    printed: Printed,
     group: u64,
     /// The index of this handler's first event.
-    first: usize,
+    pub(super) first: usize,
     views: small::Map<Addr, Map<String, Value>>,
     bands: small::Map<Addr, Vec<Band>>,
     dull: Set<u64>,
@@ -40,9 +60,20 @@ pub(super) struct Lines {
 
 impl Lines {
     /// `head` is the trace without events.
-    pub(super) fn new(head: Trace) -> Self {
+    pub(super) fn new(
+        head: Trace,
+        clients: Vec<String>,
+        is_detailed: bool,
+        takeover: Option<Takeover>,
+    ) -> Self {
         Lines {
             head,
+            clients,
+            details: is_detailed.then(Details::default),
+            faults: Vec::new(),
+            takeover,
+            end: usize::MAX,
+            printed: Printed::default(),
             lines: Vec::new(),
             group: 0,
             first: 0,
@@ -53,11 +84,28 @@ impl Lines {
         }
     }
 
-    fn push(&mut self, k: Kind, t: u64, n: Addr) -> &mut Event {
-        self.lines.push(Line {
-            event: Event::new(k, t + self.shift, n.0),
-            group: self.group,
-        });
+    pub(super) fn len(&self) -> usize {
+        self.lines.len()
+    }
+
+    /// The reader's choices, once, as soon as the run has reached the event at which the reader takes over.
+    pub(super) fn due_choices(&mut self) -> Option<Vec<usize>> {
+        let due = self.takeover.take_if(|it| it.after <= self.lines.len());
+        due.map(|it| it.choices)
+    }
+
+    /// Ends a run that the reader has taken over.
+    pub(super) fn end_with(&mut self, chosen: Vec<Offer>, offers: Vec<Offer>) {
+        (self.head.chosen, self.head.offers, self.end) = (chosen, offers, self.len());
+    }
+
+    pub(super) fn push(&mut self, k: Kind, t: u64, n: Addr) -> &mut Event {
+        let mut event = Event::new(k, t + self.shift, n.0);
+        if let Some(details) = &mut self.details {
+            details.carried_out(&mut event, self.first);
+        }
+        let group = self.group;
+        self.lines.push(Line { event, group });
         let last = self.lines.len() - 1;
         &mut self.lines[last].event
     }
@@ -70,7 +118,43 @@ impl Lines {
     }
 
     pub(super) fn begin_text(&mut self, k: Kind, t: u64, n: Addr, text: String) {
-        self.begin(k, t, n).m = text;
+        // The book's traces are scripts, and need no such mark.
+        let is_marked = self.is_detailed() || self.head.seed.is_some();
+        let event = self.begin(k, t, n);
+        event.m = text;
+        match k {
+            Kind::Note if is_marked => event.detail().begins = true,
+            Kind::Crash => self.losses(t, n),
+            _ => {}
+        }
+    }
+
+    pub(super) fn before_handler(&mut self) {
+        self.printed = Printed::from_here();
+    }
+
+    /// Turns what the handler has printed into events.
+    pub(super) fn after_handler(&mut self, t: u64, n: Addr) {
+        let printed = std::mem::take(&mut self.printed).take(MOST_PRINTED);
+        for line in printed.lines() {
+            self.push(Kind::Print, t, n).m = line.to_string();
+        }
+        if printed.len() as u64 >= MOST_PRINTED {
+            self.push(Kind::Print, t, n).m = "… (the rest is left out)".into();
+        }
+    }
+
+    /// The client of the call `id` has given up.
+    pub(super) fn left(&mut self, t: u64, n: Addr, id: u64) {
+        self.begin_text(
+            Kind::Note,
+            t,
+            n,
+            format!("the client of operation {id} goes away"),
+        );
+        if self.is_detailed() {
+            self.lines[self.first].event.of = Some(id);
+        }
     }
 
     pub(super) fn sent(
@@ -108,10 +192,20 @@ impl Lines {
         self.begin(Kind::Recv, t, n).id = Some(id);
     }
 
-    pub(super) fn asked(&mut self, t: u64, n: Addr, id: u64, text: String) {
+    pub(super) fn asked(
+        &mut self,
+        t: u64,
+        n: Addr,
+        (id, text): (OpId, String),
+        (client, first_try): (Option<u32>, Option<OpId>),
+    ) {
+        let name = client.map(|client| self.clients[client as usize].clone());
+        let name = name.filter(|_| self.is_detailed());
         let event = self.begin(Kind::Op, t, n);
-        event.id = Some(id);
-        event.m = text;
+        (event.id, event.m) = (Some(id.number()), text);
+        if let Some(name) = name {
+            (event.of, event.detail().name) = (first_try.map(OpId::number), name);
+        }
     }
 
     pub(super) fn answered(&mut self, t: u64, n: Addr, id: u64, text: String) {
@@ -204,14 +298,6 @@ impl Lines {
         self.dull.contains(&message)
     }
 
-    /// Leaves out all events but those near the violation.
-    pub(super) fn focus(&mut self, focus: &Focus) {
-        let all = self.lines.len();
-        self.lines = focus.select(std::mem::take(&mut self.lines));
-        self.head.folded = all - self.lines.len();
-        self.dull.clear();
-    }
-
     /// The finished trace, without heartbeats that changed nothing, and with timers that led to nothing folded. If it
     /// `is_whole`, it has all events.
     pub(super) fn finish(
@@ -220,11 +306,22 @@ impl Lines {
         kept: Vec<String>,
         is_whole: bool,
     ) -> Trace {
+        let is_detailed = self.is_detailed();
+        self.head.faults = self.faults_in_words();
+        self.lines.truncate(self.end);
+        let violation = violation.filter(|(_, it)| it.invariant != TAKEN_OVER);
         self.head.violation = violation.map(|(t, v)| trace::Violation {
             t: t + self.shift,
             invariant: v.invariant.clone(),
             message: v.message.clone(),
             nodes: v.nodes.iter().map(|a| a.0).collect(),
+            calls: v
+                .calls
+                .iter()
+                .filter(|_| is_detailed)
+                .map(|id| id.number())
+                .collect(),
+            is_about_load: false,
         });
         self.head.kept = kept;
         if is_whole {
@@ -267,90 +364,7 @@ impl Lines {
     }
 }
 
-/// Every timer is shown, because it may cause what comes next. Consecutive firings on one node that led to nothing are
-/// folded into the last one, which is the nearest to what comes next.
-fn fold(lines: Vec<Line>) -> Vec<Event> {
-    let mut sizes: small::Map<u64, usize> = small::Map::new();
-    for line in &lines {
-        *sizes.entry(line.group).or_default() += 1;
-    }
-    // Iterates backwards. For each node and timer: the index of its last firing, the number of firings, and the time of the
-    // first.
-    let mut idle: small::Map<(u32, String), (usize, u32, u64)> = small::Map::new();
-    let mut events: Vec<Event> = Vec::with_capacity(lines.len());
-    let tell = |events: &mut Vec<Event>, (at, count, since): (usize, u32, u64)| {
-        if count > 1 {
-            let since = clock_text(since);
-            events[at].m += &format!(" ({count} times since {since}, and nothing came of it)");
-        }
-    };
-    for line in lines.into_iter().rev() {
-        let event = line.event;
-        let bare = event.s.is_empty() && event.b.is_none() && sizes[&line.group] == 1;
-        if event.k == Kind::Timer && bare {
-            let key = (event.n, event.m.clone());
-            if let Some((_, count, since)) = idle.get_mut(&key) {
-                (*count, *since) = (*count + 1, event.t);
-                continue;
-            }
-            idle.insert(key, (events.len(), 1, event.t));
-        } else {
-            idle.retain(|(n, _), folded| {
-                if *n == event.n {
-                    tell(&mut events, *folded);
-                }
-                *n != event.n
-            });
-        }
-        events.push(event);
-    }
-    for (_, folded) in idle {
-        tell(&mut events, folded);
-    }
-    events.reverse();
-    events
-}
-
 /// Operations have numbers of their own.
 fn is_call(k: Kind) -> bool {
     matches!(k, Kind::Op | Kind::Ret)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn of_timers_that_led_to_nothing_the_last_is_shown_with_their_number() {
-        let line = |k, t, n, m: &str, group| {
-            let mut event = Event::new(k, t, n);
-            event.m = m.to_string();
-            Line { event, group }
-        };
-        let timer = |t, n, m, group| line(Kind::Timer, t, n, m, group);
-        let events = fold(vec![
-            timer(1_000, 1, "beat", 1),
-            timer(2_000, 1, "look", 2),
-            timer(3_000, 1, "beat", 3),
-            timer(3_500, 2, "beat", 4),
-            timer(4_000, 1, "beat", 5),
-            timer(5_000, 1, "beat", 6),
-            line(Kind::Note, 5_000, 1, "tired", 6),
-            timer(6_000, 1, "beat", 7),
-        ]);
-        let seen: Vec<_> = events.iter().map(|e| (e.t, e.n, e.m.as_str())).collect();
-        let wanted = [
-            (2_000, 1, "look"),
-            (3_500, 2, "beat"),
-            (
-                4_000,
-                1,
-                "beat (3 times since 1.000 ms, and nothing came of it)",
-            ),
-            (5_000, 1, "beat"),
-            (5_000, 1, "tired"),
-            (6_000, 1, "beat"),
-        ];
-        assert_eq!(seen, wanted);
-    }
 }

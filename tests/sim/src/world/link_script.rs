@@ -113,6 +113,21 @@ impl<N: Node> Network<N> {
         all
     }
 
+    /// Takes the message with this id out of the network, held or not.
+    pub(super) fn take_in_flight(&mut self, id: u64) -> Option<Packet<N::Msg>> {
+        for script in self.links.iter_mut().filter_map(|it| it.script.as_mut()) {
+            if let Some(at) = script.held.iter().position(|it| it.id == id) {
+                return script.held.remove(at);
+            }
+        }
+        let place = self.queue.iter().find_map(|(_, what)| match what {
+            Scheduled::Deliver(place) if self.packets.get(place)?.id == id => Some(place),
+            _ => None,
+        })?;
+        self.queue.cancel(Scheduled::Deliver(place));
+        self.packets.take(place)
+    }
+
     /// Takes the first held message of the link that `which` accepts.
     pub(super) fn take_held(
         &mut self,

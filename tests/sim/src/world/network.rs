@@ -6,7 +6,7 @@ use crate::check::Violation;
 use crate::digest::Digest;
 use crate::fault::Faults;
 use crate::judge::Counts;
-use crate::key::Draw;
+use crate::key::{Draw, FaultKey};
 use crate::scenario::Scenario;
 use crate::time::{SimTime, micros};
 use crate::world::cause::COPY;
@@ -214,6 +214,21 @@ impl<N: Node> Network<N> {
         }
     }
 
+    /// A fault strikes now. The events that it causes follow.
+    pub(super) fn inject(&mut self, key: FaultKey) {
+        self.injector.record(key);
+        if let Some(recorder) = &mut self.recorder {
+            recorder.lines.fault(key, self.now, None);
+        }
+    }
+
+    /// Says in a detailed trace what is unusual about the last event.
+    pub(super) fn remark(&mut self, text: &str) {
+        if let Some(recorder) = &mut self.recorder {
+            recorder.lines.remark(text);
+        }
+    }
+
     pub(super) fn fail(&mut self, violation: Violation) {
         self.violation.get_or_insert(violation);
     }
@@ -284,7 +299,11 @@ impl<N: Node> Network<N> {
             return self.fail(Violation::new("the kit: answers to questions", text).at([me]));
         };
         if call.gone {
-            return; // The client no longer waits.
+            if let Some(recorder) = self.recorder.as_mut().filter(|it| it.lines.is_detailed()) {
+                recorder.ret(self.now, me, id.number(), &value);
+                self.remark("the client has left, and does not get it");
+            }
+            return;
         }
         if call.done {
             let text = format!(

@@ -8,6 +8,9 @@ use crate::world::World;
 use crate::world::queue::Scheduled;
 use node::{Addr, Node};
 
+/// What a trace says about each crash of a power cut.
+pub(super) const POWER_CUT: &str = "the power fails, and what was not synced may be lost";
+
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Draws the faults that are decided once for a whole run.
     pub(super) fn plan_outages(&mut self) {
@@ -41,9 +44,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         for (i, addr) in addrs.iter().enumerate() {
             let key = FaultKey::node(FaultKind::PostponedSyncs, addr.0, 0);
-            let injector = &mut self.core.net.injector;
+            let injector = &self.core.net.injector;
             if injector.injects(key, faults.postponed_syncs) && faults.may_strike(key.kind, *addr) {
-                injector.record(key);
+                self.core.net.inject(key);
                 self.core.hosts[i].postponement.is_on = true;
             }
         }
@@ -72,11 +75,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 true => self.crash_keeping(i, |_, _| Kept::SYNCED),
                 false => self.crash(i, draw),
             }
-            self.show_crash_until(
-                i,
-                "the power fails, and what was not synced may be lost",
-                draw,
-            );
+            self.show_crash_until(i, POWER_CUT, draw);
             struck = true;
         }
         struck

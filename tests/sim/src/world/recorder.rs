@@ -1,15 +1,20 @@
 //! [`Recorder`]: writes down what happened, for people. Slow, so it runs in scripts and on replay only.
 
 use crate::clock::Clock;
+use crate::panics;
 use crate::scenario::{Scenario, Show};
 use crate::trace::{self, Kind, Lane, Trace};
+use crate::world::details::Asked;
+use crate::world::host::Host;
 use crate::world::lines::{Lines, View};
-use node::{Addr, Node};
+use node::driver::{Effect, Output, TimerChange};
+use node::{Addr, Node, OpId};
 
 /// Labels the values of a lab, and leaves all else to [`Lines`].
 #[derive(Clone)]
 pub(super) struct Recorder<N: Node> {
     show: Show<N>,
+    fields: Option<fn(&N) -> String>,
     pub(super) lines: Lines,
     /// The messages that are not dull, in the order of their ids, if the scenario draws its own traces.
     pub(super) messages: Option<Vec<(u64, N::Msg)>>,
@@ -25,20 +30,22 @@ impl<N: Node> Recorder<N> {
                 role: place.role.clone(),
             });
         }
+        let mut clients = Vec::new();
+        for client in &scenario.clients {
+            clients.push(client.name.clone());
+        }
+        let head = Trace {
+            v: trace::VERSION,
+            lab: scenario.lab.to_string(),
+            title: scenario.title.clone(),
+            seed,
+            nodes,
+            ..Trace::default()
+        };
         Recorder {
             show: scenario.show,
-            lines: Lines::new(Trace {
-                v: trace::VERSION,
-                lab: scenario.lab.to_string(),
-                title: scenario.title.clone(),
-                seed,
-                kept: Vec::new(),
-                nodes,
-                violation: None,
-                events: Vec::new(),
-                left_out: 0,
-                folded: 0,
-            }),
+            fields: scenario.fields,
+            lines: Lines::new(head, clients, scenario.detailed, scenario.takeover.clone()),
             messages: scenario.draw.map(|_| Vec::new()),
         }
     }
@@ -49,6 +56,7 @@ impl<N: Node> Recorder<N> {
             messages.push((id, msg.clone()));
         }
         self.lines.sent(t, (n, to), id, label, is_dull);
+        self.lines.whole(msg);
     }
 
     pub(super) fn timer(&mut self, t: u64, n: Addr, timer: &N::Timer) {
@@ -56,12 +64,57 @@ impl<N: Node> Recorder<N> {
             .begin_text(Kind::Timer, t, n, (self.show.timer)(timer));
     }
 
-    pub(super) fn op(&mut self, t: u64, n: Addr, id: u64, op: &N::Op) {
-        self.lines.asked(t, n, id, (self.show.op)(op));
+    /// `caller` is the client's index, and its first try if this is a retry.
+    pub(super) fn op(
+        &mut self,
+        t: u64,
+        n: Addr,
+        (id, op): (OpId, &N::Op),
+        caller: (Option<u32>, Option<OpId>),
+    ) {
+        self.lines.asked(t, n, (id, (self.show.op)(op)), caller);
+        self.lines.whole(op);
     }
 
     pub(super) fn ret(&mut self, t: u64, n: Addr, id: u64, ret: &N::Ret) {
         self.lines.answered(t, n, id, (self.show.ret)(ret));
+        self.lines.whole(ret);
+    }
+
+    /// A handler has returned, and has asked for `out`; `None` if it has panicked. None of its effects has happened yet.
+    pub(super) fn after_handler(&mut self, t: u64, host: &mut Host<N>, out: Option<&Output<N>>) {
+        let machine = &mut host.machine;
+        let n = machine.addr();
+        self.lines.after_handler(t, n);
+        let Some(origins) = machine.origins.as_mut().map(std::mem::take) else {
+            return;
+        };
+        let (mut asked, show) = (Vec::new(), self.show);
+        if let Some(out) = out {
+            for effect in &out.effects {
+                asked.push(match effect {
+                    Effect::Send { to, msg } => Asked::Send(*to, (show.msg)(msg).text),
+                    Effect::Ret { id, ret, .. } => Asked::Ret(*id, (show.ret)(ret)),
+                    Effect::Disk { file, op, .. } => Asked::Write(file, op),
+                    Effect::Sync { file } => Asked::Sync(file),
+                    Effect::Note(_) => continue,
+                });
+            }
+            for change in &out.timers {
+                asked.push(match change {
+                    TimerChange::Set(timer, after) => {
+                        Asked::Timer((show.timer)(timer), Some(*after))
+                    }
+                    TimerChange::Cancel(timer) => Asked::Timer((show.timer)(timer), None),
+                });
+            }
+        }
+        let read = self.fields.zip(machine.node());
+        let fields =
+            &mut || read.and_then(|(fields, node)| panics::caught_on_purpose(|| fields(node)).ok());
+        let clock = host.clock.local(t).as_micros();
+        self.lines
+            .handled((t, n, clock), fields, (&asked, origins), &machine.disk);
     }
 
     /// What the node shows after the first event of the last handler or fault.

@@ -51,9 +51,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn outcome(mut self, spec: &RunSpec) -> Outcome<N> {
         let failure = self.take_failure();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
-        let kept = match &spec.kept {
-            Some(_) if spec.trace => faults.iter().map(FaultKey::to_string).collect(),
-            _ => Vec::new(),
+        let kept = match spec.trace && (spec.kept.is_some() || self.core.scenario.detailed) {
+            true => faults.iter().map(FaultKey::to_string).collect(),
+            false => Vec::new(),
         };
         let trace = self.take_trace(failure.as_ref(), kept);
         let net = self.core.net;
@@ -66,7 +66,6 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             answers: net.answers,
             counts: net.counts,
             calls: net.calls,
-            scenes: Vec::new(),
             trace,
         }
     }

@@ -6,7 +6,6 @@
 //! | file | what is there |
 //! |---|---|
 //! | `plan.rs`, `plans.rs` | what a scene or a step of a probe is; how it is drawn from its key |
-//! | `words.rs` | a plan as a sentence |
 //! | `scene.rs` | plays a plan |
 //! | `questions.rs` | chooses the client who asks next |
 //! | `echo.rs` | the messages so far, and the one that arrives again |
@@ -16,14 +15,12 @@ mod plan;
 mod plans;
 mod questions;
 mod scene;
-mod words;
 
-use crate::check::{Checker, Event, Step};
 use crate::erased::Erased;
 use crate::key::FaultKey;
 use crate::runs::{Outcome, RunSpec};
 use crate::scenario::Scenario;
-use crate::time::{SimTime, micros};
+use crate::time::micros;
 use crate::world::{Core, World};
 use echo::OldMessages;
 use node::driver::Output;
@@ -48,8 +45,6 @@ struct Searched<N: Node> {
     active: Active,
     /// How often a node has written or answered in a scene.
     deeds: u64,
-    /// In a traced run, each scene so far in words.
-    told: Vec<String>,
 }
 
 /// Runs one seed of a scenario that has a search.
@@ -86,7 +81,6 @@ impl<N: Node> Searched<N> {
             decisions: vec![0; addrs.len()],
             active: Active::default(),
             deeds: 0,
-            told: Vec::new(),
             world,
         }
     }
@@ -125,7 +119,7 @@ impl<N: Node> Searched<N> {
             in_probes += copy.world.core.handlers - self.world.core.handlers;
         }
         Plans::tour().into_iter().for_each(|step| self.play(step));
-        self.check_so_far();
+        self.world.check_so_far();
         self.world.core.handlers += in_probes;
         self.world.outcome(spec)
     }
@@ -133,7 +127,7 @@ impl<N: Node> Searched<N> {
     fn probe(&mut self, after_scene: u64) {
         let (steps, to_the_end) = self.plans.probe(after_scene);
         steps.into_iter().for_each(|step| self.play(step));
-        self.check_so_far();
+        self.world.check_so_far();
         if to_the_end {
             self.finish();
         }
@@ -144,26 +138,10 @@ impl<N: Node> Searched<N> {
         if let Some(first) = scenes.first() {
             self.begin(*first);
             scenes.into_iter().for_each(|scene| self.play(scene));
-            self.check_so_far();
+            self.world.check_so_far();
             self.finish();
         }
-        Outcome {
-            scenes: self.told,
-            ..self.world.outcome(spec)
-        }
-    }
-
-    fn check_so_far(&mut self) {
-        let world = &mut self.world;
-        if world.failed() {
-            return;
-        }
-        world.core.refresh();
-        let (now, addr) = (SimTime(world.core.net.now), world.addr(0));
-        let step = Step::new(now, addr, Event::End, &world.core);
-        if let Err(violation) = world.checker.so_far(&step) {
-            world.fail(addr, violation);
-        }
+        self.world.outcome(spec)
     }
 
     /// Ends all faults, and runs to the scenario's end.
@@ -210,7 +188,6 @@ impl<N: Node> Searched<N> {
             decisions: self.decisions.clone(),
             active: self.active,
             deeds: self.deeds,
-            told: Vec::new(),
         }
     }
 }

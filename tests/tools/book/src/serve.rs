@@ -10,6 +10,8 @@ mod engines;
 mod explore;
 mod http;
 mod live;
+mod replay;
+mod runner;
 mod watch;
 
 use std::io;
@@ -47,6 +49,7 @@ struct Site {
     trace: PathBuf,
     live: Live,
     engines: engines::Engines,
+    shown: replay::Shown,
     /// Held for writing while mdBook empties and fills the folder.
     built: RwLock<()>,
 }
@@ -83,6 +86,7 @@ pub fn serve(options: Options) -> Result<(), String> {
         root,
         live: Live::default(),
         engines: engines::Engines::default(),
+        shown: replay::Shown::default(),
         built: RwLock::new(()),
     });
     let before = watch::stamp(&site.book);

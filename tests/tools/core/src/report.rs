@@ -1,6 +1,6 @@
 //! Turns results into points and reports: text, JSON and JUnit.
 
-mod costs;
+pub mod costs;
 pub mod grade;
 pub mod junit;
 pub mod learner_tests;

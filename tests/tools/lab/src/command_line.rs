@@ -111,7 +111,7 @@ impl CommandLine {
         Some(self.value(name)?.to_string_lossy().into_owned())
     }
 
-    /// The value of `--port`, `--seed` or `--seeds`, which [`CommandLine::parse`] has checked.
+    /// The value of an option that takes a number, which [`CommandLine::parse`] has checked.
     pub fn number<T: FromStr>(&self, name: &str) -> Option<T> {
         self.text(name)?.parse().ok()
     }
@@ -207,9 +207,9 @@ fn option(
         "port" if text.parse::<u16>().is_err() => Err(invalid(&format!(
             "--port takes a number up to 65535, not `{text}`"
         ))),
-        "seed" | "seeds" if text.parse::<u64>().is_err() => Err(invalid(&format!(
-            "--{name} takes a whole number, not `{text}`"
-        ))),
+        "seed" | "seeds" | "at" | "from" | "without" if text.parse::<u64>().is_err() => Err(
+            invalid(&format!("--{name} takes a whole number, not `{text}`")),
+        ),
         _ => Ok(vec![given(name, value)]),
     }
 }

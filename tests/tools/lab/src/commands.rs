@@ -1,6 +1,9 @@
 //! The table of the commands and their options.
 
 mod help;
+mod values;
+
+pub use values::WITH_VALUE;
 
 /// The program that carries out a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -44,26 +47,6 @@ pub struct Command {
     pub options: &'static [(&'static str, &'static str)],
 }
 
-/// The options that take a value, with the value's name in the help. Every other option of a command is a flag.
-pub const WITH_VALUE: &[(&str, &str)] = &[
-    ("consul", "HOST:PORT"),
-    ("etcd", "HOST:PORT"),
-    ("format", "FORMAT"),
-    ("kafka", "HOST:PORT"),
-    ("keep", "FAULTS"),
-    ("memcached", "HOST:PORT"),
-    ("port", "N"),
-    ("postgres", "URL"),
-    ("redis", "HOST:PORT"),
-    ("references", "FOLDER"),
-    ("schedule", "FILE"),
-    ("seconds", "N"),
-    ("seed", "S"),
-    ("seed-key", "FILE"),
-    ("seeds", "N"),
-    ("stages", "1-3"),
-];
-
 /// The options of every command.
 pub const COMMON: [(&str, &str); 3] = [
     ("plain", "no colours, no keys and no questions"),
@@ -102,7 +85,7 @@ pub static COMMANDS: &[Command] = &[
         options: &[
             (
                 "mine",
-                "run your own tests of the lab, on the reference and on its bugs",
+                "run your own tests of the lab; for points, on the reference and its bugs",
             ),
             SEEDS,
             SEED,
@@ -161,10 +144,25 @@ pub static COMMANDS: &[Command] = &[
         summary: "show the last failure event by event; --open draws it",
         details: "TEST is a graded test, one of your own tests, or a path that you saved in the explorer.",
         options: &[
-            ("open", "show the run in the book's player"),
+            ("open", "show the run on a page of the book"),
+            ("whole", "show every step, and fold none"),
             (
-                "whole",
-                "show every event of a challenge's run, and fold none",
+                "only",
+                "show only the steps that name this, such as 2082 or \"voucher 4\"",
+            ),
+            (
+                "at",
+                "show the step with this number, and all fields of all nodes after it",
+            ),
+            ("without", "run again without the fault with this number"),
+            (
+                "from",
+                "take over after this step: list what can happen next",
+            ),
+            ("choose", "with --from: the numbers of your choices so far"),
+            (
+                "save",
+                "add the run to tests/mine.rs, as a test of this name",
             ),
             SEEDS,
             SEED,

@@ -128,11 +128,15 @@ impl Build {
                 is_own_tests: false,
             }
         };
-        vec![
+        let mut parts = vec![
             part("lab", "lab", &[]),
             part("lab-core", "core", &["tests/sim/src/protocol.rs"]),
             part(&self.package(), self.program.folder(), &[]),
-        ]
+        ];
+        if self.program == Program::Learn {
+            parts.push(part("lab-debugger", "debugger", &["tests/sim/src/trace"]));
+        }
+        parts
     }
 
     fn times(&self) -> u64 {

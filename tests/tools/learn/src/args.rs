@@ -144,12 +144,30 @@ impl Hint {
     }
 }
 
+/// What the terminal shows of a run.
+#[derive(Default)]
+pub struct Shown {
+    pub whole: bool,
+    pub only: Option<String>,
+    /// The number of a step.
+    pub at: Option<usize>,
+}
+
 #[derive(Default)]
 pub struct Replay {
     pub lab: Option<String>,
     pub test: Option<String>,
     pub run: RunOptions,
-    pub whole: bool,
+    pub shown: Shown,
+    /// The number of the fault to leave out.
+    pub without: Option<usize>,
+    /// The step after which the reader takes over, and the reader's choices.
+    pub from: Option<usize>,
+    pub choices: Vec<usize>,
+    /// The name of the test that the run becomes.
+    pub save: Option<String>,
+    /// Only the page shows the run.
+    pub is_quiet: bool,
     /// With `--open`.
     pub player: Option<BookOptions>,
 }
@@ -161,11 +179,41 @@ impl Replay {
             .flag("open")
             .then(|| BookOptions::of(line))
             .transpose()?;
+        let (from, without, save) = (
+            line.number("from"),
+            line.number("without"),
+            line.text("save"),
+        );
+        let choices = line.text("choose").unwrap_or_default();
+        let numbers = choices.split([',', ' ']).filter(|it| !it.is_empty());
+        let Ok(choices) = numbers.map(str::parse).collect::<Result<Vec<usize>, _>>() else {
+            return Err(Error::Usage(format!(
+                "--choose takes numbers such as 4,12, not `{choices}`"
+            )));
+        };
+        if from.is_none() && !choices.is_empty() {
+            return Err(Error::Usage("--choose needs --from STEP".into()));
+        }
+        if from.is_some() && save.is_some() {
+            return Err(Error::Usage(
+                "--save keeps a seed and its faults, so it cannot keep what you choose with --from"
+                    .into(),
+            ));
+        }
         Ok(Replay {
             lab: line.word(0),
             test: line.word(1),
             run: RunOptions::of(line),
-            whole: line.flag("whole"),
+            shown: Shown {
+                whole: line.flag("whole"),
+                only: line.text("only"),
+                at: line.number("at"),
+            },
+            without,
+            from,
+            choices,
+            save,
+            is_quiet: false,
             player,
         })
     }

@@ -17,7 +17,7 @@ use lab::style;
 use lab_core::report::grade::Format;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::standing;
+use lab_core::workbook::{results, standing};
 
 pub use saved::{replay, try_paths};
 
@@ -27,7 +27,10 @@ const TARGET: &str = "explore";
 pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
     let lab = match &args.lab {
         Some(name) => workbook.lab(name)?,
-        None => standing::current(workbook, &standing::load(workbook)?)?.0,
+        None => match results::last_tested(workbook) {
+            Some((lab, _)) => lab,
+            None => standing::current(workbook, &standing::load(workbook)?)?.0,
+        },
     };
     if workbook.has_world(&lab.name) {
         return Err(Error::Usage(format!(
@@ -60,9 +63,10 @@ fn has_scenes(workbook: &Workbook, lab: &Lab) -> bool {
 
 /// Builds the program first, so that compiler errors appear in the terminal, and then opens the page.
 fn open(workbook: &Workbook, lab: &Lab, args: &args::Explore) -> Result<u8, Error> {
-    let from = start::fragment(workbook, args)?;
+    let from = start::fragment(workbook, lab, args)?;
+    style::put("  building the scenes, about a minute the first time\n");
     if program::find(workbook, lab, false)?.is_err() {
-        style::put("  your code does not compile yet: mend that, then explore\n");
+        style::put("  your code does not compile yet: fix that, then explore\n");
         return Ok(lab::error::NOT_GREEN);
     }
     let page = format!("explore-{}.html{from}", lab.name);

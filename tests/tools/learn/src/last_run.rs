@@ -1,112 +1,139 @@
-//! Shows a run: puts its trace where the book's replay page looks, and prints it. The sentences are the simulator's own; where
-//! there are none, the events are listed as they stand.
+//! The run that is shown: its trace in `.lab/traces`, where the replay page looks, and its story in the terminal.
+//!
+//! `last.json` is the run itself. `beside.json`, if it exists, is an earlier failure that the run is compared with: the same faults on
+//! older code, or the same code before a fault was switched off or the reader took over.
 
+use crate::args::Shown;
 use lab::error::Error;
-use lab_core::report::readable;
-use lab_core::run::trace::{folder_of_failures, forget, sentences};
-use lab_core::workbook::Workbook;
-use serde_json::Value;
-use std::fmt::Write;
+use lab::style;
+use lab_core::report::readable::say;
+use lab_core::run::trace::{folder_of_failures, forget};
+use lab_core::workbook::{Workbook, durable};
+use lab_debugger::{Run, Story, Trace, Wish, states, states_text};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-/// Puts the kept trace of a failed test where the book's replay page looks, and returns whether there was one.
-pub fn publish_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<bool, Error> {
-    let kept = folder_of_failures(workbook, lab)?.join(format!("{test}.json"));
-    let path = published(workbook);
-    forget(&path)?;
-    for (from, to) in [(&kept, &path), (&sentences(&kept), &sentences(&path))] {
-        if from.is_file() {
-            fs::copy(from, to).map_err(Error::file("copy", from))?;
-        }
-    }
-    Ok(path.is_file())
-}
-
-/// As [`publish_failure`], and prints the run too.
-pub fn show_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<bool, Error> {
-    Ok(of(workbook, |_| publish_failure(workbook, lab, test))?.1)
-}
-
-fn published(workbook: &Workbook) -> PathBuf {
-    workbook.own_folder().join("traces/last.json")
-}
-
-/// Calls a function that records a run for the book's replay page, and prints that run. Also returns whether a run was recorded.
-pub fn of<T>(
-    workbook: &Workbook,
-    run: impl FnOnce(&Path) -> Result<T, Error>,
-) -> Result<(T, bool), Error> {
+fn file(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
     let folder = workbook.own_folder().join("traces");
     fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    let path = published(workbook);
+    Ok(folder.join(name).with_extension("json"))
+}
+
+/// The plain trace of the test's last failure.
+pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trace>, Error> {
+    read(&folder_of_failures(workbook, lab)?.join(format!("{test}.json")))
+}
+
+/// Makes the plain trace that a failed test has left the shown run, and returns it.
+pub fn publish_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trace>, Error> {
+    let trace = failure(workbook, lab, test)?;
+    publish(workbook, trace.as_ref(), None)?;
+    Ok(trace)
+}
+
+/// Makes `trace` the shown run. The page loads both files when the second one changes.
+pub fn publish(
+    workbook: &Workbook,
+    trace: Option<&Trace>,
+    beside: Option<&Trace>,
+) -> Result<(), Error> {
+    for (name, trace) in [("beside", beside), ("last", trace)] {
+        match trace {
+            Some(trace) => durable::replace(&file(workbook, name)?, trace.to_json().as_bytes())?,
+            None => forget(&file(workbook, name)?)?,
+        }
+    }
+    Ok(())
+}
+
+/// Calls a function that may write a trace to the given path, and returns that trace too.
+pub fn record<T>(
+    workbook: &Workbook,
+    run: impl FnOnce(&Path) -> Result<T, Error>,
+) -> Result<(T, Option<Trace>), Error> {
+    let path = file(workbook, &format!("replay-{}", std::process::id()))?;
+    let result = run(&path);
+    let trace = read(&path);
     forget(&path)?;
-    let result = run(&path)?;
-    let told = tell(&path)?;
-    readable::say(&readable::without_codes(
-        told.as_deref().unwrap_or_default(),
-    ));
-    Ok((result, told.is_some()))
+    Ok((result?, trace?))
 }
 
-/// The run as text, if it left a trace.
-fn tell(trace: &Path) -> Result<Option<String>, Error> {
-    if let Ok(text) = fs::read_to_string(sentences(trace)) {
-        return Ok(Some(text));
+/// The failure that was shown last of this test with this seed and these faults.
+pub fn shown_before(
+    workbook: &Workbook,
+    (lab, test): (&str, &str),
+    seed: Option<u64>,
+    keep: Option<&str>,
+) -> Result<Option<Trace>, Error> {
+    let mut wanted: Vec<&str> = keep
+        .into_iter()
+        .flat_map(|it| it.split(','))
+        .filter(|it| *it != "none")
+        .collect();
+    wanted.sort_unstable();
+    wanted.dedup();
+    let is_it = |trace: &Trace| {
+        let mut kept: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
+        kept.sort_unstable();
+        kept.dedup();
+        (&*trace.lab, &*trace.test, trace.seed) == (lab, test, seed)
+            && kept == wanted
+            && trace.violation.is_some()
+            && trace
+                .replay
+                .as_ref()
+                .is_some_and(|it| it.from.or(it.without).is_none())
+    };
+    for name in ["last", "beside"] {
+        // A damaged file is about to be replaced.
+        if let Some(trace) = read(&file(workbook, name)?).ok().flatten().filter(is_it) {
+            return Ok(Some(trace));
+        }
     }
-    let text = match fs::read_to_string(trace) {
+    Ok(None)
+}
+
+fn read(path: &Path) -> Result<Option<Trace>, Error> {
+    let text = match fs::read_to_string(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
-        read => read.map_err(Error::file("read", trace))?,
+        read => read.map_err(Error::file("read", path))?,
     };
-    let value: Value = serde_json::from_str(&text).map_err(|error| Error::Manifest {
-        file: trace.to_path_buf(),
-        line: error.line(),
-        message: format!("this is no trace ({error}): run `cargo lab replay` again"),
-    })?;
-    Ok(Some(listing(&value)))
+    Trace::from_json(&text)
+        .map(Some)
+        .map_err(|error| Error::Manifest {
+            file: path.to_path_buf(),
+            line: 1,
+            message: error.to_string(),
+        })
 }
 
-fn listing(trace: &Value) -> String {
-    let name = |id: &Value| {
-        let nodes = trace["nodes"]
-            .as_array()
-            .map(Vec::as_slice)
-            .unwrap_or_default();
-        let node = nodes.iter().find(|node| node["id"] == *id);
-        node.and_then(|node| node["name"].as_str())
-            .unwrap_or("?")
-            .to_string()
+/// Prints the story of a run, or its nodes after one step.
+pub fn tell(trace: Trace, beside: Option<Trace>, shown: &Shown) -> Result<(), Error> {
+    let (run, beside) = (Run::new(trace), beside.map(Run::new));
+    let text = match shown.at {
+        Some(number) => {
+            let Some(nodes) = states(&run, number) else {
+                return Err(Error::Usage(format!(
+                    "--at {number}: this run has the steps 1 to {}",
+                    run.length()
+                )));
+            };
+            format!(
+                "{}\n  After this step:\n{}",
+                lab_debugger::step_text(&run, number),
+                states_text(&nodes)
+            )
+        }
+        None => {
+            let wish = Wish {
+                whole: shown.whole,
+                only: shown.only.clone().unwrap_or_default(),
+                ..Wish::default()
+            };
+            Story::of(&run, beside.as_ref(), &wish).text()
+        }
     };
-    let mut text = format!("  {}\n", trace["title"].as_str().unwrap_or("a run"));
-    for event in trace["events"]
-        .as_array()
-        .map(Vec::as_slice)
-        .unwrap_or_default()
-    {
-        let micros = event["t"].as_u64().unwrap_or(0);
-        let time = format!("{}.{:03} ms", micros / 1000, micros % 1000);
-        // Writing to a String does not fail.
-        let _ = write!(
-            text,
-            "  {time:>14}  {:<10} {:<7}",
-            name(&event["n"]),
-            event["k"].as_str().unwrap_or("?")
-        );
-        if let Some(said) = event["m"].as_str() {
-            let _ = write!(text, " {said}");
-        }
-        if !event["to"].is_null() {
-            let _ = write!(text, " → {}", name(&event["to"]));
-        }
-        if !event["s"].is_null() {
-            let _ = write!(text, "   {}", event["s"]);
-        }
-        text.push('\n');
-    }
-    if let Some(invariant) = trace["violation"]["invariant"].as_str() {
-        let message = trace["violation"]["message"].as_str().unwrap_or_default();
-        let _ = writeln!(text, "  BROKEN: {invariant}: {message}");
-    }
-    text
+    say(&style::visible(&text));
+    Ok(())
 }

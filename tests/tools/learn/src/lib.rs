@@ -10,6 +10,7 @@ mod explore;
 mod hint;
 mod last_run;
 mod list;
+mod own_tests;
 mod real;
 mod replay;
 mod reset;

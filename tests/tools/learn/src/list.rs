@@ -9,12 +9,30 @@ use lab_core::workbook::progress::{Progress, StageId};
 use lab_core::workbook::standing::{current, files, load, page, stage_points, totals, warn};
 
 pub fn list(workbook: &Workbook) -> Result<(), Error> {
+    around(workbook, None)
+}
+
+/// If one lab is `open`, each other lab has one line, so that the list fits the window.
+pub fn around(workbook: &Workbook, open: Option<&Lab>) -> Result<(), Error> {
     let progress = load(workbook)?;
     let (lab, stage) = current(workbook, &progress)?;
     style::put(&format!("{}\n", totals(workbook, &progress)));
     for found in &workbook.labs {
         let name = paint(Color::Bold, &format!("{:<18}", found.name));
-        style::put(&format!("\n  {name} {}\n", found.long_title()));
+        if open.is_some_and(|open| open.name != found.name) {
+            let done = found
+                .stages
+                .iter()
+                .filter(|it| progress.is_done(&found.name, it))
+                .count();
+            style::put(&format!(
+                "  {name} {done} of {} stages done\n",
+                found.stages.len()
+            ));
+            continue;
+        }
+        let gap = if open.is_none() { "\n" } else { "" };
+        style::put(&format!("{gap}  {name} {}\n", found.long_title()));
         for one in &found.stages {
             let here = found.name == lab.name && one.number() == stage.number();
             style::put(&format!(

@@ -1,15 +1,18 @@
-//! `cargo lab replay`: one run again, with every event told.
+//! `cargo lab replay`: runs one test again, this time with all details, and tells the story of its run.
+
+mod detailed;
 
 use crate::args;
 use crate::book;
 use crate::explore;
 use crate::last_run;
 use crate::test_command::{self, Selection};
+use detailed::tell;
 use lab::error::Error;
-use lab::style::{self, Color, paint};
+use lab::style;
 use lab_core::build::build_folder;
-use lab_core::build::cargo::Package;
 use lab_core::build::freshness;
+use lab_core::report::readable::say;
 use lab_core::report::screen;
 use lab_core::run::regressions::{self, Failure};
 use lab_core::run::testing::{self, Filter, Settings, Side};
@@ -52,14 +55,20 @@ fn own(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, E
         return Ok(None);
     }
     let settings = args.run.settings(None);
-    tell(workbook, lab, settings, |package, settings| {
-        testing::run_own(package, lab, name, settings)
-    })
+    tell(
+        workbook,
+        (lab, None, name),
+        (settings, args),
+        |package, settings| testing::run_own(package, lab, name, settings),
+    )
 }
 
-/// Replays the last failure for the window's key `r`, until `cancel` is set.
-pub fn replay_last(workbook: &Workbook, cancel: &AtomicBool) -> Result<(), Error> {
-    let args = args::Replay::default();
+/// Replays the last failure for the window's keys `r` and `p`, until `cancel` is set.
+pub fn replay_last(workbook: &Workbook, is_quiet: bool, cancel: &AtomicBool) -> Result<(), Error> {
+    let args = args::Replay {
+        is_quiet,
+        ..args::Replay::default()
+    };
     match recorded_or_run(workbook, &args, cancel) {
         Err(_) if cancel.load(Ordering::Relaxed) => Ok(()),
         done => done.map(|_result| ()),
@@ -75,39 +84,71 @@ fn recorded_or_run(
     if let Some(result) = recorded(workbook, args)? {
         return Ok(result);
     }
-    let (lab, stage, mut settings) = choose(workbook, args)?;
-    settings.whole = args.whole;
-    run(workbook, lab, stage, &settings, cancel)
+    let (lab, stage, settings) = choose(workbook, args)?;
+    let name = match &settings.filter {
+        Filter::Named(name) => name.clone(),
+        _ => String::new(),
+    };
+    let result = tell(
+        workbook,
+        (lab, Some(stage), &name),
+        (settings, args),
+        |package, settings| {
+            let (results, _) =
+                testing::run_stages(package, lab, &[stage], settings, cancel, |_| ())?;
+            Ok(results.iter().flat_map(|stage| stage.all()).next().cloned())
+        },
+    )?;
+    result.ok_or_else(|| {
+        Error::Usage(format!(
+            "{} {} no longer has this test: `cargo lab test {0}` shows what it has",
+            lab.name,
+            stage.number()
+        ))
+    })
 }
 
-/// Shows the last failure from its record, which needs no build. If the code has changed since, it returns `None`, so that the
-/// test runs again, unless that run would wait for another build.
+/// Shows the last failure from its record, if another run would wait for a build, or could add nothing. The record has no details.
 fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
     if args.run.seed.is_some()
         || args.run.schedule.is_some()
         || args.run.keep.is_some()
-        || args.whole
+        || args.without.is_some()
+        || args.from.is_some()
+        || args.save.is_some()
     {
         return Ok(None);
     }
     let last = regressions::last(workbook).filter(|last| fits(last, args));
-    let Some((last, result)) = last.and_then(|last| Some((last.clone(), last.result?))) else {
+    let Some((last, mut result)) = last.and_then(|last| Some((last.clone(), last.result?))) else {
         return Ok(None);
     };
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same = last.code.is_some() && last.code == freshness::number(&package.parts);
     let builder = package.target.as_deref().and_then(build_folder::builder);
-    if !is_same && builder.is_none() {
+    if builder.is_none() && (!is_same || result.replay.is_some()) {
         return Ok(None);
     }
-    let has_trace = last_run::show_failure(workbook, &last.lab, &last.test)?;
-    style::put(&screen::one(&result));
+    let trace = last_run::publish_failure(workbook, &last.lab, &last.test)?;
+    let has_trace = trace.is_some();
+    if !args.is_quiet {
+        trace
+            .map(|it| last_run::tell(it, None, &args.shown))
+            .transpose()?;
+        test_command::shorten_replay(&mut result);
+        style::put(&screen::one(&result));
+    }
     if !has_trace {
         style::put(NO_TRACE);
     }
-    if let (false, Some(builder)) = (is_same, builder) {
-        style::put(&format!(
-            "  this is the run as it was recorded: your code has changed since. {builder} is compiling; replay again when it is done\n"
+    if let Some(builder) = builder.filter(|_| has_trace || !is_same) {
+        let what = if is_same {
+            "without your fields and lines"
+        } else {
+            "and your code has changed since"
+        };
+        say(&format!(
+            "  this is the run as it was recorded, {what}. {builder} is compiling; replay again when it is done\n"
         ));
     }
     Ok(Some(result))
@@ -146,7 +187,17 @@ fn choose<'w>(
     let words = [lab.name.clone(), test];
     let Selection { lab, stages, test } = test_command::select(workbook, &words)?;
     match (&stages[..], test) {
-        ([stage], Some(test)) => Ok((lab, stage, args.run.settings(Some(test)))),
+        ([stage], Some(test)) => {
+            let mut settings = args.run.settings(Some(test.clone()));
+            let is_open = !chosen && settings.keep.is_none() && settings.seeds.is_none();
+            if let Some(failed) = last_run::failure(workbook, &lab.name, &test)?
+                .filter(|it| is_open && it.seed.is_some())
+            {
+                (settings.seed, settings.keep) =
+                    (failed.seed, Some(regressions::keep_of(&failed.kept)));
+            }
+            Ok((lab, stage, settings))
+        }
         _ => Err(Error::Usage(format!(
             "`replay` takes a lab and a test; `cargo lab test {}` names them",
             lab.name
@@ -158,55 +209,4 @@ fn choose<'w>(
 fn fits(last: &Failure, args: &args::Replay) -> bool {
     args.lab.as_ref().is_none_or(|lab| *lab == last.lab)
         && args.test.as_ref().is_none_or(|test| *test == last.test)
-}
-
-fn run(
-    workbook: &Workbook,
-    lab: &Lab,
-    stage: &Stage,
-    settings: &Settings,
-    cancel: &AtomicBool,
-) -> Result<TestResult, Error> {
-    let result = tell(workbook, lab, settings.clone(), |package, settings| {
-        let (results, _) = testing::run_stages(package, lab, &[stage], settings, cancel, |_| ())?;
-        Ok(results.iter().flat_map(|stage| stage.all()).next().cloned())
-    })?;
-    result.ok_or_else(|| {
-        Error::Usage(format!(
-            "{} {} no longer has this test: `cargo lab test {0}` shows what it has",
-            lab.name,
-            stage.number()
-        ))
-    })
-}
-
-/// Runs a test of the learner's code, and prints what happened and how it ended.
-fn tell(
-    workbook: &Workbook,
-    lab: &Lab,
-    settings: Settings,
-    test: impl FnOnce(&Package, &Settings) -> Result<Option<TestResult>, Error>,
-) -> Result<Option<TestResult>, Error> {
-    workbook.require_lib(&lab.name)?;
-    let package = testing::package(workbook, lab, Side::Learner);
-    let (result, told) = last_run::of(workbook, |path| {
-        let settings = Settings {
-            trace: Some(path.to_path_buf()),
-            ..settings
-        };
-        test(&package, &settings)
-    })?;
-    let Some(result) = result else {
-        return Ok(None);
-    };
-    style::put(&screen::one(&result));
-    if result.verdict == Verdict::Passed {
-        style::put(&paint(
-            Color::Green,
-            "  the failure is gone: this run is as it should be\n",
-        ));
-    } else if !told {
-        style::put(NO_TRACE);
-    }
-    Ok(Some(result))
 }

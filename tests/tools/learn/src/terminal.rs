@@ -108,8 +108,13 @@ impl Drop for Keys {
 
 /// An empty screen. What stood on it moves up into the terminal's history, as if more lines had been printed.
 pub fn clean_screen() -> String {
-    let lines = rows().unwrap_or(24).max(1) - 1;
-    format!("{}\x1b[H\x1b[J", "\n".repeat(lines.into()))
+    let lines = height() - 1;
+    format!("{}\x1b[H\x1b[J", "\n".repeat(lines))
+}
+
+/// The number of the terminal's rows.
+pub fn height() -> usize {
+    rows().unwrap_or(24).into()
 }
 
 #[cfg(unix)]

@@ -2,13 +2,14 @@
 
 use crate::args;
 use crate::explore;
+use crate::own_tests;
 use lab::error::Error;
 use lab::{skeleton, style};
 use lab_core::build::cargo::Built;
 use lab_core::build::freshness;
 use lab_core::report::learner_tests;
 use lab_core::report::readable::say;
-use lab_core::report::screen::{self, Detail};
+use lab_core::report::screen;
 use lab_core::run::regressions;
 use lab_core::run::testing::{self, Settings, Side};
 use lab_core::run::trace;
@@ -18,7 +19,7 @@ use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::results;
 use lab_core::workbook::standing;
-use lab_core::workbook::verdict::{StageResult, Verdict};
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -80,7 +81,11 @@ fn stage_of<'l>(lab: &'l Lab, test: &str) -> Result<&'l Stage, Error> {
 
 pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.mine {
-        return learner_tests::command(workbook, select(workbook, &args.words)?.lab);
+        let lab = select(workbook, &args.words)?.lab;
+        return match own_tests::are_free(workbook, lab) {
+            true => own_tests::run(workbook, lab),
+            false => learner_tests::command(workbook, lab),
+        };
     }
     let selection = select(workbook, &args.words)?;
     let settings = args.run.settings(selection.test.clone());
@@ -88,7 +93,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         workbook,
         &selection,
         &settings,
-        Detail::Full,
+        true,
         &AtomicBool::new(false),
     )?;
     let chosen = settings.is_partial() || selection.test.is_some();
@@ -128,12 +133,30 @@ fn first_step(
     ))
 }
 
-/// Builds, runs, shows and records.
+/// Drops the seed and the faults from the command that replays a failure. The runner has recorded them.
+pub fn shorten_replay(test: &mut TestResult) {
+    if let Some(command) = &mut test.replay {
+        command.truncate(command.find(" --seed ").unwrap_or(command.len()));
+    }
+}
+
+/// A stage's result for the terminal, after its failures were recorded.
+pub fn recorded(lab: &Lab, result: &StageResult) -> String {
+    let mut result = result.clone();
+    result
+        .tests
+        .iter_mut()
+        .chain(&mut result.stars)
+        .for_each(shorten_replay);
+    screen::stage(&lab.name, &result)
+}
+
+/// Builds, runs and records. Unless it `prints` the results, the caller does.
 pub fn run(
     workbook: &Workbook,
     selection: &Selection<'_>,
     settings: &Settings,
-    detail: Detail,
+    prints: bool,
     cancel: &AtomicBool,
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let lab = selection.lab;
@@ -142,6 +165,7 @@ pub fn run(
     let code = freshness::number(&package.parts);
     let mut settings = settings.clone();
     settings.first_failure = Some(screen::first_failure);
+    settings.finds_handler = true;
     if !settings.is_partial() {
         settings.failures = Some(trace::folder_of_failures(workbook, &lab.name)?);
     }
@@ -155,7 +179,11 @@ pub fn run(
         cancel,
         |result| {
             if !cancel.load(Ordering::Relaxed) {
-                style::put(&screen::stage_with(detail, &lab.name, result));
+                match (prints, settings.is_partial()) {
+                    (true, true) => style::put(&screen::stage(&lab.name, result)),
+                    (true, false) => style::put(&recorded(lab, result)),
+                    (false, _) => {}
+                }
                 // Ctrl-C in a later stage takes nothing away.
                 if keeps_each && kept.is_ok() {
                     let one = std::slice::from_ref(result);
@@ -167,7 +195,9 @@ pub fn run(
     kept?;
     if !settings.is_partial() && !cancel.load(Ordering::Relaxed) {
         let progress = keep(workbook, selection, &results, code)?;
-        say_earlier(lab, &results, &progress);
+        if prints {
+            say(&earlier_stage(lab, &results, &progress));
+        }
     }
     Ok((results, built))
 }
@@ -186,18 +216,19 @@ fn keep(
 }
 
 /// Recommends an earlier stage, if the failing stage builds on one that is not done.
-pub fn say_earlier(lab: &Lab, results: &[StageResult], progress: &Progress) {
-    if let Some(earlier) = earlier_one(lab, results, progress) {
-        let state = match progress.is_done(&lab.name, earlier) {
-            true => "was done, but did not pass in its last run",
-            false => "is not done",
-        };
-        let number = earlier.number();
-        say(&format!(
-            "  Stage {number} {state}. Later stages use what it builds: begin with `cargo lab test {} {number}`.\n",
-            lab.name
-        ));
-    }
+pub fn earlier_stage(lab: &Lab, results: &[StageResult], progress: &Progress) -> String {
+    let Some(earlier) = earlier_one(lab, results, progress) else {
+        return String::new();
+    };
+    let state = match progress.is_done(&lab.name, earlier) {
+        true => "was done, but did not pass in its last run",
+        false => "is not done",
+    };
+    let number = earlier.number();
+    format!(
+        "  Stage {number} {state}. Later stages use what it builds: begin with `cargo lab test {} {number}`.\n",
+        lab.name
+    )
 }
 
 /// A stage before the first failing one whose tests do not all pass either.

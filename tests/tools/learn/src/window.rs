@@ -3,6 +3,7 @@
 //! One loop takes keys, changed files, finished runs and the book's state from one channel. A save while a run is under
 //! way stops that run: only the last save's verdict counts.
 
+mod failure;
 mod guide;
 mod header;
 mod picture;
@@ -20,7 +21,6 @@ use lab::style::{self, Color, paint};
 use lab::waiting_page::OPENED;
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::say;
-use lab_core::report::screen::Detail;
 use lab_core::run::regressions;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::Workbook;
@@ -64,9 +64,9 @@ struct Window<'w> {
     totals: String,
     /// The heading of the task that the present screen shows.
     task_on_screen: Option<String>,
-    /// The failed test that `p` draws.
-    failure: Option<String>,
-    /// `p` was pressed before the book was built.
+    /// Whether the last failure has a run that `p` can draw.
+    has_picture: bool,
+    /// `p` was pressed, and waits for the replay or for the book.
     awaits_picture: bool,
     keys: Option<Keys>,
 }
@@ -99,7 +99,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         moved: None,
         totals: String::new(),
         task_on_screen: None,
-        failure: None,
+        has_picture: false,
         awaits_picture: false,
         keys: interactive.then(|| Keys::listen(send.clone(), Event::Key)),
     };
@@ -144,7 +144,7 @@ impl<'w> Window<'w> {
                 Event::Changed(Change::Progress) => self.follow(scope)?,
                 Event::Ran(result) => self.ran(scope, result)?,
                 Event::Replayed(result) => self.replayed(scope, result)?,
-                Event::Book(state) => self.book_changed(state)?,
+                Event::Book(state) => self.book_changed(state),
             }
             if style::is_unread() {
                 return Ok(0);
@@ -203,14 +203,11 @@ impl<'w> Window<'w> {
         'w: 's,
     {
         style::put("\n");
-        (self.failure, self.awaits_picture) = (None, false);
+        (self.has_picture, self.awaits_picture) = (false, false);
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
             return say(&format!("  {error}\n"));
         }
-        let detail = match self.keys {
-            Some(_) => Detail::Short,
-            None => Detail::Full,
-        };
+        let prints = self.keys.is_none();
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
         let (send, workbook, lab, stage) = (self.send.clone(), self.workbook, self.lab, self.stage);
@@ -221,7 +218,7 @@ impl<'w> Window<'w> {
                 test: None,
             };
             let settings = Settings::default();
-            let result = test_command::run(workbook, &selection, &settings, detail, &cancel);
+            let result = test_command::run(workbook, &selection, &settings, prints, &cancel);
             // The loop may be over.
             let _ = send.send(Event::Ran(result));
         });
@@ -258,8 +255,8 @@ impl<'w> Window<'w> {
                 return Ok(());
             }
         };
-        self.renew_totals(&results, &built)?;
-        self.failure = regressions::most_telling(&results).map(|(_, test)| test.name.clone());
+        let failure = regressions::most_telling(&results).map(|(_, test)| test);
+        self.has_picture = failure.is_some_and(|test| test.replay.is_some());
         let not_built = results
             .iter()
             .any(|stage| stage.count(Verdict::NotBuilt) > 0);
@@ -267,9 +264,15 @@ impl<'w> Window<'w> {
         if not_built {
             hints.extend(common_mistakes::in_errors(&built.said));
         }
-        for hint in hints {
-            say(&format!("  {} {hint}\n", paint(Color::Yellow, "hint:")));
+        let hint = |hint| format!("  {} {hint}\n", paint(Color::Yellow, "hint:"));
+        let hints: String = hints.iter().map(hint).collect();
+        if let (Some(test), [result], Some(_)) = (failure, &results[..], &self.keys)
+            && !result.is_green()
+        {
+            return self.show_failure((result, test), &built, &hints);
         }
+        self.show_results(&results, &built)?;
+        say(&hints);
         if results.iter().all(StageResult::is_green) {
             self.show_done()?;
         } else if !not_built {
@@ -288,7 +291,7 @@ impl<'w> Window<'w> {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.hint(offered),
             b'r' => {
-                self.replay(scope);
+                self.replay(scope, false);
                 Ok(())
             }
             b'p' => self.picture(scope),
@@ -297,7 +300,7 @@ impl<'w> Window<'w> {
                 self.open_book(true);
                 Ok(())
             }
-            b'l' => list::list(self.workbook),
+            b'l' => list::around(self.workbook, Some(self.lab)),
             b'n' => self.next(scope),
             _ => {
                 self.show_keys();

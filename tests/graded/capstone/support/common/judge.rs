@@ -21,7 +21,9 @@ impl Theater {
     /// The first broken promise. With `settled`, the background work must be complete.
     pub fn verdict(&self, history: &History, settled: bool) -> Result<(), Violation> {
         for finding in promises::check(&self.observed(history, settled)) {
-            let Some(breach) = finding.breaches.first() else { continue };
+            let Some(breach) = finding.breaches.first() else {
+                continue;
+            };
             let requests = breach.exchanges.iter().map(|index| history.requests[*index].id);
             let violation = Violation::new(finding.promise.id, &breach.text).about(requests);
             let answers =

@@ -63,6 +63,7 @@ impl Part for Balancer {
                     call: Call::Passing { service: SERVICE.into() },
                     request: None,
                     fault: None,
+                    at: None,
                 };
                 cx.send(Service::Registry.front(), Msg::Call(envelope));
             }

@@ -6,10 +6,12 @@ use crate::message::{Msg, Ret};
 use node::{Addr, OpId};
 use services::{
     Account, Cache, Cached, Host, Instance, Ledger, Locks, Log, Mode, Offset, Posted, Receipt,
-    Record, Registry, Result, Services, Store, Timestamp, Token, Transfer, async_trait,
+    Record, Registry, Result, Services, Store, Timestamp, Token, Transfer,
 };
+use std::panic::Location;
+use std::pin::Pin;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::Duration;
 use tokio::sync::oneshot;
 
@@ -20,7 +22,7 @@ tokio::task_local! {
 
 /// What a task has handed to its process.
 pub(crate) enum Outgoing {
-    Call(Call, Option<u64>, oneshot::Sender<Result<Reply>>),
+    Call(Call, Option<u64>, Option<&'static Location<'static>>, oneshot::Sender<Result<Reply>>),
     Ret(OpId, Ret),
     Send(Addr, Msg),
 }
@@ -65,11 +67,15 @@ impl Client {
         std::mem::take(&mut self.outbox.lock().expect("no holder panics"))
     }
 
-    pub(crate) async fn call(&self, call: Call) -> Result<Reply> {
+    pub(crate) async fn call(
+        &self,
+        call: Call,
+        at: Option<&'static Location<'static>>,
+    ) -> Result<Reply> {
         self.assert_valid(&call);
         let (sender, result) = oneshot::channel();
         let request = REQUEST.try_with(|request| *request).ok();
-        self.push(Outgoing::Call(call, request, sender));
+        self.push(Outgoing::Call(call, request, at, sender));
         result.await.expect("a process answers each call")
     }
 
@@ -92,19 +98,37 @@ impl Client {
     }
 }
 
-/// Makes the call, and takes the result out of its reply.
-macro_rules! call {
-    ($client:expr, $call:expr, $reply:pat => $result:expr) => {
-        match $client.call($call).await? {
-            $reply => Ok($result),
-            other => unreachable!("the service has answered {other:?}"),
+/// The methods of a trait: each makes its call, and takes the result out of the reply.
+///
+/// The signatures are those that `async_trait` writes. Its own bodies run only when they are awaited, and then no longer know the
+/// line that has called.
+macro_rules! calls {
+    ($(fn $name:ident<$($life:lifetime),*>($($arg:ident: $type:ty),*) -> $out:ty { $call:expr, $reply:pat => $result:expr })*) => {$(
+        fn $name<'c, $($life,)* 'f>(&'c self, $($arg: $type),*) -> Pin<Box<dyn Future<Output = Result<$out>> + Send + 'f>>
+        where
+            'c: 'f,
+            $($life: 'f,)*
+        {
+            let (call, at) = ($call, Location::caller());
+            Box::pin(async move {
+                match self.call(call, Some(at)).await? {
+                    $reply => Ok($result),
+                    other => unreachable!("the service has answered {other:?}"),
+                }
+            })
         }
-    };
+    )*};
 }
 
 impl Host for Client {
-    /// A test makes thousands of calls fail, and its replay shows the ones that matter.
-    fn warn(&self, _line: &str) {}
+    /// A test makes thousands of calls fail, so only a replay has the warnings.
+    fn warn(&self, line: &str) {
+        static IS_REPLAY: LazyLock<bool> =
+            LazyLock::new(|| std::env::var_os("LAB_DETAILED").is_some());
+        if *IS_REPLAY {
+            eprintln!("warning: {line}");
+        }
+    }
 
     fn now(&self) -> Timestamp {
         Timestamp(self.wall.load(Relaxed))
@@ -115,112 +139,92 @@ impl Host for Client {
     }
 }
 
-#[async_trait]
 impl Store for Client {
-    async fn get(&self, key: &str) -> Result<Option<String>> {
-        call!(self, Call::Get { key: key.into() }, Reply::Value(value) => value)
-    }
-
-    async fn put(&self, key: &str, value: &str) -> Result<()> {
-        let (key, value) = (key.into(), value.into());
-        call!(self, Call::Put { key, value }, Reply::Done => ())
-    }
-
-    async fn swap(&self, key: &str, from: Option<&str>, to: &str) -> Result<bool> {
-        let (key, from, to) = (key.into(), from.map(String::from), to.into());
-        call!(self, Call::Swap { key, from, to }, Reply::Whether(swapped) => swapped)
+    calls! {
+        fn get<'x>(key: &'x str) -> Option<String> {
+            Call::Get { key: key.into() }, Reply::Value(value) => value
+        }
+        fn put<'x, 'y>(key: &'x str, value: &'y str) -> () {
+            Call::Put { key: key.into(), value: value.into() }, Reply::Done => ()
+        }
+        fn swap<'x, 'y, 'z>(key: &'x str, from: Option<&'y str>, to: &'z str) -> bool {
+            Call::Swap { key: key.into(), from: from.map(String::from), to: to.into() }, Reply::Whether(swapped) => swapped
+        }
     }
 }
 
-#[async_trait]
 impl Ledger for Client {
-    async fn post(&self, key: &str, transfer: &Transfer) -> Result<Posted> {
-        let (key, transfer) = (key.into(), transfer.clone());
-        call!(self, Call::Post { key, transfer }, Reply::Posted(posted) => posted)
-    }
-
-    async fn void(&self, key: &str) -> Result<Receipt> {
-        call!(self, Call::Void { key: key.into() }, Reply::Receipt(Some(receipt)) => receipt)
-    }
-
-    async fn receipt(&self, key: &str) -> Result<Option<Receipt>> {
-        call!(self, Call::Receipt { key: key.into() }, Reply::Receipt(receipt) => receipt)
-    }
-
-    async fn open(&self, account: &Account, balance: u32) -> Result<bool> {
-        let account = account.clone();
-        call!(self, Call::Open { account, balance }, Reply::Whether(opened) => opened)
-    }
-
-    async fn balance(&self, account: &Account) -> Result<Option<u64>> {
-        let account = account.clone();
-        call!(self, Call::Balance { account }, Reply::Balance(balance) => balance)
+    calls! {
+        fn post<'x, 'y>(key: &'x str, transfer: &'y Transfer) -> Posted {
+            Call::Post { key: key.into(), transfer: transfer.clone() }, Reply::Posted(posted) => posted
+        }
+        fn void<'x>(key: &'x str) -> Receipt {
+            Call::Void { key: key.into() }, Reply::Receipt(Some(receipt)) => receipt
+        }
+        fn receipt<'x>(key: &'x str) -> Option<Receipt> {
+            Call::Receipt { key: key.into() }, Reply::Receipt(receipt) => receipt
+        }
+        fn open<'x>(account: &'x Account, balance: u32) -> bool {
+            Call::Open { account: account.clone(), balance }, Reply::Whether(opened) => opened
+        }
+        fn balance<'x>(account: &'x Account) -> Option<u64> {
+            Call::Balance { account: account.clone() }, Reply::Balance(balance) => balance
+        }
     }
 }
 
-#[async_trait]
 impl Locks for Client {
-    async fn acquire(&self, name: &str, owner: &str, ttl: Duration) -> Result<Option<Token>> {
-        let (name, owner) = (name.into(), owner.into());
-        call!(self, Call::Acquire { name, owner, ttl }, Reply::Token(token) => token)
-    }
-
-    async fn renew(&self, name: &str, token: Token, ttl: Duration) -> Result<bool> {
-        let name = name.into();
-        call!(self, Call::Renew { name, token, ttl }, Reply::Whether(renewed) => renewed)
-    }
-
-    async fn release(&self, name: &str, token: Token) -> Result<()> {
-        let name = name.into();
-        call!(self, Call::Release { name, token }, Reply::Done => ())
+    calls! {
+        fn acquire<'x, 'y>(name: &'x str, owner: &'y str, ttl: Duration) -> Option<Token> {
+            Call::Acquire { name: name.into(), owner: owner.into(), ttl }, Reply::Token(token) => token
+        }
+        fn renew<'x>(name: &'x str, token: Token, ttl: Duration) -> bool {
+            Call::Renew { name: name.into(), token, ttl }, Reply::Whether(renewed) => renewed
+        }
+        fn release<'x>(name: &'x str, token: Token) -> () {
+            Call::Release { name: name.into(), token }, Reply::Done => ()
+        }
     }
 }
 
-#[async_trait]
 impl Log for Client {
-    async fn publish(&self, key: &str, value: &str) -> Result<()> {
-        let (key, value) = (key.into(), value.into());
-        call!(self, Call::Publish { key, value }, Reply::Published(_) => ())
-    }
-
-    async fn fetch(&self, from: Offset) -> Result<Vec<Record>> {
-        call!(self, Call::Fetch { from }, Reply::Records(records) => records)
+    calls! {
+        fn publish<'x, 'y>(key: &'x str, value: &'y str) -> () {
+            Call::Publish { key: key.into(), value: value.into() }, Reply::Published(_) => ()
+        }
+        fn fetch<>(from: Offset) -> Vec<Record> {
+            Call::Fetch { from }, Reply::Records(records) => records
+        }
     }
 }
 
-#[async_trait]
 impl Cache for Client {
-    async fn get(&self, key: &str) -> Result<Option<Cached>> {
-        call!(self, Call::CacheGet { key: key.into() }, Reply::Cached(item) => item)
-    }
-
-    async fn put(&self, key: &str, value: &str, ttl: Duration, mode: Mode) -> Result<bool> {
-        let (key, value) = (key.into(), value.into());
-        call!(self, Call::CachePut { key, value, ttl, mode }, Reply::Whether(stored) => stored)
-    }
-
-    async fn delete(&self, key: &str) -> Result<()> {
-        call!(self, Call::CacheDelete { key: key.into() }, Reply::Done => ())
+    calls! {
+        fn get<'x>(key: &'x str) -> Option<Cached> {
+            Call::CacheGet { key: key.into() }, Reply::Cached(item) => item
+        }
+        fn put<'x, 'y>(key: &'x str, value: &'y str, ttl: Duration, mode: Mode) -> bool {
+            Call::CachePut { key: key.into(), value: value.into(), ttl, mode }, Reply::Whether(stored) => stored
+        }
+        fn delete<'x>(key: &'x str) -> () {
+            Call::CacheDelete { key: key.into() }, Reply::Done => ()
+        }
     }
 }
 
-#[async_trait]
 impl Registry for Client {
-    async fn register(&self, instance: &Instance, ttl: Duration) -> Result<()> {
-        let instance = instance.clone();
-        call!(self, Call::Register { instance, ttl }, Reply::Done => ())
-    }
-
-    async fn beat(&self, id: &str) -> Result<bool> {
-        call!(self, Call::Beat { id: id.into() }, Reply::Whether(known) => known)
-    }
-
-    async fn deregister(&self, id: &str) -> Result<()> {
-        call!(self, Call::Deregister { id: id.into() }, Reply::Done => ())
-    }
-
-    async fn passing(&self, service: &str) -> Result<Vec<Instance>> {
-        let service = service.into();
-        call!(self, Call::Passing { service }, Reply::Instances(instances) => instances)
+    calls! {
+        fn register<'x>(instance: &'x Instance, ttl: Duration) -> () {
+            Call::Register { instance: instance.clone(), ttl }, Reply::Done => ()
+        }
+        fn beat<'x>(id: &'x str) -> bool {
+            Call::Beat { id: id.into() }, Reply::Whether(known) => known
+        }
+        fn deregister<'x>(id: &'x str) -> () {
+            Call::Deregister { id: id.into() }, Reply::Done => ()
+        }
+        fn passing<'x>(service: &'x str) -> Vec<Instance> {
+            Call::Passing { service: service.into() }, Reply::Instances(instances) => instances
+        }
     }
 }

@@ -6,6 +6,7 @@ use node::Addr;
 use serde::{Deserialize, Serialize};
 use services::Result;
 use services::shop::{Answer, Request};
+use std::panic::Location;
 
 /// A call on its way.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -16,6 +17,9 @@ pub struct Envelope {
     pub request: Option<u64>,
     /// What a script does to this call.
     pub fault: Option<Fault>,
+    /// The line of the shop's code that has made the call.
+    #[serde(skip)]
+    pub at: Option<&'static Location<'static>>,
 }
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]

@@ -83,13 +83,13 @@ impl Process {
             match outgoing {
                 Outgoing::Ret(id, ret) => cx.ret(id, ret),
                 Outgoing::Send(to, msg) => cx.send(to, msg),
-                Outgoing::Call(call, request, task) => {
+                Outgoing::Call(call, request, at, task) => {
                     let fault = self.trap.count(&call);
                     let (id, held) = (self.last_call.advance(), None);
                     self.pending.insert(id, Pending { task, fault, held });
                     cx.set_timer(Timer::Timeout(id), self.timeout(fault));
                     let to = call.service().front();
-                    cx.send(to, Msg::Call(Envelope { id, call, request, fault }));
+                    cx.send(to, Msg::Call(Envelope { id, call, request, fault, at }));
                 }
             }
         }
@@ -179,9 +179,9 @@ impl Part for Process {
             }
             Input::Op(id, Op::Call(call)) => {
                 let client = self.client.clone();
-                self.spawn(
-                    async move { Outgoing::Ret(id, Ret::Returned(client.call(call).await)) },
-                );
+                self.spawn(async move {
+                    Outgoing::Ret(id, Ret::Returned(client.call(call, None).await))
+                });
             }
             Input::Op(id, Op::Arm(calls, trap)) => {
                 self.trap = SetTrap::new(calls, trap);

@@ -57,8 +57,12 @@ impl fmt::Display for Fault {
             Fault::DelayAnswer(time) => write!(f, "its answer arrives {time:?} late"),
             Fault::CrashBefore(_) => write!(f, "the shop crashes just before it"),
             Fault::CrashAfter(_) => write!(f, "the shop crashes just after it"),
-            Fault::PauseBefore(time) => write!(f, "the shop pauses for {time:?} just before it"),
-            Fault::PauseAfter(time) => write!(f, "the shop pauses for {time:?} just after it"),
+            Fault::PauseBefore(time) => {
+                write!(f, "the shop pauses for up to {time:?} just before it")
+            }
+            Fault::PauseAfter(time) => {
+                write!(f, "the shop pauses for up to {time:?} just after it")
+            }
         }
     }
 }

@@ -65,7 +65,7 @@ impl Seen {
     fn on_sent(&mut self, from: Addr, to: Addr, msg: &Msg) {
         let at = self.history.now;
         match msg {
-            Msg::Call(Envelope { id, call, request, fault }) if Service::of(from).is_none() => {
+            Msg::Call(Envelope { id, call, request, fault, .. }) if Service::of(from).is_none() => {
                 let place = self.history.sent.len();
                 self.places.insert(*id, (place, false));
                 self.history.sent.push(Sent {

@@ -92,7 +92,12 @@ pub fn b_misses_its_turn(w: &mut Script<Cast>) -> (OpId, Token) {
 
 /// A server alone, asked as the RESP front end asks it.
 pub fn server(cfg: ServerConfig) -> Scenario<LockServer> {
-    let scene = Scenario::new("lock").node(SERVER, "lock server", "server", cfg);
+    let scene = Scenario::<LockServer>::new("lock").showing_fields().node(
+        SERVER,
+        "lock server",
+        "server",
+        cfg,
+    );
     scene.success(|reply| matches!(reply, Reply::Granted { .. }))
 }
 

@@ -8,6 +8,8 @@ use dist_raft::{
     Write,
 };
 use node::{Addr, OpId};
+#[allow(unused_imports)] // unless the learner has removed `Debug`
+use sim::scenario::WithoutDebug as _;
 use sim::trace::in_words;
 use sim::{Ask, BandLabel, Checker, Label, Scenario, Script, Show, Turn, ms};
 use std::sync::Arc;
@@ -48,7 +50,11 @@ pub fn kv_by_hand(cfg: KvConfig) -> KvConfig {
 /// Stores with one configuration for each.
 pub fn stores_of(servers: &[Addr], cfg: impl Fn(Addr) -> KvConfig) -> Scenario<Kv> {
     let title = format!("{} servers of the store", servers.len());
-    let mut scene = Scenario::new("raft").titled(title).shown(show_stores()).success(is_success);
+    let mut scene = Scenario::<Kv>::new("raft")
+        .showing_fields()
+        .titled(title)
+        .shown(show_stores())
+        .success(is_success);
     for addr in servers.iter().copied() {
         scene = scene.node(addr, format!("S{}", addr.0), "server", cfg(addr));
     }

@@ -18,6 +18,13 @@ pub struct Observed {
     calls: u64,
 }
 
+impl Observed {
+    /// A replay shows only the learner's fields.
+    pub fn fields(&self) -> String {
+        format!("{:?}", self.node)
+    }
+}
+
 #[derive(Clone)]
 pub struct Setup {
     pub role: CastConfig,

@@ -97,7 +97,7 @@ impl<N: Node> Searched<N> {
             return false;
         };
         let net = &mut self.world.core.net;
-        net.injector.record(key);
+        net.inject(key);
         let copy = net.echo(&packet);
         self.world.on_message(i, copy);
         true

@@ -3,7 +3,6 @@
 use super::Searched;
 use super::plan::{Deed, Nodes, Plan};
 use super::plans::Plans;
-use super::words::scene_text;
 use crate::check::Event;
 use crate::disk::Kept;
 use crate::judge::Counts;
@@ -106,15 +105,7 @@ impl<N: Node> Searched<N> {
             };
             self.decisions[i] = first.max(self.decisions[i]);
         }
-        if core.net.recorder.is_some() {
-            let names: Vec<String> = core
-                .scenario
-                .places
-                .iter()
-                .map(|it| it.name.clone())
-                .collect();
-            self.told.push(scene_text(plan, &names));
-        }
+        let mark = self.world.recorder().map(|recorder| recorder.lines.len());
         self.set_quick(plan.quick);
         if let Some(cut) = plan.cut(self.decisions.len()) {
             self.set_links(cut);
@@ -135,6 +126,10 @@ impl<N: Node> Searched<N> {
                 self.world.pause(i);
                 self.stopped.push(i);
             }
+        }
+        let net = &mut self.world.core.net;
+        if let Some(recorder) = &mut net.recorder {
+            recorder.lines.fault(key, net.now, mark);
         }
     }
 
@@ -273,7 +268,7 @@ impl<N: Node> Searched<N> {
             let core = &mut self.world.core;
             let may_restart = scene.plan.frail.has(i) && core.last_handler.1 != Why::Boot;
             if may_restart && core.net.injector.injects(key, scene.plan.reboot * weight) {
-                core.net.injector.record(key);
+                core.net.inject(key);
                 let draw = key.draw(core.net.injector.seed);
                 return self.restart(i, draw);
             }

@@ -1,21 +1,19 @@
 //! What each path answers.
 
-use std::env;
-use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use serde_json::{Value, json};
-use sim::trace::{Trace, figure};
 
 use super::Site;
 use super::http::{Request, Response};
-use super::{engines, explore};
-use crate::render;
+use super::{engines, explore, replay, runner};
 
 const LIVE: &str = include_str!("live.js");
 const HTML: &str = "text/html; charset=utf-8";
+pub const SCRIPT: &str = "text/javascript; charset=utf-8";
+pub const STYLE: &str = "text/css; charset=utf-8";
 pub const JSON: &str = "application/json";
 
 /// Answers one request.
@@ -39,8 +37,9 @@ fn route(request: &Request, site: &Site) -> Response {
         );
         return Response::text(421, &message);
     }
-    if let Some(response) =
-        explore::answer(request, site).or_else(|| engines::answer(request, site))
+    if let Some(response) = explore::answer(request, site)
+        .or_else(|| engines::answer(request, site))
+        .or_else(|| replay::answer(request, site))
     {
         return response;
     }
@@ -56,14 +55,9 @@ fn route(request: &Request, site: &Site) -> Response {
 }
 
 fn get(path: &str, site: &Site) -> Response {
-    match path {
-        "/.lab/live.js" => {
-            let scenes = json!(explore::labs(site)).to_string();
-            let live = LIVE.replacen("[]", &scenes, 1);
-            return Response::new(200, "text/javascript; charset=utf-8", live);
-        }
-        "/replay.html" => return replay(site),
-        _ => {}
+    if path == "/.lab/live.js" {
+        let scenes = json!(explore::labs(site)).to_string();
+        return Response::new(200, SCRIPT, LIVE.replacen("[]", &scenes, 1));
     }
     let _whole = site.built.read();
     match locate(&site.out, path) {
@@ -99,8 +93,8 @@ fn page(status: u16, file: &Path) -> Response {
         .unwrap_or_default()
     {
         "html" => HTML,
-        "css" => "text/css; charset=utf-8",
-        "js" => "text/javascript; charset=utf-8",
+        "css" => STYLE,
+        "js" => SCRIPT,
         "json" => JSON,
         "svg" => "image/svg+xml",
         "png" => "image/png",
@@ -116,23 +110,6 @@ fn page(status: u16, file: &Path) -> Response {
 fn alive(html: &str, known: u64) -> String {
     let script = format!("<script src=\"/.lab/live.js\" data-known=\"{known}\"></script></body>");
     html.replacen("</body>", &script, 1)
-}
-
-/// The last failure.
-fn replay(site: &Site) -> Response {
-    let text = fs::read_to_string(&site.trace).map_err(|_| None);
-    let main = match text.and_then(|text| Trace::from_json(&text).map_err(Some)) {
-        Ok(trace) => {
-            let list = figure(&trace, "last");
-            let (tag, rest) = list.split_once('\n').unwrap_or((&list, ""));
-            format!("<trace-player>{tag}{}{rest}</trace-player>", render::script(&trace))
-        }
-        Err(None) => "<p>No failure is recorded yet. A failed test writes its run here: <code>cargo lab test</code>, or \
-                      <code>cargo lab replay --open</code> for one that you choose.</p>"
-            .to_owned(),
-        Err(Some(fault)) => format!("<p>{}</p>", sim::trace::escape(&fault.to_string())),
-    };
-    framed(site, "Replay", &main)
 }
 
 /// A page of the book with another title and text.
@@ -164,18 +141,8 @@ fn hint(body: &[u8], site: &Site) -> Response {
     let (Some(lab), Some(stage)) = (lab, asked["stage"].as_u64()) else {
         return Response::text(400, "a hint needs a lab's name and a stage's number");
     };
-    // The runner may be another program than the one cargo would build: it says so when it starts this server.
-    let (program, first) = match env::var_os("LAB_RUNNER") {
-        Some(runner) => (runner, None),
-        None => (
-            env::var_os("CARGO").unwrap_or_else(|| OsString::from("cargo")),
-            Some("lab"),
-        ),
-    };
-    let ran = Command::new(program)
-        .args(first)
+    let ran = runner::command(site)
         .args(["hint", lab, &stage.to_string(), "--format", "json"])
-        .current_dir(&site.root)
         .stdin(Stdio::null())
         .output();
     let problem = |message: &str| Response::new(502, JSON, json!({ "error": message }).to_string());

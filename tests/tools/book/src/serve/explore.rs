@@ -3,10 +3,8 @@
 //! Architecture invariant: nothing here knows what can happen in a lab. A question goes to the runner as it came, and
 //! its answer to the page.
 
-use std::env;
-use std::ffi::OsString;
 use std::io::Write;
-use std::process::{Command, Stdio};
+use std::process::Stdio;
 
 use serde_json::{Value, json};
 
@@ -84,17 +82,8 @@ fn page(lab: &str, site: &Site) -> Response {
 /// Asks the runner. It may have to build the learner's code first, so this may take a minute.
 fn ask(lab: &str, question: &[u8], site: &Site) -> Response {
     let problem = |message: &str| Response::new(502, JSON, json!({ "error": message }).to_string());
-    let (program, first) = match env::var_os("LAB_RUNNER") {
-        Some(runner) => (runner, None),
-        None => (
-            env::var_os("CARGO").unwrap_or_else(|| OsString::from("cargo")),
-            Some("lab"),
-        ),
-    };
-    let started = Command::new(program)
-        .args(first)
+    let started = super::runner::command(site)
         .args(["explore", lab, "--format", "json"])
-        .current_dir(&site.root)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

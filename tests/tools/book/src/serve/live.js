@@ -148,6 +148,8 @@
   // A browser opens six connections a host and a stream holds one: hidden pages let theirs go.
   /** @type {EventSource | null} */
   let source = null;
+  /** For the replay page. A new stream repeats what was said since the page was made. @type {Map<string, string>} */
+  const heard = new Map();
   function listen() {
     if (document.hidden) {
       if (source) source.close();
@@ -159,7 +161,12 @@
     source.addEventListener('results', (event) => results(JSON.parse(event.data)));
     source.addEventListener('reload', () => location.reload());
     source.addEventListener('problem', (event) => problem(event.data));
-    source.addEventListener('trace', () => location.pathname === '/replay.html' && location.reload());
+    for (const subject of ['trace', 'saved']) {
+      source.addEventListener(subject, (event) => {
+        if (heard.get(subject) !== event.lastEventId) dispatchEvent(new Event(`lab-${subject}`));
+        heard.set(subject, event.lastEventId);
+      });
+    }
   }
   // A run of a lab that has scenes can be taken up on one's own node.
   for (const figure of document.querySelectorAll('trace-player [data-trace]')) {

@@ -122,5 +122,5 @@ fn event(one: &Said) -> String {
     } else {
         lines
     };
-    format!("event: {}\n{lines}\n", one.subject)
+    format!("id: {}\nevent: {}\n{lines}\n", one.number, one.subject)
 }

@@ -1,7 +1,7 @@
 //! Notices changes by looking: a few dozen files, a few times a second.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::{Duration, SystemTime};
 
@@ -15,12 +15,22 @@ pub type Stamp = (usize, u64, Option<SystemTime>);
 
 /// The stamp of everything below the book's sources.
 pub fn stamp(book: &Path) -> Stamp {
+    below(vec![
+        book.join("src"),
+        book.join("theme"),
+        book.join("book.toml"),
+    ])
+}
+
+fn below(mut open: Vec<PathBuf>) -> Stamp {
     let mut total = (0, 0, None);
-    let mut open = vec![book.join("src"), book.join("theme"), book.join("book.toml")];
     while let Some(path) = open.pop() {
         if let Ok(entries) = fs::read_dir(&path) {
             open.extend(entries.flatten().map(|entry| entry.path()));
-        } else {
+        } else if !path
+            .file_name()
+            .is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
+        {
             let (count, bytes, newest) = file(&path);
             total = (total.0 + count, total.1 + bytes, newest.max(total.2));
         }
@@ -28,7 +38,7 @@ pub fn stamp(book: &Path) -> Stamp {
     total
 }
 
-fn file(path: &Path) -> Stamp {
+pub fn file(path: &Path) -> Stamp {
     fs::metadata(path).map_or((0, 0, None), |about| {
         (1, about.len(), about.modified().ok())
     })
@@ -37,7 +47,23 @@ fn file(path: &Path) -> Stamp {
 /// Rebuilds and tells open pages, until the process ends.
 pub fn watch(site: &Site, mut pages: Stamp) {
     let (mut results, mut trace) = ((0, 0, None), file(&site.trace));
+    let mut code = None;
     loop {
+        // The code whose run the replay page shows.
+        let now = site.shown.lab().map(|lab| {
+            (
+                below(vec![site.root.join("labs").join(&lab).join("src")]),
+                lab,
+            )
+        });
+        if code
+            .iter()
+            .zip(&now)
+            .any(|(old, new): (&(Stamp, String), _)| old.1 == new.1 && old.0 != new.0)
+        {
+            site.live.say("saved", "");
+        }
+        code = now;
         let now = file(&site.results);
         if now != results {
             results = now;

@@ -30,9 +30,12 @@ pub fn say(text: &str) {
     style::put(&fit(text));
 }
 
+/// What stands before the name of a rule that the simulator checks for every node, in the place of a code.
+pub const BUILT_IN: &str = "the kit: ";
+
 /// Removes the code in front of an invariant's name: "D-I2 Fencing" becomes "Fencing". Reports and stored files keep the code.
 pub fn without_codes(text: &str) -> String {
-    let mut words = text.split(' ').peekable();
+    let mut words = text.trim_start_matches(BUILT_IN).split(' ').peekable();
     let mut kept = Vec::new();
     while let Some(word) = words.next() {
         let is_named = |next: &&str| next.starts_with(|first: char| first.is_ascii_uppercase());

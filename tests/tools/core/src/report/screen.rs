@@ -1,9 +1,8 @@
 //! A stage's result as a person reads it.
 
 use crate::report::costs;
-use crate::report::readable::{fit, is_code, without_codes};
+use crate::report::readable::{BUILT_IN, fit, is_code, without_codes};
 use crate::run::launcher::Enforced;
-use crate::run::regressions;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
 use std::fmt::Write;
@@ -21,23 +20,7 @@ const LINE_LENGTH: usize = 400;
 /// Where the text below a test's name begins.
 const MARGIN: &str = "                ";
 
-/// How much is said about failures.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Detail {
-    /// Every failure, with its seed and the command that replays it.
-    Full,
-    /// For the window: only the failure that its keys replay. The other failures name their invariant.
-    Short,
-}
-
 pub fn stage(lab: &str, result: &StageResult) -> String {
-    stage_with(Detail::Full, lab, result)
-}
-
-pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
-    let replayed = regressions::most_telling(std::slice::from_ref(result));
-    let replayed = replayed.map(|(_, test)| &test.name);
-    let mut shortened = 0;
     let mut text = String::new();
     let heading = format!("{lab} {}", result.stage);
     // Writing to a String does not fail.
@@ -57,36 +40,25 @@ pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
     for (index, one) in result.tests.iter().enumerate() {
         let next = result.tests.get(index + 1);
         let repeated = next.is_some_and(|next| one.is_unrun_like(next));
+        let is_like =
+            |it: &&TestResult| has_failed(it) && !it.is_unrun_like(one) && is_same_failure(it, one);
         // One reason for all of them stands below the last.
         if repeated {
             text.push_str(&heading_of(one, width, &beside(one)));
-        } else if detail == Detail::Full || one.verdict != Verdict::Failed || one.untried {
-            text.push_str(&test(one, width, detail));
-        } else if replayed == Some(&one.name) {
-            text.push_str(&heading_of(one, width, ""));
-            text.push_str(&below(one, detail));
+        } else if let Some(first) = result.tests[..index].iter().find(is_like) {
+            text.push_str(&heading_of(one, width, &format!("as {}", first.shown())));
         } else {
-            shortened += 1;
-            text.push_str(&heading_of(one, width, &invariant(one)));
+            text.push_str(&test(one, width));
         }
-        if detail == Detail::Full || !has_failed(one) || replayed == Some(&one.name) {
-            text.push_str(&costs::table(&one.costs, result.earns_stars()));
-        }
-        if detail == Detail::Short && replayed == Some(&one.name) && one.replay.is_some() {
-            let keys = "Press p to see this run as a picture, or r as text.";
-            text.push_str(&fit(&format!("{MARGIN}{}\n", paint(Color::Bold, keys))));
-        }
+        text.push_str(&costs::table(&one.costs, result.earns_stars()));
         if !has_failed(one) && !one.output.is_empty() {
             silent += usize::from(room == 0);
             text.push_str(&last_lines(one, each.min(room)));
             room -= one.output.lines().count().min(each).min(room);
         }
     }
-    text += &stars(result, width, detail);
+    text += &stars(result, width);
     let command = format!("cargo lab test {lab} {}", result.stage);
-    if shortened > 0 {
-        text += &fit(&format!("    `{command}` explains every failure\n"));
-    }
     if silent > 0 {
         let tests = style::count(silent, "more test");
         text += &fit(&format!(
@@ -96,9 +68,15 @@ pub fn stage_with(detail: Detail, lab: &str, result: &StageResult) -> String {
     text
 }
 
-/// The steps for stars. The window explains only the failure that its keys replay.
-fn stars(result: &StageResult, width: usize, detail: Detail) -> String {
-    let replayed = regressions::most_telling(std::slice::from_ref(result));
+/// Whether two tests have failed for one reason. A panic is known by its line.
+fn is_same_failure(a: &TestResult, b: &TestResult) -> bool {
+    let is_same_panic =
+        a.verdict == Verdict::Panicked && a.location.is_some() && a.location == b.location;
+    a.verdict == b.verdict && (is_same_panic || a.message == b.message)
+}
+
+/// The steps for stars.
+fn stars(result: &StageResult, width: usize) -> String {
     let mut text = String::new();
     for one in &result.stars {
         let word = if one.verdict == Verdict::Passed {
@@ -107,9 +85,7 @@ fn stars(result: &StageResult, width: usize, detail: Detail) -> String {
             "no star"
         };
         text += &line_of(one, (Color::Yellow, word), width, &beside(one));
-        if detail == Detail::Full || replayed.is_some_and(|(_, test)| test.name == one.name) {
-            text += &below(one, detail);
-        }
+        text += &below(one);
     }
     if result.stars.iter().any(has_failed) {
         text += &fit(
@@ -126,11 +102,12 @@ pub fn first_failure(test: &TestResult) {
     style::put(&fit(&format!("  found: {line}\n")));
 }
 
-fn has_failed(test: &TestResult) -> bool {
+pub fn has_failed(test: &TestResult) -> bool {
     !matches!(test.verdict, Verdict::Passed | Verdict::Todo)
 }
 
-fn summary(result: &StageResult) -> String {
+/// `4 tests: 3 passed, 1 failed`
+pub fn summary(result: &StageResult) -> String {
     let total = result.tests.len();
     if total == 0 && !result.stars.is_empty() {
         return "for a star".into();
@@ -158,7 +135,7 @@ fn summary(result: &StageResult) -> String {
 
 /// One test alone.
 pub fn one(result: &TestResult) -> String {
-    test(result, 0, Detail::Full) + &costs::table(&result.costs, false)
+    test(result, 0) + &costs::table(&result.costs, false)
 }
 
 fn heading_of(test: &TestResult, width: usize, beside: &str) -> String {
@@ -188,14 +165,14 @@ fn beside(test: &TestResult) -> String {
     }
 }
 
-fn test(test: &TestResult, width: usize, detail: Detail) -> String {
-    heading_of(test, width, &beside(test)) + &below(test, detail)
+fn test(test: &TestResult, width: usize) -> String {
+    heading_of(test, width, &beside(test)) + &below(test)
 }
 
-fn below(test: &TestResult, detail: Detail) -> String {
+fn below(test: &TestResult) -> String {
     let mut text = String::new();
     if has_failed(test) {
-        let how = how_to_replay(test).filter(|_| detail == Detail::Full);
+        let how = how_to_replay(test);
         for line in what_broke(test).lines().chain(how.as_deref()) {
             let shown = format!("{MARGIN}{line}\n");
             // An indented line is a part of a drawing, such as a history.
@@ -211,14 +188,15 @@ fn below(test: &TestResult, detail: Detail) -> String {
 }
 
 /// The name of the broken invariant, which is empty if the test knows only its code.
-fn invariant(test: &TestResult) -> String {
+pub fn invariant(test: &TestResult) -> String {
     let stated = test.message.split_once(": ").map(|(label, _)| label);
     let stated = stated.filter(|label| label.split(' ').next().is_some_and(is_code));
     let name = without_codes(stated.unwrap_or(&test.invariant));
     if is_code(&name) { String::new() } else { name }
 }
 
-fn what_broke(test: &TestResult) -> String {
+/// The message of a failure, after the name of its invariant.
+pub fn what_broke(test: &TestResult) -> String {
     if test.verdict != Verdict::Failed || test.untried {
         return without_codes(&test.message);
     }
@@ -235,7 +213,9 @@ fn what_broke(test: &TestResult) -> String {
 
 fn how_to_replay(test: &TestResult) -> Option<String> {
     let mut how = Vec::new();
-    if let Some(seed) = test.seed {
+    // A message of several lines lists its faults, and for nondeterminism they do not matter.
+    let is_told = test.message.contains('\n') || test.invariant.ends_with("determinism");
+    if let Some(seed) = test.seed.filter(|_| !is_told) {
         // Leaving out operations is no fault.
         let left = test.kept.iter().filter(|k| !k.starts_with("skip:"));
         how.push(match (test.faults, left.count()) {
@@ -257,7 +237,16 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
 
 /// The last lines of what the code printed.
 pub fn printed(test: &TestResult) -> String {
-    last_lines(test, OUTPUT_LINES)
+    // A test that has hit a limit has printed a flood, or a backtrace.
+    let has_hit_a_limit = matches!(test.verdict, Verdict::Resource | Verdict::Timeout);
+    last_lines(
+        test,
+        if has_hit_a_limit {
+            OTHER_LINES.0
+        } else {
+            OUTPUT_LINES
+        },
+    )
 }
 
 fn last_lines(test: &TestResult, most: usize) -> String {
@@ -274,7 +263,7 @@ fn last_lines(test: &TestResult, most: usize) -> String {
     for line in &lines[from..] {
         let shown = match line.char_indices().nth(LINE_LENGTH) {
             Some((end, _)) => format!("{} … ({} bytes)", &line[..end], line.len()),
-            None => line.to_string(),
+            None => line.trim_start_matches(BUILT_IN).to_string(),
         };
         let _ = writeln!(text, "                | {shown}");
     }

@@ -1,5 +1,6 @@
 //! Runs one test in its own process and folder, and collects how the process ended, what it printed, and the test's record.
 
+use crate::report::readable::BUILT_IN;
 use crate::run::channel;
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End, PrivateFolder, ProcessOutput};
@@ -13,7 +14,7 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 /// The environment variables that the test harness reads. The runner removes them, and sets only those that it needs.
-const CHOICES: [&str; 12] = [
+const CHOICES: [&str; 15] = [
     "LAB_SEEDS",
     "LAB_SEED",
     "LAB_KEEP",
@@ -23,7 +24,10 @@ const CHOICES: [&str; 12] = [
     "LAB_BUG",
     "LAB_SCHEDULE",
     "LAB_COUNT",
-    "LAB_WHOLE",
+    "LAB_DETAILED",
+    "LAB_PART",
+    "LAB_TAKEOVER",
+    "LAB_BREADCRUMB",
     "LAB_PLANTED",
     "LAB_TITLE",
 ];
@@ -159,7 +163,11 @@ impl Evidence {
             true => without_schedule(&printed),
             false => printed,
         };
-        style::visible(&printed)
+        // The backtrace of a failed allocation is long, and says less than the verdict.
+        let end = printed
+            .find("memory allocation of ")
+            .filter(|_| self.record.is_none());
+        style::visible(&printed[..end.unwrap_or(printed.len())])
     }
 }
 
@@ -188,7 +196,7 @@ pub fn learners_part(output: &str, test: &str) -> String {
 /// Removes the panic message that only repeats the test's record.
 fn without_verdict(output: &str, invariant: &str) -> String {
     let lines: Vec<&str> = output.lines().collect();
-    let start = format!("{invariant}: ");
+    let start = format!("{}: ", invariant.trim_start_matches(BUILT_IN));
     let last = (1..lines.len())
         .rev()
         .find(|at| lines[*at].starts_with(&start) && lines[at - 1].contains("panicked at "));

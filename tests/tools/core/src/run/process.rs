@@ -150,10 +150,12 @@ pub fn run(
 ) -> Result<ProcessOutput, Error> {
     let folder = PrivateFolder::new()?;
     let path = folder.join("output");
-    // One file for both streams keeps their order; a file, unlike a pipe, is not held open by a grandchild.
+    // One file for both streams keeps their order; a file, unlike a pipe, is not held open by a grandchild. The simulator reads and
+    // shortens it, so that only a failing run's lines stay.
     let output = OpenOptions::new()
         .create_new(true)
-        .append(true)
+        .read(true)
+        .write(true)
         .open(&path)
         .map_err(|error| temporary::refused(&path, error))?;
     let mut command = launcher::command(program, limits, &path)?;

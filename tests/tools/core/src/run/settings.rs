@@ -20,8 +20,14 @@ pub struct Settings {
     pub bug: Option<String>,
     /// Run on after a failure and count the seeds that hit.
     pub count: bool,
-    /// Do not fold the trace of a judged run.
-    pub whole: bool,
+    /// Record every event of the trace, with the nodes' fields and the lines of their code.
+    pub detailed: bool,
+    /// Of the test's scripts and swarms, the one whose run is wanted, from 1.
+    pub part: Option<usize>,
+    /// The number of the events after which a reader takes over, and then the reader's choices.
+    pub takeover: Vec<usize>,
+    /// Repeat a test that has hit a limit, to name the handler that has not returned.
+    pub finds_handler: bool,
     /// Begin no test of a stage after one that did not pass.
     pub until_one_fails: bool,
     /// Receives a judge's first failure in a stage at once, if other tests of the stage still run.

@@ -1,5 +1,6 @@
 //! Builds a stage and runs its tests, each in a process of its own.
 
+mod endless;
 mod graded;
 mod packages;
 mod stage;
@@ -12,7 +13,7 @@ use crate::run::launcher::Limits;
 use crate::run::process::{self, End};
 pub use crate::run::settings::{Filter, Settings};
 use crate::run::trace;
-use crate::workbook::manifest::{Lab, Stage, Test};
+use crate::workbook::manifest::{Kind, Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::error::Error;
@@ -165,7 +166,11 @@ impl StageRunner<'_> {
                 command.env("LAB_FAILURE", trace::part_of_failure(folder, &test.name));
             }
         })?;
-        let (verdict, message) = judge(&evidence);
+        let (verdict, mut message) = judge(&evidence);
+        if self.settings.finds_handler && test.kind != Kind::Unit {
+            let handler = self.unfinished_handler(&one, &limits, verdict)?;
+            message.extend(handler.map(|it| format!("\nThis handler has not returned: {it}")));
+        }
         if let Some(folder) = &self.settings.failures
             && verdict != Verdict::Passed
         {
@@ -221,8 +226,15 @@ impl StageRunner<'_> {
         if let Some(schedule) = &settings.schedule {
             command.env("LAB_SCHEDULE", schedule);
         }
-        if settings.whole {
-            command.env("LAB_WHOLE", "1");
+        if settings.detailed {
+            command.env("LAB_DETAILED", "1");
+        }
+        if let Some(part) = settings.part {
+            command.env("LAB_PART", part.to_string());
+        }
+        if !settings.takeover.is_empty() {
+            let numbers = Vec::from_iter(settings.takeover.iter().map(usize::to_string));
+            command.env("LAB_TAKEOVER", numbers.join(","));
         }
         if settings.count {
             command.env("LAB_COUNT", "1");

@@ -5,22 +5,14 @@ use lab::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The simulator's sentences stand beside the trace.
-pub fn sentences(trace: &Path) -> PathBuf {
-    trace.with_extension("txt")
-}
-
 /// Removes the trace of an earlier run, so that it cannot be mistaken for that of the next run.
 pub fn forget(trace: &Path) -> Result<(), Error> {
-    for path in [trace.to_path_buf(), sentences(trace)] {
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
-                return Err(Error::file("remove", &path)(error));
-            }
-            _ => {}
+    match fs::remove_file(trace) {
+        Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+            Err(Error::file("remove", trace)(error))
         }
+        _ => Ok(()),
     }
-    Ok(())
 }
 
 /// Where the trace of each failed test of a lab is kept.
@@ -37,14 +29,9 @@ pub fn part_of_failure(folder: &Path, test: &str) -> PathBuf {
 
 /// Makes the trace that a failed test has just written its last failure. A unit test writes no trace.
 pub fn keep_failure(folder: &Path, test: &str) {
-    let (part, kept) = (
-        part_of_failure(folder, test),
-        folder.join(format!("{test}.json")),
-    );
-    for (from, to) in [(sentences(&part), sentences(&kept)), (part, kept)] {
-        if fs::rename(&from, &to).is_err() {
-            // A trace of another failure would tell the wrong story.
-            let _ = fs::remove_file(&to);
-        }
+    let kept = folder.join(format!("{test}.json"));
+    if fs::rename(part_of_failure(folder, test), &kept).is_err() {
+        // A trace of another failure would tell the wrong story.
+        let _ = fs::remove_file(&kept);
     }
 }

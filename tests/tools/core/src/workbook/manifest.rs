@@ -60,6 +60,9 @@ pub struct Lab {
     pub stages: Vec<Stage>,
     #[serde(default, rename = "figure")]
     pub figures: Vec<Figure>,
+    /// For the name of a promise, what a learner can ask when it breaks.
+    #[serde(default)]
+    pub questions: BTreeMap<String, Vec<String>>,
     #[serde(skip)]
     pub costs: DesignCosts,
 }
@@ -91,6 +94,8 @@ pub struct Stage {
     points: Spanned<Points>,
     /// The lab whose end offers this stage as a challenge.
     pub after: Option<String>,
+    /// The scene with which `cargo lab explore` opens after a test of this stage.
+    pub scene: Option<String>,
     #[serde(default)]
     pub own_tests: bool,
     #[serde(default)]

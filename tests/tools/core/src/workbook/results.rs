@@ -54,6 +54,14 @@ pub fn keep(
     Ok(loaded.progress)
 }
 
+/// The lab and the stage that were tested last. The file is only a copy for the pages, so a damaged one counts as none.
+pub fn last_tested(workbook: &Workbook) -> Option<(&Lab, &Stage)> {
+    let text = fs::read_to_string(workbook.own_folder().join("results.json")).ok()?;
+    let Current { lab, stage } = serde_json::from_str::<Results>(&text).ok()?.current;
+    let lab = workbook.labs.iter().find(|it| it.name == lab)?;
+    Some((lab, lab.stage(stage)?))
+}
+
 /// Replaces the stored results of these stages. `stage` is the learner's current stage; `None` leaves that unchanged.
 pub fn publish(
     workbook: &Workbook,

@@ -53,7 +53,12 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
     {
         return Ok(None);
     }
-    let (played, _told) = last_run::of(workbook, |path| play(workbook, lab, Some((name, path))))?;
+    let (played, trace) =
+        last_run::record(workbook, |path| play(workbook, lab, Some((name, path))))?;
+    last_run::publish(workbook, trace.as_ref(), None)?;
+    if let Some(trace) = trace {
+        last_run::tell(trace, None, &args.shown)?;
+    }
     style::put(&played.shown());
     if let Some(player) = args.player {
         book::open_replay(workbook, player)?;

@@ -7,17 +7,20 @@ use lab_core::run::testing::{self, Filter, Settings, Side};
 use lab_core::run::trace;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::results;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
 /// The part of the page's address that says where it begins.
-pub fn fragment(workbook: &Workbook, args: &args::Explore) -> Result<String, Error> {
+pub fn fragment(workbook: &Workbook, lab: &Lab, args: &args::Explore) -> Result<String, Error> {
     if let Some(from) = &args.from {
         return Ok(format!("#from={}", encoded(from)));
     }
     let Some(file) = &args.schedule else {
-        return Ok(String::new());
+        let tested = results::last_tested(workbook).filter(|(tested, _)| tested.name == lab.name);
+        let scene = tested.and_then(|(_, stage)| stage.scene.as_ref());
+        return Ok(scene.map_or(String::new(), |it| format!("#scene={}", encoded(it))));
     };
     let here = workbook.root.join(file);
     let file = if file.is_file() { file } else { &here };
@@ -75,7 +78,7 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
     };
     let folder = workbook.own_folder().join("traces");
     fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    let path = folder.join("last.json");
+    let path = folder.join("explored.json");
     trace::forget(&path)?;
     let settings = Settings {
         seed: last.seed,

@@ -23,7 +23,7 @@ impl Window<'_> {
         Chapter::read(&self.workbook.root.join(page))
     }
 
-    fn open_task(&self) -> Result<Option<Task>, Error> {
+    pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
         let reached = standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
         let fails = |test: &Test| {
             reached.tests.get(&test.name) != Some(&true) || reached.red.contains(&test.name)
@@ -147,7 +147,11 @@ fn first_open<'s>(
 }
 
 fn put_task(task: &Task) {
-    style::put(&task.shown(readable::width().min(WIDEST)));
+    style::put(&task_text(task));
+}
+
+pub(super) fn task_text(task: &Task) -> String {
+    task.shown(readable::width().min(WIDEST))
 }
 
 #[cfg(test)]

@@ -9,21 +9,19 @@ use lab::notes;
 use lab::style::{self, Color, paint};
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::say;
-use lab_core::report::screen::{self, Detail};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::StageResult;
 
 impl Window<'_> {
-    pub(super) fn book_changed(&mut self, state: State) -> Result<(), Error> {
+    pub(super) fn book_changed(&mut self, state: State) {
         let is_news = !matches!(state, State::Compiling);
         self.book = Some(state);
         self.open_book(false);
         if is_news {
             say(&format!("  book      {}\n", self.book_line()));
         }
-        match self.awaits_picture {
-            true => self.open_picture(),
-            false => Ok(()),
+        if self.awaits_picture && self.running.is_none() {
+            self.open_picture();
         }
     }
 
@@ -75,33 +73,41 @@ impl Window<'_> {
     }
 
     /// The header is printed before a run. If the run has changed the points, a terminal gets the whole screen again.
-    pub(super) fn renew_totals(
+    pub(super) fn show_results(
         &mut self,
         results: &[StageResult],
         built: &Built,
     ) -> Result<(), Error> {
         let progress = standing::load(self.workbook)?;
         let totals = standing::totals(self.workbook, &progress);
-        if totals == self.totals {
-            return Ok(());
-        }
+        let has_changed = std::mem::replace(&mut self.totals, totals) != self.totals;
         if self.keys.is_none() {
-            self.totals = totals;
-            say(&self.title());
+            has_changed.then(|| say(&self.title()));
             return Ok(());
         }
-        self.show_place()?;
-        let said = built.said.split_inclusive('\n');
-        let said = said.filter(|line| !line.trim_start().starts_with("Finished `"));
-        style::put(&format!("\n{}", said.collect::<String>()));
-        for result in results {
-            style::put(&screen::stage_with(Detail::Short, &self.lab.name, result));
+        if has_changed {
+            self.show_place()?;
+            let said = built.said.split_inclusive('\n');
+            let said = said.filter(|line| !line.trim_start().starts_with("Finished `"));
+            style::put(&format!("\n{}", said.collect::<String>()));
         }
-        test_command::say_earlier(self.lab, results, &progress);
+        say(&test_command::earlier_stage(self.lab, results, &progress));
+        for result in results {
+            style::put(&test_command::recorded(self.lab, result));
+        }
         Ok(())
     }
 
     pub(super) fn show_place(&mut self) -> Result<(), Error> {
+        let (header, page) = (self.new_screen()?, standing::page(self.lab, self.stage));
+        say(&format!(
+            "{header}  read      {page}\n  watching  save the file to test it\n"
+        ));
+        Ok(())
+    }
+
+    /// Clears a terminal, and returns the lines with which each screen begins.
+    pub(super) fn new_screen(&mut self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         self.task_on_screen = None;
         let mut text = String::new();
@@ -123,15 +129,13 @@ impl Window<'_> {
         }
         let (lab, stage) = (self.lab, self.stage);
         text.push_str(&format!(
-            "  stage     {} {}: {} · {}\n  read      {}\n  watching  save the file to test it\n",
+            "  stage     {} {}: {} · {}\n",
             lab.name,
             stage.number(),
             stage.title,
-            standing::files(lab, stage),
-            standing::page(lab, stage)
+            standing::files(lab, stage)
         ));
-        say(&text);
-        Ok(())
+        Ok(text)
     }
 
     pub(super) fn show_keys(&self) {

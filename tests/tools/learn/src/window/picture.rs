@@ -1,8 +1,7 @@
-//! The keys `p` and `r`: the last failure as a picture in the book's player, or as text.
+//! The keys `p` and `r`: the last failure as a picture on the replay page, or as text.
 
 use super::{Event, Scope, Window};
 use crate::book::State;
-use crate::last_run;
 use crate::replay;
 use lab::browser;
 use lab::error::Error;
@@ -18,29 +17,18 @@ impl<'w> Window<'w> {
     {
         if self.running.is_some() {
             say("  the tests are running; press p when they are done\n");
-        } else if !self.publish_failure()? {
+        } else if !self.has_picture {
             say("  there is no picture, because no simulated run has failed\n");
-        } else if matches!(self.book, Some(State::Serving(_))) {
-            self.open_picture()?;
         } else {
             self.awaits_picture = true;
-            self.replay(scope);
+            self.replay(scope, matches!(self.book, Some(State::Serving(_))));
         }
         Ok(())
     }
 
-    fn publish_failure(&self) -> Result<bool, Error> {
-        match &self.failure {
-            Some(test) => last_run::publish_failure(self.workbook, &self.lab.name, test),
-            None => Ok(false),
-        }
-    }
-
-    /// Opens the player, if the book is served. Without a browser, the user can copy the address.
-    pub(super) fn open_picture(&mut self) -> Result<(), Error> {
-        if let Some(State::Serving(book)) = &self.book
-            && self.publish_failure()?
-        {
+    /// Opens the replay page, if the book is served. Without a browser, the user can copy the address.
+    pub(super) fn open_picture(&mut self) {
+        if let Some(State::Serving(book)) = &self.book {
             let address = format!("{book}replay.html");
             let beside = match browser::open(&address) {
                 true => "opened",
@@ -49,7 +37,6 @@ impl<'w> Window<'w> {
             say(&format!("  picture   {address}   ({beside})\n"));
             self.awaits_picture = false;
         }
-        Ok(())
     }
 
     /// Why `p` has printed the run as text.
@@ -65,7 +52,7 @@ impl<'w> Window<'w> {
     }
 
     /// Replays the last failure in another thread, unless something else is running.
-    pub(super) fn replay<'s>(&mut self, scope: Scope<'s, '_>)
+    pub(super) fn replay<'s>(&mut self, scope: Scope<'s, '_>, is_quiet: bool)
     where
         'w: 's,
     {
@@ -76,7 +63,7 @@ impl<'w> Window<'w> {
         self.running = Some(Arc::clone(&cancel));
         let (send, workbook) = (self.send.clone(), self.workbook);
         scope.spawn(move || {
-            let result = replay::replay_last(workbook, &cancel);
+            let result = replay::replay_last(workbook, is_quiet, &cancel);
             // The loop may be over.
             let _ = send.send(Event::Replayed(result));
         });
@@ -95,6 +82,9 @@ impl<'w> Window<'w> {
         }
         if let Err(error) = result {
             say(&format!("  {error}\n"));
+            self.awaits_picture = false;
+        } else if self.awaits_picture {
+            self.open_picture();
         }
         if self.awaits_picture {
             say(&format!("\n  {}\n", self.without_book()));

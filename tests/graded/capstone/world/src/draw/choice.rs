@@ -22,6 +22,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 /// The number of events that a trace aims at. The first rank is always shown.
 const EVENTS: usize = 60;
+/// The same for a replay.
+const EVENTS_OF_A_REPLAY: usize = 170;
 /// A trace is about at most this number of requests, and of named calls.
 const SUBJECTS: usize = 4;
 /// A record that holds a reader's offset is about this short.
@@ -46,6 +48,53 @@ impl<'r> Choice<'r> {
         }
     }
 
+    /// A replay has room for more: the test's own calls, all calls of the orders, the other calls with the same keys, and what the
+    /// shops have done last.
+    pub(super) fn widen(&mut self, story: &Story<'r>) {
+        let those = |is_it: &dyn Fn(&Told<'_>) -> bool| {
+            let places = (0..story.calls.len()).rev().filter(|place| is_it(&story.calls[*place]));
+            without_repetitions(story, places.collect())
+        };
+        let key =
+            |told: &Told<'_>| (told.envelope.call.service(), told.envelope.call.key().to_string());
+        let keys: BTreeSet<_> = self.calls.iter().map(|place| key(&story.calls[*place])).collect();
+        let named = |number: &u64| {
+            story.requests[number]
+                .0
+                .is_none_or(|it| it.order().is_some_and(|it| self.orders.contains(&it)))
+        };
+        let requests = Vec::from_iter(story.requests.keys().copied().filter(named));
+        self.add_requests(story, &requests, 2 * EVENTS);
+        let mut by_the_test = those(&|told| told.envelope.id.caller() == TESTER && changes(told));
+        by_the_test.truncate(SUBJECTS);
+        let concerned = those(&|told| self.concerns(told));
+        let neighbours = those(&|told| keys.contains(&key(told)) && told.envelope.call.writes());
+        // The last call that each line of each process has made shows which of its jobs still run.
+        let (mut last, mut seen) = (
+            those(&|told| told.envelope.request.is_none() && told.envelope.at.is_some()),
+            BTreeSet::new(),
+        );
+        last.retain(|place| {
+            let envelope = story.calls[*place].envelope;
+            seen.insert((envelope.id.caller(), envelope.at))
+        });
+        // A job that has ended or skipped something has usually met an error or a refusal first.
+        let mut setbacks = those(&|told| {
+            told.envelope.request.is_none()
+                && (told.failed || matches!(told.reply, Some(Reply::Posted(Posted::Refused))))
+        });
+        setbacks.truncate(SUBJECTS);
+        self.add_calls(story, &[by_the_test, setbacks].concat(), usize::MAX);
+        for (places, share) in [(&concerned, 3), (&neighbours, 4), (&concerned, 4)] {
+            self.add_calls(story, places, EVENTS_OF_A_REPLAY * share / 5);
+        }
+        self.add_calls(story, &last, EVENTS_OF_A_REPLAY);
+        let callers = Vec::from_iter(
+            self.calls.iter().filter_map(|place| story.calls[*place].envelope.request),
+        );
+        self.requests.extend(callers.into_iter().filter(|it| story.requests.contains_key(it)));
+    }
+
     fn add_requests(&mut self, story: &Story<'_>, numbers: &[u64], room: usize) {
         for number in numbers {
             let events = self.events + story.requests[number].1.len();
@@ -65,7 +114,7 @@ impl<'r> Choice<'r> {
     }
 
     fn concerns(&self, told: &Told<'_>) -> bool {
-        let (call, words) = (&told.envelope.call, Words(&self.orders));
+        let (call, words) = (&told.envelope.call, Words::of(&self.orders));
         let is_in_value = |value: &str| match told.before {
             Some(before) => {
                 (words.are_in(before) || words.are_in(value))

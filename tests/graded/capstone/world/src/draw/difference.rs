@@ -108,7 +108,7 @@ mod tests {
         ] {
             let (key, value) = ("k".to_string(), new.to_string());
             assert_eq!(
-                Words(&[]).call(&Call::Put { key, value }, Some(old)),
+                Words::of(&[]).call(&Call::Put { key, value }, Some(old)),
                 format!("put k: {shown}")
             );
         }

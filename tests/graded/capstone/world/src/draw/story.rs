@@ -1,5 +1,7 @@
 //! [`Story`]: the events of a run, grouped into requests, calls and faults.
 
+mod detailed;
+
 use super::choice::Choice;
 use super::words::{self, Words};
 use crate::address::{Service, TESTER};
@@ -49,6 +51,8 @@ pub(super) struct Told<'r> {
     pub(super) events: Group<'r>,
     /// `None` if it has not taken effect.
     pub(super) reply: Option<&'r Reply>,
+    /// The time of its effect, and the position of that in the run.
+    took_effect: Option<(u64, usize)>,
     /// The value that a write to the store has replaced, or expects.
     pub(super) before: Option<&'r str>,
     /// Whether the caller has received an error, or no answer.
@@ -61,6 +65,7 @@ pub(super) struct Story<'r> {
     /// In the order in which they were sent.
     pub(super) calls: Vec<Told<'r>>,
     pub(super) faults: Group<'r>,
+    prints: Group<'r>,
     places: BTreeMap<CallId, usize>,
     /// The store's values.
     values: BTreeMap<&'r str, &'r str>,
@@ -72,6 +77,7 @@ impl<'r> Story<'r> {
             requests: BTreeMap::new(),
             calls: Vec::new(),
             faults: Group::default(),
+            prints: Group::default(),
             places: BTreeMap::new(),
             values: BTreeMap::new(),
         };
@@ -90,6 +96,7 @@ impl<'r> Story<'r> {
                         story.add_message(msg, (Addr(link.0), Addr(link.1)), placed());
                     }
                 }
+                (Kind::Print, _) => story.prints.0.push(placed()),
                 (Kind::Up | Kind::Crash | Kind::Pause | Kind::Resume, _) => {
                     story.add_fault(trace, placed())
                 }
@@ -153,7 +160,8 @@ impl<'r> Story<'r> {
         match says {
             Says::Effect(_) if call.reply.is_some() => return,
             Says::Effect(reply) => {
-                call.reply = Some(reply);
+                (call.reply, call.took_effect) =
+                    (Some(reply), Some((placed.event.t, placed.place)));
                 if let (Call::Put { key, value }, _)
                 | (Call::Swap { key, to: value, .. }, Reply::Whether(true)) =
                     (&call.envelope.call, reply)
@@ -175,6 +183,7 @@ impl<'r> Story<'r> {
             envelope,
             events: Group::default(),
             reply: None,
+            took_effect: None,
             before: match &envelope.call {
                 Call::Swap { from, .. } => from.as_deref(),
                 _ => None,
@@ -194,12 +203,23 @@ impl<'r> Story<'r> {
     pub(super) fn size(&self) -> usize {
         let requests = self.requests.values().map(|(_, events)| events.len());
         let calls = self.calls.iter().map(|call| call.events.len());
-        self.faults.len() + requests.chain(calls).sum::<usize>()
+        self.faults.len() + self.prints.len() + requests.chain(calls).sum::<usize>()
+    }
+
+    /// Each line that a shop has printed, with its position, and whether it belongs to a `shown` event or names one of the orders.
+    fn printed<'e>(
+        &self,
+        shown: impl Iterator<Item = &'e Event>,
+        words: &Words<'_>,
+    ) -> Vec<(usize, Event, bool)> {
+        let moments: BTreeSet<(u64, u32)> = shown.map(|it| (it.t, it.n)).collect();
+        let belongs = |it: &Event| moments.contains(&(it.t, it.n)) || words.are_in(&it.m);
+        self.prints.0.iter().map(|it| (it.place, it.event.clone(), belongs(&it.event))).collect()
     }
 
     /// The faults, and the events of the chosen requests and calls, in order and with their labels.
     pub(super) fn events(&self, chosen: &Choice<'_>) -> Vec<Event> {
-        let words = Words(&chosen.orders);
+        let words = Words::of(&chosen.orders);
         let requests = chosen.requests.iter().map(|number| (&self.requests[number].1, None));
         let calls = chosen
             .calls
@@ -209,6 +229,9 @@ impl<'r> Story<'r> {
         for (group, call) in requests.chain(calls).chain([(&self.faults, None)]) {
             events.extend(group.0.iter().map(|it| (it.place, it.labelled(call, &words))));
         }
+        let printed = self.printed(events.iter().map(|it| &it.1), &words);
+        events
+            .extend(printed.into_iter().filter(|it| it.2).map(|(place, event, _)| (place, event)));
         events.sort_by_key(|(place, event)| (event.t, event.k != Kind::Resume, *place));
         events.into_iter().map(|(_, event)| event).collect()
     }

@@ -56,13 +56,25 @@ pub(crate) fn call_text(call: &Call) -> String {
         Call::Swap { from, .. } => from.as_deref(),
         _ => None,
     };
-    Words(&[]).call(call, before)
+    Words::of(&[]).call(call, before)
 }
 
 /// Writes labels for a reader who follows these orders.
-pub(super) struct Words<'o>(pub(super) &'o [&'o str]);
+pub(super) struct Words<'o> {
+    orders: &'o [&'o str],
+    width: usize,
+}
 
-impl Words<'_> {
+impl<'o> Words<'o> {
+    pub(super) fn of(orders: &'o [&'o str]) -> Self {
+        Words { orders, width: WIDTH }
+    }
+
+    /// For a replay, whose labels are sentences.
+    pub(super) fn wide(orders: &'o [&'o str]) -> Self {
+        Words { orders, width: 2 * WIDTH }
+    }
+
     /// `before` is the value that a write replaces.
     pub(super) fn call(&self, call: &Call, before: Option<&str>) -> String {
         let key = call.key();
@@ -131,11 +143,11 @@ impl Words<'_> {
     /// The value without JSON's quotes, or its part around the first order that it names.
     fn value(&self, value: &str) -> String {
         let value = value.replace('"', "");
-        let named = self.0.iter().find_map(|order| names(&value, order)).unwrap_or(0);
-        let from = if named < WIDTH * 3 / 4 { 0 } else { named - WIDTH / 2 };
+        let named = self.orders.iter().find_map(|order| names(&value, order)).unwrap_or(0);
+        let from = if named < self.width * 3 / 4 { 0 } else { named - self.width / 2 };
         match value.is_empty() {
             true => "an empty value".into(),
-            false => excerpt(&value, from.min(value.len().saturating_sub(WIDTH))),
+            false => excerpt(&value, from.min(value.len().saturating_sub(self.width)), self.width),
         }
     }
 
@@ -162,7 +174,7 @@ impl Words<'_> {
 
     /// Whether one of the orders is in the text.
     pub(super) fn are_in(&self, text: &str) -> bool {
-        self.0.iter().any(|order| names(text, order).is_some())
+        self.orders.iter().any(|order| names(text, order).is_some())
     }
 
     pub(super) fn concern(&self, it: &Difference) -> bool {
@@ -170,10 +182,10 @@ impl Words<'_> {
     }
 }
 
-/// At most [`WIDTH`] bytes of `text[from..]`, with an ellipsis where something is left out.
-fn excerpt(text: &str, from: usize) -> String {
+/// At most `width` bytes of `text[from..]`, with an ellipsis where something is left out.
+fn excerpt(text: &str, from: usize, width: usize) -> String {
     let from = text.floor_char_boundary(from);
-    let to = text.floor_char_boundary(from + WIDTH);
+    let to = text.floor_char_boundary(from + width);
     let mark = |is_cut: bool| if is_cut { "…" } else { "" };
     let part = text[from..to].replace(char::is_control, " ");
     format!("{}{part}{}", mark(from > 0), mark(to < text.len()))
@@ -182,7 +194,7 @@ fn excerpt(text: &str, from: usize) -> String {
 fn list(items: impl Iterator<Item = String>, empty: &str) -> String {
     match items.collect::<Vec<_>>().join(", ") {
         text if text.is_empty() => empty.into(),
-        text => excerpt(&text, 0),
+        text => excerpt(&text, 0, WIDTH),
     }
 }
 

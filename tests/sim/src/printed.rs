@@ -1,0 +1,74 @@
+//! [`Printed`]: takes back what the code under test prints, so that only the failing run shows it, each line at its event.
+//!
+//! Under the runner, standard output and standard error are one file, which this process can read and shorten. Anywhere else, this
+//! module does nothing, and the lines appear where they always do.
+
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom, Write};
+use std::sync::LazyLock;
+
+static OUTPUT: LazyLock<Option<File>> = LazyLock::new(|| {
+    std::env::var_os("LAB_REPORT")?;
+    let mut file = standard_output()?;
+    let is_file = file.metadata().is_ok_and(|it| it.is_file());
+    (is_file && file.read(&mut [0]).is_ok()).then_some(file)
+});
+
+#[cfg(unix)]
+fn standard_output() -> Option<File> {
+    let copy = std::os::fd::AsFd::as_fd(&io::stdout()).try_clone_to_owned();
+    copy.ok().map(File::from)
+}
+
+#[cfg(windows)]
+fn standard_output() -> Option<File> {
+    let copy = std::os::windows::io::AsHandle::as_handle(&io::stdout()).try_clone_to_owned();
+    copy.ok().map(File::from)
+}
+
+#[cfg(not(any(unix, windows)))]
+fn standard_output() -> Option<File> {
+    None
+}
+
+/// A place in the output.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Printed(Option<u64>);
+
+impl Printed {
+    /// The end of the output so far.
+    pub(crate) fn from_here() -> Printed {
+        Printed(OUTPUT.as_ref().map(|file| end(file).expect(FAILED)))
+    }
+
+    /// Removes what was printed since, and returns at most `most` bytes of it.
+    pub(crate) fn take(self, most: u64) -> String {
+        match (self.0, OUTPUT.as_ref()) {
+            (Some(start), Some(file)) => take(file, start, most).expect(FAILED),
+            _ => String::new(),
+        }
+    }
+
+    /// Removes what was printed since.
+    pub(crate) fn discard(self) {
+        self.take(0);
+    }
+}
+
+const FAILED: &str = "the runner's file for the output can be read and written";
+
+fn end(mut file: &File) -> io::Result<u64> {
+    io::stdout().flush()?;
+    file.stream_position()
+}
+
+fn take(mut file: &File, start: u64, most: u64) -> io::Result<String> {
+    let mut bytes = Vec::new();
+    if end(file)? > start {
+        file.seek(SeekFrom::Start(start))?;
+        file.take(most).read_to_end(&mut bytes)?;
+        file.set_len(start)?;
+        file.seek(SeekFrom::Start(start))?;
+    }
+    Ok(String::from_utf8_lossy(&bytes).into_owned())
+}

@@ -1,0 +1,290 @@
+//! [`Fields`]: follows a value through a run by its `Debug` text, and says what has changed.
+
+use super::format::{Change, Detail, Splice};
+use super::parts::{Parts, entry, parts};
+use std::collections::BTreeMap;
+
+/// A value of at most this number of bytes is shown whole, and not by its parts.
+const SHORT: usize = 44;
+/// The most bytes of a value in a change, and the most changes of one event.
+const LONGEST: usize = 2_000;
+const MOST: usize = 60;
+
+/// The last text of a value, in the notation of `Debug` or in JSON.
+#[derive(Clone, Default)]
+pub struct Fields(String);
+
+impl Fields {
+    /// Whether it has not taken a text yet.
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Takes the next text, and puts into `detail` how it differs. The first text has no [`Detail::changes`].
+    pub fn update(&mut self, text: String, detail: &mut Detail) {
+        if text != self.0 {
+            splice(0, &self.0, &text, &mut detail.splices);
+            if !self.0.is_empty() {
+                detail.changes = changes(&self.0, &text);
+            }
+            self.0 = text;
+        }
+    }
+}
+
+pub(crate) fn changes(old: &str, new: &str) -> Vec<Change> {
+    let mut found = Vec::new();
+    compare("", old, new, &mut found);
+    if found.len() > MOST {
+        let more = format!("{} more changes", found.len() - MOST);
+        found.truncate(MOST);
+        found.push(change("…", None, Some(&more)));
+    }
+    found
+}
+
+/// One splice for each changed field, the last one first, because a large field between two small ones has seldom changed.
+fn splice(offset: usize, old: &str, new: &str, found: &mut Vec<Splice>) {
+    if let (Some(a), Some(b)) = (parts(old), parts(new))
+        && !a.name.is_empty()
+        && (a.name, a.open, a.items.len()) == (b.name, b.open, b.items.len())
+    {
+        let start = |whole: &str, item: &str| item.as_ptr().addr() - whole.as_ptr().addr();
+        let (mut end, mut new_end, before) = (old.len(), new.len(), found.len());
+        let mut is_alike = true;
+        for (x, y) in a.items.iter().zip(&b.items).rev() {
+            let (from, new_from) = (start(old, x), start(new, y));
+            is_alike &= old[from + x.len()..end] == new[new_from + y.len()..new_end];
+            let (key, value) = entry(x)
+                .zip(entry(y))
+                .map_or((false, (*x, *y)), |(x, y)| (true, (x.1, y.1)));
+            is_alike &= !key || x[..start(x, value.0)] == y[..start(y, value.1)];
+            if value.0 != value.1 {
+                splice(offset + start(old, value.0), value.0, value.1, found);
+            }
+            (end, new_end) = (from, new_from);
+        }
+        if is_alike && old[..end] == new[..new_end] {
+            return;
+        }
+        found.truncate(before);
+    }
+    let head = old.floor_char_boundary(
+        old.bytes()
+            .zip(new.bytes())
+            .take_while(|(a, b)| a == b)
+            .count(),
+    );
+    let ends = old[head..].bytes().rev().zip(new[head..].bytes().rev());
+    let end = old.ceil_char_boundary(old.len() - ends.take_while(|(a, b)| a == b).count());
+    let inserted = &new[head..new.len() - (old.len() - end)];
+    found.push(Splice(offset + head, end - head, inserted.to_string()));
+}
+
+pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change {
+    let bounded = |text: &str| match text.len() > LONGEST {
+        true => {
+            let end = text.ceil_char_boundary(text.len() - LONGEST / 2);
+            format!(
+                "{} … {}",
+                &text[..text.floor_char_boundary(LONGEST / 2)],
+                &text[end..]
+            )
+        }
+        false => text.to_string(),
+    };
+    Change {
+        path: path.trim_start_matches('.').to_string(),
+        was: was.map(bounded),
+        now: now.map(bounded),
+    }
+}
+
+fn compare(path: &str, old: &str, new: &str, found: &mut Vec<Change>) {
+    if old == new {
+        return;
+    }
+    let is_short = old.len().max(new.len()) <= SHORT && !path.is_empty();
+    let both = parts(old).zip(parts(new));
+    let Some((a, b)) = both.filter(|(a, b)| (a.name, a.open) == (b.name, b.open) && !is_short)
+    else {
+        return found.push(change(path, Some(old), Some(new)));
+    };
+    if let (b'{', Some(x), Some(y)) = (a.open, entries(&a), entries(&b)) {
+        return compare_entries(path, !a.name.is_empty(), [&x, &y], found);
+    }
+    let pairs = || a.items.iter().zip(&b.items);
+    let (removed, added) = (missing(&a.items, &b.items), missing(&b.items, &a.items));
+    // In a queue, all items move. In a table, they stay in their places.
+    let stay = pairs().filter(|(x, y)| x != y).count() <= removed.len();
+    if a.items.len() == b.items.len() && (a.open == b'(' || a.open == b'[' && stay) {
+        for (place, (x, y)) in pairs().enumerate() {
+            let below = match a.open {
+                b'(' if a.items.len() == 1 => path.to_string(),
+                b'(' => format!("{path}.{place}"),
+                _ => format!("{path}[{place}]"),
+            };
+            compare(&below, x, y, found);
+        }
+        return;
+    }
+    let same = pairs().take_while(|(x, y)| x == y).count();
+    let (was, now) = (a.items[same..].join(", "), b.items[same..].join(", "));
+    if a.open == b'[' && (was.is_empty() || now.is_empty() || removed.len() + added.len() == 0) {
+        let [was, now] = [&was, &now].map(|it| Some(it.as_str()).filter(|it| !it.is_empty()));
+        let from = if same == 0 {
+            String::new()
+        } else {
+            format!("[{same}..]")
+        };
+        return found.push(change(&format!("{path}{from}"), was, now));
+    }
+    if !removed.is_empty() {
+        found.push(change(path, Some(&removed.join(", ")), None));
+    }
+    if !added.is_empty() {
+        found.push(change(path, None, Some(&added.join(", "))));
+    }
+}
+
+type Entries<'t> = Vec<(&'t str, &'t str)>;
+
+fn entries<'t>(parts: &Parts<'t>) -> Option<Entries<'t>> {
+    parts
+        .items
+        .iter()
+        .filter(|item| **item != "..")
+        .map(|item| entry(item))
+        .collect()
+}
+
+fn compare_entries(
+    path: &str,
+    is_struct: bool,
+    [old, new]: [&Entries<'_>; 2],
+    found: &mut Vec<Change>,
+) {
+    let below = |key: &str| match is_struct {
+        true => format!("{path}.{key}"),
+        false => format!("{path}[{key}]"),
+    };
+    let mut left = BTreeMap::new();
+    for (place, (key, _)) in old.iter().enumerate() {
+        left.insert(*key, place);
+    }
+    for (key, now) in new {
+        match left.remove(key).map(|place| old[place].1) {
+            Some(was) if was == *now => {}
+            Some(was) => compare(&below(key), was, now, found),
+            None => found.push(change(&below(key), None, Some(now))),
+        }
+    }
+    for (key, was) in old.iter().filter(|(key, _)| left.contains_key(key)) {
+        found.push(change(&below(key), Some(was), None));
+    }
+}
+
+/// The items of `all` that `others` lacks. An item that `all` has twice and `others` once is among them once.
+fn missing<'t>(all: &[&'t str], others: &[&'t str]) -> Vec<&'t str> {
+    let mut counts: BTreeMap<&str, usize> = BTreeMap::new();
+    for item in others {
+        *counts.entry(item).or_default() += 1;
+    }
+    let mut found = Vec::new();
+    for item in all {
+        match counts.get_mut(item) {
+            Some(count) if *count > 0 => *count -= 1,
+            _ => found.push(*item),
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use proptest::prelude::*;
+
+    fn told(old: &str, new: &str) -> String {
+        let text = |it: &Change| {
+            let [was, now] = [&it.was, &it.now].map(|it| it.as_deref().unwrap_or("-"));
+            format!("{}: {was} > {now}", it.path)
+        };
+        changes(old, new)
+            .iter()
+            .map(text)
+            .collect::<Vec<_>>()
+            .join("; ")
+    }
+
+    #[test]
+    fn a_change_is_named_by_its_path() {
+        let long = "\"a string with a comma, a colon: and a bracket }\"";
+        for (old, new, wanted) in [
+            ("A(B { x: 1, y: '}' })", "A(B { x: 2, y: '}' })", "x: 1 > 2"),
+            (
+                "S { m: {(1, n2): T { s: $, p: Held }} }",
+                "S { m: {(1, n2): T { s: $, p: Done }} }",
+                "m[(1, n2)].p: Held > Done",
+            ),
+            (
+                "S { m: {1: $, 2: A} }",
+                "S { m: {1: $, 3: B} }",
+                "m[3]: - > B; m[2]: A > -",
+            ),
+            (
+                "S { log: [$, 1] }",
+                "S { log: [$, 1, 1, 2] }",
+                "log[2..]: - > 1, 2",
+            ),
+            (
+                "S { queue: [1, $, 2] }",
+                "S { queue: [$, 2, 3] }",
+                "queue: 1 > -; queue: - > 3",
+            ),
+            (
+                "S { table: [$, 2, 3] }",
+                "S { table: [$, 2, 4] }",
+                "table[2]: 3 > 4",
+            ),
+            (
+                "S { order: [$, 2, 3] }",
+                "S { order: [$, 3, 2] }",
+                "order[1..]: 2, 3 > 3, 2",
+            ),
+            (
+                "S { at: 1.000 ms (own clock) }",
+                "S { at: 2.000 ms (own clock) }",
+                "at: 1.000 ms (own clock) > 2.000 ms (own clock)",
+            ),
+            (
+                r#"{"a":{"b":$,"c":1}}"#,
+                r#"{"a":{"b":$,"c":2}}"#,
+                r#"["a"]["c"]: 1 > 2"#,
+            ),
+            ("no { brackets", "at ) all", ": no { brackets > at ) all"),
+        ] {
+            assert_eq!(
+                told(&old.replace('$', long), &new.replace('$', long)),
+                wanted
+            );
+        }
+    }
+
+    proptest! {
+        #![proptest_config(ProptestConfig { rng_seed: proptest::test_runner::RngSeed::Fixed(1), cases: 2_000, ..ProptestConfig::default() })]
+
+        #[test]
+        fn the_splices_make_each_text_of_the_one_before(texts in prop::collection::vec("S \\{ [ab]: [é1è\"'(),: ]{0,4}, ?c: T\\([é1è,]{0,3}\\) \\}", 1..4)) {
+            let (mut fields, mut rebuilt) = (Fields::default(), String::new());
+            for text in texts {
+                let mut detail = Detail::default();
+                fields.update(text.clone(), &mut detail);
+                for Splice(from, len, inserted) in detail.splices {
+                    rebuilt.replace_range(from..from + len, &inserted);
+                }
+                prop_assert_eq!(&rebuilt, &text);
+            }
+        }
+    }
+}

@@ -1,0 +1,78 @@
+//! Writes and reads the file of a trace.
+//!
+//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
+
+use super::format::{Trace, VERSION};
+
+impl Trace {
+    /// A copy without the events.
+    pub fn head(&self) -> Trace {
+        Trace {
+            lab: self.lab.clone(),
+            title: self.title.clone(),
+            kept: self.kept.clone(),
+            nodes: self.nodes.clone(),
+            violation: self.violation.clone(),
+            test: self.test.clone(),
+            faults: self.faults.clone(),
+            chosen: self.chosen.clone(),
+            offers: self.offers.clone(),
+            replay: self.replay.clone(),
+            events: Vec::new(),
+            ..*self
+        }
+    }
+
+    /// The file's text: one line an event, so that a change of a committed trace can be read as a diff.
+    pub fn to_json(&self) -> String {
+        let text = |part: Result<String, serde_json::Error>| part.expect("a trace is plain data");
+        let head = text(serde_json::to_string(&self.head()));
+        let mut out = head
+            .strip_suffix("]}")
+            .expect("the events come last")
+            .to_owned();
+        for (i, event) in self.events.iter().enumerate() {
+            out.push_str(if i == 0 { "\n" } else { ",\n" });
+            out.push_str(&text(serde_json::to_string(event)));
+        }
+        out.push_str("\n]}\n");
+        out
+    }
+
+    /// Reads what [`Trace::to_json`] wrote.
+    pub fn from_json(text: &str) -> Result<Self, TraceError> {
+        let trace: Self =
+            serde_json::from_str(text).map_err(|error| TraceError::Json(error.to_string()))?;
+        if trace.v != VERSION {
+            return Err(TraceError::Version(trace.v));
+        }
+        Ok(trace)
+    }
+}
+
+/// Why a text is not a trace.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum TraceError {
+    /// It is not JSON of that shape.
+    Json(String),
+    /// It has another version of the format.
+    Version(u32),
+}
+
+impl std::fmt::Display for TraceError {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            Self::Json(error) => write!(
+                f,
+                "this is not a trace: {error}; write it again with the command that made it"
+            ),
+            Self::Version(v) => write!(
+                f,
+                "this trace has version {v} and this workbook reads version {VERSION}: write it again with the \
+                 command that made it"
+            ),
+        }
+    }
+}
+
+impl std::error::Error for TraceError {}

@@ -1,0 +1,254 @@
+//! Taking over by hand: a replay stops after one event, and a reader chooses the next ones.
+//!
+//! This happens inside the test's own run, so the nodes, the clients and the checkers are exactly those that have failed. Each
+//! choice is the number of an [`Offer`], and each further choice replays the run.
+
+use crate::check::{Checker, Event, Violation};
+use crate::disk::Kept;
+use crate::key::Draw;
+use crate::scenario::Ask;
+use crate::trace::{Kind, Offer, clock_text};
+use crate::world::World;
+use crate::world::host::Waiting;
+use crate::world::queue::Scheduled;
+use node::Node;
+
+/// In the place of an invariant: the run has ended because it waits for the next choice.
+pub(super) const TAKEN_OVER: &str = "taken over by hand";
+/// The most idle clients whose next operation is offered.
+const CLIENTS: usize = 4;
+
+/// A message is named by its id, and a node, a timer or a client by its index.
+#[derive(Clone, Copy)]
+enum Move {
+    Deliver(u64),
+    DeliverCopy(u64),
+    Lose(u64),
+    Fire(usize, usize),
+    Crash(usize),
+    Restart(usize),
+    Pause(usize),
+    Resume(usize),
+    FinishSync(usize),
+    Isolate(usize),
+    Heal,
+    Ask(u32),
+    /// For this number of microseconds.
+    Run(u64),
+}
+
+#[derive(Default)]
+struct Menu(Vec<Offer>, Vec<Move>);
+
+impl Menu {
+    fn add(&mut self, subject: std::fmt::Arguments<'_>, deeds: &[(&str, Move)]) {
+        for (deed, what) in deeds {
+            let (subject, deed) = (subject.to_string(), deed.to_string());
+            self.0.push(Offer { subject, deed });
+            self.1.push(*what);
+        }
+    }
+}
+
+impl<N: Node, C: Checker<N>> World<N, C> {
+    /// Called between two events. Returns true if the reader has taken over here, and the run has thereby ended.
+    #[inline]
+    pub(super) fn may_take_over(&mut self) -> bool {
+        self.core.net.recorder.is_some() && self.take_over()
+    }
+
+    #[inline(never)]
+    fn take_over(&mut self) -> bool {
+        let Some(choices) = self.recorder().and_then(|it| it.lines.due_choices()) else {
+            return false;
+        };
+        self.core.net.injector.disabled = true;
+        for i in 0..self.core.hosts.len() {
+            self.core.hosts[i].planned_interruption = None;
+            self.catch_up(i);
+        }
+        let (mut menu, mut chosen) = (self.menu(), Vec::new());
+        for place in choices.iter().map(|number| number.wrapping_sub(1)) {
+            if self.failed() || place >= menu.1.len() {
+                break;
+            }
+            chosen.push(menu.0.swap_remove(place));
+            self.carry_out(menu.1[place]);
+            menu = self.menu();
+        }
+        self.check_so_far();
+        if self.failed() {
+            menu.0.clear();
+        }
+        self.fail(self.addr(0), Violation::new(TAKEN_OVER, ""));
+        if let Some(recorder) = self.recorder() {
+            recorder.lines.end_with(chosen, menu.0);
+        }
+        true
+    }
+
+    fn menu(&self) -> Menu {
+        use Move::*;
+        let (scenario, net, mut menu) = (self.scenario(), self.net(), Menu::default());
+        let name = |i: usize| &scenario.places[i].name;
+        let times = [
+            ("10 ms", Run(10_000)),
+            ("100 ms", Run(100_000)),
+            ("1 s", Run(1_000_000)),
+        ];
+        menu.add(format_args!("run without further faults for"), &times);
+        let mut links = Vec::new();
+        for packet in net.in_flight() {
+            if net.fifo.is_some() && links.contains(&(packet.from, packet.to)) {
+                continue;
+            }
+            links.push((packet.from, packet.to));
+            let (id, text) = (packet.id, (scenario.show.msg)(&packet.msg).text);
+            let (from, to) = (name(packet.from.into()), name(packet.to.into()));
+            let deeds = [
+                ("deliver", Deliver(id)),
+                ("deliver a copy", DeliverCopy(id)),
+                ("lose", Lose(id)),
+            ];
+            menu.add(format_args!("{text} from {from} to {to}"), &deeds);
+        }
+        self.offer_nodes(&mut menu);
+        if net.links.iter().any(|link| link.cuts > 0) {
+            menu.add(format_args!("the cut links"), &[("repair", Heal)]);
+        }
+        for client in self
+            .idle_clients()
+            .unwrap_or_default()
+            .into_iter()
+            .take(CLIENTS)
+        {
+            if let Some(ask) = self.next_ask(client) {
+                let (who, op) = (
+                    &scenario.clients[client as usize].name,
+                    (scenario.show.op)(&ask.op),
+                );
+                menu.add(
+                    format_args!("{op} from {who} to {}", scenario.name_of(ask.node)),
+                    &[("ask", Ask(client))],
+                );
+            }
+        }
+        menu
+    }
+
+    fn offer_nodes(&self, menu: &mut Menu) {
+        use Move::*;
+        let scenario = self.scenario();
+        let name = |i: usize| &scenario.places[i].name;
+        for (i, host) in self.core.hosts.iter().enumerate() {
+            let deeds: &[_] = match (host.machine.is_up(), host.is_ready()) {
+                _ if host.gone => &[],
+                (false, _) => &[("restart", Restart(i))],
+                (true, false) => &[("crash", Crash(i)), ("resume", Resume(i))],
+                (true, true) => &[
+                    ("crash", Crash(i)),
+                    ("pause", Pause(i)),
+                    ("cut off", Isolate(i)),
+                ],
+            };
+            menu.add(format_args!("{}", name(i)), deeds);
+            if host.machine.is_syncing() {
+                menu.add(
+                    format_args!("{}", name(i)),
+                    &[("end its sync", FinishSync(i))],
+                );
+            }
+            for (nth, (timer, due)) in host.due_timers().enumerate() {
+                let (timer, due) = (
+                    (scenario.show.timer)(timer),
+                    clock_text(host.true_time(due).0),
+                );
+                menu.add(
+                    format_args!("the timer {timer} of {}, due at {due}", name(i)),
+                    &[("fire", Fire(i, nth))],
+                );
+            }
+        }
+    }
+
+    fn next_ask(&self, client: u32) -> Option<Ask<N>> {
+        let draw = Draw::new(self.core.handlers, client.into());
+        (self.scenario().clients[client as usize].next)(&self.next_turn(client, draw))
+    }
+
+    fn carry_out(&mut self, what: Move) {
+        let nodes = self.core.hosts.len();
+        match what {
+            Move::Deliver(id) | Move::DeliverCopy(id) | Move::Lose(id) => {
+                let net = &mut self.core.net;
+                let Some(mut packet) = net.take_in_flight(id) else {
+                    return;
+                };
+                if let Move::Lose(_) = what {
+                    return net.lose(&packet);
+                }
+                if let Move::DeliverCopy(_) = what {
+                    let copy = net.copy(&packet);
+                    net.put(std::mem::replace(&mut packet, copy), 0);
+                }
+                self.deliver(packet.to.into(), Waiting::Message(packet));
+            }
+            Move::Fire(i, nth) => {
+                let Some((timer, due)) = self.host(i).due_timers().nth(nth) else {
+                    return;
+                };
+                let (timer, due) = (timer.clone(), self.host(i).true_time(due).0);
+                self.postpone_all(due.max(self.now()));
+                self.fire(i, &timer);
+            }
+            Move::Crash(i) => {
+                self.crash_keeping(i, |_, _| Kept::SYNCED);
+                self.tell(i, Kind::Crash, String::new());
+                self.after(i, Event::Crash);
+            }
+            Move::Restart(i) => self.boot(i),
+            Move::Pause(i) => self.pause(i),
+            Move::Resume(i) => self.resume(i),
+            Move::FinishSync(i) => self.finish_sync(i),
+            Move::Isolate(_) | Move::Heal => {
+                for link in 0..nodes * nodes {
+                    let (from, to) = (link / nodes, link % nodes);
+                    match what {
+                        Move::Isolate(i) if (from == i) == (to == i) => {}
+                        Move::Isolate(_) => self.cut_link(from as u16, to as u16),
+                        _ => {
+                            while self.net().is_cut(from as u16, to as u16) {
+                                self.heal_link(from as u16, to as u16)
+                            }
+                        }
+                    }
+                }
+            }
+            Move::Ask(client) => {
+                if let Some(ask) = self.next_ask(client) {
+                    self.prompt(client, ask);
+                }
+            }
+            Move::Run(time) => {
+                let until = self.now() + time;
+                while !self.failed() && self.advance(until) {}
+                if !self.failed() {
+                    self.skip_to(until);
+                }
+            }
+        }
+    }
+
+    /// Lets the time pass without an event. What was due before is late.
+    fn postpone_all(&mut self, until: u64) {
+        let (queue, mut late) = (&mut self.core.net.queue, Vec::new());
+        while let Some((_, what)) = queue.pop_until(until) {
+            late.extend((!matches!(what, Scheduled::Timer { .. })).then_some(what));
+        }
+        late.into_iter().for_each(|what| queue.push(until, what));
+        for (place, host) in (0..).zip(&mut self.core.hosts) {
+            host.requeue_timers(place, until, queue);
+        }
+        self.skip_to(until);
+    }
+}

@@ -1,0 +1,318 @@
+//! [`Details`]: what a detailed trace adds to the [`Lines`]: the nodes' fields, their saved values, the lines of their code, and
+//! what their crashes destroy. No code here is generic.
+
+use crate::disk::{Disk, Kept, size};
+use crate::small::Map;
+use crate::time::micros;
+use crate::trace::fields::{change, changes};
+use crate::trace::{Detail, Event, Fields, Kind, line_of};
+use crate::world::lines::Lines;
+use node::driver::{Deed, DiskOp, FileName, Origin};
+use node::{Addr, OpId};
+use std::collections::VecDeque;
+use std::fmt::Debug;
+use std::sync::Arc;
+use std::time::Duration;
+
+/// The most bytes of `Debug` text that one run reads of its nodes. A run with more takes several seconds.
+const MOST_READ: usize = 400_000_000;
+
+/// The number of a file's saved values that are remembered.
+const REMEMBERED: usize = 16;
+
+/// An effect or a timer that a handler has asked for, with its label.
+pub(super) enum Asked<'a> {
+    Send(Addr, String),
+    Ret(OpId, String),
+    Write(&'a FileName, &'a DiskOp),
+    Sync(&'a FileName),
+    /// With its duration, unless it is stopped.
+    Timer(String, Option<Duration>),
+}
+
+#[derive(Clone, Default)]
+pub(super) struct Details {
+    nodes: Map<u32, OfNode>,
+    read: usize,
+}
+
+/// The bytes of a saved value, and its text.
+type Saved = (Arc<[u8]>, String);
+
+#[derive(Clone, Default)]
+struct OfNode {
+    fields: Fields,
+    /// The last values that were saved in each file. A crash may go back to any of them.
+    saved: Map<FileName, Vec<Saved>>,
+    /// The effects that have not happened yet, in order.
+    waiting: VecDeque<Waiting>,
+    /// What the crash under way has done to the files: a sentence, and the file.
+    losses: Vec<(String, String)>,
+}
+
+#[derive(Clone)]
+struct Waiting {
+    kind: Kind,
+    detail: Detail,
+    /// What a crash before it prevents.
+    what: String,
+    /// The first line of the handler that has asked for it, and its time.
+    asked: (usize, u64),
+}
+
+impl Details {
+    /// Notes in `head` how a handler has changed the fields of its node.
+    fn follow(&mut self, n: Addr, fields: &mut dyn FnMut() -> Option<String>, head: &mut Detail) {
+        if self.read < MOST_READ
+            && let Some(mut text) = fields()
+        {
+            self.read += text.len();
+            if self.read >= MOST_READ {
+                text = "(the fields are too large to follow any further)".into();
+            }
+            self.nodes
+                .entry(n.0)
+                .or_default()
+                .fields
+                .update(with_short_ids(text), head);
+        }
+    }
+
+    /// If `event` is an effect, gives it the details of the moment at which its handler asked for it.
+    pub(super) fn carried_out(&mut self, event: &mut Event, handler: usize) {
+        let waiting = &mut self.nodes.entry(event.n).or_default().waiting;
+        if let Some(place) = waiting.iter().position(|it| it.kind == event.k) {
+            event.d = waiting.drain(..=place).next_back().map(|it| {
+                Box::new(Detail {
+                    asked: (it.asked.0 != handler).then_some(it.asked.1),
+                    ..it.detail
+                })
+            });
+        }
+    }
+}
+
+impl Lines {
+    pub(super) fn is_detailed(&self) -> bool {
+        self.details.is_some()
+    }
+
+    fn last_event(&mut self) -> Option<&mut Event> {
+        self.details.as_ref()?;
+        Some(&mut self.lines.last_mut()?.event)
+    }
+
+    pub(super) fn remark(&mut self, text: &str) {
+        if let Some(event) = self.last_event() {
+            event.detail().remark = text.to_string();
+        }
+    }
+
+    /// The value behind the label of the last event.
+    pub(super) fn whole(&mut self, value: &dyn Debug) {
+        // A lab that draws its own traces has no labels yet.
+        if let Some(event) = self.last_event().filter(|event| !event.m.is_empty()) {
+            let whole = format!("{value:?}");
+            if whole != event.m {
+                event.detail().whole = whole;
+            }
+        }
+    }
+
+    /// The handler of this group has returned. `clock` is what the node's own clock shows.
+    pub(super) fn handled(
+        &mut self,
+        (t, n, clock): (u64, Addr, u64),
+        fields: &mut dyn FnMut() -> Option<String>,
+        (asked, mut origins): (&[Asked<'_>], Vec<Origin>),
+        disk: &Disk,
+    ) {
+        let (Some(details), Some(head)) = (&mut self.details, self.lines.get_mut(self.first))
+        else {
+            return;
+        };
+        let (is_boot, head) = (head.event.k == Kind::Up, head.event.detail());
+        head.time = Some(clock);
+        details.follow(n, fields, head);
+        let node = details.nodes.entry(n.0).or_default();
+        let mut events = if is_boot {
+            node.found(disk)
+        } else {
+            Vec::new()
+        };
+        // A test's wrapper only passes on the answer of the node inside it, perhaps under another id.
+        origins.retain(|it| {
+            !matches!(it.deed, Deed::Ret(_)) || !line_of(it.place).starts_with("tests/graded")
+        });
+        for (nth, one) in asked.iter().enumerate() {
+            let is_answer = |it: &Origin| matches!((it.deed, one), (Deed::Ret(_), Asked::Ret(..)));
+            let place = origins.iter().position(|it| it.deed == one.deed());
+            let origin = place
+                .or_else(|| origins.iter().position(is_answer))
+                .map(|at| origins.remove(at));
+            let mut detail = Detail {
+                at: origin
+                    .as_ref()
+                    .map_or(String::new(), |it| line_of(it.place)),
+                ..Detail::default()
+            };
+            let (kind, what) = match one {
+                Asked::Send(to, text) => (Kind::Send, format!("the message {text} to {to}")),
+                Asked::Ret(_, text) => (Kind::Ret, format!("the answer {text}")),
+                Asked::Write(file, op) => {
+                    node.write(file, op, origin.and_then(|it| it.value), &mut detail);
+                    detail.is_unsynced = !asked[nth..]
+                        .iter()
+                        .any(|it| matches!(it, Asked::Sync(name) if name == file));
+                    (Kind::Write, format!("the write to {file:?}"))
+                }
+                Asked::Sync(file) => {
+                    if !node.has_file(file, disk) {
+                        detail.remark = "there is no such file".into();
+                    }
+                    (Kind::Sync, format!("the end of the sync of {file:?}"))
+                }
+                Asked::Timer(text, after) => {
+                    detail.time = after.map(micros);
+                    events.push((
+                        after.map_or(Kind::Unset, |_| Kind::Set),
+                        text.clone(),
+                        detail,
+                    ));
+                    continue;
+                }
+            };
+            node.waiting.push_back(Waiting {
+                kind,
+                detail,
+                what,
+                asked: (self.first, t + self.shift),
+            });
+        }
+        for (kind, text, detail) in events {
+            let event = self.push(kind, t, n);
+            (event.m, event.d) = (text, Some(Box::new(detail)));
+        }
+    }
+
+    /// A crash keeps this part of the writes to `file` that were not synced.
+    pub(super) fn crash_keeps(&mut self, n: Addr, file: &FileName, pending: &[DiskOp], kept: Kept) {
+        let Some(details) = &mut self.details else {
+            return;
+        };
+        let writes = |count: usize| match count {
+            1 => format!("the last write to {file:?}, which was not synced"),
+            _ => format!("the last {count} writes to {file:?}, which were not synced"),
+        };
+        let lost = &pending[kept.whole.min(pending.len())..];
+        let text = match lost.first() {
+            None => format!("happens to keep {}", writes(pending.len())),
+            Some(op @ DiskOp::Append(_)) if kept.torn > 0 => {
+                let (left, all) = (kept.torn.min(size(op)), size(op));
+                format!(
+                    "tears {}: only {left} of the first {all} bytes stay",
+                    writes(lost.len())
+                )
+            }
+            Some(_) => format!("loses {}", writes(lost.len())),
+        };
+        let node = details.nodes.entry(n.0).or_default();
+        node.losses.push((text, file.to_string()));
+    }
+
+    /// Lists what the crash of the last event has destroyed.
+    pub(super) fn losses(&mut self, t: u64, n: Addr) {
+        let Some(details) = &mut self.details else {
+            return;
+        };
+        let node = details.nodes.entry(n.0).or_default();
+        let (losses, waiting) = (
+            std::mem::take(&mut node.losses),
+            std::mem::take(&mut node.waiting),
+        );
+        for (text, file) in losses {
+            let event = self.push(Kind::Loss, t, n);
+            (event.m, event.detail().name) = (text, file);
+        }
+        for Waiting { detail, what, .. } in waiting {
+            let event = self.push(Kind::Loss, t, n);
+            (event.m, event.detail().at) = (format!("comes before {what}"), detail.at);
+        }
+    }
+}
+
+impl OfNode {
+    /// A file that was just removed counts, because its removal needs a sync too.
+    fn has_file(&self, file: &FileName, disk: &Disk) -> bool {
+        let is_written = |it: &Waiting| it.kind == Kind::Write && it.detail.name == **file;
+        disk.read(file).is_some()
+            || disk.pending().any(|(name, _)| name == file)
+            || self.waiting.iter().any(is_written)
+    }
+
+    /// `value` is what `node::save` or `node::append_record` has written.
+    fn write(&mut self, file: &FileName, op: &DiskOp, value: Option<String>, detail: &mut Detail) {
+        detail.name = file.to_string();
+        let saved = self.saved.entry(file.clone()).or_default();
+        let (DiskOp::Replace(bytes), Some(value)) = (op, &value) else {
+            detail
+                .changes
+                .extend(value.map(|record| change("", None, Some(&record))));
+            return;
+        };
+        detail.is_save = true;
+        detail.changes = match saved.last() {
+            Some((_, before)) => changes(before, value),
+            None => vec![change("", None, Some(value))],
+        };
+        saved.drain(..saved.len().saturating_sub(REMEMBERED));
+        saved.push((bytes.clone(), value.clone()));
+    }
+
+    /// The saved values that a restart finds on the disk.
+    fn found(&mut self, disk: &Disk) -> Vec<(Kind, String, Detail)> {
+        let mut found = Vec::new();
+        for (file, saved) in self.saved.iter_mut() {
+            let kept = saved
+                .iter()
+                .rposition(|(bytes, _)| disk.durable(file) == Some(bytes));
+            saved.truncate(kept.map_or(0, |place| place + 1));
+            let detail = Detail {
+                name: file.to_string(),
+                ..Detail::default()
+            };
+            found.extend(
+                saved
+                    .last()
+                    .map(|(_, value)| (Kind::Found, value.clone(), detail)),
+            );
+        }
+        found
+    }
+}
+
+impl Asked<'_> {
+    fn deed(&self) -> Deed {
+        match self {
+            Asked::Send(..) => Deed::Send,
+            Asked::Ret(id, _) => Deed::Ret(*id),
+            Asked::Write(..) => Deed::Write,
+            Asked::Sync(_) => Deed::Sync,
+            Asked::Timer(..) => Deed::Timer,
+        }
+    }
+}
+
+/// A replay calls an [`OpId`] `call#8`.
+fn with_short_ids(text: String) -> String {
+    const LONG: &str = "OpId { inner: false, number: ";
+    if !text.contains(LONG) {
+        return text;
+    }
+    let mut pieces = text.split(LONG);
+    let mut short = pieces.next().unwrap_or_default().to_string();
+    for piece in pieces {
+        short.extend(["call#", &piece.replacen(" }", "", 1)]);
+    }
+    short
+}

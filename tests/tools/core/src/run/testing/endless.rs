@@ -1,0 +1,80 @@
+//! Names the handler in which a test has hit a limit. The test runs again, and writes each handler into a file as it begins.
+
+use super::StageRunner;
+use crate::run::channel;
+use crate::run::evidence::TestProcess;
+use crate::run::launcher::Limits;
+use crate::run::process::PrivateFolder;
+use crate::workbook::verdict::Verdict;
+use lab::error::Error;
+use std::io::ErrorKind;
+use std::path::Path;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::mpsc;
+use std::time::Duration;
+use std::{fs, thread};
+
+/// The file is read this often. If it is the same at `STUCK` looks in a row, the handler hangs. After `MOST` looks, the test is
+/// taken to be slow in many handlers. None of this changes a verdict.
+const PAUSE: Duration = Duration::from_millis(100);
+const STUCK: usize = 20;
+const MOST: usize = 300;
+
+impl StageRunner<'_> {
+    /// `on_op of office 1, with Take { customer: 7 }`, if a handler is the cause of this verdict.
+    pub(super) fn unfinished_handler(
+        &self,
+        test: &TestProcess<'_>,
+        limits: &Limits,
+        verdict: Verdict,
+    ) -> Result<Option<String>, Error> {
+        if !matches!(
+            verdict,
+            Verdict::Timeout | Verdict::Resource | Verdict::Crashed
+        ) {
+            return Ok(None);
+        }
+        let folder = PrivateFolder::new()?;
+        let (file, stop) = (&folder.join("handler"), &AtomicBool::new(false));
+        let (send, ended) = mpsc::channel();
+        let last = thread::scope(|scope| {
+            scope.spawn(move || {
+                let evidence = test.run(limits, stop, |command| {
+                    self.set_environment(command);
+                    command.env("LAB_BREADCRUMB", file);
+                });
+                send.send(evidence.map(|it| it.verdict().0))
+                    .expect("the receiver outlives this thread");
+            });
+            let watch = || {
+                let (mut last, mut since) = (String::new(), 0);
+                for look in (0..MOST).take_while(|_| !self.cancel.load(Ordering::Relaxed)) {
+                    let end = ended.recv_timeout(PAUSE).ok().transpose()?;
+                    let now = read(file)?;
+                    match end {
+                        Some(end) => {
+                            return Ok((end == verdict && end != Verdict::Timeout).then_some(now));
+                        }
+                        None if now != last => (last, since) = (now, look),
+                        None if look - since >= STUCK => return Ok(Some(now)),
+                        None => {}
+                    }
+                }
+                Ok::<_, Error>(None)
+            };
+            let last = watch();
+            stop.store(true, Ordering::Relaxed);
+            last
+        })?;
+        let handler = last.as_deref().and_then(|text| text.lines().next());
+        Ok(handler.filter(|it| !it.is_empty()).map(channel::short))
+    }
+}
+
+fn read(file: &Path) -> Result<String, Error> {
+    match fs::read(file) {
+        Ok(bytes) => Ok(String::from_utf8_lossy(&bytes).into_owned()),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(String::new()),
+        Err(error) => Err(Error::file("read", file)(error)),
+    }
+}

@@ -1,0 +1,155 @@
+//! `tests/mine.rs` of a lab in which it earns no points: runs its tests on the learner's code, and adds a failed run to it.
+
+use lab::error::Error;
+use lab::style;
+use lab_core::build::cargo;
+use lab_core::report::readable::say;
+use lab_core::report::screen;
+use lab_core::run::testing::{self, Settings, Side};
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::verdict::Verdict;
+use lab_core::workbook::{Workbook, durable};
+use lab_debugger::{Trace, name_of};
+use std::fs;
+use std::sync::atomic::AtomicBool;
+
+/// Whether the lab has such a file. Where own tests earn points, a kept run would earn them for nothing.
+pub fn are_free(workbook: &Workbook, lab: &Lab) -> bool {
+    workbook.graded_folder(&lab.name).join("mine.rs").is_file()
+        && !lab.stages.iter().any(|stage| stage.own_tests)
+}
+
+/// Returns true unless a test fails. The example may belong to a stage that is still to do.
+pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
+    workbook.require_lib(&lab.name)?;
+    let (mut package, never) = (
+        testing::package(workbook, lab, Side::Learner),
+        AtomicBool::new(false),
+    );
+    let built = cargo::build_tests(&package, &["mine".to_string()], &never)?;
+    let Some(program) = built.program("mine") else {
+        say(&format!(
+            "  your tests do not compile: {}\n",
+            built.first_error()
+        ));
+        return Ok(false);
+    };
+    package.quiet = true;
+    let is_graded = |name: &String| {
+        lab.stages
+            .iter()
+            .any(|it| name.starts_with(&format!("{}::", it.target())))
+    };
+    let (mut is_green, settings) = (
+        built.left_out.is_empty(),
+        Settings {
+            finds_handler: true,
+            ..Settings::default()
+        },
+    );
+    for name in testing::names(program, &package.folder, &never)?
+        .iter()
+        .filter(|it| !is_graded(it))
+    {
+        if let Some(mut result) = testing::run_own(&package, lab, name, &settings)? {
+            is_green &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
+            crate::test_command::shorten_replay(&mut result);
+            style::put(&screen::one(&result));
+        }
+    }
+    Ok(is_green)
+}
+
+/// Adds the run to the file, as the test `name`.
+pub fn keep(
+    workbook: &Workbook,
+    (lab, stage): (&Lab, Option<&Stage>),
+    trace: &Trace,
+    name: &str,
+) -> Result<(), Error> {
+    let refuse = |why: &str| Err(Error::Usage(format!("--save: {why}")));
+    let (stage, seed) = match (stage, trace.seed) {
+        _ if !are_free(workbook, lab) => {
+            return refuse(
+                "this lab takes no kept runs. Each later test tries this run first anyway",
+            );
+        }
+        (None, _) => return refuse("this run is a test of your own already"),
+        (_, None) => {
+            return refuse("this run does not depend on a seed, so its test plays it every time");
+        }
+        (Some(stage), Some(seed)) => (stage, seed),
+    };
+    // No keyword of Rust has an underscore.
+    let name = name.to_lowercase().replace([' ', '-'], "_");
+    let is_plain = name
+        .chars()
+        .all(|it| it.is_ascii_alphanumeric() || it == '_');
+    if !is_plain || !name.starts_with(char::is_alphabetic) || !name.contains('_') {
+        return refuse(
+            "the name needs two or more words of letters and digits, such as `late_cancel`",
+        );
+    }
+    let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
+    let mut text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+    if text.contains(&format!("fn {name}("))
+        || lab
+            .stages
+            .iter()
+            .flat_map(Stage::all_tests)
+            .any(|it| it.name == name)
+    {
+        return refuse(&format!(
+            "there is a test `{name}` already; choose another name"
+        ));
+    }
+    let module = stage.target();
+    if !text.contains(&format!("mod {module};")) {
+        text += &format!(
+            "\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\nmod {module};\n",
+            lab.name
+        );
+    }
+    text += &source(trace, (&module, seed), &name);
+    durable::replace(&file, text.as_bytes())?;
+    say(&format!(
+        "  labs/{0}/tests/mine.rs now has the test `{name}`. `cargo lab test {0} --mine` runs it\n",
+        lab.name
+    ));
+    Ok(())
+}
+
+fn source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
+    let one_line = |text: &str| style::visible(text.lines().next().unwrap_or_default());
+    let mut text = String::from("\n");
+    if let Some(broken) = &trace.violation {
+        text += &format!(
+            "// This run has broken {}: {}\n",
+            name_of(&broken.invariant),
+            one_line(&broken.message)
+        );
+    }
+    text += &format!(
+        "#[test]\nfn {name}() {{\n    let (part, seed) = ({}, {seed});\n    sim::KeptRun::of({module}::{}, part, seed)\n",
+        trace.part, trace.test
+    );
+    let mut others: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
+    for fault in &trace.faults {
+        others.retain(|key| fault.key.split(',').all(|own| own != *key));
+        text += &format!(
+            "        // At {} ms, {}.\n        .with({:?})\n",
+            fault.t / 1000,
+            one_line(&fault.text),
+            fault.key
+        );
+    }
+    if !others.is_empty() {
+        text += "        // Which operations the clients ask.\n";
+        text.extend(
+            others
+                .chunks(6)
+                .map(|keys| format!("        .with({:?})\n", keys.join(","))),
+        );
+    }
+    text + "        .check();\n}\n"
+}

@@ -1,0 +1,217 @@
+//! Runs a test with all details: as it was, without one fault, or with the reader's own choices.
+
+use super::NO_TRACE;
+use crate::{args, last_run, own_tests};
+use lab::error::Error;
+use lab::style::{self, Color, paint};
+use lab_core::build::cargo::Package;
+use lab_core::report::readable::say;
+use lab_core::report::screen;
+use lab_core::run::regressions;
+use lab_core::run::testing::{self, Settings, Side};
+use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::verdict::{TestResult, Verdict};
+use lab_debugger::format::Replay;
+use lab_debugger::{Run, Trace, name_of};
+
+const MORE: &str = "  `cargo lab replay` takes --at STEP for all fields, --only TEXT for the steps that name a value, --whole, \
+                    --without FAULT, --from STEP to take over, and --open for the picture.\n";
+
+/// Runs a test of the learner's code, and prints what happened and how it ended. An own test has no stage.
+pub(super) fn tell(
+    workbook: &Workbook,
+    (lab, stage, name): (&Lab, Option<&Stage>, &str),
+    (mut settings, args): (Settings, &args::Replay),
+    test: impl Fn(&Package, &Settings) -> Result<Option<TestResult>, Error>,
+) -> Result<Option<TestResult>, Error> {
+    workbook.require_lib(&lab.name)?;
+    let mut package = testing::package(workbook, lab, Side::Learner);
+    (settings.detailed, settings.finds_handler) = (true, true);
+    let mut run = |settings: &mut Settings| {
+        let (result, mut trace) = last_run::record(workbook, |path| {
+            settings.trace = Some(path.to_path_buf());
+            test(&package, settings)
+        })?;
+        package.quiet = true;
+        if let Some(trace) = &mut trace {
+            trace.replay = Some(about(workbook, (lab, stage), trace));
+        }
+        Ok::<_, Error>((result, trace))
+    };
+    let mut beside = last_run::shown_before(
+        workbook,
+        (&lab.name, name),
+        settings.seed,
+        settings.keep.as_deref(),
+    )?;
+    // Details are slow, so only the script or swarm that has failed gets them.
+    let failed = last_run::failure(workbook, &lab.name, name)?
+        .filter(|it| it.seed.is_none() && settings.seed.is_none());
+    settings.part = failed
+        .iter()
+        .chain(&beside)
+        .map(|it| it.part)
+        .find(|part| *part > 0);
+    let (mut result, mut trace) = run(&mut settings)?;
+    if let Some(part) = trace
+        .as_ref()
+        .map(|it| it.part)
+        .filter(|part| settings.part.is_some_and(|it| it != *part))
+    {
+        settings.part = Some(part);
+        (result, trace) = run(&mut settings)?;
+    }
+    beside = beside.filter(|it| {
+        trace
+            .as_ref()
+            .is_some_and(|now| now != it && now.part == it.part)
+    });
+    if let Some((number, before)) = args.without.zip(trace.as_ref()) {
+        leave_out(number, before, &mut settings)?;
+        (beside, (result, trace)) = (trace.take(), run(&mut settings)?);
+    }
+    if let Some((step, before)) = args.from.zip(trace.as_ref()) {
+        take_over((step, &args.choices), before, &mut settings)?;
+        beside = beside.filter(|_| args.without.is_some()).or(trace);
+        (result, trace) = run(&mut settings)?;
+    }
+    let Some(mut result) = result else {
+        return Ok(None);
+    };
+    if let Some(trace) = &mut trace {
+        note_changes(args, trace, &mut result)?;
+    }
+    // The page keeps its run while the code does not compile.
+    if trace.is_some() {
+        last_run::publish(workbook, trace.as_ref(), beside.as_ref())?;
+    }
+    match (&args.save, trace) {
+        (Some(name), Some(trace)) => own_tests::keep(workbook, (lab, stage), &trace, name)?,
+        (_, Some(_)) if args.is_quiet => {}
+        (_, trace) => print(lab, (trace, beside), &result, args)?,
+    }
+    Ok(Some(result))
+}
+
+fn about(workbook: &Workbook, (lab, stage): (&Lab, Option<&Stage>), trace: &Trace) -> Replay {
+    let questions = trace
+        .violation
+        .as_ref()
+        .and_then(|it| lab.questions.get(name_of(&it.invariant)));
+    Replay {
+        stage: stage.map(Stage::number),
+        questions: questions.cloned().unwrap_or_default(),
+        can_take_over: !workbook.has_world(&lab.name),
+        can_keep: own_tests::are_free(workbook, lab) && stage.is_some() && trace.seed.is_some(),
+        ..Replay::default()
+    }
+}
+
+/// Writes into the trace what the reader has changed. A run that waits for the reader's next choice has not failed.
+fn note_changes(
+    args: &args::Replay,
+    trace: &mut Trace,
+    result: &mut TestResult,
+) -> Result<(), Error> {
+    let replay = trace.replay.get_or_insert_default();
+    (replay.without, replay.from, replay.choices) = (args.without, args.from, args.choices.clone());
+    if trace.offers.is_empty() {
+        return Ok(());
+    }
+    result.verdict = Verdict::Passed;
+    match args.choices.get(trace.chosen.len()) {
+        Some(number) => Err(Error::Usage(format!(
+            "--choose {number}: at that moment, there are the choices 1 to {}",
+            trace.offers.len()
+        ))),
+        None => Ok(()),
+    }
+}
+
+fn print(
+    lab: &Lab,
+    (trace, beside): (Option<Trace>, Option<Trace>),
+    result: &TestResult,
+    args: &args::Replay,
+) -> Result<(), Error> {
+    let head = trace.as_ref().map(Trace::head);
+    trace
+        .map(|it| last_run::tell(it, beside, &args.shown))
+        .transpose()?;
+    match &head {
+        Some(head) if !head.offers.is_empty() => {
+            let earlier: String = args.choices.iter().map(|it| format!("{it},")).collect();
+            say(&format!("\n  Go on with --choose {earlier}NUMBER\n"));
+            return Ok(());
+        }
+        Some(head) if head.violation.is_some() && result.verdict != Verdict::Todo => {
+            style::put(&screen::printed(result));
+            let questions = head.replay.iter().flat_map(|it| &it.questions);
+            questions.for_each(|it| say(&format!("  ? {it}\n")));
+            say(&format!("\n{}", paint(Color::Dim, MORE)));
+            return Ok(());
+        }
+        _ => style::put(&screen::one(result)),
+    }
+    let passes = match (args.without, head.as_ref().and_then(|it| it.seed)) {
+        (Some(number), _) => format!("  without fault {number}, the run passes\n"),
+        (_, Some(_)) => format!(
+            "  this run passes. Changed code can dodge a fault, so let `cargo lab test {}` look again\n",
+            lab.name
+        ),
+        _ => "  the failure is gone: this run is as it should be\n".into(),
+    };
+    match result.verdict {
+        Verdict::Passed => say(&paint(Color::Green, &passes)),
+        _ if head.is_none() => style::put(NO_TRACE),
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Changes the settings to those of this very run, with these faults.
+fn pin(trace: &Trace, kept: &[String], settings: &mut Settings) {
+    settings.keep = trace.seed.map(|_| regressions::keep_of(kept));
+    (settings.seed, settings.part) = (trace.seed, Some(trace.part));
+}
+
+fn leave_out(number: usize, trace: &Trace, settings: &mut Settings) -> Result<(), Error> {
+    let fault = number
+        .checked_sub(1)
+        .and_then(|place| trace.faults.get(place));
+    let Some(fault) = fault.filter(|_| trace.seed.is_some()) else {
+        return Err(Error::Usage(match (trace.seed, trace.faults.len()) {
+            (None, _) => "--without: the test has chosen this run itself, so its faults cannot be switched off".into(),
+            (_, 0) => "--without: this run has no fault".into(),
+            (_, most) => format!("--without {number}: this run has the faults 1 to {most}"),
+        }));
+    };
+    let mut others = trace.kept.clone();
+    others.retain(|key| fault.key.split(',').all(|own| own != key));
+    pin(trace, &others, settings);
+    Ok(())
+}
+
+fn take_over(
+    (step, choices): (usize, &[usize]),
+    trace: &Trace,
+    settings: &mut Settings,
+) -> Result<(), Error> {
+    if !trace.replay.as_ref().is_some_and(|it| it.can_take_over) {
+        return Err(Error::Usage(
+            "--from: you cannot take over a run of async code. --without switches a fault off"
+                .into(),
+        ));
+    }
+    let run = Run::new(trace.clone());
+    let Some(events) = run.events_until(step) else {
+        return Err(Error::Usage(format!(
+            "--from {step}: this run has the steps 1 to {}",
+            run.length()
+        )));
+    };
+    pin(trace, &trace.kept, settings);
+    settings.takeover = [&[events], choices].concat();
+    Ok(())
+}
