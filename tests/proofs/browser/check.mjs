@@ -310,9 +310,9 @@ async function served() {
   await done(page);
   await check('served: a new trace appears on the replay page', async () => {
     const replay = await open(new URL('replay.html', url).href);
-    must(await replay.getByText('No failure is recorded yet').isVisible(), 'no word for an empty page');
+    await replay.getByText('No failure is recorded yet').waitFor({ timeout: 60_000 });
     write('.lab/traces/last.json', fs.readFileSync(path.join(site, 'book/src/assets/traces/lock/paused-bug.json')));
-    await replay.locator('trace-player[data-ready=yes]').waitFor({ timeout: 60_000 });
+    await replay.locator('lab-replay[data-ready=yes]').waitFor({ timeout: 60_000 });
     await accessible(replay, ['light', 'coal']);
     const turn = (hidden) => replay.evaluate((value) => {
       Object.defineProperty(document, 'hidden', { value, configurable: true });

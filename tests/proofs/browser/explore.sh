@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The page of `cargo lab explore` on a real learner's code, in a browser: a clone of the last commit whose learner has
+# The pages of `cargo lab explore` and `replay` on a real learner's code, in a browser: a clone of the last commit whose learner has
 # finished the labs lock and raft, the real runner, the real server. Needs node, npm and chromium (CHROMIUM=path).
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
@@ -26,3 +26,4 @@ done
 server=$!
 url=$(address "$work/serve.log" "$server")
 node "$here/explore.mjs" --url "$url" --copy "$clone"
+node "$here/replay.mjs" --url "$url" --copy "$clone"

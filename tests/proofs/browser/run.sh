@@ -20,6 +20,7 @@ lab_book=${LAB_BOOK:-${CARGO_TARGET_DIR:-$root/target}/book/lab-book}
 mkdir -p "$work/site"
 cp -r "$root/tests/tools/book/tests/fixture" "$work/site/book"
 cp -r "$root/book/theme" "$work/site/book/theme"
+cp -r "$root/book/src/assets/live" "$work/site/book/src/assets/"
 "$lab_book" build --book "$work/site/book" --out "$work/fixture" >/dev/null
 "$lab_book" build --out "$work/book" >/dev/null
 stock=()

@@ -154,8 +154,8 @@ await check('cargo lab replay --open: the failure in the player of the book that
   must((await replay.exit) === 1, 'a failure that is still there ends with 1');
   must(url === new URL('/replay.html', address).href, url);
   const shown = await open(url);
-  await shown.locator('trace-player[data-ready=yes]').waitFor({ timeout: RUN });
-  must((await shown.locator('.tp-broken').first().textContent()).startsWith('Ownership '), 'another violation');
+  await shown.locator('lab-replay[data-ready=yes]').waitFor({ timeout: RUN });
+  must((await shown.locator('.rp-broken .rp-message').first().textContent()).startsWith('Ownership '), 'another violation');
   await done(shown);
 });
 await check('page: mended, the stage is green, and offers all its hints', async () => {

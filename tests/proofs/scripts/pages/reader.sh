@@ -90,7 +90,7 @@ runner() {
   # These need the result of the reader's earlier work, which takes a compiler. They must say so.
   local refusal=
   case $* in
-  replay | "replay --open" | "explore "*" last") refusal="no failure" ;;
+  replay | "replay --"* | "explore "*" last") refusal="no failure" ;;
   "replay "*" path-1") refusal="path-1" ;;
   "course merge "*) refusal="missing" ;;
   "update --undo "*) refusal="no update" ;;
