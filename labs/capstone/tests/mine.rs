@@ -2,6 +2,7 @@
 //! `cargo lab replay --save NAME` adds your last failure.
 
 /// The theater and the promises that the graded tests use.
+#[rustfmt::skip]
 #[path = "../../../tests/graded/capstone/support.rs"]
 mod support;
 

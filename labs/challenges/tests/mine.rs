@@ -2,6 +2,7 @@
 //! `cargo lab replay --save NAME` adds your last failure.
 
 /// The nodes and the promises that the judge uses.
+#[rustfmt::skip]
 #[path = "../../../tests/graded/challenges/support"]
 mod support {
     mod common;

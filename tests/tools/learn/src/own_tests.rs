@@ -106,7 +106,7 @@ pub fn keep(
     let module = stage.target();
     if !text.contains(&format!("mod {module};")) {
         text += &format!(
-            "\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\nmod {module};\n",
+            "\n#[rustfmt::skip]\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\nmod {module};\n",
             lab.name
         );
     }
