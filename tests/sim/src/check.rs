@@ -63,6 +63,22 @@ impl Violation {
 
 /// An invariant with its memory ("one leader per term, ever"). The explorer hashes the memory as a
 /// part of the state, so keep it small and free of times where possible.
+///
+/// ```
+/// # use sim::{*, example::*, judge::*};
+/// #[derive(Clone, PartialEq, Eq, Hash)]
+/// struct Small;
+/// impl Checker<Server> for Small {
+///     fn after(&mut self, step: &Step<'_, Server>) -> Result<(), Violation> {
+///         match step.views().find(|(_, number)| **number > 50) {
+///             Some((server, number)) => Err(Violation::new("Small", format!("{server} holds {number}"))),
+///             None => Ok(()),
+///         }
+///     }
+/// }
+/// let failure = run(&scenario(), Small, &RunSpec::default()).failure;
+/// assert_eq!(failure.unwrap().violation.invariant, "Small");
+/// ```
 pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
     /// Looks at the world after one event.
     fn after(&mut self, step: &Step<'_, N>) -> Result<(), Violation>;

@@ -9,6 +9,12 @@ use std::time::Duration;
 /// The rates of all faults. A rate is a probability *per decision*: per message, per handler, per sync, or per node and
 /// time slot. With the rate 0 the fault never happens. Start from [`Faults::none`] and set the faults that the lab must
 /// tolerate.
+///
+/// ```
+/// # use sim::{*, example::*, judge::*};
+/// let crashing = scenario().with_faults(Faults { crash: 0.2, ..Faults::network() });
+/// assert!(run(&crashing, Linearizable(Highest), &RunSpec::default()).failure.is_some(), "the server forgets");
+/// ```
 pub struct Faults<N: Node> {
     /// Length of a time slot.
     pub slot: Duration,

@@ -42,7 +42,7 @@ mod progress;
 mod search;
 
 pub use costs::{Costs, Counts};
-pub(crate) use explain::explain;
+pub(crate) use explain::{FAULTS_HEADING, explain};
 pub use linearizable::{Linearizable, Service};
 pub use operation::{Operation, operations};
 pub use progress::Progress;

@@ -37,6 +37,7 @@ mod digest;
 pub mod disk;
 pub mod drift;
 mod erased;
+pub mod example;
 pub mod explore;
 pub mod fault;
 pub mod grade;

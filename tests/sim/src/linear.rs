@@ -23,6 +23,23 @@ use std::fmt::{self, Debug};
 use std::hash::Hash;
 
 /// What one copy of the object would do: the specification.
+///
+/// ```
+/// # use sim::{*, example::*, judge::*};
+/// struct Counter;
+/// impl linear::Model for Counter {
+///     type Op = u64;
+///     type Ret = u64;
+///     type Key = ();
+///     type State = u64;
+///     fn key(&self, _: &u64) {}
+///     fn start(&self, _: &()) -> u64 { 0 }
+///     fn apply(&self, sum: &u64, amount: &u64, ret: Option<&u64>) -> Option<u64> {
+///         ret.is_none_or(|ret| *ret == sum + amount).then_some(sum + amount)
+///     }
+/// }
+/// assert_eq!(linear::Model::apply(&Counter, &2, &3, Some(&6)), None, "2 + 3 is not 6");
+/// ```
 pub trait Model {
     /// What clients ask.
     type Op: Debug;

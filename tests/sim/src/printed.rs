@@ -1,14 +1,14 @@
 //! [`Printed`]: takes back what the code under test prints, so that only the failing run shows it, each line at its event.
 //!
-//! Under the runner, standard output and standard error are one file, which this process can read and shorten. Anywhere else, this
-//! module does nothing, and the lines appear where they always do.
+//! Under the runner and under `cargo replay`, standard output and standard error are one file, which this process can read and
+//! shorten. Anywhere else, this module does nothing, and the lines appear where they always do.
 
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::LazyLock;
 
 static OUTPUT: LazyLock<Option<File>> = LazyLock::new(|| {
-    std::env::var_os("LAB_REPORT")?;
+    std::env::var_os("LAB_REPORT").or_else(|| std::env::var_os("LAB_OUTPUT_IS_FILE"))?;
     let mut file = standard_output()?;
     let is_file = file.metadata().is_ok_and(|it| it.is_file());
     (is_file && file.read(&mut [0]).is_ok()).then_some(file)

@@ -1,7 +1,7 @@
 //! The input and output of a graded test: it reads environment variables, and writes one line of JSON.
 
 use crate::key::{FaultKey, mix, parse_keys, print_keys};
-use crate::protocol::Record;
+use crate::protocol::{Record, Verdict};
 use crate::scenario::{Scenario, Takeover};
 use crate::trace::{self, Trace};
 use node::Node;
@@ -32,7 +32,12 @@ impl Record {
     /// What a person reads under plain `cargo test`.
     pub(crate) fn tell(&self) -> String {
         let invariant = self.invariant.trim_start_matches("the kit: ");
-        let mut text = format!("{invariant}: {}", self.message);
+        let label = match self.outcome {
+            Verdict::Todo => "not yet implemented",
+            Verdict::Panicked => "a panic",
+            _ => invariant,
+        };
+        let mut text = format!("{label}: {}", self.message);
         if let Some(place) = &self.location {
             text += &format!("\n  at {place}");
         }
@@ -40,6 +45,10 @@ impl Record {
             let faults = self.kept.iter().filter(|k| !k.starts_with("skip:"));
             let enough = match (faults.count(), self.of.unwrap_or_default()) {
                 (0, _) => "it fails without any fault".to_string(),
+                // A judge's list joins the faults that belong together, so it has another count.
+                _ if self.message.contains(crate::judge::FAULTS_HEADING) => {
+                    "with the faults above".to_string()
+                }
                 (left, 0) => format!("with {left} of its faults"),
                 (1, of) => format!("1 of its {of} faults is enough"),
                 (left, of) => format!("{left} of its {of} faults are enough"),
@@ -223,6 +232,10 @@ impl Settings {
         seed: Option<u64>,
         keep: &[FaultKey],
     ) -> Option<String> {
+        // A crate of `lab new-system` has a command of its own.
+        if let Some(command) = text("LAB_REPLAY") {
+            return Some(format!("{command} {}", self.test));
+        }
         let lab = lab
             .or(self.lab.as_deref())
             .filter(|_| self.lab.as_deref() != Some("mine"))?;

@@ -21,6 +21,13 @@ impl Test {
     ///
     /// # Panics
     /// If there is no scenario.
+    ///
+    /// # Example
+    /// ```
+    /// # use sim::{*, example::*, judge::*};
+    /// let mixes = [Faults::none(), Faults::network()].map(|faults| scenario().with_faults(faults));
+    /// grade("Linearizable", |test| assert_eq!(test.judge(&mixes, Linearizable(Highest), 10).runs, 10));
+    /// ```
     #[track_caller]
     pub fn judge<N: Node>(
         &mut self,
@@ -63,6 +70,12 @@ impl Test {
     /// A million handlers take a few seconds.
     ///
     /// The scenarios need several clients that [retry](Scenario::retrying), because a client that waits at a cut-off node cannot ask.
+    ///
+    /// ```
+    /// # use sim::{*, example::*, judge::*};
+    /// let search = Search::probing(|_turn, _server| Some(0));
+    /// grade("Linearizable", |test| test.search(&[scenario()], Linearizable(Highest), search, 1_000));
+    /// ```
     #[track_caller]
     pub fn search<N: Node>(
         &mut self,

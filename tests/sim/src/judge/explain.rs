@@ -10,6 +10,7 @@ use node::Node;
 
 /// The report lists at most this number of operations, and of faults.
 const MOST: usize = 8;
+pub(crate) const FAULTS_HEADING: &str = "The faults that remain after shrinking:";
 
 /// Adds the history and the faults to the message of a focused scenario's failure.
 pub(crate) fn explain<N: Node>(
@@ -49,7 +50,7 @@ fn write(found: &mut Shrunk, rows: &[Row], faults: &[Fault]) {
     let until = found.failure.at.as_micros();
     let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
     if !faults.is_empty() {
-        lines.push("The faults that remain after shrinking:".to_string());
+        lines.push(FAULTS_HEADING.to_string());
     }
     for (number, fault) in (1..=MOST).zip(faults) {
         lines.push(format!(

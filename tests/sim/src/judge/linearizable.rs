@@ -24,6 +24,11 @@ pub trait Service: Model + Clone + Eq + Hash + 'static {
 ///
 /// A random run is checked at its end, and a script after each answer. The exhaustive explorer keeps no history, so it cannot use
 /// this checker.
+///
+/// ```
+/// # use sim::{*, example::*, judge::*};
+/// assert!(run(&scenario(), Linearizable(Highest), &RunSpec::default()).failure.is_none());
+/// ```
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Linearizable<S>(pub S);
 

@@ -10,6 +10,13 @@ use std::time::Duration;
 ///
 /// An operation is excused if it began during the faults and its client does not retry forever, or if its client can ask only a node
 /// that is gone. A deadline after the end of the run is not checked, so the run's quiet time must be longer than `within`.
+///
+/// ```
+/// # use sim::{*, example::*, judge::*};
+/// let crashing = scenario().with_faults(Faults { crash: 0.2, ..Faults::none() });
+/// let progress = Progress { invariant: "Progress", within: ms(1_000) };
+/// assert!(run(&crashing, progress, &RunSpec::default()).failure.is_none());
+/// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Progress {
     /// The name of the invariant in reports.

@@ -30,6 +30,13 @@ type Run<N> = fn(&Arc<Scenario<N>>, Erased<N>, &RunSpec) -> Outcome<N>;
 ///
 /// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. Each
 /// scene, probe and echo has a [`FaultKey`](crate::FaultKey), so a failure is an ordinary run: a seed, and the faults to keep.
+///
+/// ```should_panic
+/// # use sim::{*, example::*, judge::*};
+/// // After a crash, the probe shows that the server has forgotten its number.
+/// let search = Search::probing(|_turn, _server| Some(0)).with_crashes();
+/// grade("Linearizable", |test| test.search(&[scenario()], Linearizable(Highest), search, 1_000));
+/// ```
 pub struct Search<N: Node> {
     pub(crate) question: Question<N>,
     pub(crate) rules: Rules,
