@@ -1,6 +1,7 @@
 //! First Come: registrars assign user names forever, without a leader.
 
 use node::Addr;
+use serde::{Deserialize, Serialize};
 
 /// A user name. A number stands for its text.
 pub type Name = u32;
@@ -15,7 +16,7 @@ pub struct Config {
 }
 
 /// What a client asks any registrar. A retry can go to another registrar.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Op {
     /// Gives the name to the user, unless it has an owner. The answer is the owner after that.
     Claim {
@@ -32,7 +33,7 @@ pub enum Op {
 }
 
 /// What the registrar answers.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ret {
     /// The name belongs to this user, forever.
     Owner(User),

@@ -38,7 +38,7 @@ pub struct Config {
 }
 
 /// What a shopper or a manager asks a front.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Op {
     /// A shopper asks for the price.
     Read {
@@ -56,7 +56,7 @@ pub enum Op {
 }
 
 /// What the front answers.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ret {
     /// The answer to a read.
     Price(Tag),

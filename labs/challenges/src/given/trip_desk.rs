@@ -20,14 +20,14 @@ pub struct Config {
 }
 
 /// What a customer asks the desk.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Op {
     /// Asks for a trip. A customer can ask several times and always gets the same answer, or can leave without an answer.
     Book(Trip),
 }
 
 /// What the desk answers.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ret {
     /// Each supplier has a booking for the trip now, and in the end has exactly one.
     Booked,

@@ -1,6 +1,7 @@
 //! Vouchers: offices give away numbered vouchers, and no voucher twice.
 
 use node::Addr;
+use serde::{Deserialize, Serialize};
 
 /// What every office knows from the start.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -12,7 +13,7 @@ pub struct Config {
 }
 
 /// What a customer asks an office.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Op {
     /// Asks for a voucher. A customer can ask several times, but always at the same office, and always gets the same answer.
     Take {
@@ -22,7 +23,7 @@ pub enum Op {
 }
 
 /// What the office answers.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ret {
     /// This voucher belongs to the customer, and to no other.
     Voucher(u32),

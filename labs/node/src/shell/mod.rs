@@ -137,6 +137,13 @@ impl<N: Node> Shell<N> {
         self.inner.machine.borrow_mut().write_through = true;
     }
 
+    /// Skips the [`OpId`](crate::OpId)s below `first`. A shell counts from 0 at each start, while in the simulator no number is
+    /// used twice, not even by another node.
+    pub fn number_operations_from(&self, first: u64) {
+        let mut machine = self.inner.machine.borrow_mut();
+        machine.next_op = machine.next_op.max(first);
+    }
+
     /// Asks the node for `op`, now. If its answer waits for no disk and no other event, it is
     /// here at once.
     pub fn ask(&self, op: N::Op) -> Result<Asked<N>, ShellError> {

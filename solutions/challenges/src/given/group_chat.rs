@@ -1,6 +1,7 @@
 //! Group Chat: phones share a chat without a server, and no reply appears before its question.
 
 use node::Addr;
+use serde::{Deserialize, Serialize};
 
 /// What a user has written. A number stands for the words, so that reports stay short. No two posts have the same text, and a text
 /// says nothing about its author or its time.
@@ -14,7 +15,7 @@ pub struct Config {
 }
 
 /// What a user asks. Each phone has one user, who asks no other phone.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Op {
     /// Adds a post to the chat. It comes after every post that this user has read, or has got [`Ret::Posted`] for. A retry has the
     /// same text, and is the same post.
@@ -24,7 +25,7 @@ pub enum Op {
 }
 
 /// What the phone answers.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Ret {
     /// This phone shows the post from now on, and the other phones will show it.
     Posted,

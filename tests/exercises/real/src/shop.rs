@@ -7,7 +7,6 @@
 //! | `shop/ours.rs` | the workbook's servers as the shop's services |
 //! | `shop/process.rs` | one process of the shop |
 //! | `shop/wire.rs` | the shop's requests over HTTP, and their client |
-//! | `shop/guard.rs` | refuses the requests of other web sites |
 //! | `shop/buyers.rs`, `shop/audit.rs` | the buyers, and the check of the promises |
 //! | `shop/open.rs` | `cargo lab shop` |
 //! | `shop/panel.rs`, `shop/page/`, `shop/judge.rs` | its routes, its page, and its running check of the promises |
@@ -19,7 +18,6 @@ mod audit;
 mod buyers;
 pub mod exercise;
 pub mod faults;
-mod guard;
 pub mod installed;
 mod judge;
 mod load;

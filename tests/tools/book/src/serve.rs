@@ -8,12 +8,13 @@
 mod answer;
 mod engines;
 mod explore;
-mod http;
 mod live;
 mod replay;
 mod runner;
 mod watch;
 
+use lab_replay::http;
+use lab_replay::page::Shown;
 use std::io;
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::PathBuf;
@@ -49,7 +50,7 @@ struct Site {
     trace: PathBuf,
     live: Live,
     engines: engines::Engines,
-    shown: replay::Shown,
+    shown: Shown,
     /// Held for writing while mdBook empties and fills the folder.
     built: RwLock<()>,
 }
@@ -86,7 +87,7 @@ pub fn serve(options: Options) -> Result<(), String> {
         root,
         live: Live::default(),
         engines: engines::Engines::default(),
-        shown: replay::Shown::default(),
+        shown: Shown::default(),
         built: RwLock::new(()),
     });
     let before = watch::stamp(&site.book);

@@ -33,6 +33,7 @@ mod story;
 mod subject;
 mod tell;
 mod text;
+mod what_if;
 mod words;
 
 pub use chart::{Chart, Series};

@@ -5,7 +5,7 @@ use crate::commands::{self, Program};
 use crate::error::{Error, GOOD};
 use crate::installed::Carried;
 use crate::program::Build;
-use crate::{build_folder, bundle, first_screen, new, notes, root, style};
+use crate::{build_folder, bundle, first_screen, new, new_system, notes, root, style};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -97,7 +97,7 @@ pub fn is_own(line: &CommandLine) -> bool {
     line.command.program == Program::FrontDoor || line.flag("help") || line.flag("version")
 }
 
-/// Answers `--help`, `help`, `--version` or `new`.
+/// Answers `--help`, `help`, `--version`, `new` or `new-system`.
 pub fn answer(line: &CommandLine, carried: Option<Carried>) -> Result<u8, Error> {
     if line.command.name == "help" {
         let named = line.word(0).and_then(|name| commands::find(&name));
@@ -106,6 +106,8 @@ pub fn answer(line: &CommandLine, carried: Option<Carried>) -> Result<u8, Error>
         style::put(&line.command.help());
     } else if line.flag("version") {
         style::put(concat!("workbook ", env!("CARGO_PKG_VERSION"), "\n"));
+    } else if line.command.name == "new-system" {
+        new_system::command(line, carried)?;
     } else {
         new::command(line, carried)?;
     }

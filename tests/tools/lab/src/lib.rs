@@ -25,6 +25,7 @@ pub mod front_door;
 pub mod installed;
 pub mod markers;
 mod new;
+mod new_system;
 pub mod notes;
 pub mod position;
 mod program;

@@ -1,5 +1,6 @@
 //! `lab new FOLDER`: a workbook in a new folder, as a git repository with a first commit. It needs no network.
 
+use crate::archive::Files;
 use crate::bundle::Release;
 use crate::command_line::CommandLine;
 use crate::error::Error;
@@ -27,19 +28,7 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
         Some(carried) => Release::of(carried.files()?)?,
         None => Release::here()?,
     };
-    // Written aside: a full disk or Ctrl-C leaves no half workbook under the name.
-    let aside = aside(&folder)?;
-    let history = lay(&release, &aside).map(|()| commit(&aside));
-    let moved = history.and_then(|history| {
-        // An empty folder may be there.
-        let _ = fs::remove_dir(&folder);
-        fs::rename(&aside, &folder).map_err(Error::file("create", &folder))?;
-        Ok(history)
-    });
-    if moved.is_err() {
-        let _ = fs::remove_dir_all(&aside);
-    }
-    let history = match moved? {
+    let history = match create(&folder, &release.files, commit)? {
         Ok(()) => ", as a git repository with a first commit".to_string(),
         Err(why) => format!(
             ", without a history, because {why}. `git init` in it begins one later; the workbook does not need it"
@@ -58,7 +47,27 @@ After that you need no network.
     Ok(())
 }
 
-fn refuse_used(folder: &Path) -> Result<(), Error> {
+/// Writes the files beside `folder`, lets `finish` work on them, and renames them. So a full disk or Ctrl-C leaves no half folder.
+pub fn create<T>(
+    folder: &Path,
+    files: &Files,
+    finish: impl FnOnce(&Path) -> T,
+) -> Result<T, Error> {
+    let aside = aside(folder)?;
+    let moved = lay(files, &aside).and_then(|()| {
+        let finished = finish(&aside);
+        // An empty folder may be there.
+        let _ = fs::remove_dir(folder);
+        fs::rename(&aside, folder).map_err(Error::file("create", folder))?;
+        Ok(finished)
+    });
+    if moved.is_err() {
+        let _ = fs::remove_dir_all(&aside);
+    }
+    moved
+}
+
+pub fn refuse_used(folder: &Path) -> Result<(), Error> {
     let is_free = match fs::read_dir(folder) {
         Ok(mut entries) => entries.next().is_none(),
         Err(error) => error.kind() == ErrorKind::NotFound,
@@ -86,8 +95,8 @@ fn aside(folder: &Path) -> Result<PathBuf, Error> {
     Ok(aside)
 }
 
-fn lay(release: &Release, folder: &Path) -> Result<(), Error> {
-    for (path, file) in &release.files {
+fn lay(files: &Files, folder: &Path) -> Result<(), Error> {
+    for (path, file) in files {
         file.put(&folder.join(path))
             .map_err(Error::file("write", &folder.join(path)))?;
     }

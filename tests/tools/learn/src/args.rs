@@ -1,5 +1,9 @@
 //! What each command for learners reads from its command line. The help of the options is in `lab::commands`.
 
+mod real;
+
+pub use real::{Cluster, Real, Shop};
+
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab_core::report::grade::Format;
@@ -292,59 +296,6 @@ impl Reset {
             manifest,
             lab: lab(line, "lock 2")?,
             stage: line.word(1),
-        })
-    }
-}
-
-pub struct Real {
-    pub lab: String,
-    pub solution: bool,
-    /// The options, as the exercise takes them. All but `--yes` are the capstone's.
-    pub options: Vec<String>,
-}
-
-impl Real {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
-        line.at_most(1)?;
-        let lab = lab(line, "lock")?;
-        let is_for_lab = |(name, _): &&(&str, &str)| lab == "capstone" || *name == "yes";
-        let mut options = Vec::new();
-        for (name, _) in line.command.options.iter().filter(is_for_lab) {
-            match line.text(name) {
-                Some(_) if matches!(*name, "solution" | "ours" | "yes") => {
-                    options.push(format!("--{name}"));
-                }
-                Some(value) => options.extend([format!("--{name}"), value]),
-                None => {}
-            }
-        }
-        Ok(Real {
-            solution: lab == "capstone" && line.flag("solution"),
-            lab,
-            options,
-        })
-    }
-}
-
-pub struct Shop {
-    pub solution: bool,
-    /// The labs whose servers run the learner's code.
-    pub mine: Vec<String>,
-    pub page: BookOptions,
-}
-
-impl Shop {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
-        if line.flag("mine") == line.words.is_empty() {
-            return Err(Error::Usage(
-                "--mine and the names of labs go together: `cargo lab shop --mine lock raft`"
-                    .into(),
-            ));
-        }
-        Ok(Shop {
-            solution: line.flag("solution"),
-            mine: line.words.clone(),
-            page: BookOptions::of(line)?,
         })
     }
 }

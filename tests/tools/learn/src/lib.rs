@@ -3,6 +3,7 @@
 mod args;
 mod bench;
 mod book;
+mod cluster;
 mod common_mistakes;
 mod compare;
 mod doctor;
@@ -52,6 +53,9 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         "solution" => compare::solution(workbook, &line.read(args::Compare::of)?).map(good),
         "reset" => reset::reset(workbook, &line.read(args::Reset::of)?).map(good),
         "grade" => grade::command(workbook, line).map(code),
+        "real" if line.word(0).as_deref() == Some(cluster::LAB) => {
+            cluster::command(workbook, &line.read(args::Cluster::of)?)
+        }
         "real" => real::command(workbook, &line.read(args::Real::of)?),
         "shop" => shop::command(workbook, &line.read(args::Shop::of)?),
         "bench" => bench::command(workbook, &line.read(args::Bench::of)?),

@@ -84,21 +84,21 @@ fn cargo_for(workbook: &Workbook, what: &str, feature: &str, folder: &Path) -> C
     command
 }
 
-fn no_cargo(error: std::io::Error) -> Error {
+pub fn no_cargo(error: std::io::Error) -> Error {
     Error::Environment(format!(
         "cannot start cargo ({error}): run `cargo lab doctor`"
     ))
 }
 
 #[cfg(unix)]
-fn hand_over(mut command: Command) -> Result<u8, Error> {
+pub fn hand_over(mut command: Command) -> Result<u8, Error> {
     Err(no_cargo(std::os::unix::process::CommandExt::exec(
         &mut command,
     )))
 }
 
 #[cfg(not(unix))]
-fn hand_over(_: Command) -> Result<u8, Error> {
+pub fn hand_over(_: Command) -> Result<u8, Error> {
     Err(Error::Environment(NEEDS_UNIX.into()))
 }
 

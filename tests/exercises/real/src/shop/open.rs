@@ -1,20 +1,16 @@
 //! `cargo lab shop`: starts the workbook's servers and the shop, and serves the page until Ctrl-C.
 
-#[path = "../../../../tools/lab/src/browser.rs"]
-mod browser;
-
 use super::adapters::{self, Addresses};
 use super::buyers::Buyers;
 use super::judge::Judge;
 use super::ours::{PROGRAMS, SHOPS, Servers};
-use super::panel::{self, Panel};
+use super::panel::{Panel, routes};
 use super::process::{self, Setup};
 use super::supervisor::Supervisor;
 use super::wire::Client;
 use crate::block_on::block_on;
 use crate::outcome::{Outcome, exit_code, fail};
 use services::shop::{Features, Show};
-use std::net::TcpListener;
 use std::process::ExitCode;
 use std::sync::Arc;
 
@@ -111,7 +107,7 @@ pub fn run(words: &[String]) -> ExitCode {
 
 fn open(options: &Options) -> Result<(), Outcome> {
     process::code(options.solution)?;
-    let listener = listen(options.port)?;
+    let listener = panel::listen(options.port).or_else(|why| fail(why.to_string()))?;
     let servers = Servers::build(&options.mine)?;
     let supervisor = Arc::new(Supervisor::new()?);
     let addresses = start_services(&servers, &supervisor)?;
@@ -141,28 +137,15 @@ fn open(options: &Options) -> Result<(), Outcome> {
             notes: Default::default(),
         });
         let stop = node::shell::asked_to_stop()?;
-        announce(options, &listener)?;
+        println!("{}", options.about());
+        panel::announce("shop", &listener, options.open)?;
         let listener = tokio::net::TcpListener::from_std(listener)?;
         tokio::select! {
-            ended = axum::serve(listener, panel::routes(&panel)).into_future() => Ok(ended?),
+            ended = axum::serve(listener, routes(&panel)).into_future() => Ok(ended?),
             never = panel.judge.run(&panel.buyers, panel.setup.features, &supervisor) => never,
             () = stop => Ok(()),
         }
     })
-}
-
-/// Takes the first free port of twenty. The port 0 is any free port.
-fn listen(first: u16) -> Result<TcpListener, Outcome> {
-    let last = first.saturating_add(19);
-    let Some(listener) =
-        (first..=last).find_map(|port| TcpListener::bind(("127.0.0.1", port)).ok())
-    else {
-        return fail(format!(
-            "the page cannot use any port from {first} to {last}: choose another with --port"
-        ));
-    };
-    listener.set_nonblocking(true)?;
-    Ok(listener)
 }
 
 fn start_services(servers: &Servers, supervisor: &Supervisor) -> Result<Addresses, Outcome> {
@@ -183,16 +166,4 @@ fn start_services(servers: &Servers, supervisor: &Supervisor) -> Result<Addresse
         cache: servers.cache(supervisor)?,
         registry: servers.registry(supervisor)?,
     })
-}
-
-fn announce(options: &Options, listener: &TcpListener) -> Result<(), Outcome> {
-    let address = format!("http://{}/", listener.local_addr()?);
-    let beside = match options.open && browser::open(&address) {
-        true => "opened",
-        false => "open it in a browser",
-    };
-    println!("{}", options.about());
-    println!("  shop      {address}   ({beside})");
-    println!("Ctrl-C stops all processes.");
-    Ok(())
 }

@@ -3,7 +3,6 @@
 //! A failure that belongs to the experiment, such as a shop that does not answer, has the status 200 and the field `error`.
 
 use super::buyers::{Buyers, DEPOSIT, Heard};
-use super::guard::local_only;
 use super::judge::Judge;
 use super::ours::SHOPS;
 use super::process::{Setup, panic_in};
@@ -12,29 +11,23 @@ use super::wire::{Client, NoAnswer};
 use crate::locked::locked;
 use crate::outcome::Outcome;
 use axum::extract::{Path, State};
-use axum::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, CONTENT_TYPE};
 use axum::routing::{get, post};
-use axum::{Json, Router, middleware};
+use axum::{Json, Router};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use services::shop::{Answer, Request, Seat, Ticket};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-const SCRIPT: &str = "text/javascript";
-/// The path, the type and the content of each of the page's files.
-const FILES: [(&str, &str, &str); 8] = [
-    ("/", "text/html", include_str!("page/index.html")),
-    ("/style.css", "text/css", include_str!("page/style.css")),
-    ("/api.js", SCRIPT, include_str!("page/api.js")),
-    ("/dom.js", SCRIPT, include_str!("page/dom.js")),
-    ("/main.js", SCRIPT, include_str!("page/main.js")),
-    ("/processes.js", SCRIPT, include_str!("page/processes.js")),
-    ("/promises.js", SCRIPT, include_str!("page/promises.js")),
-    ("/seats.js", SCRIPT, include_str!("page/seats.js")),
+const FILES: [panel::File; 7] = [
+    ("/", include_str!("page/index.html")),
+    ("/style.css", include_str!("page/style.css")),
+    ("/api.js", include_str!("page/api.js")),
+    ("/main.js", include_str!("page/main.js")),
+    ("/processes.js", include_str!("page/processes.js")),
+    ("/promises.js", include_str!("page/promises.js")),
+    ("/seats.js", include_str!("page/seats.js")),
 ];
-/// The page runs only its own scripts, and no other page can put it into a frame.
-const POLICY: &str = "default-src 'self'; img-src data:; frame-ancestors 'none'";
 /// The longest name of a buyer, in characters.
 const MAX_NAME: usize = 40;
 
@@ -70,23 +63,14 @@ impl Panel {
 
 /// All that the page's port serves.
 pub fn routes(panel: &Arc<Panel>) -> Router {
-    let mut routes = Router::new()
+    let routes = Router::new()
         .route("/api/state", get(state))
         .route("/api/output", get(output))
         .route("/api/seats/{show}", get(seats))
         .route("/api/buy", post(buy))
         .route("/api/act", post(act))
         .route("/api/sale", post(sale));
-    for (path, kind, content) in FILES {
-        let headers = [
-            (CONTENT_TYPE, format!("{kind}; charset=utf-8")),
-            (CONTENT_SECURITY_POLICY, POLICY.into()),
-            (CACHE_CONTROL, "no-store".into()),
-        ];
-        routes = routes.route(path, get((headers, content)));
-    }
-    let routes = routes.layer(middleware::from_fn(local_only));
-    routes.with_state(Arc::clone(panel))
+    panel::with_files(routes.with_state(Arc::clone(panel)), &FILES)
 }
 
 type Shared = State<Arc<Panel>>;

@@ -1,13 +1,13 @@
 //! One process of the shop: axum around the learner's shop or the reference's, with the adapters as its services.
 
 use super::adapters::{self, Addresses};
-use super::guard::local_only;
 use super::wire::{ROUTE, Reply};
 use crate::block_on::block_on;
 use crate::locked::locked;
 use crate::outcome::{Outcome, exit_code, fail};
 use axum::http::StatusCode;
 use axum::{Json, Router, body::Bytes, middleware, routing::put};
+use panel::local_only;
 use serde::{Deserialize, Serialize};
 use services::shop::{Config, Features, REGISTRY_TTL, SERVICE, Shop, Show, Start};
 use services::{Instance, Services};

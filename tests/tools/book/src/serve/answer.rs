@@ -7,14 +7,11 @@ use std::process::Stdio;
 use serde_json::{Value, json};
 
 use super::Site;
-use super::http::{Request, Response};
+use super::http::{HTML, Request, Response};
+pub use super::http::{JSON, SCRIPT, STYLE};
 use super::{engines, explore, replay, runner};
 
 const LIVE: &str = include_str!("live.js");
-const HTML: &str = "text/html; charset=utf-8";
-pub const SCRIPT: &str = "text/javascript; charset=utf-8";
-pub const STYLE: &str = "text/css; charset=utf-8";
-pub const JSON: &str = "application/json";
 
 /// Answers one request.
 pub fn answer(request: &Request, site: &Site) -> Response {

@@ -1,17 +1,16 @@
 //! Notices changes by looking: a few dozen files, a few times a second.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::thread;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use super::Site;
 use crate::render;
+use lab_replay::stamp::below;
+pub use lab_replay::stamp::{Stamp, file};
 
 const PAUSE: Duration = Duration::from_millis(200);
-
-/// What a folder or a file looks like from outside; any change of a file changes it.
-pub type Stamp = (usize, u64, Option<SystemTime>);
 
 /// The stamp of everything below the book's sources.
 pub fn stamp(book: &Path) -> Stamp {
@@ -20,28 +19,6 @@ pub fn stamp(book: &Path) -> Stamp {
         book.join("theme"),
         book.join("book.toml"),
     ])
-}
-
-fn below(mut open: Vec<PathBuf>) -> Stamp {
-    let mut total = (0, 0, None);
-    while let Some(path) = open.pop() {
-        if let Ok(entries) = fs::read_dir(&path) {
-            open.extend(entries.flatten().map(|entry| entry.path()));
-        } else if !path
-            .file_name()
-            .is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
-        {
-            let (count, bytes, newest) = file(&path);
-            total = (total.0 + count, total.1 + bytes, newest.max(total.2));
-        }
-    }
-    total
-}
-
-pub fn file(path: &Path) -> Stamp {
-    fs::metadata(path).map_or((0, 0, None), |about| {
-        (1, about.len(), about.modified().ok())
-    })
 }
 
 /// Rebuilds and tells open pages, until the process ends.

@@ -54,10 +54,23 @@ pub fn keep(
     Ok(loaded.progress)
 }
 
-/// The lab and the stage that were tested last. The file is only a copy for the pages, so a damaged one counts as none.
+/// The file is only a copy for the pages, so a damaged one counts as none.
+fn stored(workbook: &Workbook) -> Option<Results> {
+    serde_json::from_str(&fs::read_to_string(workbook.own_folder().join("results.json")).ok()?).ok()
+}
+
+/// The last result of a stage.
+pub fn of_stage(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<StageResult> {
+    let lab = stored(workbook)?
+        .labs
+        .into_iter()
+        .find(|it| it.lab == lab.name)?;
+    lab.stages.into_iter().find(|it| it.stage == stage.number())
+}
+
+/// The lab and the stage that were tested last.
 pub fn last_tested(workbook: &Workbook) -> Option<(&Lab, &Stage)> {
-    let text = fs::read_to_string(workbook.own_folder().join("results.json")).ok()?;
-    let Current { lab, stage } = serde_json::from_str::<Results>(&text).ok()?.current;
+    let Current { lab, stage } = stored(workbook)?.current;
     let lab = workbook.labs.iter().find(|it| it.name == lab)?;
     Some((lab, lab.stage(stage)?))
 }

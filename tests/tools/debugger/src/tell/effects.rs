@@ -143,15 +143,8 @@ impl Teller<'_> {
                 });
                 let mut said: Vec<String> = said.take(MOST_CHANGES).collect();
                 said.dedup();
-                format!(
-                    "saves {file:?}, in which this changes: {}{}",
-                    said.join("; "),
-                    if changes.len() > MOST_CHANGES {
-                        "; …"
-                    } else {
-                        ""
-                    }
-                )
+                said.extend((changes.len() > MOST_CHANGES).then(|| "…".into()));
+                format!("saves {file:?}, in which this changes: {}", said.join("; "))
             }
         };
         let full = Teller {

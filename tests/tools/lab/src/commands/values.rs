@@ -8,6 +8,7 @@ pub const WITH_VALUE: &[(&str, &str)] = &[
     ("etcd", "HOST:PORT"),
     ("format", "FORMAT"),
     ("from", "STEP"),
+    ("git", "URL"),
     ("kafka", "HOST:PORT"),
     ("keep", "FAULTS"),
     ("memcached", "HOST:PORT"),

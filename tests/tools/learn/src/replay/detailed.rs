@@ -177,18 +177,9 @@ fn pin(trace: &Trace, kept: &[String], settings: &mut Settings) {
 }
 
 fn leave_out(number: usize, trace: &Trace, settings: &mut Settings) -> Result<(), Error> {
-    let fault = number
-        .checked_sub(1)
-        .and_then(|place| trace.faults.get(place));
-    let Some(fault) = fault.filter(|_| trace.seed.is_some()) else {
-        return Err(Error::Usage(match (trace.seed, trace.faults.len()) {
-            (None, _) => "--without: the test has chosen this run itself, so its faults cannot be switched off".into(),
-            (_, 0) => "--without: this run has no fault".into(),
-            (_, most) => format!("--without {number}: this run has the faults 1 to {most}"),
-        }));
-    };
-    let mut others = trace.kept.clone();
-    others.retain(|key| fault.key.split(',').all(|own| own != key));
+    let others = trace
+        .kept_without(number)
+        .map_err(|why| Error::Usage(format!("--without {number}: {why}")))?;
     pin(trace, &others, settings);
     Ok(())
 }

@@ -1,4 +1,5 @@
 // The routes of `panel.rs`. No function here throws: a failure is a result with `error`.
+import { call } from '/panel/server.js';
 
 /** @typedef {{ name: string, seats: number, price: number }} Show */
 /** @typedef {'starting' | 'running' | 'paused' | 'killed' | 'exited'} ProcessState */
@@ -10,35 +11,14 @@
 /** @typedef {{ state: 'free' | 'held' | 'sold', buyer: string | null }} Seat `buyer` is a name that was typed on this page. */
 /** @typedef {{ error: string }} Failure */
 
-/**
- * @param {string} path
- * @param {object} [body] makes the request a POST
- * @returns {Promise<any>}
- */
-async function call(path, body) {
-  const post = { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(body) };
-  try {
-    const response = await fetch(`api/${path}`, body ? post : {});
-    return response.ok ? await response.json() : { error: await response.text() };
-  } catch {
-    return { error: 'The shop has stopped. Start it again with `cargo lab shop`.' };
-  }
-}
-
 /** @returns {Promise<State | Failure>} */
 export const state = () => call('state');
-
-/** @returns {Promise<{ text: string } | Failure>} */
-export const output = () => call('output');
 
 /** @type {(show: string) => Promise<{ seats: Seat[], shop: string } | Failure>} */
 export const seats = (show) => call(`seats/${show}`);
 
 /** @type {(buyer: string, show: string, seat: number) => Promise<{ sold: boolean, shop: string } | Failure>} */
 export const buy = (buyer, show, seat) => call('buy', { buyer, show, seat });
-
-/** @type {(name: string, action: string) => Promise<object | Failure>} */
-export const act = (name, action) => call('act', { name, action });
 
 /** @type {(show: string) => Promise<object | Failure>} */
 export const startSale = (show) => call('sale', { show });

@@ -1,6 +1,7 @@
 // The flash sale, the buyers' counts, and the promises.
 import * as api from './api.js';
-import { create, find, isOff, setChildren, setOff, setText } from './dom.js';
+import { promiseRow } from '/panel/cards.js';
+import { create, find, isOff, setChildren, setOff, setText } from '/panel/dom.js';
 import { chosenShow } from './seats.js';
 
 const sale = find('#sale');
@@ -8,7 +9,7 @@ const sale = find('#sale');
 /** @param {api.Verdict} promise */
 function row({ sentence, verdict, checked, counts, breaches, reasons }) {
   const count = verdict === 'unchecked' ? 'not checked yet' : `${breaches ? `${breaches} ` : ''}${verdict} · ${counts} checked: ${checked}`;
-  return create('li', { 'data-verdict': verdict }, create('b', {}, sentence), create('span', {}, count), ...reasons.map((reason) => create('p', {}, reason)));
+  return promiseRow({ sentence, verdict, reasons }, count);
 }
 
 /** @param {api.State} state */

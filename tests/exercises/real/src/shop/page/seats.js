@@ -1,6 +1,6 @@
 // The seat map, and buying. Shows and seats are radio buttons, so the keyboard works as in any form.
 import * as api from './api.js';
-import { create, find, isOff, setOff, setText } from './dom.js';
+import { create, find, isOff, setOff, setText } from '/panel/dom.js';
 
 /** As in `style.css`. */
 const PER_ROW = 12;

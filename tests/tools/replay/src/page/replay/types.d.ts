@@ -1,4 +1,4 @@
-// What `replay.rs` answers. The crate `lab-debugger` says what each field means.
+// What `page.rs` answers. The crate `lab-debugger` says what each field means.
 
 export interface Line { kind: string; text: string; whole: string; at: string; is_unusual: boolean }
 export interface Step { row: 'step'; number: number; t: number; node: number | null; head: Line; changes: string[]; lines: Line[]; clock: number[] }
@@ -12,7 +12,7 @@ export interface Story {
     faults?: { t: number; text: string }[];
     chosen?: Offer[];
     offers?: Offer[];
-    replay?: { questions: string[]; without: number | null; from: number | null; choices: number[]; can_take_over: boolean; can_keep: boolean };
+    replay?: { stage: number | null; questions: string[]; without: number | null; from: number | null; choices: number[]; can_take_over: boolean; can_keep: boolean };
   };
   diagram: { arrows: Arrow[]; stops: { node: number; kind: string; from: number; to: number | null }[] };
   verdict: { t: number; invariant: string; message: string; steps: number[] } | null;

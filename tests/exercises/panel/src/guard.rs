@@ -18,10 +18,10 @@ pub async fn local_only(request: Request, next: Next) -> Response {
     };
     let refusal = match headers.get(ORIGIN) {
         _ if !["127.0.0.1", "localhost", "[::1]"].contains(&name) => {
-            "The shop answers only at 127.0.0.1 or localhost."
+            "This server answers only at 127.0.0.1 or localhost."
         }
         Some(origin) if *origin != format!("http://{host}") => {
-            "The shop takes requests only from its own page."
+            "This server takes requests only from its own page."
         }
         _ => return next.run(request).await,
     };

@@ -1,4 +1,4 @@
-// <lab-replay>: a failed run as a time diagram, steps, state and source, with one selection. `replay.rs` answers its questions.
+// <lab-replay>: a failed run as a time diagram, steps, state and source, with one selection. `page.rs` answers its questions.
 import { clamp, clicked, find, html, patch } from '/assets/live/html.js';
 import { diagram, lanesOf, mark } from './replay/diagram.js';
 import { offerPanel, sourcePanel, statePanel, stepPanel } from './replay/panels.js';
@@ -165,7 +165,7 @@ class LabReplay extends HTMLElement {
     // The numbers of the present offers mean something else in the next run.
     this.box('offers').inert = true;
     try {
-      const ran = await this.runner({ for: 'run', without: without?.toString(), from: from?.toString(), choose: choices.join(), save });
+      const ran = await this.runner({ for: 'run', without, from, choices, save });
       if (ran.has_run) await this.load(true);
       this.say(ran.has_run && !save ? '' : ran.said);
       return ran;
@@ -183,11 +183,18 @@ class LabReplay extends HTMLElement {
     const ran = await this.rerun({}, 'You have saved a file. The same faults run on your new code …');
     if (nth !== this.saves || !ran.has_run) return;
     if (ran.code !== 0) return this.say(`With your new code, the test still fails${this.story?.parting ? '' : ', and no step differs'}.`);
-    this.say('This run passes now. Testing the whole stage …');
+    const whole = this.story?.head.replay?.stage ? 'stage' : 'test suite';
+    this.say(`This run passes now. Testing the whole ${whole} …`);
     const stage = await this.runner({ for: 'stage' });
-    if (stage.code === 0) this.say('This run passes now, and so does the stage.');
-    else if (stage.code === 1) this.say(html`This run passes now, but the stage does not. <button type="button" data-do="newest">Show its failure</button>`);
+    if (stage.code === 0) this.say(`This run passes now, and so does the ${whole}.`);
+    else if (stage.code === 1) this.say(html`This run passes now, but the ${whole} does not. <button type="button" data-do="newest">Show its failure</button>`);
     else this.say(stage.said);
+  }
+
+  async showNewest() {
+    const ran = await this.runner({ for: 'newest' });
+    if (ran.has_run) await this.load(true);
+    this.say(ran.has_run ? '' : ran.said);
   }
 
   /** @param {MouseEvent} event */
@@ -201,7 +208,7 @@ class LabReplay extends HTMLElement {
     else if (data.do === 'undo') await this.rerun({ ...replay, choices: choices.slice(0, -1) });
     else if (data.do === 'take-over') await this.rerun({ ...replay, from: this.number });
     else if (data.do === 'back') await this.rerun({});
-    else if (data.do === 'newest') await this.runner({ for: 'newest' }).then((ran) => this.say(ran.has_run ? '' : ran.said));
+    else if (data.do === 'newest') await this.showNewest();
   }
 
   /** With Shift, an arrow key also goes into the folded steps. @param {KeyboardEvent} event */

@@ -4,6 +4,11 @@ use std::io::{Read, Write};
 use std::net::TcpStream;
 use std::time::Duration;
 
+pub const HTML: &str = "text/html; charset=utf-8";
+pub const SCRIPT: &str = "text/javascript; charset=utf-8";
+pub const STYLE: &str = "text/css; charset=utf-8";
+pub const JSON: &str = "application/json";
+
 /// The longest request line with headers, in bytes.
 const HEAD: usize = 16 * 1024;
 /// The longest body, in bytes: the path of an exploration has some hundred steps.

@@ -1,0 +1,156 @@
+//! `lab new-system FOLDER`: an ordinary crate with a small node, its simulated test, and its program.
+
+use crate::archive::{File, Files};
+use crate::command_line::CommandLine;
+use crate::error::Error;
+use crate::installed::Carried;
+use crate::{new, root, style};
+use std::path::Path;
+
+const TEMPLATE: [(&str, &str); 8] = [
+    (
+        ".cargo/config.toml",
+        include_str!("new_system/config.toml.txt"),
+    ),
+    (".gitignore", "/target\n/data\n"),
+    ("Cargo.toml", include_str!("new_system/Cargo.toml.txt")),
+    ("README.md", include_str!("new_system/README.md.txt")),
+    (
+        "examples/replay.rs",
+        include_str!("new_system/replay.rs.txt"),
+    ),
+    ("src/lib.rs", include_str!("new_system/lib.rs.txt")),
+    ("src/main.rs", include_str!("new_system/main.rs.txt")),
+    (
+        "tests/simulation.rs",
+        include_str!("new_system/simulation.rs.txt"),
+    ),
+];
+/// In the manifest, each of these folders stands for the source of its package.
+const PACKAGES: [&str; 3] = ["labs/node", "tests/sim", "tests/tools/replay"];
+/// What these packages need besides.
+const NEEDED: [&str; 6] = [
+    "Cargo.toml",
+    "LICENSE",
+    "book/src/assets/live/html.js",
+    "book/theme",
+    "tests/tools/debugger",
+    "tests/tools/lab/src/browser.rs",
+];
+const VENDORED: &str = "vendor/workbook";
+/// Cargo or a dependency uses these names.
+const TAKEN: [&str; 10] = [
+    "build",
+    "deps",
+    "examples",
+    "incremental",
+    "lab-replay",
+    "node",
+    "replay",
+    "serde",
+    "sim",
+    "tokio",
+];
+
+pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error> {
+    let (name, git) =
+        line.read(|line| line.at_most(1).map(|()| (line.word(0), line.text("git"))))?;
+    let name = name.ok_or_else(|| {
+        Error::Usage(
+            "`new-system` needs the name of the new folder: `lab new-system high-score`".into(),
+        )
+    })?;
+    let (folder, mut files) = (Path::new(&name), Files::new());
+    new::refuse_used(folder)?;
+    let (key, source) = match (git, carried) {
+        (Some(address), _) if address.contains("://") => ("git", address),
+        (Some(_), _) => {
+            return Err(Error::Usage(
+                "--git needs an address that begins with https://, ssh:// or file://".into(),
+            ));
+        }
+        (None, Some(carried)) => {
+            let is_needed = |path: &String| {
+                PACKAGES
+                    .iter()
+                    .chain(&NEEDED)
+                    .any(|it| Path::new(path).starts_with(it))
+            };
+            let needed = carried
+                .files()?
+                .into_iter()
+                .filter(|(path, _)| is_needed(path));
+            files.extend(needed.map(|(path, file)| (format!("{VENDORED}/{path}"), file)));
+            ("path", VENDORED.into())
+        }
+        (None, None) => ("path", root::find()?.display().to_string()),
+    };
+    let source = source.replace('\\', "\\\\").replace('"', "\\\"");
+    for (path, text) in TEMPLATE {
+        let text = PACKAGES.iter().fold(
+            text.replace("@name", &package_name(folder)),
+            |text, package| {
+                let inner = if key == "path" {
+                    format!("/{package}")
+                } else {
+                    String::new()
+                };
+                text.replace(
+                    &format!("@{package}"),
+                    &format!("{key} = \"{source}{inner}\""),
+                )
+            },
+        );
+        files.insert(
+            path.into(),
+            File {
+                bytes: text.into(),
+                is_program: false,
+            },
+        );
+    }
+    new::create(folder, &files, |_| ())?;
+    style::put(&format!(
+        "{name} is your crate. In that folder:
+
+    cargo test      looks for a failure in the simulator
+    cargo replay    opens a failure in the debugger
+    cargo run       starts a real process
+
+The book's page \"Testing your own system\" leads from here to a first bug.
+"
+    ));
+    Ok(())
+}
+
+/// The folder's name, as far as cargo accepts it.
+fn package_name(folder: &Path) -> String {
+    let name = folder
+        .file_name()
+        .unwrap_or_default()
+        .to_string_lossy()
+        .to_lowercase();
+    let name = Vec::from_iter(
+        name.split(|it: char| !it.is_ascii_alphanumeric())
+            .filter(|it| !it.is_empty()),
+    )
+    .join("-");
+    match name.starts_with(char::is_alphabetic) && !TAKEN.contains(&name.as_str()) {
+        true => name,
+        false => format!("my-system-{name}").trim_end_matches('-').into(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn any_folder_gives_a_name_for_a_package() {
+        let names = ["../High Score/", "2pc", "sim", "系统"].map(|it| package_name(Path::new(it)));
+        assert_eq!(
+            names,
+            ["high-score", "my-system-2pc", "my-system-sim", "my-system"]
+        );
+    }
+}

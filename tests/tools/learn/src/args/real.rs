@@ -1,0 +1,94 @@
+//! The arguments of the commands that start real processes.
+
+use super::{BookOptions, lab};
+use lab::command_line::CommandLine;
+use lab::error::Error;
+
+pub struct Real {
+    pub lab: String,
+    pub solution: bool,
+    /// The options, as the exercise takes them. All but `--yes` are the capstone's.
+    pub options: Vec<String>,
+}
+
+impl Real {
+    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+        line.at_most(1)?;
+        let lab = lab(line, "lock")?;
+        let is_for_lab = |(name, _): &&(&str, &str)| {
+            *name == "yes" || (lab == "capstone" && !["check", "port", "no-open"].contains(name))
+        };
+        let mut options = Vec::new();
+        for (name, _) in line.command.options.iter().filter(is_for_lab) {
+            match line.text(name) {
+                Some(_) if matches!(*name, "solution" | "ours" | "yes") => {
+                    options.push(format!("--{name}"));
+                }
+                Some(value) => options.extend([format!("--{name}"), value]),
+                None => {}
+            }
+        }
+        Ok(Real {
+            solution: lab == "capstone" && line.flag("solution"),
+            lab,
+            options,
+        })
+    }
+}
+
+pub struct Shop {
+    pub solution: bool,
+    /// The labs whose servers run the learner's code.
+    pub mine: Vec<String>,
+    pub page: BookOptions,
+}
+
+impl Shop {
+    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+        if line.flag("mine") == line.words.is_empty() {
+            return Err(Error::Usage(
+                "--mine and the names of labs go together: `cargo lab shop --mine lock raft`"
+                    .into(),
+            ));
+        }
+        Ok(Shop {
+            solution: line.flag("solution"),
+            mine: line.words.clone(),
+            page: BookOptions::of(line)?,
+        })
+    }
+}
+
+pub struct Cluster {
+    pub stage: Option<String>,
+    pub solution: bool,
+    pub check: bool,
+    pub seconds: u64,
+    pub seed: Option<u64>,
+    pub page: BookOptions,
+}
+
+impl Cluster {
+    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+        line.at_most(2)?;
+        let check = line.flag("check");
+        let seconds = check
+            .then(|| line.text("seconds"))
+            .flatten()
+            .map_or(Ok(30), |it| it.parse());
+        // A longer load could fill the history.
+        let Ok(seconds @ 1..=240) = seconds else {
+            return Err(Error::Usage(
+                "--seconds needs a whole number from 1 to 240".into(),
+            ));
+        };
+        Ok(Cluster {
+            stage: line.word(1),
+            solution: line.flag("solution"),
+            check,
+            seconds,
+            seed: line.number("seed"),
+            page: BookOptions::of(line)?,
+        })
+    }
+}

@@ -1,0 +1,217 @@
+//! [`CargoTests`]: runs a crate's tests with cargo, and tells the simulator through the environment which run to record.
+
+use crate::page::{Change, Ran, Task, Tests};
+use lab_debugger::format::Replay;
+use lab_debugger::{Run, Trace};
+use std::error::Error;
+use std::fs::{self, File};
+use std::path::{Path, PathBuf};
+use std::process::{Command, Stdio};
+use std::sync::Mutex;
+use std::{env, io};
+
+type Result<T> = std::result::Result<T, Box<dyn Error>>;
+
+pub struct CargoTests {
+    root: PathBuf,
+    /// The other files are beside this one.
+    trace: PathBuf,
+    turn: Mutex<()>,
+}
+
+impl CargoTests {
+    pub fn here() -> Result<Self> {
+        let root = env::var_os("CARGO_MANIFEST_DIR")
+            .ok_or("start this program with `cargo replay`")?
+            .into();
+        let folder = env::current_exe()?.with_file_name("replayed");
+        fs::create_dir_all(&folder)?;
+        Ok(CargoTests {
+            root,
+            trace: folder.join("last.json"),
+            turn: Mutex::default(),
+        })
+    }
+
+    /// The path of a file that does not exist now.
+    fn fresh(&self, name: &str) -> io::Result<PathBuf> {
+        let path = self.trace.with_file_name(name);
+        if path.exists() {
+            fs::remove_file(&path)?;
+        }
+        Ok(path)
+    }
+
+    fn cargo_test(&self) -> Command {
+        let mut command = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
+        command
+            .args(["test", "--quiet", "--tests", "--"])
+            .current_dir(&self.root)
+            .stdin(Stdio::null());
+        command
+    }
+
+    /// The full names of the tests. The error has the compiler's messages.
+    fn names(&self) -> Result<Vec<String>> {
+        let listed = self.cargo_test().arg("--list").output()?;
+        if !listed.status.success() {
+            return Err(String::from_utf8_lossy(&listed.stderr).into());
+        }
+        Ok(String::from_utf8_lossy(&listed.stdout)
+            .lines()
+            .filter_map(|it| it.strip_suffix(": test"))
+            .map(String::from)
+            .collect())
+    }
+
+    /// Runs one test, and returns whether it has passed, and its output. The simulator reads that output back, so it goes to a file.
+    fn test(
+        &self,
+        name: &str,
+        settings: impl FnOnce(&mut Command) -> &mut Command,
+    ) -> Result<(bool, String)> {
+        let path = self.fresh("output.txt")?;
+        let (output, mut command) = (File::create_new(&path)?, self.cargo_test());
+        command
+            .args(["--exact", name, "--nocapture"])
+            .env("LAB_TEST", name)
+            .env("LAB_OUTPUT_IS_FILE", "1");
+        let status = settings(&mut command)
+            .stdout(output.try_clone()?)
+            .stderr(output)
+            .status()?;
+        Ok((
+            status.success(),
+            String::from_utf8_lossy(&fs::read(path)?).into(),
+        ))
+    }
+
+    /// Runs the tests until one fails, and keeps its run for [`Task::Newest`].
+    pub fn find_failure(&self, filter: &str) -> Result<bool> {
+        let (names, failure) = (self.names()?, self.fresh("failure.json")?);
+        let is_exact = names.iter().any(|it| it == filter);
+        let chosen = Vec::from_iter(names.iter().filter(|it| {
+            if is_exact {
+                *it == filter
+            } else {
+                it.contains(filter)
+            }
+        }));
+        if chosen.is_empty() {
+            return Err(format!(
+                "no test's name contains {filter:?}. The tests are: {}",
+                names.join(", ")
+            )
+            .into());
+        }
+        for name in chosen {
+            match self.test(name, |it| it.env("LAB_FAILURE", &failure))? {
+                (true, _) => {}
+                _ if failure.exists() => return Ok(true),
+                (_, said) => {
+                    return Err(format!(
+                        "{name} fails, but not in a run that can be replayed:\n{said}"
+                    )
+                    .into());
+                }
+            }
+        }
+        Ok(false)
+    }
+
+    /// The run of `failed` with these faults and all details.
+    fn record(&self, failed: &Trace, kept: &[String], takeover: &[usize]) -> Result<Trace> {
+        let path = self.fresh("recorded.json")?;
+        let mut settings = vec![
+            ("LAB_DETAILED", "1".to_string()),
+            ("LAB_PART", failed.part.to_string()),
+        ];
+        if let Some(seed) = failed.seed {
+            let keep = if kept.is_empty() {
+                "none".into()
+            } else {
+                kept.join(",")
+            };
+            settings.extend([("LAB_SEED", seed.to_string()), ("LAB_KEEP", keep)]);
+        }
+        if !takeover.is_empty() {
+            settings.push((
+                "LAB_TAKEOVER",
+                Vec::from_iter(takeover.iter().map(usize::to_string)).join(","),
+            ));
+        }
+        let (_, said) = self.test(&failed.test, |it| it.envs(settings).env("LAB_TRACE", &path))?;
+        if !path.exists() {
+            return Err(said.into());
+        }
+        let mut trace = Trace::from_json(&fs::read_to_string(path)?)?;
+        trace.replay = Some(Replay {
+            can_take_over: true,
+            ..Replay::default()
+        });
+        Ok(trace)
+    }
+
+    /// Shows the changed run, and returns whether it fails. `is_shown` compares it with `failed`.
+    fn replay(
+        &self,
+        failed: &Trace,
+        Change {
+            without,
+            from,
+            choices,
+            ..
+        }: Change,
+        is_shown: bool,
+    ) -> Result<bool> {
+        let kept = without.map_or(Ok(failed.kept.clone()), |it| failed.kept_without(it))?;
+        let mut trace = self.record(failed, &kept, &[])?;
+        if let Some(step) = from {
+            let events = Run::new(trace)
+                .events_until(step)
+                .ok_or("this run has no such step")?;
+            trace = self.record(failed, &kept, &[&[events], &choices[..]].concat())?;
+        }
+        let replay = trace.replay.get_or_insert_default();
+        (replay.without, replay.from, replay.choices) = (without, from, choices);
+        let (beside, new) = (self.fresh("beside.json")?, self.fresh("new.json")?);
+        if is_shown && trace != *failed {
+            fs::write(beside, failed.to_json())?;
+        }
+        fs::write(&new, trace.to_json())?;
+        fs::rename(new, &self.trace)?;
+        Ok(trace.violation.is_some())
+    }
+
+    fn fails(&self, task: Task<'_>) -> Result<bool> {
+        match task {
+            Task::Again(failed, change) => self.replay(failed, change, true),
+            Task::All(_) => self.find_failure(""),
+            Task::Newest => {
+                let failed = Trace::from_json(&fs::read_to_string(
+                    self.trace.with_file_name("failure.json"),
+                )?)?;
+                self.replay(&failed, Change::default(), false)
+            }
+        }
+    }
+}
+
+impl Tests for CargoTests {
+    fn root(&self) -> &Path {
+        &self.root
+    }
+
+    fn trace(&self) -> &Path {
+        &self.trace
+    }
+
+    fn run(&self, task: Task<'_>) -> std::result::Result<Ran, String> {
+        let _turn = self.turn.lock();
+        let fails = self.fails(task).map_err(|why| why.to_string())?;
+        Ok(Ran {
+            code: Some(fails.into()),
+            said: String::new(),
+        })
+    }
+}
