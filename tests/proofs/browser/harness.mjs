@@ -57,14 +57,15 @@ export const done = (page) => page.context().close();
 // Reports what axe finds against WCAG 2.2 A and AA: all of it in the first theme, what depends on colours in the others.
 // `within` is a selector for the part of the page to check.
 export async function accessible(page, themes, within = 'html') {
-  await page.addStyleTag({ content: '*, *::before { transition: none !important; animation: none !important }' });
+  // A page's policy may forbid a style element.
+  await page.evaluate(async () => document.adoptedStyleSheets.push(await new CSSStyleSheet().replace('*, *::before { transition: none !important; animation: none !important }')));
   await page.evaluate(axe);
   for (const theme of themes) {
     const found = await page.evaluate(async ([wanted, all, part, runOnly]) => {
       document.documentElement.classList.remove(...all);
       document.documentElement.classList.add(wanted);
       // As mdBook does when the theme is chosen.
-      const sheet = (name, on) => (document.getElementById(`mdbook-${name}-css`).disabled = !on);
+      const sheet = (name, on) => document.querySelectorAll(`#mdbook-${name}-css`).forEach((link) => { link.disabled = !on; });
       sheet('ayu-highlight', wanted === 'ayu');
       sheet('tomorrow-night', wanted === 'coal' || wanted === 'navy');
       sheet('highlight', wanted === 'light' || wanted === 'rust');

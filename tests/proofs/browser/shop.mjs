@@ -3,27 +3,19 @@
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
-import http from 'node:http';
 import { createRequire } from 'node:module';
 import os from 'node:os';
 import path from 'node:path';
 import readline from 'node:readline';
 import { parseArgs } from 'node:util';
 import { check, done, finish, must, open } from './harness.mjs';
+import { request, statusOf, until } from './programs.mjs';
 
 const { values: options } = parseArgs({ options: { program: { type: 'string' }, pictures: { type: 'string' } } });
 const axe = fs.readFileSync(createRequire(import.meta.url).resolve('axe-core/axe.min.js'), 'utf8');
 const NAME = '<img src=x onerror=alert(1)> Zoë & "Al"';
 const shops = [];
 process.on('exit', () => shops.forEach((shop) => shop.child.kill('SIGKILL')));
-
-async function until(what, condition) {
-  const end = Date.now() + 300_000;
-  while (!(await condition())) {
-    must(Date.now() < end, `waited in vain until ${what}`);
-    await new Promise((resume) => { setTimeout(resume, 100); });
-  }
-}
 
 // The shop gets a process group of its own, as in a terminal, and an empty temporary folder.
 async function start(...words) {
@@ -40,22 +32,8 @@ async function start(...words) {
   return shop;
 }
 
-function request(url, { method = 'GET', headers = {}, body } = {}) {
-  return new Promise((resolve, reject) => {
-    http.request(url, { method, headers: { 'Content-Type': 'application/json', ...headers } }, async (response) => {
-      resolve({ status: response.statusCode, text: (await response.toArray()).join('') });
-    }).on('error', reject).end(body && JSON.stringify(body));
-  });
-}
-
 const state = async (shop) => JSON.parse((await request(`${shop.url}api/state`)).text);
 const processOf = async (shop, name) => (await state(shop)).processes.find((one) => one.name === name);
-
-// What the operating system says: `T` is paused, and nothing is gone. A zombie counts as gone.
-function statusOf(pid) {
-  const all = execFileSync('ps', ['-A', '-o', 'pid=,stat='], { encoding: 'utf8' });
-  return new RegExp(`^ *${pid} +([^Z ])`, 'm').exec(all)?.[1] ?? '';
-}
 
 async function press(page, action, name, then) {
   await page.getByRole('button', { name: `${action} ${name}`, exact: true }).click();

@@ -33,6 +33,7 @@ CARGO_TARGET_DIR=$target bash "$place/clone/tests/proofs/scripts/package.sh" --n
 tar xzf "$target"/package/lab-*.crate -C "$place"
 install_program from-package --path "$place"/lab-*/
 install_program from-repository --git "file://$repository" lab
+bash tests/proofs/scripts/new-system.sh "$place/from-package/bin/lab"
 
 # Every workbook is in this one folder in turn, so that all have the same build folder, and the crates are compiled once.
 workbook=$place/my-workbook new=$place/new

@@ -9,7 +9,8 @@ import { fileURLToPath } from 'node:url';
 /** @typedef {{ name: string, root: string, files: string[], absent: string[] }} Workbook */
 
 /** Code blocks in these languages hold no commands. Every other block is run. */
-const LANGUAGES = /^(text|rust|toml|json|lua|sql|diff)\b/;
+// `console` is a session outside the workbook, which `new-system.sh` plays.
+const LANGUAGES = /^(text|console|rust|toml|json|lua|sql|diff)\b/;
 /** Inline code is a command if it begins like this. */
 const COMMAND = /^([A-Z_]+=\S+ )*(cargo |lab$|lab |bash |sh |mdbook |mkdir |\.\/)/;
 /** Inline code that only names a command which needs more words. Its help is asked for. */
@@ -31,6 +32,7 @@ const ELSEWHERE = [
   [/./, /^(\.\.|\.lab|target)(\/|$)/], // beside the workbook, or written by a later command
   [/teaching/, /^(results|students|private|sources|backup)\b|\.csv$|^results?\.json$|^course\.json$|^submission_/], // a class
   [/teaching/, /vouchers(_final\.rs|\.txt)$|^Price_Tag\.rs$|\/my_tests\.rs$|^code\//], // what a student hands in
+  [/own-system/, /^(src|tests)\/\w+\.rs$/], // the reader's new crate
   [/teaching/, /\/hidden$|^tests\.(rs|toml)$/], // the instructor writes them
   [/writing-a-lab/, /restart|variants\/simple|r1-bug/], // the same
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects

@@ -1,0 +1,49 @@
+// Follows the page "Testing your own system" in the crate that is the current folder. `new-system.sh` starts this.
+import { once } from 'node:events';
+import fs from 'node:fs';
+import net from 'node:net';
+import { accessible, check, done, finish, must, open } from './harness.mjs';
+import { cargo, request } from './programs.mjs';
+
+const chapter = fs.readFileSync(new URL('../../../book/src/own-system.md', import.meta.url), 'utf8');
+const [, before, after] = chapter.match(/```diff\n-(.*)\n\+(.*)/), right = fs.readFileSync('src/lib.rs', 'utf8');
+
+fs.writeFileSync('src/lib.rs', right.replace(before, after).replace('self.best = score;', '$& println!("a record: {score}");'));
+await check("the page's bug fails with the page's report, and the replay has fields, lines and printed text", async () => {
+  await cargo('test').ends(101, ...chapter.match(/```text\n([^`]*)\n```/)[1].split('\n').map((it) => it.trim()));
+  await cargo('replay', '--text').ends(1, 'best: 0 → ', '[src/lib.rs:', 'prints: a record', 'BROKEN');
+});
+await check('the failure opens in the browser, where a reader changes the run and then the code', async () => {
+  const server = cargo('replay', '--no-open'), url = await server.says(/http:\S+/), page = await open(url);
+  const press = (name) => page.getByRole('button', { name }).first().click();
+  await page.locator('.rp-here').getByText('cx.ret(client, Ret::Best(highest))').waitFor();
+  await accessible(page, ['light', 'navy']);
+  await press('Switch off fault 1');
+  await press('Back to the failure');
+  await page.getByRole('button', { name: 'Switch off fault 1' }).waitFor();
+  await page.locator('.rp-row', { hasText: 'Submit(' }).first().click();
+  await press('Take over here');
+  await page.locator('.rp-offers').getByRole('button', { name: 'crash' }).first().waitFor();
+  fs.writeFileSync('src/lib.rs', right);
+  await page.getByText('This run passes now, and so does the test suite').waitFor();
+  must((await request(url, { headers: { Host: 'replay.example' } })).status === 421, 'another host is served');
+  await done(page);
+  server.child.kill();
+});
+await check('of three real servers, two still know a score when the first is killed', async () => {
+  // No other check uses this loopback address, so the ports stay free.
+  const free = [1, 2, 3].map(() => net.createServer().listen(0, '127.0.0.42'));
+  await Promise.all(free.map((it) => once(it, 'listening')));
+  await cargo('build').ends(0);
+  const peers = free.map((it) => `127.0.0.42:${it.address().port}`).join();
+  await Promise.all(free.map((it) => once(it.close(), 'close')));
+  const servers = ['1', '2', '3'].map((id) => cargo('run', '--', '--id', id, '--peers', peers));
+  for (const server of servers) await server.says(/Listening/);
+  servers[0].child.stdin.write('{"Submit": 70}\r\n');
+  await servers[0].says(/Submitted/);
+  servers[0].child.kill('SIGKILL');
+  servers[2].child.stdin.write('Read\n');
+  await servers[2].says(/Best\(70\)/);
+  for (const server of servers.slice(1)) await (server.child.kill('SIGINT') && server.ends(0));
+});
+await finish();

@@ -1,0 +1,51 @@
+// Starts programs, and asks them and the operating system how they are.
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import http from 'node:http';
+import { must } from './harness.mjs';
+
+const children = [];
+process.on('exit', () => children.forEach((child) => child.kill('SIGKILL')));
+
+export async function until(what, condition) {
+  const end = Date.now() + 300_000;
+  while (!(await condition())) {
+    must(Date.now() < end, `waited in vain until ${what}`);
+    await new Promise((resume) => { setTimeout(resume, 100); });
+  }
+}
+
+export function request(url, { method = 'GET', headers = {}, body } = {}) {
+  return new Promise((resolve, reject) => {
+    http.request(url, { method, headers: { 'Content-Type': 'application/json', ...headers } }, async (response) => {
+      resolve({ status: response.statusCode, text: (await response.toArray()).join('') });
+    }).on('error', reject).end(body && JSON.stringify(body));
+  });
+}
+
+// What the operating system says: `T` is paused, and nothing is gone. A zombie counts as gone.
+export function statusOf(pid) {
+  const all = execFileSync('ps', ['-A', '-o', 'pid=,stat='], { encoding: 'utf8' });
+  return new RegExp(`^ *${pid} +([^Z ])`, 'm').exec(all)?.[1] ?? '';
+}
+
+// `says` waits for a pattern in the output, and `ends` for an exit code and some texts.
+export function cargo(...words) {
+  const child = spawn('cargo', ['--quiet', ...words]), closed = once(child, 'close');
+  let said = '', isClosed = false;
+  children.push(child.on('close', () => { isClosed = true; }));
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', (text) => { said += text; });
+  return {
+    child,
+    async says(pattern) {
+      await until(`${words} says ${pattern}`, () => isClosed || pattern.test(said));
+      must(pattern.test(said), said);
+      return pattern.exec(said)[0];
+    },
+    async ends(wanted, ...texts) {
+      const [code] = await closed;
+      if (code !== wanted || !texts.every((it) => said.includes(it))) throw new Error(`${code}, not ${wanted} with ${texts}: ${said.slice(-2500).replaceAll('\n', ' | ')}`);
+      return said;
+    },
+  };
+}

@@ -1,0 +1,10 @@
+#!/usr/bin/env bash
+# `cargo lab real challenges` in a clone of the last commit. Needs node, npm and chromium (CHROMIUM=path).
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+browser=$PWD/tests/proofs/browser
+. tests/proofs/scripts/clone.sh
+(cd "$browser" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
+reset_clone
+enter_clone
+timeout 1500 node "$browser/cluster.mjs"
