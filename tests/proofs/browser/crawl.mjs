@@ -32,8 +32,9 @@ function inScript(text, name, root) {
     vm.runInNewContext(text, { window });
     return { links: window.search.doc_urls, base: root, needsLinks: true };
   }
-  // Our modules name the modules, workers and style sheets that they load.
-  return { links: /^(assets|\.lab)\//.test(name) ? captured(text, /'([\w./-]+\.(?:js|css))'/g) : [] };
+  // Our modules name the modules, workers and style sheets that they load. A browser does not load the types that a doc comment names.
+  const code = text.replace(/\/\*\*[^]*?\*\//g, '');
+  return { links: /^(assets|\.lab)\//.test(name) ? captured(code, /'([\w./-]+\.(?:js|css))'/g) : [] };
 }
 
 // The `links` of a file, which are relative to `base` or else to the file, and the `ids` of a page.
