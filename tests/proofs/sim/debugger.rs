@@ -136,7 +136,7 @@ fn each_effect_names_its_line_and_each_step_its_changes() {
         ("sends 701 to bank (#4)", "cx.send(BANK"),
         ("sets the timer 701 to 50.000 ms", "set_timer("),
         ("till: the timer 701 fires", "set_timer("),
-        ("answers () to a client", "cx.ret("),
+        ("answers () to the caller", "cx.ret("),
     ] {
         assert!(
             told.iter()
@@ -198,7 +198,7 @@ fn an_answer_to_a_client_who_has_left_is_shown_and_a_partition_is_one_step() {
     assert_has(
         &text,
         &[
-            "a client stops waiting for till to answer 701 (call#0)",
+            "the caller stops waiting for till to answer 701 (call#0)",
             "(call#0), but the client has left",
             "sends 702 to bank (lost: the link is cut)",
         ],
