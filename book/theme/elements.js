@@ -1,4 +1,4 @@
-// <lab-chart> and <lab-quiz>, and what stock mdBook leaves to mend.
+// <lab-chart> and <lab-quiz>, and fixes of stock mdBook's pages.
 //
 // Both elements read the page's own text: a chart its table, a quiz its list and its folded answer. Without this script
 // the table and the list are the figure.

@@ -33,7 +33,7 @@ impl Regressions {
         };
         let shown = path.display();
         let read: Regressions = serde_json::from_str(&text)
-            .map_err(|why| format!("{shown} does not read ({why}): mend it or delete it"))?;
+            .map_err(|why| format!("{shown} cannot be read ({why}): fix it or delete it"))?;
         if read.version != KIT_VERSION {
             return Err(format!(
                 "{shown} was recorded by version {} of the simulator and this is version \
@@ -43,7 +43,7 @@ impl Regressions {
         }
         let keeps = read.entries.iter().filter_map(|e| e.keep.as_deref());
         if let Some(why) = keeps.map(parse_keys).find_map(Result::err) {
-            return Err(format!("{shown}: {why}; mend the entry or delete it"));
+            return Err(format!("{shown}: {why}; fix the entry or delete it"));
         }
         Ok(read)
     }

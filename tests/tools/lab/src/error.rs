@@ -109,7 +109,7 @@ fn advice(source: &io::Error, path: &Path) -> &'static str {
             "It belongs to the workbook: take it from git, or from a fresh download"
         }
         io::ErrorKind::NotFound => "Check how the name is written, and in which folder you are",
-        _ => "Mend that and run the command again; `cargo lab doctor` looks at the machine",
+        _ => "Fix that and run the command again; `cargo lab doctor` looks at the machine",
     }
 }
 
