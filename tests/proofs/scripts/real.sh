@@ -116,7 +116,7 @@ over_postgresql_18() { # CHECK…
 # The servers' own tests, and the shell's, in the background: one takes a minute on one core, and the checks mostly wait. They are
 # built beside `real`, or their dependencies would be compiled again with other features.
 start_own_tests() {
-  local own=(cargo test --locked -p real -p node --features "$features,node/shell" --lib --test shell --test crates) lab
+  local own=(cargo test --locked --profile dev -p real -p node --features "$features,node/shell" --lib --test shell --test crates) lab
   for lab in "${changed[@]}"; do ! has_server "$lab" || own+=(-p "$lab-server" --test server); done
   [[ " ${changed[*]} " != *" raft "* ]] || own+=(--features raft-server/client --test sockets)
   [[ " ${changed[*]} " != *" two-phase-commit "* ]] || own+=(--test tx)

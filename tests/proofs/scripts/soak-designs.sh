@@ -28,7 +28,7 @@ build() {
   elif [ "$1" != reference ]; then
     cp "$proofs/variants/$1"/*.rs "$src" || return
   fi
-  (cd "$copy" && CARGO_INCREMENTAL=0 cargo test --quiet --no-run --message-format json-render-diagnostics "${target[@]}" \
+  (cd "$copy" && CARGO_INCREMENTAL=0 cargo test --quiet --profile dev --no-run --message-format json-render-diagnostics "${target[@]}" \
     --config profile.dev.opt-level=3 --config 'profile.dev.lto=false' --config profile.dev.package.lab-proofs.opt-level=3) |
     sed -n 's/.*"executable":"\([^"]*\)".*/\1/p' | tail -n 1
 }

@@ -15,13 +15,13 @@ tests=$(awk -F'"' '/^\[\[stage\]\]/ { slug = "" } /^number/ { split($0, n, " = "
   /^ *{ name = .* kind = "swarm"/ { print "s" n[2] "_" slug, $2 }' \
   "tests/graded/$lab/lab.toml")
 [ -n "$tests" ] || { echo "soak: tests/graded/$lab/lab.toml names no swarm test; soak-designs.sh runs judged tests"; exit 1; }
-cargo test --quiet -p "$package" --no-run || exit 1
+cargo test --quiet --profile dev -p "$package" --no-run || exit 1
 echo "soak: base key $base, $keys keys"
 logs=$(mktemp -d)
 end=$((SECONDS + minutes * 60)) chunk=50
 run_keys() { # STAGE TEST FIRST COUNT: in a process of their own, so that what was done before counts
   LAB_SEED_KEY=$(printf '%s%08x' "${base:0:8}" "$3") LAB_KEYS=$4 \
-    cargo test --quiet -p "$package" --test stages -- --exact "$1::$2" >"$logs/$2" 2>&1 ||
+    cargo test --quiet --profile dev -p "$package" --test stages -- --exact "$1::$2" >"$logs/$2" 2>&1 ||
     { cp "$logs/$2" "$logs/$2.failed"; touch "$logs/bad"; echo "soak: $2: FAILED (see $logs/$2.failed)"; }
 }
 done_keys=0
@@ -43,7 +43,7 @@ bad=0
 # Whole suites, eight at a time: each is the load of the others.
 run_suite() { # NUMBER
   LAB_SEED_KEY=$(printf '%s%08x' "${base:0:8}" "$1") \
-    cargo test --quiet -p "$package" --tests >"$logs/suite.$1" 2>&1 &&
+    cargo test --quiet --profile dev -p "$package" --tests >"$logs/suite.$1" 2>&1 &&
     rm "$logs/suite.$1" || echo "soak: suite $1: FAILED (see $logs/suite.$1)"
 }
 for i in $(seq "$suites"); do

@@ -31,7 +31,7 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         root: workbook.root.clone(),
         folder,
         workspace: workbook.root.join("Cargo.toml"),
-        // The reference's programs are those of a plain `cargo test`.
+        // The reference is built in the folder of a plain `cargo test`, and shares its crates.
         target: (side == Side::Learner).then(|| build_folder::of(&workbook.root)),
         together: side == Side::Reference,
         quiet: false,
