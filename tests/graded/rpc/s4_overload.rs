@@ -215,7 +215,7 @@ fn the_server_recovers() {
         let calls = (0..6_000).map(|n| (ms(2) * n, Addr(1 + n % load::CLIENTS)));
         let frozen = ms(2_000)..ms(4_000);
         let run = load::run(&production(), calls, frozen.clone(), ms(13_000));
-        print!("{}", run.chart(12, &frozen));
+        t.remark(run.chart(12, &frozen));
         t.check_eq(run.percent_succeeded(ms(0)..ms(1_000)), 100, "percent ok before the outage");
         let ok = run.percent_succeeded(ms(9_000)..ms(12_000));
         let text = format!(

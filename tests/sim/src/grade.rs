@@ -13,7 +13,7 @@ use crate::explore::Scope;
 use crate::judge::Costs;
 use crate::key::print_keys;
 use crate::panics;
-use crate::protocol::{Cost, DEFAULT_SEEDS, Verdict};
+use crate::protocol::{BACKTRACE, Cost, DEFAULT_SEEDS, Verdict};
 use crate::regress::{self, Regression, Regressions};
 use crate::report::{Channel, Settings};
 use crate::runs::Failure;
@@ -85,6 +85,9 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
     panics::install();
     panics::forget();
     let channel = Channel::open();
+    if channel.is_some() {
+        panics::silence();
+    }
     let mut test = Test {
         invariant,
         settings: Settings::read(),
@@ -105,6 +108,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
     let stray = panics::first_stray(channel.is_some());
     let record = test.verdict(result.err(), stray, place).shortened();
     let (passed, text) = (record.outcome == Verdict::Passed, record.tell());
+    let backtrace = record.location.as_deref().and_then(panics::backtrace_at);
     match channel {
         Some(channel) => channel.send(record),
         // `eprintln!` would be hidden, because the test passes.
@@ -114,10 +118,16 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
                 .write_all(note.as_bytes())
                 .expect("standard error is open");
         }
-        None => {}
+        None if passed => {}
+        // The backtrace of a `panic!` here would only hide that of the code under test.
+        None if backtrace.is_some() => eprintln!("{text}"),
+        None => panic!("{text}"),
+    }
+    if let Some(backtrace) = backtrace {
+        eprintln!("\n{BACKTRACE}\n{backtrace}");
     }
     if !passed {
-        panic!("{text}");
+        resume_unwind(Box::new(text));
     }
 }
 
@@ -138,6 +148,11 @@ impl Test {
         if seen != wanted {
             self.fail(unequal(&message, &seen, &wanted));
         }
+    }
+
+    /// Shows a text below the verdict, such as a chart. The runner keeps it apart from what the code under test has printed.
+    pub fn remark(&self, text: impl Display) {
+        crate::printed::remark(&text.to_string());
     }
 
     /// Says that a budget ran out: the test does not pass, and is not called failed either.
@@ -207,7 +222,7 @@ impl Test {
                 failed.location = failure
                     .panic
                     .and_then(|p| p.location)
-                    .or(played.location)
+                    .or(played.location.map(panics::tidy))
                     // This file starts explorations, but the useful location is the test's own call.
                     .filter(|place| !place.contains("sim/src/grade.rs"))
                     .or(Some(place));

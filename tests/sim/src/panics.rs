@@ -2,8 +2,10 @@
 //! do.
 
 use crate::report::cut;
+use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, Once};
 
 /// A panic that was caught.
@@ -29,11 +31,27 @@ thread_local! {
     static LAST: RefCell<Option<Panic>> = const { RefCell::new(None) };
     /// The first panic of this thread.
     static OWN: RefCell<Option<Panic>> = const { RefCell::new(None) };
+    /// The location and the backtrace of this thread's last panic, if `RUST_BACKTRACE` asks for backtraces.
+    static BACKTRACE: Cell<Option<(Option<String>, Backtrace)>> = const { Cell::new(None) };
 }
 
 static HOOK: Once = Once::new();
 /// The first panic of the process.
 static FIRST: Mutex<Option<Panic>> = Mutex::new(None);
+
+/// Whether the hook stays silent outside of [`caught`] too.
+static IS_SILENT: AtomicBool = AtomicBool::new(false);
+
+/// Prints no panic of any thread from now on, because the runner gets the first one in the test's record.
+pub(crate) fn silence() {
+    IS_SILENT.store(true, Ordering::Relaxed);
+}
+
+/// The backtrace of this thread's last panic, if that panic happened at `location`.
+pub(crate) fn backtrace_at(location: &str) -> Option<Backtrace> {
+    let (place, backtrace) = BACKTRACE.take()?;
+    (place? == location && backtrace.status() == BacktraceStatus::Captured).then_some(backtrace)
+}
 
 /// Installs the hook that records every panic with its location. Idempotent.
 pub(crate) fn install() {
@@ -41,6 +59,9 @@ pub(crate) fn install() {
         let before = panic::take_hook();
         panic::set_hook(Box::new(move |info| {
             let seen = describe(info);
+            if seen.todo().is_none() {
+                BACKTRACE.set(Some((seen.location.clone(), Backtrace::capture())));
+            }
             if let Ok(mut first) = FIRST.lock() {
                 first.get_or_insert_with(|| seen.clone());
             }
@@ -54,7 +75,7 @@ pub(crate) fn install() {
                     *last = Some(seen);
                 }
             });
-            if WATCHED.get() == 0 {
+            if WATCHED.get() == 0 && !IS_SILENT.load(Ordering::Relaxed) {
                 before(info);
             }
         }));
@@ -130,8 +151,10 @@ fn describe(info: &PanicHookInfo<'_>) -> Panic {
     }
 }
 
-/// A location without its leading `../`: the compiler reaches a learner's files, and some of the tests, through `../..`.
+/// A location with `/` on every system, and without its leading `../`: the compiler reaches a learner's files, and some of the
+/// tests, through `../..`.
 pub(crate) fn tidy(place: String) -> String {
+    let place = place.replace('\\', "/");
     match place.rfind("../") {
         Some(up) => place[up + 3..].to_string(),
         None => place,

@@ -3,6 +3,7 @@
 //! Under the runner and under `cargo replay`, standard output and standard error are one file, which this process can read and
 //! shorten. Anywhere else, this module does nothing, and the lines appear where they always do.
 
+use crate::protocol::REMARK;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::sync::LazyLock;
@@ -29,6 +30,17 @@ fn standard_output() -> Option<File> {
 #[cfg(not(any(unix, windows)))]
 fn standard_output() -> Option<File> {
     None
+}
+
+/// Prints a text of the test's own, so that the runner does not take it for the learner's.
+pub(crate) fn remark(text: &str) {
+    let mark = match std::env::var_os("LAB_REPORT") {
+        Some(_) => REMARK,
+        None => "",
+    };
+    for line in text.lines() {
+        println!("{mark}{line}");
+    }
 }
 
 /// A place in the output.

@@ -8,6 +8,12 @@ use serde::{Deserialize, Serialize};
 /// How many seeds a swarm tries, unless another number is asked for.
 pub const DEFAULT_SEEDS: u64 = 200;
 
+/// Under the runner, this marks each line of output that comes from the test and not from the code under test.
+pub const REMARK: &str = "[the test says] ";
+
+/// The line of output that stands before a backtrace. Rust's own panic hook writes the same line.
+pub const BACKTRACE: &str = "stack backtrace:";
+
 /// How a graded test ended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

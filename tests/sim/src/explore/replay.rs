@@ -80,7 +80,7 @@ impl<N: Node> Script<N> {
                 let nodes: Vec<_> = places
                     .map(|p| format!("{} is {}", p.addr.0, p.name))
                     .collect();
-                println!("{found}\nin which {}", nodes.join(", "));
+                crate::printed::remark(&format!("{found}\nin which {}", nodes.join(", ")));
                 self.follow(scope, &found.schedule, |_| ());
                 self.world.end();
                 self.go_on();

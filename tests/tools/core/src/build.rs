@@ -5,6 +5,7 @@ mod crates;
 pub mod diagnostics;
 pub mod independent;
 pub mod own_traits;
+pub mod paths;
 pub mod rustc_wrapper;
 
 // The front door builds in the same folder, by the same rules.

@@ -4,6 +4,7 @@ pub mod channel;
 pub mod evidence;
 pub mod guard;
 pub mod launcher;
+pub mod output;
 pub mod process;
 pub mod regressions;
 pub mod sandbox;

@@ -33,7 +33,7 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
     };
     // On standard error, because standard output may be a report.
     eprintln!("  building  {what}; later commands start at once");
-    let redraws = style::errors_in_color();
+    let redraws = style::can_redraw_errors();
     let built = build.run(|step| {
         if let Some(page) = &page {
             page.set_progress(&format!("Building {what}, and then the book: {step}"));

@@ -18,6 +18,11 @@ pub fn interactive() -> bool {
         && std::io::stdout().is_terminal()
 }
 
+/// Whether a line of progress on standard error can be replaced by the next.
+pub fn can_redraw_errors() -> bool {
+    interactive() && std::io::stderr().is_terminal()
+}
+
 fn wanted() -> bool {
     !PLAIN.load(Ordering::Relaxed)
         && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())

@@ -141,14 +141,14 @@ pub fn shorten_replay(test: &mut TestResult) {
 }
 
 /// A stage's result for the terminal, after its failures were recorded.
-pub fn recorded(lab: &Lab, result: &StageResult) -> String {
+pub fn with_short_replays(result: &StageResult) -> StageResult {
     let mut result = result.clone();
     result
         .tests
         .iter_mut()
         .chain(&mut result.stars)
         .for_each(shorten_replay);
-    screen::stage(&lab.name, &result)
+    result
 }
 
 /// Builds, runs and records. Unless it `prints` the results, the caller does.
@@ -181,7 +181,9 @@ pub fn run(
             if !cancel.load(Ordering::Relaxed) {
                 match (prints, settings.is_partial()) {
                     (true, true) => style::put(&screen::stage(&lab.name, result)),
-                    (true, false) => style::put(&recorded(lab, result)),
+                    (true, false) => {
+                        style::put(&screen::stage(&lab.name, &with_short_replays(result)))
+                    }
                     (false, _) => {}
                 }
                 // Ctrl-C in a later stage takes nothing away.

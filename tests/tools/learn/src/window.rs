@@ -3,31 +3,31 @@
 //! One loop takes keys, changed files, finished runs and the book's state from one channel. A save while a run is under
 //! way stops that run: only the last save's verdict counts.
 
-mod failure;
 mod guide;
 mod header;
+mod layout;
+mod outcome;
 mod picture;
 
 use crate::args::BookOptions;
 use crate::book::{Server, State};
-use crate::common_mistakes;
 use crate::hint;
 use crate::list;
 use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Keys};
 use crate::test_command::{self, Selection};
 use crate::watch::{self, Change};
 use lab::error::Error;
-use lab::style::{self, Color, paint};
+use lab::style;
 use lab::waiting_page::OPENED;
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::say;
-use lab_core::run::regressions;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::standing;
-use lab_core::workbook::verdict::{StageResult, Verdict};
+use lab_core::workbook::verdict::StageResult;
+use outcome::Outcome;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, Receiver, Sender};
@@ -58,12 +58,14 @@ struct Window<'w> {
     may_open: bool,
     /// The hint that the next `h` pays for.
     offered: Option<u8>,
-    /// What the next screen says of a stage that was chosen elsewhere.
+    /// What the header says of a stage that was chosen elsewhere, until the next key or save.
     moved: Option<String>,
     /// The points that the header of the present screen shows.
     totals: String,
     /// The heading of the task that the present screen shows.
     task_on_screen: Option<String>,
+    /// The outcome that fills the screen, until a key or a save prints something else.
+    outcome_on_screen: Option<Outcome>,
     /// Whether the last failure has a run that `p` can draw.
     has_picture: bool,
     /// `p` was pressed, and waits for the replay or for the book.
@@ -99,6 +101,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         moved: None,
         totals: String::new(),
         task_on_screen: None,
+        outcome_on_screen: None,
         has_picture: false,
         awaits_picture: false,
         keys: interactive.then(|| Keys::listen(send.clone(), Event::Key)),
@@ -140,11 +143,14 @@ impl<'w> Window<'w> {
                 Event::Key(b'q' | CTRL_D) => return Ok(0),
                 Event::Key(CTRL_Z) => self.suspend(),
                 Event::Key(key) => self.key(scope, key)?,
-                Event::Changed(Change::Saved) => self.test(scope)?,
+                Event::Changed(Change::Saved) => {
+                    self.moved = None;
+                    self.test(scope)?;
+                }
                 Event::Changed(Change::Progress) => self.follow(scope)?,
                 Event::Ran(result) => self.ran(scope, result)?,
                 Event::Replayed(result) => self.replayed(scope, result)?,
-                Event::Book(state) => self.book_changed(state),
+                Event::Book(state) => self.book_changed(state)?,
             }
             if style::is_unread() {
                 return Ok(0);
@@ -203,6 +209,7 @@ impl<'w> Window<'w> {
         'w: 's,
     {
         style::put("\n");
+        self.outcome_on_screen = None;
         (self.has_picture, self.awaits_picture) = (false, false);
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
             return say(&format!("  {error}\n"));
@@ -248,37 +255,24 @@ impl<'w> Window<'w> {
         if self.is_overtaken(scope)? {
             return Ok(());
         }
-        let (results, built) = match result {
+        let (mut results, built) = match result {
             Ok(done) => done,
             Err(error) => {
                 say(&format!("  error: {error}\n"));
                 return Ok(());
             }
         };
-        let failure = regressions::most_telling(&results).map(|(_, test)| test);
-        self.has_picture = failure.is_some_and(|test| test.replay.is_some());
-        let not_built = results
-            .iter()
-            .any(|stage| stage.count(Verdict::NotBuilt) > 0);
-        let mut hints = common_mistakes::in_sources(self.workbook, &self.lab.name);
-        if not_built {
-            hints.extend(common_mistakes::in_errors(&built.said));
+        // A run that was cancelled has no result.
+        let Some(result) = results.pop() else {
+            return Ok(());
+        };
+        let outcome = Outcome { result, built };
+        self.has_picture = outcome.failure().is_some_and(|test| test.replay.is_some());
+        if self.keys.is_none() {
+            return self.print_outcome(&outcome);
         }
-        let hint = |hint| format!("  {} {hint}\n", paint(Color::Yellow, "hint:"));
-        let hints: String = hints.iter().map(hint).collect();
-        if let (Some(test), [result], Some(_)) = (failure, &results[..], &self.keys)
-            && !result.is_green()
-        {
-            return self.show_failure((result, test), &built, &hints);
-        }
-        self.show_results(&results, &built)?;
-        say(&hints);
-        if results.iter().all(StageResult::is_green) {
-            self.show_done()?;
-        } else if !not_built {
-            self.show_open_task()?;
-        }
-        self.show_keys();
+        self.draw_outcome(&outcome)?;
+        self.outcome_on_screen = Some(outcome);
         Ok(())
     }
 
@@ -287,6 +281,8 @@ impl<'w> Window<'w> {
         'w: 's,
     {
         let offered = self.offered.take();
+        self.moved = None;
+        self.outcome_on_screen = None;
         match key {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.hint(offered),

@@ -116,7 +116,6 @@ impl Copy {
             // Each copy its own: cargo tells packages of the same name in two workspaces apart by their path inside of
             // the workspace only.
             .env("CARGO_TARGET_DIR", self.root.join("target"))
-            .env("RUST_BACKTRACE", "0")
             .env_remove("LAB_SEED_KEY");
         command
     }

@@ -115,6 +115,13 @@ impl Built {
         self.with_hint(error.told())
     }
 
+    /// The compiler's whole text for the error that `reason` names. `reason` comes from [`Built::error_of`].
+    pub fn rendered_error(&self, reason: &str) -> Option<&str> {
+        let mut errors = self.complaints.iter();
+        let error = errors.find(|error| reason.contains(&error.told()))?;
+        Some(&error.rendered)
+    }
+
     fn with_hint(&self, error: String) -> String {
         match &self.crates {
             Some(hint) => format!("{error}\n{hint}"),

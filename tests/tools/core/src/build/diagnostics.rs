@@ -1,6 +1,7 @@
 //! Reads the output of cargo and the compiler: as data, as text for the user, and to find out whether the machine caused an
 //! error.
 
+use crate::build::paths::tidy;
 use crate::build::{crates, rustc_wrapper};
 use lab::error::Error;
 use lab::style;
@@ -20,6 +21,8 @@ pub struct CompileError {
     pub(super) origin: Option<(String, usize)>,
     /// All of it, without colours.
     pub(super) whole: String,
+    /// All of it, as it was printed.
+    pub(super) rendered: String,
     /// Whether the code caused this error, although the error names no location.
     is_of_code: bool,
 }
@@ -31,6 +34,7 @@ impl CompileError {
             text: why.clone(),
             place: None,
             origin: None,
+            rendered: why.clone(),
             whole: why,
             is_of_code: true,
         }
@@ -129,8 +133,7 @@ impl Messages {
             return;
         }
         if !quiet {
-            // The terminal may be gone; the verdicts are not.
-            let _ = std::io::stderr().write_all(rendered.as_bytes());
+            show(&rendered);
         }
         let whole = style::without_colors(&rendered);
         if message.level.starts_with("error") {
@@ -141,6 +144,7 @@ impl Messages {
                 place: place.map(Span::told),
                 origin: place.map(Span::origin),
                 whole: whole.clone(),
+                rendered: rendered.to_string(),
                 is_of_code: code == Some(rustc_wrapper::LIMIT),
             });
         }
@@ -148,7 +152,7 @@ impl Messages {
         if self.said.len() >= MOST {
             let rest =
                 "error: the compiler said more than can be shown; fix what stands above first\n";
-            let _ = std::io::stderr().write_all(rest.as_bytes());
+            show(rest);
         }
     }
 
@@ -172,30 +176,21 @@ impl Span {
         self.is_primary && self.byte_end > 0
     }
 
+    fn file(&self) -> String {
+        tidy(&self.file_name.replace('\\', "/"))
+    }
+
     fn origin(&self) -> (String, usize) {
         match &self.expansion {
             Some(call) if call.span.byte_end > 0 => call.span.origin(),
-            _ => (tidy(&self.file_name), self.line_start),
+            _ => (self.file(), self.line_start),
         }
     }
 
     fn told(&self) -> String {
         let (line, column) = (self.line_start, self.column_start);
-        format!("{}:{line}:{column}", tidy(&self.file_name))
+        format!("{}:{line}:{column}", self.file())
     }
-}
-
-/// Shortens the paths of the learner's files. The compiler prints them relative to the package of the graded tests.
-fn tidy(text: &str) -> String {
-    let mut parts = text.split("/../../../labs/");
-    let mut tidied = parts.next().unwrap_or_default().to_string();
-    for part in parts {
-        let package = tidied.rfind("tests/graded/").unwrap_or(tidied.len());
-        tidied.truncate(package);
-        tidied.push_str("labs/");
-        tidied.push_str(part);
-    }
-    tidied
 }
 
 /// What cargo itself wrote to standard error.
@@ -210,7 +205,7 @@ pub struct CargoStderr {
 impl CargoStderr {
     pub fn show_rest(&self, quiet: bool) {
         if !quiet {
-            let _ = std::io::stderr().write_all(&self.rest);
+            show(&String::from_utf8_lossy(&self.rest));
         }
     }
 }
@@ -231,12 +226,32 @@ pub fn pass_on(pipe: Option<impl Read>, quiet: bool) -> CargoStderr {
         } else if !is_status(&plain) {
             words.rest.extend(&line);
         } else if !quiet {
-            let _ = std::io::stderr().write_all(&line);
+            show_status(&plain);
         }
         words.text.push_str(&plain);
         line.clear();
     }
     words
+}
+
+/// Writes to standard error, in the place of the last status line.
+fn show(text: &str) {
+    let erase = if style::can_redraw_errors() {
+        "\x1b[K"
+    } else {
+        ""
+    };
+    // The terminal may be gone; the verdicts are not.
+    let _ = std::io::stderr().write_all(format!("{erase}{text}").as_bytes());
+}
+
+/// In a terminal, each status line replaces the one before it, so that a long build pushes nothing off the screen.
+fn show_status(line: &str) {
+    if !style::can_redraw_errors() {
+        return show(line);
+    }
+    let without_path = line.split_once(" (").map_or(line, |(status, _)| status);
+    show(&format!("{:.60}\r", without_path.trim_end()));
 }
 
 /// Whether a line says what cargo is doing: its verb ends in the twelfth column.
@@ -301,15 +316,4 @@ pub fn blame_machine(
             .unwrap_or("cargo said nothing")
             .trim()
     )))
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_learners_file_is_named_as_the_learner_knows_it() {
-        let text = "  --> tests/graded/lock/../../../labs/lock/src/lib.rs:1:2\n ::: tests/graded/lock/../../../labs/lock/src/a.rs:3\n";
-        let tidied = "  --> labs/lock/src/lib.rs:1:2\n ::: labs/lock/src/a.rs:3\n";
-        assert_eq!(super::tidy(text), tidied);
-        assert_eq!(super::tidy(tidied), tidied);
-    }
 }

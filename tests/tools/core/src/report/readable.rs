@@ -25,6 +25,17 @@ pub fn fit(text: &str) -> String {
     wrap::lines(text, width())
 }
 
+/// Cuts a line that would take more than `width` columns. A tab becomes four spaces.
+pub fn cut(line: &str, width: usize) -> String {
+    let line = line.replace('\t', "    ");
+    let plain = style::without_colors(&line);
+    if plain.chars().count() <= width {
+        return line;
+    }
+    let kept = plain.chars().take(width.saturating_sub(1));
+    kept.chain(['…']).collect()
+}
+
 /// Prints prose.
 pub fn say(text: &str) {
     style::put(&fit(text));

@@ -1,7 +1,7 @@
 //! A stage's result as a person reads it.
 
 use crate::report::costs;
-use crate::report::readable::{BUILT_IN, fit, is_code, without_codes};
+use crate::report::readable::{self, fit, is_code, without_codes};
 use crate::run::launcher::Enforced;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
@@ -20,18 +20,54 @@ const LINE_LENGTH: usize = 400;
 /// Where the text below a test's name begins.
 const MARGIN: &str = "                ";
 
+/// What stands between a test's name and the note beside it.
+const GAP: &str = "   ";
+
+/// The most frames of a backtrace that are shown.
+const FRAMES: usize = 10;
+
+/// `  rpc 1   3 tests: 3 to do`
+pub fn heading(lab: &str, result: &StageResult) -> String {
+    let stage = paint(Color::Bold, &format!("{lab} {}", result.stage));
+    format!("  {stage}   {}", summary(result))
+}
+
+/// The width of the column of names. It leaves room for the task beside a to-do.
+fn name_width(result: &StageResult) -> usize {
+    let longest = result.all().map(|test| test.shown().len()).max();
+    longest.unwrap_or(0).min(room_beside("task 1.1"))
+}
+
+/// The columns that a test's name can have in a line with this note.
+fn room_beside(note: &str) -> usize {
+    readable::width().saturating_sub(MARGIN.len() + GAP.len() + note.chars().count())
+}
+
+/// The stars and the tests of a stage without a failure, and nothing that the code has printed.
+pub fn overview(result: &StageResult) -> String {
+    let width = name_width(result);
+    let mut text = stars(result, width);
+    for test in &result.tests {
+        text += &heading_of(test, width, &beside(test));
+        text += &costs::table(&test.costs, result.earns_stars());
+        text += &with_margin(&remarks(test));
+    }
+    text
+}
+
+/// Every test of a stage in full.
 pub fn stage(lab: &str, result: &StageResult) -> String {
-    let mut text = String::new();
-    let heading = format!("{lab} {}", result.stage);
-    // Writing to a String does not fail.
-    let _ = writeln!(
-        text,
-        "  {}   {}",
-        paint(Color::Bold, &heading),
-        summary(result)
-    );
-    let width = result.all().map(|test| test.shown().len()).max();
-    let width = width.unwrap_or(0);
+    let mut text = heading(lab, result) + "\n";
+    if let [first, others @ ..] = &result.tests[..]
+        && first.verdict == Verdict::NotBuilt
+        && others.iter().all(|test| test.is_unrun_like(first))
+        && !first.is_own()
+    {
+        // The names of the tests would push the compiler's message off the screen.
+        let reason = first.message.lines().map(|line| format!("    {line}\n"));
+        return text + &fit(&reason.collect::<String>());
+    }
+    let width = name_width(result);
     let (each, mut room) = match result.tests.len() {
         1 => (OUTPUT_LINES, OUTPUT_LINES),
         _ => OTHER_LINES,
@@ -51,10 +87,13 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
             text.push_str(&test(one, width));
         }
         text.push_str(&costs::table(&one.costs, result.earns_stars()));
-        if !has_failed(one) && !one.output.is_empty() {
+        if !has_failed(one) {
+            text += &with_margin(&remarks(one));
+        }
+        if !has_failed(one) && !one.output.printed.is_empty() {
             silent += usize::from(room == 0);
             text.push_str(&last_lines(one, each.min(room)));
-            room -= one.output.lines().count().min(each).min(room);
+            room -= one.output.printed.lines().count().min(each).min(room);
         }
     }
     text += &stars(result, width);
@@ -150,7 +189,14 @@ fn heading_of(test: &TestResult, width: usize, beside: &str) -> String {
 
 fn line_of(test: &TestResult, (color, word): (Color, &str), width: usize, beside: &str) -> String {
     let word = paint(color, &format!("{word:<10}"));
-    let line = format!("    {word}  {:<width$}   {beside}", test.shown());
+    let room = room_beside(beside);
+    let name = match test.verdict {
+        // A to-do is one line, unless its note leaves no room to recognise the name.
+        Verdict::Todo if room >= MARGIN.len() => readable::cut(&test.shown(), room),
+        _ => test.shown(),
+    };
+    let width = width.min(room);
+    let line = format!("    {word}  {name:<width$}{GAP}{beside}");
     fit(&format!("{}\n", line.trim_end()))
 }
 
@@ -173,7 +219,12 @@ fn below(test: &TestResult) -> String {
     let mut text = String::new();
     if has_failed(test) {
         let how = how_to_replay(test);
-        for line in what_broke(test).lines().chain(how.as_deref()) {
+        let frames = backtrace(test);
+        for line in what_broke(test)
+            .lines()
+            .chain(frames.lines())
+            .chain(how.as_deref())
+        {
             let shown = format!("{MARGIN}{line}\n");
             // An indented line is a part of a drawing, such as a history.
             text += &if line.starts_with(' ') {
@@ -235,22 +286,44 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
     (!how.is_empty()).then(|| how.join(" · "))
 }
 
-/// The last lines of what the code printed.
+/// What the test adds to its verdict. The way to a `todo!` shows no bug, so it is left out.
+pub fn remarks(test: &TestResult) -> String {
+    if test.verdict == Verdict::Todo {
+        return String::new();
+    }
+    let lines = test.output.remarks.lines().take(OUTPUT_LINES);
+    lines
+        .map(|line| readable::cut(&without_codes(line), LINE_LENGTH) + "\n")
+        .collect()
+}
+
+/// The learner's functions that were running when the code panicked, a line for each.
+pub fn backtrace(test: &TestResult) -> String {
+    let labels = std::iter::once("in").chain(std::iter::repeat("called by"));
+    let frames = labels.zip(&test.output.frames).take(FRAMES);
+    frames
+        .map(|(label, frame)| format!("{label} {frame}\n"))
+        .collect()
+}
+
+fn with_margin(text: &str) -> String {
+    text.lines()
+        .map(|line| format!("{MARGIN}{line}\n"))
+        .collect()
+}
+
+/// The test's remarks, and the last lines of what the code printed.
 pub fn printed(test: &TestResult) -> String {
-    // A test that has hit a limit has printed a flood, or a backtrace.
-    let has_hit_a_limit = matches!(test.verdict, Verdict::Resource | Verdict::Timeout);
-    last_lines(
-        test,
-        if has_hit_a_limit {
-            OTHER_LINES.0
-        } else {
-            OUTPUT_LINES
-        },
-    )
+    let most = match test.verdict {
+        // A test that has hit a limit may have printed a flood.
+        Verdict::Resource | Verdict::Timeout => OTHER_LINES.0,
+        _ => OUTPUT_LINES,
+    };
+    with_margin(&remarks(test)) + &last_lines(test, most)
 }
 
 fn last_lines(test: &TestResult, most: usize) -> String {
-    let lines: Vec<&str> = test.output.lines().collect();
+    let lines: Vec<&str> = test.output.printed.lines().collect();
     if lines.is_empty() || most == 0 {
         return String::new();
     }
@@ -263,7 +336,7 @@ fn last_lines(test: &TestResult, most: usize) -> String {
     for line in &lines[from..] {
         let shown = match line.char_indices().nth(LINE_LENGTH) {
             Some((end, _)) => format!("{} … ({} bytes)", &line[..end], line.len()),
-            None => line.trim_start_matches(BUILT_IN).to_string(),
+            None => line.to_string(),
         };
         let _ = writeln!(text, "                | {shown}");
     }

@@ -1,8 +1,8 @@
 //! Runs one test in its own process and folder, and collects how the process ended, what it printed, and the test's record.
 
-use crate::report::readable::BUILT_IN;
 use crate::run::channel;
 use crate::run::launcher::Limits;
+use crate::run::output::Output;
 use crate::run::process::{self, End, PrivateFolder, ProcessOutput};
 use crate::run::protocol::Record;
 use crate::workbook::verdict::Verdict;
@@ -48,6 +48,7 @@ pub struct Evidence {
     pub record: Option<Record>,
     /// Its name in the program.
     name: String,
+    lab: String,
     limits: Limits,
 }
 
@@ -101,6 +102,10 @@ impl TestProcess<'_> {
             for name in CHOICES {
                 command.env_remove(name);
             }
+            // The runner decides whether a backtrace is worth its time.
+            command
+                .env("RUST_BACKTRACE", "0")
+                .env_remove("RUST_LIB_BACKTRACE");
             set_environment(command);
         })?;
         let record = channel::read(&report, &nonce, self.test);
@@ -108,6 +113,7 @@ impl TestProcess<'_> {
             ran,
             record,
             name,
+            lab: self.lab.to_string(),
             limits: *limits,
         })
     }
@@ -151,86 +157,13 @@ impl Evidence {
         }
     }
 
+    /// What the process has written, fit for a terminal.
+    pub fn output(&self) -> Output {
+        Output::parse(&style::visible(&self.ran.output), &self.name, &self.lab)
+    }
+
     /// What the code printed, and no more.
     pub fn printed(&self) -> String {
-        let printed = learners_part(&self.ran.output, &self.name);
-        let printed = match &self.record {
-            Some(record) => without_verdict(&printed, &record.invariant),
-            None => printed,
-        };
-        let is_to_do = |record: &Record| record.outcome == crate::run::protocol::Verdict::Todo;
-        let printed = match self.record.as_ref().is_some_and(is_to_do) {
-            true => without_schedule(&printed),
-            false => printed,
-        };
-        // The backtrace of a failed allocation is long, and says less than the verdict.
-        let end = printed
-            .find("memory allocation of ")
-            .filter(|_| self.record.is_none());
-        style::visible(&printed[..end.unwrap_or(printed.len())])
-    }
-}
-
-/// What the code printed, without the lines of Rust's test harness.
-pub fn learners_part(output: &str, test: &str) -> String {
-    let prefix = format!("test {test} ... ");
-    let harness = |line: &str| {
-        line.is_empty()
-            || line == "running 1 test"
-            || line == "failures:"
-            || line.trim() == test
-            || line == "ok"
-            || line == "FAILED"
-            || line.starts_with("test result: ")
-            || line.starts_with("note: run with `RUST_BACKTRACE=1`")
-            || line == "error: test failed"
-    };
-    output
-        .lines()
-        .map(|line| line.strip_prefix(&prefix).unwrap_or(line))
-        .filter(|line| !harness(line))
-        .map(|line| format!("{line}\n"))
-        .collect()
-}
-
-/// Removes the panic message that only repeats the test's record.
-fn without_verdict(output: &str, invariant: &str) -> String {
-    let lines: Vec<&str> = output.lines().collect();
-    let start = format!("{}: ", invariant.trim_start_matches(BUILT_IN));
-    let last = (1..lines.len())
-        .rev()
-        .find(|at| lines[*at].starts_with(&start) && lines[at - 1].contains("panicked at "));
-    let kept = &lines[..last.map_or(lines.len(), |at| at - 1)];
-    kept.iter().map(|line| format!("{line}\n")).collect()
-}
-
-/// Removes the schedule with which the explorer reached a `todo!`, because it shows no bug.
-fn without_schedule(printed: &str) -> String {
-    let start = "the kit: no panic: ";
-    let Some(from) = printed.find(start) else {
-        return printed.to_string();
-    };
-    let (before, schedule) = printed.split_at(from);
-    // Its last line names the nodes.
-    let after = schedule
-        .split_once("\nin which ")
-        .map_or("", |(_, rest)| rest);
-    let after = after.split_once('\n').map_or("", |(_, rest)| rest);
-    format!("{before}{after}")
-}
-
-#[cfg(test)]
-mod tests {
-    use super::without_schedule;
-
-    #[test]
-    fn of_a_test_that_is_to_do_only_the_learners_words_are_shown() {
-        let schedule =
-            "the kit: no panic: n1 panicked, after 1 steps:\n   1  ask\nin which 1 is client A\n";
-        assert_eq!(
-            without_schedule(&format!("mine\n{schedule}more\n")),
-            "mine\nmore\n"
-        );
-        assert_eq!(without_schedule("mine\n"), "mine\n");
+        self.output().printed
     }
 }

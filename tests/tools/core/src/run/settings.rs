@@ -26,7 +26,8 @@ pub struct Settings {
     pub part: Option<usize>,
     /// The number of the events after which a reader takes over, and then the reader's choices.
     pub takeover: Vec<usize>,
-    /// Repeat a test that has hit a limit, to name the handler that has not returned.
+    /// Spend time on finding the learner's code at fault: take the backtrace of a panic, and repeat a test that has hit a limit, to
+    /// name the handler that has not returned.
     pub finds_handler: bool,
     /// Begin no test of a stage after one that did not pass.
     pub until_one_fails: bool,

@@ -178,7 +178,7 @@ impl StageRunner<'_> {
         }
         let mut result = blank(test, max, verdict, message);
         result.seconds = (evidence.ran.seconds * 1000.0).round() / 1000.0;
-        result.output = evidence.printed();
+        result.output = evidence.output();
         if verdict == Verdict::Passed {
             result.points = max;
         }
@@ -235,6 +235,9 @@ impl StageRunner<'_> {
         if !settings.takeover.is_empty() {
             let numbers = Vec::from_iter(settings.takeover.iter().map(usize::to_string));
             command.env("LAB_TAKEOVER", numbers.join(","));
+        }
+        if settings.finds_handler {
+            command.env("RUST_BACKTRACE", "1");
         }
         if settings.count {
             command.env("LAB_COUNT", "1");

@@ -1,5 +1,6 @@
 //! What became of a test, and of a stage: the shapes that the screen, the reports and the book share.
 
+use crate::run::output::Output;
 use crate::run::protocol::Cost;
 use crate::workbook::hint_rules::rules;
 use crate::workbook::points::Points;
@@ -99,7 +100,7 @@ pub struct TestResult {
     pub events: Option<usize>,
     /// What the code printed: for the terminal, never in a report.
     #[serde(skip)]
-    pub output: String,
+    pub output: Output,
     #[serde(skip)]
     pub hits: Option<(u64, u64)>,
     /// The version of the simulator that produced the seed.
@@ -212,7 +213,7 @@ impl TestResult {
             runs: None,
             costs: Vec::new(),
             events: None,
-            output: String::new(),
+            output: Output::default(),
             hits: None,
             kit: None,
         }

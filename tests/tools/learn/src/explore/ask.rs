@@ -3,8 +3,9 @@
 use super::{program, saved, start};
 use lab::error::Error;
 use lab_core::run::channel;
-use lab_core::run::evidence::{self, TestFolder};
+use lab_core::run::evidence::TestFolder;
 use lab_core::run::launcher::Limits;
+use lab_core::run::output::Output;
 use lab_core::run::process;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
@@ -106,7 +107,7 @@ fn ask(
             .arg("--test-threads=1")
             .env("LAB_INTERACTIVE", &file);
     })?;
-    let said = evidence::learners_part(&ran.output, TEST);
+    let said = Output::parse(&ran.output, TEST, &lab.name).printed;
     let told = fs::read_to_string(folder.join("question.answer")).ok();
     let told = told.and_then(|text| serde_json::from_str::<Value>(&text).ok());
     let told = told.filter(|told| told["nonce"] == nonce.as_str());

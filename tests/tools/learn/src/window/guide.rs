@@ -48,10 +48,9 @@ impl Window<'_> {
             return Ok(());
         }
         let title = paint(Color::Bold, &task.title);
-        match (self.is_first_stage(), &self.keys) {
-            (true, _) => put_task(&task),
-            (false, Some(_)) => say(&format!("\n  {title} (press i to read it)\n")),
-            (false, None) => say(&format!("\n  {title}\n")),
+        match self.is_first_stage() {
+            true => put_task(&task),
+            false => say(&format!("\n  {title}\n")),
         }
         self.task_on_screen = Some(task.title);
         Ok(())
@@ -73,9 +72,8 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// Says what the finished stage has achieved, and what comes next.
-    pub(super) fn show_done(&self) -> Result<(), Error> {
-        let progress = standing::load(self.workbook)?;
+    /// What the finished stage has achieved.
+    pub(super) fn achievement(&self) -> String {
         let (lab, stage) = (self.lab, self.stage);
         let done = format!("{} {} is done", lab.name, stage.number());
         let mut text = format!("\n  {}: {}\n", paint(Color::Green, &done), stage.title);
@@ -86,6 +84,14 @@ impl Window<'_> {
         if let Some(bug) = chapter.recap("Bug") {
             text += &format!("  It prevents this bug: {bug}\n");
         }
+        text
+    }
+
+    /// What the learner can do after the finished stage.
+    pub(super) fn next_steps(&self) -> Result<String, Error> {
+        let progress = standing::load(self.workbook)?;
+        let (lab, stage) = (self.lab, self.stage);
+        let mut text = String::new();
         // A stage is done without the learner's own tests, but not all of its points are earned.
         let own = learner_tests::names(self.workbook, lab, stage);
         let open = progress.open_own_points(&lab.name, stage, &own);
@@ -103,8 +109,7 @@ impl Window<'_> {
             let (name, number, title) = (&lab.name, stage.number(), &stage.title);
             text += &format!("  next      {name} {number}: {title}. {how}.\n");
         }
-        say(&text);
-        Ok(())
+        Ok(text)
     }
 
     /// The real system and the challenges of a finished lab.
@@ -156,7 +161,20 @@ fn put_task(task: &Task) {
     style::put(&task_text(task));
 }
 
-pub(super) fn task_text(task: &Task) -> String {
+/// The task in at most `rows` rows: whole, or without the gaps between its paragraphs. Otherwise, only its heading.
+pub(super) fn task_within(task: &Task, rows: usize) -> String {
+    let whole = task_text(task);
+    let compact = whole.replace("\n\n", "\n");
+    let fitting = [whole, compact]
+        .into_iter()
+        .find(|text| text.lines().count() <= rows);
+    fitting.unwrap_or_else(|| {
+        let title = paint(Color::Bold, &task.title);
+        readable::fit(&format!("\n  {title} (press i to read it)\n"))
+    })
+}
+
+fn task_text(task: &Task) -> String {
     task.shown(readable::width().min(WIDEST))
 }
 

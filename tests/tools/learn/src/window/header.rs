@@ -2,27 +2,30 @@
 
 use super::Window;
 use crate::book::State;
-use crate::{terminal, test_command};
+use crate::terminal;
 use lab::browser;
 use lab::error::Error;
 use lab::notes;
 use lab::style::{self, Color, paint};
-use lab_core::build::cargo::Built;
 use lab_core::report::readable::say;
 use lab_core::workbook::standing;
-use lab_core::workbook::verdict::StageResult;
 
 impl Window<'_> {
-    pub(super) fn book_changed(&mut self, state: State) {
+    pub(super) fn book_changed(&mut self, state: State) -> Result<(), Error> {
         let is_news = !matches!(state, State::Compiling);
         self.book = Some(state);
         self.open_book(false);
-        if is_news {
+        if let Some(outcome) = self.outcome_on_screen.take_if(|_| is_news) {
+            // One more line would push the header off a full screen.
+            self.draw_outcome(&outcome)?;
+            self.outcome_on_screen = Some(outcome);
+        } else if is_news {
             say(&format!("  book      {}\n", self.book_line()));
         }
         if self.awaits_picture && self.running.is_none() {
             self.open_picture();
         }
+        Ok(())
     }
 
     /// Opens the stage's page, or the waiting page. Without a browser, the user can copy the address.
@@ -72,28 +75,12 @@ impl Window<'_> {
         format!("{name} · {}\n", self.totals)
     }
 
-    /// The header is printed before a run. If the run has changed the points, a terminal gets the whole screen again.
-    pub(super) fn show_results(
-        &mut self,
-        results: &[StageResult],
-        built: &Built,
-    ) -> Result<(), Error> {
-        let progress = standing::load(self.workbook)?;
-        let totals = standing::totals(self.workbook, &progress);
-        let has_changed = std::mem::replace(&mut self.totals, totals) != self.totals;
-        if self.keys.is_none() {
-            has_changed.then(|| say(&self.title()));
-            return Ok(());
-        }
-        if has_changed {
-            self.show_place()?;
-            let said = built.said.split_inclusive('\n');
-            let said = said.filter(|line| !line.trim_start().starts_with("Finished `"));
-            style::put(&format!("\n{}", said.collect::<String>()));
-        }
-        say(&test_command::earlier_stage(self.lab, results, &progress));
-        for result in results {
-            style::put(&test_command::recorded(self.lab, result));
+    /// The header is printed before a run. If the run has changed the points, this prints them again.
+    pub(super) fn show_changed_points(&mut self) -> Result<(), Error> {
+        let totals = standing::totals(self.workbook, &standing::load(self.workbook)?);
+        if totals != self.totals {
+            self.totals = totals;
+            say(&self.title());
         }
         Ok(())
     }
@@ -124,7 +111,7 @@ impl Window<'_> {
         if self.server.is_some() {
             text.push_str(&format!("  book      {}\n", self.book_line()));
         }
-        if let Some(moved) = self.moved.take() {
+        if let Some(moved) = &self.moved {
             text.push_str(&format!("  moved     {moved}\n"));
         }
         let (lab, stage) = (self.lab, self.stage);
@@ -133,9 +120,15 @@ impl Window<'_> {
             lab.name,
             stage.number(),
             stage.title,
-            standing::files(lab, stage)
+            self.files()
         ));
         Ok(text)
+    }
+
+    /// The stage's files. Only the first has its whole path: `labs/rpc/src/client.rs, server.rs`.
+    fn files(&self) -> String {
+        let folder = format!(", labs/{}/src/", self.lab.name);
+        standing::files(self.lab, self.stage).replace(&folder, ", ")
     }
 
     pub(super) fn show_keys(&self) {

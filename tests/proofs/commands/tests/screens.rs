@@ -1,0 +1,142 @@
+//! Whole screens, as a learner sees them: the real `cargo lab` on the real labs, in a terminal of 80 × 24.
+//!
+//! After a change that is meant to show, run these tests with `INSTA_UPDATE=always`, and read `screens/snapshots` as a newcomer would.
+
+#![cfg(unix)]
+
+mod laptop;
+mod terminal;
+
+use lab_core::workbook::Workbook;
+use laptop::Laptop;
+use terminal::Terminal;
+
+const CLIENT: &str = "labs/rpc/src/client.rs";
+const TODO: &str = "todo!(\"task 1.1\")";
+const SET_TIMER: &str = "cx.set_timer(Timer::Retry, cx.cfg().timeout);";
+
+/// The body of `on_timer` after task 1.1.
+const RETRY: &str = r#"if let Some((_, amount)) = self.waiting {
+            println!("retrying {amount}");
+            cx.send(cx.cfg().server, Msg::Request { amount });
+            cx.set_timer(Timer::Retry, cx.cfg().timeout);
+        }"#;
+
+/// A helper that panics when the timer fires after the reply.
+const HELPER: &str = "
+impl Client {
+    fn amount(&self) -> u64 {
+        self.waiting.unwrap().1
+    }
+}
+";
+
+/// Settings that need no new build. `settings.sh` runs these tests with the others.
+const SETTINGS: [(&str, &str); 13] = [
+    ("RUST_BACKTRACE", "full"),
+    ("RUST_LIB_BACKTRACE", "0"),
+    ("RUST_LOG", "trace"),
+    ("RUST_TEST_NOCAPTURE", "1"),
+    ("RUST_TEST_THREADS", "7"),
+    ("CARGO_TERM_COLOR", "always"),
+    ("CARGO_TERM_VERBOSE", "true"),
+    ("CARGO_TERM_PROGRESS_WHEN", "always"),
+    ("CARGO_TERM_PROGRESS_WIDTH", "80"),
+    ("CARGO_LOG", "info"),
+    ("NO_COLOR", "1"),
+    ("LANG", "C"),
+    ("LC_ALL", "C"),
+];
+
+#[track_caller]
+fn assert_screen(name: &str, screen: &str) {
+    let mut settings = insta::Settings::clone_current();
+    settings.set_snapshot_path("screens/snapshots");
+    settings.set_prepend_module_to_snapshot(false);
+    settings.set_omit_expression(true);
+    settings.bind(|| insta::assert_snapshot!(name, screen));
+}
+
+/// Does the first stage with a typo, a panic and the planned bug on the way, and compares each screen with its snapshot.
+fn do_the_first_stage(laptop: &Laptop) {
+    let mut window = Terminal::start(laptop.cargo_lab("watch"));
+    let mut compare = |name: &str, summary: &str| {
+        assert_screen(&format!("window-{name}"), &window.window_with(summary));
+        let test = Terminal::run(laptop.cargo_lab("test"));
+        assert_screen(&format!("test-{name}"), &test);
+    };
+    compare("1-skeleton", "3 to do");
+
+    let with_timer = laptop.read(CLIENT).replacen(TODO, SET_TIMER, 1);
+    let retrying = with_timer.replace(TODO, RETRY);
+    laptop.save(CLIENT, &retrying.replace("= self.waiting {", "= self.wating {"));
+    compare("2-compile-error", "3 not built");
+
+    let careless = format!("let amount = self.amount();\n        {RETRY}");
+    laptop.save(CLIENT, &(with_timer.replace(TODO, &careless) + HELPER));
+    compare("3-panic", "PANICKED");
+
+    laptop.save(CLIENT, &retrying);
+    compare("4-failure", "2 passed, 1 failed");
+
+    for file in ["message.rs", "client.rs", "server.rs"] {
+        let solved = laptop.read(&format!("tests/proofs/labs/rpc/variants/after-stage-1/{file}"));
+        laptop.save(&format!("labs/rpc/src/{file}"), &solved);
+    }
+    compare("5-finished", "3 passed");
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_begins_with_its_header_and_its_whole_task() {
+    let laptop = Laptop::with_settings(&[("RUST_BACKTRACE", "1")]);
+    let mut window = Terminal::start(laptop.cargo_lab("--no-open"));
+    let screen = window.window_with("3 to do");
+    // The book's port and its progress differ from run to run.
+    let book = screen.lines().find(|line| line.contains("http://127.0.0.1:"));
+    let screen = screen.replace(book.expect("the book's address"), "  book      [address]");
+    assert_screen("first-screen", &screen);
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_shows_each_outcome_on_one_screen() {
+    do_the_first_stage(&Laptop::with_settings(&[]));
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_looks_the_same_with_a_users_settings() {
+    do_the_first_stage(&Laptop::with_settings(&SETTINGS));
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
+fn first_stage_sends_no_escape_code_to_a_dumb_terminal() {
+    let laptop = Laptop::with_settings(&[("TERM", "dumb")]);
+    let sent = Terminal::start(laptop.cargo_lab("watch")).bytes_until("count_twice");
+    let (_, ours) = sent.split_once("Distributed systems").unwrap();
+    assert!(!ours.contains('\x1b'), "{ours:?}");
+    assert_screen("test-1-skeleton", &Terminal::run(laptop.cargo_lab("test")));
+}
+
+#[test]
+#[ignore = "compiles the tests of every stage"]
+fn every_stage_fits_on_the_skeleton() {
+    let laptop = Laptop::with_settings(&[("RUST_BACKTRACE", "1")]);
+    let workbook = Workbook::at(laptop.root.clone()).unwrap();
+    for lab in &workbook.labs {
+        for stage in &lab.stages {
+            let name = format!("{} {}", lab.name, stage.number());
+            Terminal::run(laptop.cargo_lab(&format!("goto {name}")));
+            let screen = Terminal::start(laptop.cargo_lab("watch")).window_with(&name);
+            println!("{screen}\n");
+            assert!(screen.starts_with("Distributed systems patterns"), "{name}");
+            assert!(screen.contains(&format!("Task {}", stage.tasks[0])), "{name}");
+            assert!(!screen.contains("    | "), "{name}: no learner has printed this");
+            for line in screen.lines().filter(|it| it.starts_with("    to do")) {
+                assert!(line.contains("   task "), "{name}: a to-do is one line");
+            }
+        }
+    }
+}

@@ -1,0 +1,51 @@
+//! Names a learner's file as the learner knows it, on every system: `labs/rpc/src/client.rs`.
+//!
+//! The compiler reaches these files from the package of the graded tests, and on Windows it mixes both separators.
+
+/// The way from `tests/graded/LAB` to the labs.
+const DETOUR: &str = "/../../../labs/";
+
+/// Shortens each path of a learner's file in the compiler's `text`. Other backslashes stay, because the text quotes code.
+pub fn tidy(text: &str) -> String {
+    text.split_inclusive(char::is_whitespace)
+        .map(tidy_word)
+        .collect()
+}
+
+fn tidy_word(word: &str) -> String {
+    let path = word.replace('\\', "/");
+    let Some((package, file)) = path.split_once(DETOUR) else {
+        return word.to_string();
+    };
+    let start = package.rfind("tests/graded/").unwrap_or(package.len());
+    format!("{}labs/{file}", &word[..start])
+}
+
+/// `place` from `labs/` on, if it is in a file that the learner of `lab` edits.
+pub fn in_lab(place: &str, lab: &str) -> Option<String> {
+    let place = place.replace('\\', "/");
+    let start = ["src/", "tests/mine"]
+        .iter()
+        .find_map(|part| place.rfind(&format!("labs/{lab}/{part}")))?;
+    Some(place[start..].to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::tidy;
+
+    #[test]
+    fn a_learners_file_is_named_as_the_learner_knows_it() {
+        let text = "  --> tests/graded/lock/../../../labs/lock/src/lib.rs:1:2\n ::: tests/graded/lock/../../../labs/lock/src/a.rs:3\n";
+        let tidied = "  --> labs/lock/src/lib.rs:1:2\n ::: labs/lock/src/a.rs:3\n";
+        assert_eq!(tidy(text), tidied);
+        assert_eq!(tidy(&text.replace('/', "\\")), tidied);
+        assert_eq!(tidy(tidied), tidied);
+    }
+
+    #[test]
+    fn quoted_code_keeps_its_backslashes() {
+        let text = r#"tests\graded\rpc\../../../labs/rpc/src\a.rs:3 print!("\n")"#;
+        assert_eq!(tidy(text), r#"labs/rpc/src/a.rs:3 print!("\n")"#);
+    }
+}

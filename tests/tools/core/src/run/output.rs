@@ -1,0 +1,146 @@
+//! Sorts the output of a test's process by its authors: the learner's code, the test, and Rust. No verdict depends on it.
+
+use crate::build::paths;
+use crate::run::protocol::{BACKTRACE, REMARK};
+
+/// What a test's process has written, without the lines of Rust's test harness.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Output {
+    /// What the learner's code has printed.
+    pub printed: String,
+    /// What the test adds to its verdict, such as a chart, the explorer's schedule, or the values of an `assert_eq!`.
+    pub remarks: String,
+    /// The learner's functions in the last backtrace, the innermost first: `on_timer at labs/rpc/src/client.rs:47`.
+    pub frames: Vec<String>,
+}
+
+impl Output {
+    /// `test` is the test's name in its program.
+    pub fn parse(text: &str, test: &str, lab: &str) -> Output {
+        let mut output = Output::default();
+        let mut lines = without_harness(text, test).lines().peekable();
+        while let Some(line) = lines.next() {
+            if let Some((unfinished_line, remark)) = line.split_once(REMARK) {
+                if !unfinished_line.is_empty() {
+                    output.printed.extend([unfinished_line, "\n"]);
+                }
+                output.remarks.extend([remark, "\n"]);
+            } else if line == BACKTRACE {
+                let backtrace = std::iter::from_fn(|| lines.next_if(|it| it.starts_with(' ')));
+                output.frames = learners_frames(backtrace, lab);
+            } else if line.starts_with("thread '") && line.contains(" panicked at ") {
+                // The first line of the panic's message is the verdict's message.
+                lines.next();
+                while let Some(more) = lines.next_if(|it| *it != BACKTRACE && !is_from_rust(it)) {
+                    output.remarks.extend([more, "\n"]);
+                }
+            } else if !line.is_empty() && !is_from_rust(line) {
+                output.printed.extend([line, "\n"]);
+            }
+        }
+        output
+    }
+}
+
+/// What stands between the harness's `test NAME ... ` and its `ok` or `FAILED`. A process that was stopped has no such end.
+fn without_harness<'t>(text: &'t str, test: &str) -> &'t str {
+    let opening = format!("test {test} ... ");
+    let text = text.split_once(&opening).map_or(text, |(_, rest)| rest);
+    let ends = ["ok\n\ntest result: ", "FAILED\n\nfailures:\n"];
+    let end = ends.iter().filter_map(|end| text.rfind(end)).max();
+    &text[..end.unwrap_or(text.len())]
+}
+
+/// Whether Rust's runtime has written the line, about something that the verdict says better.
+fn is_from_rust(line: &str) -> bool {
+    line.starts_with("fatal runtime error: ")
+        || line.starts_with("memory allocation of ")
+        || (line.starts_with("note: ") && line.contains("`RUST_BACKTRACE="))
+        || (line.starts_with("thread '") && line.ends_with(" has overflowed its stack"))
+}
+
+/// A frame has a line with its function, and then one with `at FILE:LINE:COLUMN`. A recursion appears once.
+fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> Vec<String> {
+    let mut frames = Vec::new();
+    let mut function = "";
+    for line in backtrace.map(str::trim) {
+        match line.strip_prefix("at ") {
+            None => function = function_name(line),
+            Some(place) => {
+                if let Some(place) = paths::in_lab(place, lab) {
+                    let file_and_line: Vec<&str> = place.split(':').take(2).collect();
+                    frames.push(format!("{function} at {}", file_and_line.join(":")));
+                }
+            }
+        }
+    }
+    frames.dedup();
+    frames
+}
+
+/// `on_timer` for `7: on_timer<u8>`, and for `7: <dist_rpc::Client as node::Node>::on_timer`.
+fn function_name(frame: &str) -> &str {
+    let path = frame.split_once(": ").map_or(frame, |(_, path)| path);
+    let path = path.rsplit_once(">::").map_or(path, |(_, name)| name);
+    let path = path.split_once('<').map_or(path, |(name, _)| name);
+    let name = path.rsplit_once("::").map_or(path, |(_, name)| name);
+    match name.starts_with('{') {
+        true if name.contains("async") => "async code",
+        true => "a closure",
+        false => name,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn of_failed_test(body: &str) -> Output {
+        let end = "FAILED\n\nfailures:\n\nfailures:\n    t\n\ntest result: FAILED. 0 passed\n";
+        let text = format!("\nrunning 1 test\ntest t ... {body}{end}");
+        Output::parse(&text, "t", "rpc")
+    }
+
+    #[test]
+    fn the_learner_may_print_the_words_of_the_harness() {
+        let printed = "ok\nFAILED\nt\ntest result: 7\n";
+        assert_eq!(of_failed_test(printed).printed, printed);
+        assert_eq!(of_failed_test(""), Output::default());
+    }
+
+    #[test]
+    fn a_remark_is_not_printed_by_the_learner() {
+        let output = of_failed_test(&format!("mine{REMARK}a chart\nmore"));
+        assert_eq!(output.printed, "mine\nmore\n");
+        assert_eq!(output.remarks, "a chart\n");
+    }
+
+    #[test]
+    fn a_panic_leaves_its_values_and_the_learners_frames() {
+        let output = of_failed_test(
+            r"mine
+
+thread 't' (7) panicked at src/client.rs:9:5:
+assertion `left == right` failed
+  left: 1
+stack backtrace:
+   0: core::panicking::panic_fmt
+             at /rustc/5980/library/core/src/panicking.rs:80:14
+   1: retry<alloc::string::String>
+             at /labs/rpc/tests/graded/rpc/../../../labs/rpc/src/client.rs:9:5
+   2: <dist_rpc::client::Client as node::Node>::on_timer
+             at C:\my clone\labs\rpc\src\client.rs:47
+   3: {closure#0}
+             at /labs/rpc/tests/sim/src/machine.rs:190:9
+note: Some details are omitted, run with `RUST_BACKTRACE=full` for a verbose backtrace.
+",
+        );
+        assert_eq!(output.printed, "mine\n");
+        assert_eq!(output.remarks, "  left: 1\n");
+        let frames = [
+            "retry at labs/rpc/src/client.rs:9",
+            "on_timer at labs/rpc/src/client.rs:47",
+        ];
+        assert_eq!(output.frames, frames);
+    }
+}

@@ -1,0 +1,104 @@
+//! Shares the terminal's rows among the parts of a screen, so that the header never scrolls away.
+
+use lab::style;
+use lab_core::report::readable::{self, fit};
+use std::collections::BTreeMap;
+
+/// The parts of a screen, from top to bottom.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Part {
+    /// The header, and the counts of the verdicts.
+    Top,
+    /// One line for each test.
+    Tests,
+    /// The compiler's error, the failure, or what a finished stage has achieved.
+    Verdict,
+    Backtrace,
+    Remarks,
+    /// What the learner's code has printed. This part keeps its last rows, and the others keep their first.
+    Printed,
+    Questions,
+    Hints,
+    Next,
+    Task,
+}
+
+const ALL: usize = usize::MAX;
+
+/// While there is room, each entry lets one part grow to a number of rows.
+const URGENCY: [(Part, usize); 16] = [
+    (Part::Top, ALL),
+    (Part::Verdict, 5),
+    (Part::Next, ALL),
+    (Part::Task, 3),
+    (Part::Hints, 3),
+    (Part::Backtrace, 4),
+    (Part::Questions, 5),
+    (Part::Verdict, ALL),
+    (Part::Hints, ALL),
+    (Part::Tests, 4),
+    (Part::Printed, 4),
+    (Part::Task, ALL),
+    (Part::Tests, ALL),
+    (Part::Backtrace, ALL),
+    (Part::Remarks, ALL),
+    (Part::Printed, ALL),
+];
+
+#[derive(Default)]
+pub struct Layout {
+    parts: BTreeMap<Part, Vec<String>>,
+}
+
+impl Layout {
+    /// Adds lines that may break between words.
+    pub fn add_prose(&mut self, part: Part, text: &str) {
+        self.add_verbatim(part, &fit(text));
+    }
+
+    /// Adds lines that keep their layout. They are cut at the terminal's edge.
+    pub fn add_verbatim(&mut self, part: Part, text: &str) {
+        let width = readable::width();
+        let rows = text.lines().map(|line| readable::cut(line, width));
+        self.parts.entry(part).or_default().extend(rows);
+    }
+
+    pub fn has(&self, part: Part) -> bool {
+        self.parts.contains_key(&part)
+    }
+
+    /// The number of rows that all parts together would take.
+    pub fn height(&self) -> usize {
+        self.parts.values().map(Vec::len).sum()
+    }
+
+    /// The screen in at most `room` rows. A part that is cut says so.
+    pub fn render(&self, mut room: usize) -> String {
+        let mut shares = BTreeMap::new();
+        for (part, most) in URGENCY {
+            let wanted = self.parts.get(&part).map_or(0, Vec::len).min(most);
+            let share = shares.entry(part).or_insert(0);
+            let more = room.min(wanted - *share);
+            *share += more;
+            room -= more;
+        }
+        self.parts
+            .iter()
+            .flat_map(|(part, rows)| shortened(*part, rows, shares[part]))
+            .map(|row| row + "\n")
+            .collect()
+    }
+}
+
+fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
+    if share == rows.len() || share == 0 {
+        return rows[..share].to_vec();
+    }
+    let kept = share - 1;
+    let left_out = rows.len() - kept;
+    let mark = [format!("    … {}", style::count(left_out, "more line"))];
+    match part {
+        Part::Printed => [&mark, &rows[left_out..]].concat(),
+        _ => [&rows[..kept], &mark].concat(),
+    }
+}

@@ -1,0 +1,196 @@
+//! The screen after a run. In a terminal it explains one thing, and fits with its header.
+
+use super::layout::{Layout, Part};
+use super::{Window, guide};
+use crate::{common_mistakes, terminal, test_command};
+use lab::error::Error;
+use lab::style::{self, Color, paint};
+use lab_core::build::cargo::Built;
+use lab_core::report::readable::say;
+use lab_core::report::{costs, screen};
+use lab_core::run::regressions;
+use lab_core::workbook::standing;
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+use std::slice;
+
+/// The keys with the empty line above them, and the cursor's line.
+const ROWS_BELOW: usize = 3;
+
+/// What a run of the window's stage has found.
+pub(super) struct Outcome {
+    pub(super) result: StageResult,
+    pub(super) built: Built,
+}
+
+impl Outcome {
+    /// The failure that the window explains and replays.
+    pub(super) fn failure(&self) -> Option<&TestResult> {
+        regressions::most_telling(slice::from_ref(&self.result)).map(|(_, test)| test)
+    }
+
+    fn is_built(&self) -> bool {
+        self.result.count(Verdict::NotBuilt) == 0
+    }
+}
+
+impl Window<'_> {
+    /// Without a terminal, the run has printed its verdicts already. This adds what follows from them.
+    pub(super) fn print_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
+        self.show_changed_points()?;
+        say(&self.hints(outcome));
+        if outcome.result.is_green() {
+            say(&(self.achievement() + &self.next_steps()?));
+        } else if outcome.is_built() {
+            self.show_open_task()?;
+        }
+        Ok(())
+    }
+
+    /// Fills the terminal. What the compiler has printed moves up into the terminal's history.
+    pub(super) fn draw_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
+        let room = terminal::height().saturating_sub(ROWS_BELOW);
+        let mut layout = Layout::default();
+        layout.add_prose(Part::Top, &self.new_screen()?);
+        layout.add_prose(Part::Top, &self.summary(outcome)?);
+        layout.add_prose(Part::Hints, &self.hints(outcome));
+        if !outcome.is_built() {
+            add_compile_error(&mut layout, outcome);
+        } else if outcome.result.is_green() {
+            add_tests(&mut layout, &outcome.result);
+            layout.add_prose(Part::Verdict, &self.achievement());
+            layout.add_prose(Part::Next, &self.next_steps()?);
+        } else {
+            match outcome.failure() {
+                Some(test) => self.add_failure(&mut layout, test),
+                None => add_tests(&mut layout, &outcome.result),
+            }
+            self.add_task(&mut layout, room)?;
+        }
+        if layout.has(Part::Tests) && layout.height() > room {
+            layout.add_prose(Part::Next, &self.command_for_all_tests());
+        }
+        style::put(&layout.render(room));
+        self.show_keys();
+        Ok(())
+    }
+
+    fn command_for_all_tests(&self) -> String {
+        let command = format!("cargo lab test {} {}", self.lab.name, self.stage.number());
+        format!("  `{command}` shows every test in full.\n")
+    }
+
+    fn summary(&self, Outcome { result, built }: &Outcome) -> Result<String, Error> {
+        let progress = standing::load(self.workbook)?;
+        let earlier = test_command::earlier_stage(self.lab, slice::from_ref(result), &progress);
+        let is_warning = |line: &&str| line.starts_with("warning") && !line.contains(" generated ");
+        let warnings = match built.said.lines().filter(is_warning).count() {
+            0 => String::new(),
+            count => format!(" · {} above", style::count(count, "compiler warning")),
+        };
+        let heading = screen::heading(&self.lab.name, result);
+        Ok(format!("\n{earlier}{heading}{warnings}\n"))
+    }
+
+    fn hints(&self, outcome: &Outcome) -> String {
+        let mut hints = common_mistakes::in_sources(self.workbook, &self.lab.name);
+        if !outcome.is_built() {
+            hints.extend(common_mistakes::in_errors(&outcome.built.said));
+        }
+        let label = paint(Color::Yellow, "hint:");
+        hints.iter().map(|it| format!("  {label} {it}\n")).collect()
+    }
+
+    fn add_failure(&self, layout: &mut Layout, test: &TestResult) {
+        let word = paint(Color::Red, test.word());
+        layout.add_prose(Part::Top, &format!("  {word} {}\n", test.shown()));
+        layout.add_prose(Part::Verdict, &indented(&screen::what_broke(test)));
+        if let Some(place) = &test.location
+            && test.verdict == Verdict::Panicked
+            && !test.message.contains(place)
+        {
+            layout.add_prose(Part::Verdict, &format!("    at {place}\n"));
+        }
+        layout.add_prose(Part::Verdict, &costs::table(&test.costs, false));
+        layout.add_verbatim(Part::Backtrace, &indented(&screen::backtrace(test)));
+        layout.add_verbatim(Part::Remarks, &indented(&screen::remarks(test)));
+        add_printed(layout, test);
+        let questions = self.lab.questions.get(&screen::invariant(test));
+        for question in questions.into_iter().flatten() {
+            layout.add_prose(Part::Questions, &format!("  ? {question}\n"));
+        }
+        if test.replay.is_some() {
+            let advice = "Press p to see this run as a picture, or r as text.";
+            layout.add_prose(Part::Next, &format!("  {}\n", paint(Color::Bold, advice)));
+        }
+        layout.add_prose(Part::Next, &self.command_for_all_tests());
+    }
+
+    /// Adds the open task's heading. A learner in the first stage has no book yet, and gets the whole task if it fits.
+    fn add_task(&self, layout: &mut Layout, room: usize) -> Result<(), Error> {
+        let Some(task) = self.open_task()? else {
+            return Ok(());
+        };
+        let free_rows = match self.is_first_stage() {
+            true => room.saturating_sub(layout.height()),
+            false => 0,
+        };
+        layout.add_verbatim(Part::Task, &guide::task_within(&task, free_rows));
+        Ok(())
+    }
+}
+
+/// Shows the first error, because later errors often follow from it.
+fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
+    let not_built = result.all().find(|it| it.verdict == Verdict::NotBuilt);
+    let reason = not_built.map_or("", |test| &test.message);
+    let (first_line, advice) = reason.split_once('\n').unwrap_or((reason, ""));
+    let Some(error) = built.rendered_error(first_line) else {
+        return layout.add_prose(Part::Verdict, &indented(reason));
+    };
+    layout.add_verbatim(Part::Top, "\n");
+    for line in error.trim_end().lines() {
+        // The compiler's marks must stay below the code that they point at.
+        let plain = style::without_colors(line);
+        let is_code = plain
+            .trim_start()
+            .starts_with(|it: char| it.is_ascii_digit());
+        match is_code {
+            true => layout.add_verbatim(Part::Verdict, line),
+            false => layout.add_prose(Part::Verdict, line),
+        }
+    }
+    layout.add_prose(Part::Hints, &indented(advice));
+    let errors = match built.errors().count() {
+        1 => "the error".to_string(),
+        count => format!("the {count} errors"),
+    };
+    let advice = format!("\n  Fix {errors}, and save. Scroll up for all that the compiler said.\n");
+    layout.add_prose(Part::Next, &advice);
+}
+
+/// Lists the tests. The rows that say most come first, because the end of the list may be cut.
+fn add_tests(layout: &mut Layout, result: &StageResult) {
+    let mut listed = test_command::with_short_replays(result);
+    listed
+        .tests
+        .sort_by_key(|it| (it.verdict == Verdict::Passed, it.costs.is_empty()));
+    layout.add_prose(Part::Tests, &screen::overview(&listed));
+    for test in listed.tests.iter().rev() {
+        add_printed(layout, test);
+    }
+}
+
+/// Consecutive equal lines appear once.
+fn add_printed(layout: &mut Layout, test: &TestResult) {
+    let mut lines: Vec<&str> = test.output.printed.lines().collect();
+    lines.dedup();
+    let quoted: String = lines
+        .iter()
+        .map(|it| format!("    | {it:.200}\n"))
+        .collect();
+    layout.add_verbatim(Part::Printed, &quoted);
+}
+
+fn indented(text: &str) -> String {
+    text.lines().map(|line| format!("    {line}\n")).collect()
+}
