@@ -32,6 +32,7 @@ mod new_lab;
 mod own_tests;
 mod progress;
 mod release;
+mod screens;
 mod shared_work;
 #[cfg(unix)]
 mod site;

@@ -69,7 +69,10 @@ fn do_the_first_stage(laptop: &Laptop) {
 
     let with_timer = laptop.read(CLIENT).replacen(TODO, SET_TIMER, 1);
     let retrying = with_timer.replace(TODO, RETRY);
-    laptop.save(CLIENT, &retrying.replace("= self.waiting {", "= self.wating {"));
+    laptop.save(
+        CLIENT,
+        &retrying.replace("= self.waiting {", "= self.wating {"),
+    );
     compare("2-compile-error", "3 not built");
 
     let careless = format!("let amount = self.amount();\n        {RETRY}");
@@ -80,7 +83,9 @@ fn do_the_first_stage(laptop: &Laptop) {
     compare("4-failure", "2 passed, 1 failed");
 
     for file in ["message.rs", "client.rs", "server.rs"] {
-        let solved = laptop.read(&format!("tests/proofs/labs/rpc/variants/after-stage-1/{file}"));
+        let solved = laptop.read(&format!(
+            "tests/proofs/labs/rpc/variants/after-stage-1/{file}"
+        ));
         laptop.save(&format!("labs/rpc/src/{file}"), &solved);
     }
     compare("5-finished", "3 passed");
@@ -93,7 +98,9 @@ fn first_stage_begins_with_its_header_and_its_whole_task() {
     let mut window = Terminal::start(laptop.cargo_lab("--no-open"));
     let screen = window.window_with("3 to do");
     // The book's port and its progress differ from run to run.
-    let book = screen.lines().find(|line| line.contains("http://127.0.0.1:"));
+    let book = screen
+        .lines()
+        .find(|line| line.contains("http://127.0.0.1:"));
     let screen = screen.replace(book.expect("the book's address"), "  book      [address]");
     assert_screen("first-screen", &screen);
 }
@@ -132,8 +139,14 @@ fn every_stage_fits_on_the_skeleton() {
             let screen = Terminal::start(laptop.cargo_lab("watch")).window_with(&name);
             println!("{screen}\n");
             assert!(screen.starts_with("Distributed systems patterns"), "{name}");
-            assert!(screen.contains(&format!("Task {}", stage.tasks[0])), "{name}");
-            assert!(!screen.contains("    | "), "{name}: no learner has printed this");
+            assert!(
+                screen.contains(&format!("Task {}", stage.tasks[0])),
+                "{name}"
+            );
+            assert!(
+                !screen.contains("    | "),
+                "{name}: no learner has printed this"
+            );
             for line in screen.lines().filter(|it| it.starts_with("    to do")) {
                 assert!(line.contains("   task "), "{name}: a to-do is one line");
             }

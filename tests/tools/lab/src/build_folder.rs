@@ -19,6 +19,17 @@ pub fn of(root: &Path) -> PathBuf {
     chosen(root).join("lab").join(key(root))
 }
 
+/// Where cargo puts the programs that it builds in `folder`. With a `build.target` in the user's settings, that is
+/// `PLATFORM/PROFILE`, as for this program itself.
+pub fn programs(folder: &Path) -> PathBuf {
+    let own = std::env::current_exe().unwrap_or_default();
+    let platform = own.ancestors().nth(2).and_then(Path::file_name);
+    let for_platform = platform.map(|name| folder.join(name).join(PROFILE));
+    for_platform
+        .filter(|place| place.is_dir())
+        .unwrap_or_else(|| folder.join(PROFILE))
+}
+
 /// The name of that folder.
 pub fn key(root: &Path) -> String {
     let place = fs::canonicalize(root).unwrap_or_else(|_| root.to_path_buf());

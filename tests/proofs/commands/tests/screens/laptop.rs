@@ -21,7 +21,11 @@ impl Laptop {
         turn.lock().unwrap();
         let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         mirror(&original, &root);
-        Laptop { root, settings, _turn: turn }
+        Laptop {
+            root,
+            settings,
+            _turn: turn,
+        }
     }
 
     pub fn cargo_lab(&self, words: &str) -> Command {

@@ -12,9 +12,10 @@ pub struct Terminal {
 
 impl Terminal {
     pub fn start(command: Command) -> Terminal {
+        let [rows, columns] = [ROWS, COLUMNS].map(|size| size.try_into().unwrap());
         Terminal {
             seat: Seat::with_columns(command, COLUMNS),
-            emulator: vt100::Parser::new(ROWS, COLUMNS, 0),
+            emulator: vt100::Parser::new(rows, columns, 0),
         }
     }
 

@@ -13,6 +13,8 @@ use std::time::Duration;
 /// The last line of a screen that waits for a key.
 pub const KEYS: &str = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
 
+pub const ROWS: u16 = 24;
+
 /// The runner at a terminal of its own.
 pub struct Seat {
     keys: File,
@@ -23,7 +25,12 @@ pub struct Seat {
 }
 
 impl Seat {
-    pub fn of(mut command: Command) -> Seat {
+    /// A terminal that does not tell its width, so that no line is broken.
+    pub fn of(command: Command) -> Seat {
+        Seat::with_columns(command, 0)
+    }
+
+    pub fn with_columns(mut command: Command, columns: u16) -> Seat {
         let keys = openpt(OpenptFlags::RDWR | OpenptFlags::NOCTTY).unwrap();
         grantpt(&keys).unwrap();
         unlockpt(&keys).unwrap();
@@ -31,10 +38,16 @@ impl Seat {
         let path = std::ffi::OsStr::from_bytes(name.to_bytes());
         let terminal = File::options().read(true).write(true).open(path).unwrap();
         let end = || Stdio::from(terminal.try_clone().unwrap());
-        command
-            .env("TERM", "xterm")
-            .env_remove("NO_COLOR")
-            .env_remove("DISPLAY");
+        if columns > 0 {
+            resize(&terminal, columns);
+        }
+        // This terminal has colours, unless the test describes another one.
+        for (name, value) in [("TERM", "xterm"), ("NO_COLOR", "")] {
+            if command.get_envs().all(|(set, _)| set != name) {
+                command.env(name, value);
+            }
+        }
+        command.env_remove("DISPLAY");
         let child = command
             // A job of its own, as a shell makes one: Ctrl-Z stops it, and not these tests.
             .process_group(0)
@@ -67,14 +80,16 @@ impl Seat {
         }
     }
 
+    /// All that the program still writes before it ends.
+    pub fn wait_for_the_end(&mut self) -> String {
+        const END: &str = "[the program has ended]";
+        self.child.wait().unwrap();
+        self.terminal.write_all(END.as_bytes()).unwrap();
+        self.wait_for(END).replace(END, "")
+    }
+
     pub fn resize(&self, columns: u16) {
-        let size = Winsize {
-            ws_row: 24,
-            ws_col: columns,
-            ws_xpixel: 0,
-            ws_ypixel: 0,
-        };
-        tcsetwinsize(&self.terminal, size).unwrap();
+        resize(&self.terminal, columns);
     }
 
     pub fn press(&mut self, key: u8) {
@@ -101,16 +116,30 @@ impl Drop for Seat {
     }
 }
 
+fn resize(terminal: &File, columns: u16) {
+    let size = Winsize {
+        ws_row: ROWS,
+        ws_col: columns,
+        ws_xpixel: 0,
+        ws_ypixel: 0,
+    };
+    tcsetwinsize(terminal, size).unwrap();
+}
+
 /// What stands on the screen, as it comes.
 fn reader(mut screen: File) -> Receiver<String> {
     let (send, receive) = std::sync::mpsc::channel();
     std::thread::spawn(move || {
         let mut bytes = [0; 4096];
+        let mut pending = Vec::new();
         while let Ok(count @ 1..) = screen.read(&mut bytes) {
-            if send
-                .send(String::from_utf8_lossy(&bytes[..count]).into_owned())
-                .is_err()
-            {
+            pending.extend(&bytes[..count]);
+            // A read can end in the middle of a character.
+            if str::from_utf8(&pending).is_err_and(|error| error.error_len().is_none()) {
+                continue;
+            }
+            let text = String::from_utf8_lossy(&std::mem::take(&mut pending)).into_owned();
+            if send.send(text).is_err() {
                 break;
             }
         }
@@ -119,4 +148,4 @@ fn reader(mut screen: File) -> Receiver<String> {
 }
 
 /// Long enough for a compiler on a busy machine.
-pub const PATIENCE: Duration = Duration::from_secs(120);
+pub const PATIENCE: Duration = Duration::from_secs(300);

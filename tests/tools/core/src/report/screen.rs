@@ -206,7 +206,7 @@ fn beside(test: &TestResult) -> String {
             format!("no failure found in {runs} runs")
         }),
         (Verdict::Todo, _) => test.message.clone(),
-        (_, Some(location)) => location.clone(),
+        (_, Some(location)) if !test.message.contains(location) => location.clone(),
         _ => String::new(),
     }
 }

@@ -10,7 +10,7 @@ pub struct Output {
     pub printed: String,
     /// What the test adds to its verdict, such as a chart, the explorer's schedule, or the values of an `assert_eq!`.
     pub remarks: String,
-    /// The learner's functions in the last backtrace, the innermost first: `on_timer at labs/rpc/src/client.rs:47`.
+    /// The learner's functions in the last backtrace, the innermost first, each with its file and line.
     pub frames: Vec<String>,
 }
 
@@ -62,7 +62,7 @@ fn is_from_rust(line: &str) -> bool {
 /// A frame has a line with its function, and then one with `at FILE:LINE:COLUMN`. A recursion appears once.
 fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> Vec<String> {
     let mut frames = Vec::new();
-    let mut function = "";
+    let mut function = String::new();
     for line in backtrace.map(str::trim) {
         match line.strip_prefix("at ") {
             None => function = function_name(line),
@@ -79,15 +79,15 @@ fn learners_frames<'t>(backtrace: impl Iterator<Item = &'t str>, lab: &str) -> V
 }
 
 /// `on_timer` for `7: on_timer<u8>`, and for `7: <dist_rpc::Client as node::Node>::on_timer`.
-fn function_name(frame: &str) -> &str {
+fn function_name(frame: &str) -> String {
     let path = frame.split_once(": ").map_or(frame, |(_, path)| path);
     let path = path.rsplit_once(">::").map_or(path, |(_, name)| name);
     let path = path.split_once('<').map_or(path, |(name, _)| name);
     let name = path.rsplit_once("::").map_or(path, |(_, name)| name);
     match name.starts_with('{') {
-        true if name.contains("async") => "async code",
-        true => "a closure",
-        false => name,
+        true if name.contains("async") => "async code".into(),
+        true => "a closure".into(),
+        false => format!("`{name}`"),
     }
 }
 
@@ -138,8 +138,8 @@ note: Some details are omitted, run with `RUST_BACKTRACE=full` for a verbose bac
         assert_eq!(output.printed, "mine\n");
         assert_eq!(output.remarks, "  left: 1\n");
         let frames = [
-            "retry at labs/rpc/src/client.rs:9",
-            "on_timer at labs/rpc/src/client.rs:47",
+            "`retry` at labs/rpc/src/client.rs:9",
+            "`on_timer` at labs/rpc/src/client.rs:47",
         ];
         assert_eq!(output.frames, frames);
     }
