@@ -40,7 +40,8 @@ fn the_window_leads_from_the_first_task_to_the_end_of_the_lab() {
     seat.wait_for("Task 1.1: sum");
     seat.wait_for("Add all numbers.");
     let results = seat.wait_for(KEYS);
-    assert!(!results.contains("Task 1.1"), "{results}");
+    let screen = results.rsplit("\x1b[H\x1b[J").next().unwrap();
+    assert_eq!(screen.matches("Task 1.1").count(), 1, "{screen}");
 
     save_a_bug(&copy);
     seat.wait_for("3 passed, 1 failed");
