@@ -1,16 +1,15 @@
 //! Stage 2: the store, its answers, and the expiry of items.
 
+mod commands;
+mod expiry;
+mod histories;
+
 use crate::support::oracle::{Op, Pair, at, key, small_store};
 use cache::{
     CasUnique, Clock, Counted, Delta, Expiry, Marks, Mode, PolicyKind, Store, StoreConfig, Stored,
     Tick, expiry,
 };
 use sim::{Test, grade};
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s2_store/expiry.rs");
-include!("s2_store/commands.rs");
-include!("s2_store/histories.rs");
 
 const NEVER: Expiry = Expiry::Never;
 const DAY: i64 = 86_400;

@@ -1,5 +1,10 @@
 //! Stage 4: leases, one token per interval, and single flight.
 
+mod frontend;
+mod runs;
+mod single_flight;
+mod table;
+
 use crate::support::tasks::{Clockwork, Loads, NearCache, Task, settle};
 use crate::support::*;
 use cache::{
@@ -10,12 +15,6 @@ use node::{Addr, LocalTime};
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Test, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s4_leases/table.rs");
-include!("s4_leases/frontend.rs");
-include!("s4_leases/single_flight.rs");
-include!("s4_leases/runs.rs");
 
 type Watched = (QuiescentCoherence, OwnWrites, LeaseGate, HerdBound);
 

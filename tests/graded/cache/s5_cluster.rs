@@ -1,17 +1,16 @@
 //! Stage 5: servers that follow the commit log, and clients that use several of them.
 
+mod client;
+mod follower;
+mod runs;
+mod timing;
+
 use crate::support::cluster::*;
 use crate::support::*;
 use cache::{Cast, CommitLog, LogConfig, Msg, Page, Position, Ret, Version, View};
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Script, Strike, Test, grade, ms};
 use std::collections::BTreeSet;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s5_cluster/follower.rs");
-include!("s5_cluster/timing.rs");
-include!("s5_cluster/client.rs");
-include!("s5_cluster/runs.rs");
 
 fn judged() -> (BoundedStaleness, PositionTruth) {
     (BoundedStaleness::new(TRUST, 10_000), PositionTruth::default())

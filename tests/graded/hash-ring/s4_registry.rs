@@ -1,5 +1,11 @@
 //! Stage 4: a registry that distinguishes missing from gone.
 
+mod agent;
+mod catalog;
+mod checks;
+mod runs;
+mod sessions;
+
 use crate::support;
 use crate::support::registering::*;
 use crate::support::*;
@@ -12,10 +18,3 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Test, grade, ms};
 use std::collections::{BTreeMap, BTreeSet};
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s4_registry/checks.rs");
-include!("s4_registry/catalog.rs");
-include!("s4_registry/sessions.rs");
-include!("s4_registry/agent.rs");
-include!("s4_registry/runs.rs");

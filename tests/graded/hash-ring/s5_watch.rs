@@ -1,5 +1,9 @@
 //! Stage 5: blocking queries, and a watcher that does not trust the index.
 
+mod queries;
+mod runs;
+mod watcher;
+
 use crate::support::waiting::*;
 use crate::support::*;
 use hash_ring::{
@@ -9,8 +13,3 @@ use hash_ring::{
 use node::OpId;
 use sim::explore::Scope;
 use sim::{Faults, Test, grade, ms};
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s5_watch/queries.rs");
-include!("s5_watch/watcher.rs");
-include!("s5_watch/runs.rs");

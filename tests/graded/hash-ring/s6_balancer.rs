@@ -1,5 +1,11 @@
 //! Stage 6: the balancer: choosing a backend, retries and ejections.
 
+mod ejection;
+mod members;
+mod retries;
+mod routing;
+mod runs;
+
 use crate::support::serving::*;
 use crate::support::*;
 use hash_ring::{
@@ -11,13 +17,6 @@ use sim::explore::{Budget as Trouble, Scope};
 use sim::{FaultKind, Faults, SimTime, Test, grade, ms};
 use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroU32;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s6_balancer/retries.rs");
-include!("s6_balancer/ejection.rs");
-include!("s6_balancer/routing.rs");
-include!("s6_balancer/members.rs");
-include!("s6_balancer/runs.rs");
 
 fn at(millis: u64) -> LocalTime {
     LocalTime::from_micros(millis * 1_000)

@@ -1,5 +1,10 @@
 //! Stage 3: fencing tokens that grow with every grant, and a storage that checks them.
 
+mod runs;
+mod storage;
+mod tokens;
+mod writer;
+
 use crate::support::alone::*;
 use crate::support::storage::*;
 use crate::support::waiting::{acquire, server};
@@ -10,9 +15,3 @@ use dist_lock::{
 };
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Test, grade, ms};
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s3_fencing/storage.rs");
-include!("s3_fencing/tokens.rs");
-include!("s3_fencing/writer.rs");
-include!("s3_fencing/runs.rs");

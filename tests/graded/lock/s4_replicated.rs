@@ -1,5 +1,11 @@
 //! Stage 4: three ways to survive the crash of a lock server. Two of them lose locks.
 
+mod elections;
+mod failover;
+mod leader;
+mod redlock;
+mod requests;
+
 use crate::support::alone::*;
 use crate::support::replicas::*;
 use crate::support::*;
@@ -10,13 +16,6 @@ use dist_lock::{
 use node::Addr;
 use sim::key::FaultKind;
 use sim::{Faults, Scenario, Script, Test, grade, ms};
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s4_replicated/failover.rs");
-include!("s4_replicated/redlock.rs");
-include!("s4_replicated/leader.rs");
-include!("s4_replicated/elections.rs");
-include!("s4_replicated/requests.rs");
 
 /// The id of each request that a test sends to a server itself.
 const ID: RequestId = RequestId { op: 1, seq: 0 };

@@ -1,5 +1,9 @@
 //! Stage 5: a fair queue: one release, one grant, in the order of arrival.
 
+mod runs;
+mod server;
+mod session;
+
 use crate::support::alone::*;
 use crate::support::waiting::*;
 use crate::support::*;
@@ -10,8 +14,3 @@ use dist_lock::{
 use node::{Addr, OpId};
 use sim::key::FaultKind;
 use sim::{Faults, Script, Test, grade, ms};
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s5_queue/server.rs");
-include!("s5_queue/session.rs");
-include!("s5_queue/runs.rs");

@@ -1,16 +1,15 @@
 //! Stage 1: terms, votes, timers. The logs contain only the entries with which the servers start.
 
+mod cluster;
+mod one_server;
+mod runs;
+
 use crate::support::*;
 use dist_raft::{Config, Entry, Index, Membership, Msg, Payload, RequestVote, Role, Term, Vote};
 use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Scenario, Strike, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s1_election/one_server.rs");
-include!("s1_election/cluster.rs");
-include!("s1_election/runs.rs");
 
 /// A server of `servers` whose log has these terms.
 fn one(servers: &[Addr], log: &[u64]) -> One {

@@ -1,6 +1,10 @@
 //! Stage 2: AppendEntries on both sides, and the commit rule. Everything is in memory, so no server
 //! crashes.
 
+mod cluster;
+mod one_server;
+mod runs;
+
 use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, Config, Entry, Index, Membership, Msg, Op, Payload, Ret, Role, Term,
@@ -10,11 +14,6 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s2_replication/one_server.rs");
-include!("s2_replication/cluster.rs");
-include!("s2_replication/runs.rs");
 
 /// A server of `servers` whose log has these terms.
 fn one(me: Addr, servers: &[Addr], log: &[u64]) -> One {

@@ -1,5 +1,9 @@
 //! Stage 3: what survives a crash at any moment.
 
+mod crashes;
+mod disk;
+mod runs;
+
 use crate::support::*;
 use dist_raft::{Config, Index, Op, Role, Term};
 use node::Addr;
@@ -7,11 +11,6 @@ use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s3_persistence/crashes.rs");
-include!("s3_persistence/disk.rs");
-include!("s3_persistence/runs.rs");
 
 /// More than the number of effects in any handler of these scripts.
 const EFFECTS: usize = 10;

@@ -1,5 +1,9 @@
 //! Stage 4: a store whose writes take effect exactly once, and whose reads are never stale.
 
+mod reads;
+mod runs;
+mod writes;
+
 use crate::support::*;
 use dist_raft::{
     AppendResult, Appended, ClientId, Config, Conflict, Entry, Index, Known, Kv, KvOp, KvRet, Msg,
@@ -9,11 +13,6 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Faults, Strike, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s4_kv/writes.rs");
-include!("s4_kv/reads.rs");
-include!("s4_kv/runs.rs");
 
 fn command(term: u64, client: u64, seq: u64, text: &str) -> Entry {
     let write = write(client, seq, add("x", text));

@@ -1,5 +1,11 @@
 //! Stage 5: the log is shortened, and a server that lags far behind gets an image of the state.
 
+mod compaction;
+mod installation;
+mod members;
+mod one_server;
+mod runs;
+
 use crate::support::*;
 use dist_raft::{
     Command, Config, Entry, Index, InstallSnapshot, Kv, KvConfig, KvRet, Membership, Msg, Op,
@@ -10,13 +16,6 @@ use sim::disk::Kept;
 use sim::explore::{Budget, Scope};
 use sim::{Checker, Faults, Scenario, Step, Strike, Violation, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s5_snapshots/one_server.rs");
-include!("s5_snapshots/members.rs");
-include!("s5_snapshots/compaction.rs");
-include!("s5_snapshots/installation.rs");
-include!("s5_snapshots/runs.rs");
 
 /// More than the number of effects in any handler of these scripts.
 const EFFECTS: usize = 14;

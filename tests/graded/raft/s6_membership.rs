@@ -1,5 +1,13 @@
 //! Stage 6: the members change, a leader that works is not disturbed, and reads need no round.
 
+mod change_rules;
+mod changes;
+mod handover;
+mod leases;
+mod prevote;
+mod runs;
+mod stable_leader;
+
 use crate::support::*;
 use dist_raft::{
     AppendResult, Change, Config, Conflict, Entry, Index, Kv, KvConfig, KvOp, KvRet, Membership,
@@ -9,15 +17,6 @@ use node::Addr;
 use sim::explore::{Budget, Scope};
 use sim::{Ask, Faults, Scenario, Script, Strike, Turn, grade, ms};
 use std::time::Duration;
-
-// The tests, by subject. They are included, because a module would change their names.
-include!("s6_membership/change_rules.rs");
-include!("s6_membership/prevote.rs");
-include!("s6_membership/leases.rs");
-include!("s6_membership/stable_leader.rs");
-include!("s6_membership/changes.rs");
-include!("s6_membership/handover.rs");
-include!("s6_membership/runs.rs");
 
 const FOUR: [Addr; 4] = [S1, S2, S3, S4];
 

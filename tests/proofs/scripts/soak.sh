@@ -15,21 +15,24 @@ tests=$(awk -F'"' '/^\[\[stage\]\]/ { slug = "" } /^number/ { split($0, n, " = "
   /^ *{ name = .* kind = "swarm"/ { print "s" n[2] "_" slug, $2 }' \
   "tests/graded/$lab/lab.toml")
 [ -n "$tests" ] || { echo "soak: tests/graded/$lab/lab.toml names no swarm test; soak-designs.sh runs judged tests"; exit 1; }
-cargo test --quiet --profile dev -p "$package" --no-run || exit 1
+listed=$(cargo test --quiet --profile dev -p "$package" --test stages -- --list) || exit 1
+full_name() { sed -n "s/^\($1::\(.*::\)\?$2\): test$/\1/p" <<<"$listed"; } # STAGE TEST
+while read -r stage test; do
+  [ -n "$(full_name "$stage" "$test")" ] || { echo "soak: $stage has no test $test"; exit 1; }
+done <<<"$tests"
 echo "soak: base key $base, $keys keys"
 logs=$(mktemp -d)
 end=$((SECONDS + minutes * 60)) chunk=50
 run_keys() { # STAGE TEST FIRST COUNT: in a process of their own, so that what was done before counts
   LAB_SEED_KEY=$(printf '%s%08x' "${base:0:8}" "$3") LAB_KEYS=$4 \
-    cargo test --quiet --profile dev -p "$package" --test stages -- --exact "$1::$2" >"$logs/$2" 2>&1 ||
+    cargo test --quiet --profile dev -p "$package" --test stages -- --exact "$(full_name "$1" "$2")" >"$logs/$2" 2>&1 ||
     { cp "$logs/$2" "$logs/$2.failed"; touch "$logs/bad"; echo "soak: $2: FAILED (see $logs/$2.failed)"; }
 }
 done_keys=0
 while [ "$done_keys" -lt "$keys" ] && [ "$SECONDS" -lt "$end" ]; do
   count=$((keys - done_keys < chunk ? keys - done_keys : chunk))
-  # Two at a time: the machine has two cores.
   while read -r stage test; do
-    while [ "$(jobs -rp | wc -l)" -ge 2 ]; do wait -n; done
+    while [ "$(jobs -rp | wc -l)" -ge "$(nproc)" ]; do wait -n; done
     run_keys "$stage" "$test" "$done_keys" "$count" &
   done <<<"$tests"
   wait

@@ -1,4 +1,6 @@
-// Storing, reading and counting.
+//! Storing, reading and counting.
+
+use super::*;
 
 #[test]
 fn what_is_set_is_read() {

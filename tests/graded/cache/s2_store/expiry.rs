@@ -1,4 +1,6 @@
-// Expiry times, touch and flush.
+//! Expiry times, touch and flush.
+
+use super::*;
 
 #[test]
 fn a_time_to_live_counts_from_now() {

@@ -1,4 +1,6 @@
-// Whole histories, compared with a map.
+//! Whole histories, compared with a map.
+
+use super::*;
 
 /// The operations on one key.
 const OPS: [Op; 15] = [

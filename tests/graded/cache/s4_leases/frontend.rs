@@ -1,4 +1,6 @@
-// Reads and writes of front ends, in the simulator.
+//! Reads and writes of front ends, in the simulator.
+
+use super::*;
 
 #[test]
 fn a_row_is_fetched_once() {

@@ -1,4 +1,6 @@
-// Leased reads and single flight, as async tasks.
+//! Leased reads and single flight, as async tasks.
+
+use super::*;
 
 #[test]
 fn a_leased_read_fetches_and_fills() {

@@ -1,4 +1,6 @@
-// The table of leases.
+//! The table of leases.
+
+use super::*;
 
 #[test]
 fn a_miss_gives_one_token() {

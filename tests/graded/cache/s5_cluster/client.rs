@@ -1,4 +1,6 @@
-// The client that spreads rows over the servers.
+//! The client that spreads rows over the servers.
+
+use super::*;
 
 #[test]
 fn each_row_has_its_server() {

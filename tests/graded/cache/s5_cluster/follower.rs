@@ -1,4 +1,6 @@
-// The commit log, and the server that follows it.
+//! The commit log, and the server that follows it.
+
+use super::*;
 
 #[test]
 fn a_page_has_what_was_written_since() {
@@ -127,7 +129,7 @@ fn a_server_at_the_end_looks_again_every_50_ms() {
             let text = format!("the server has asked for new commits {asked} times in 500 ms, and 8 to 11 times are expected");
             w.expect((8..=11).contains(&asked), text);
         });
-        a_last_page_with_commits_is_the_end_too(t);
+        timing::a_last_page_with_commits_is_the_end_too(t);
     });
 }
 
@@ -246,7 +248,7 @@ fn whoever_missed_a_part_misses_nothing_more() {
             let is_old = copy_at(w, LEFT, &row()) == Some(Version(1));
             w.expect(!is_old, "left has the copy v1, but v2 was written after the gap");
         });
-        after_a_gap_no_copy_stays_and_the_server_reads_on(t);
+        timing::after_a_gap_no_copy_stays_and_the_server_reads_on(t);
     });
 }
 
@@ -300,7 +302,7 @@ fn who_hears_nothing_still_does_as_it_is_told() {
                 "the number of requests to the gutter, although left has answered",
             );
         });
-        a_server_that_is_behind_stores_a_set(t);
+        timing::a_server_that_is_behind_stores_a_set(t);
     });
 }
 
@@ -442,7 +444,7 @@ fn a_question_may_be_older_than_a_copy() {
                 "left learned of the write at most 9 ms ago, and keeps a stale copy for 100 ms";
             within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), why);
         });
-        trust_lasts_exactly_from_the_question(t);
+        timing::trust_lasts_exactly_from_the_question(t);
     });
 }
 
@@ -475,7 +477,7 @@ fn who_was_away_forgets_no_more_than_it_must() {
             let why = "left learned of the write at most 60 ms ago, and keeps a stale copy for 100 ms";
             within(w, SOON, A, get_old(&row()), Ret::Stale(Version(0)), why);
         });
-        a_page_in_the_middle_leaves_the_trust_alone(t);
+        timing::a_page_in_the_middle_leaves_the_trust_alone(t);
     });
 }
 

@@ -1,4 +1,6 @@
-// When a follower asks for commits, and how long it trusts its copies.
+//! When a follower asks for commits, and how long it trusts its copies.
+
+use super::*;
 
 /// `left` sends its next question for commits, and the question is held on its way.
 #[track_caller]
@@ -16,7 +18,7 @@ fn other_writes(w: &mut Script<Cast>, count: u64) {
     }
 }
 
-fn trust_lasts_exactly_from_the_question(t: &mut Test) {
+pub(super) fn trust_lasts_exactly_from_the_question(t: &mut Test) {
     // The page is empty, has a commit, or begins after a gap.
     for commits in [0, 1, 3] {
         t.script(&keeping(unhurried("The database's last answer is slow"), 2), (), |w| {
@@ -37,7 +39,7 @@ fn trust_lasts_exactly_from_the_question(t: &mut Test) {
     }
 }
 
-fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
+pub(super) fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
     t.script(&unhurried("The first of two pages arrives"), (), |w| {
         w.run_for(SOON);
         a_question_is_held(w);
@@ -55,7 +57,7 @@ fn a_page_in_the_middle_leaves_the_trust_alone(t: &mut Test) {
     });
 }
 
-fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
+pub(super) fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
     // What the log still has after the gap is one page, or three.
     for keep in [2, 6] {
         t.script(&keeping(unhurried("A server has missed commits"), keep), (), |w| {
@@ -81,7 +83,7 @@ fn after_a_gap_no_copy_stays_and_the_server_reads_on(t: &mut Test) {
 }
 
 /// No client of the lab sends a `Set`, so the test calls the server's handler itself.
-fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
+pub(super) fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
     use cache::{CacheReply, CacheRequest, Follower, RequestId};
     use node::driver::{self, Effect, Files, Input, Moment, Output};
 
@@ -103,7 +105,7 @@ fn a_server_that_is_behind_stores_a_set(t: &mut Test) {
     }
 }
 
-fn a_last_page_with_commits_is_the_end_too(t: &mut Test) {
+pub(super) fn a_last_page_with_commits_is_the_end_too(t: &mut Test) {
     t.script(&unhurried("The last page has a commit"), (), |w| {
         w.run_for(SOON);
         a_question_is_held(w);

@@ -1,4 +1,6 @@
-// The agent, and anti-entropy.
+//! The agent, and anti-entropy.
+
+use super::*;
 
 #[test]
 fn what_was_deregistered_stays_so() {

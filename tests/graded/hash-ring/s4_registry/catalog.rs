@@ -1,4 +1,6 @@
-// Instances in the catalog.
+//! Instances in the catalog.
+
+use super::*;
 
 #[test]
 fn an_instance_comes_passes_and_goes() {

@@ -1,4 +1,6 @@
-// Health checks and their deadlines.
+//! Health checks and their deadlines.
+
+use super::*;
 
 #[test]
 fn reports_count_in_a_row() {

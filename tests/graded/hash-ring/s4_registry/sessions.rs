@@ -1,4 +1,6 @@
-// Sessions and their locks.
+//! Sessions and their locks.
+
+use super::*;
 
 #[test]
 fn sessions_that_end_together_free_all_their_locks() {

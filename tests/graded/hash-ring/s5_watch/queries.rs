@@ -1,4 +1,6 @@
-// Blocking queries at the registry.
+//! Blocking queries at the registry.
+
+use super::*;
 
 #[test]
 fn a_query_without_an_index_is_answered_at_once() {

@@ -1,4 +1,6 @@
-// Random runs, and every order of events.
+//! Random runs, and every order of events.
+
+use super::*;
 
 #[test]
 fn many_runs_of_a_registry_that_restarts() {

@@ -1,4 +1,6 @@
-// The watcher that follows a service.
+//! The watcher that follows a service.
+
+use super::*;
 
 #[test]
 fn a_watcher_follows() {

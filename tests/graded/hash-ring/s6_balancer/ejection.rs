@@ -1,4 +1,6 @@
-// Ejection and probes.
+//! Ejection and probes.
+
+use super::*;
 
 #[test]
 fn failures_in_a_row_eject() {

@@ -1,4 +1,6 @@
-// Backends that join, change and leave.
+//! Backends that join, change and leave.
+
+use super::*;
 
 /// The registration of web-1 changes, and the balancer learns of this.
 #[track_caller]

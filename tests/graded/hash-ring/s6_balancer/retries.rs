@@ -1,4 +1,6 @@
-// Retries, and their budget.
+//! Retries, and their budget.
+
+use super::*;
 
 #[test]
 fn retries_are_a_share_of_the_requests() {

@@ -1,4 +1,6 @@
-// Choosing a backend, and counting its load.
+//! Choosing a backend, and counting its load.
+
+use super::*;
 
 #[test]
 fn a_full_backend_is_passed_over_as_configured() {

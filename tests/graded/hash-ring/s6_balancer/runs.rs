@@ -1,4 +1,6 @@
-// Random runs, and every order of events.
+//! Random runs, and every order of events.
+
+use super::*;
 
 #[test]
 fn many_runs_with_backends_that_stumble() {

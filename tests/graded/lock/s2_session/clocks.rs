@@ -1,4 +1,6 @@
-// Pauses, steps of the wall clock and drift.
+//! Pauses, steps of the wall clock and drift.
+
+use super::*;
 
 #[test]
 fn a_pause_is_noticed_before_the_next_act() {

@@ -1,4 +1,6 @@
-// A session keeps its lock, and stops when it is in doubt.
+//! A session keeps its lock, and stops when it is in doubt.
+
+use super::*;
 
 #[test]
 fn the_deadline_counts_from_the_sending() {

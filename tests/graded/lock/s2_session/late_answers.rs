@@ -1,4 +1,6 @@
-// Answers that arrive late, twice or out of order.
+//! Answers that arrive late, twice or out of order.
+
+use super::*;
 
 #[test]
 fn a_late_renewal_leaves_anothers_lease_alone() {

@@ -1,4 +1,6 @@
-// Random runs, and every order of events.
+//! Random runs, and every order of events.
+
+use super::*;
 
 #[test]
 fn no_bad_write_under_any_pause() {

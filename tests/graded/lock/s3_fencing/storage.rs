@@ -1,4 +1,6 @@
-// The storage refuses the writes of an earlier holder.
+//! The storage refuses the writes of an earlier holder.
+
+use super::*;
 
 #[test]
 fn the_holder_writes_as_often_as_it_likes() {

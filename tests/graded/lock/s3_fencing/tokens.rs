@@ -1,4 +1,6 @@
-// Tokens grow from grant to grant, also over restarts.
+//! Tokens grow from grant to grant, also over restarts.
+
+use super::*;
 
 #[test]
 fn tokens_grow_from_grant_to_grant() {

@@ -1,4 +1,6 @@
-// The client that writes under a lock.
+//! The client that writes under a lock.
+
+use super::*;
 
 #[test]
 fn an_early_no_spares_the_write() {

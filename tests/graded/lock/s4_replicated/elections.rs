@@ -1,4 +1,6 @@
-// Leases and tokens when the leader changes.
+//! Leases and tokens when the leader changes.
+
+use super::*;
 
 #[test]
 fn tokens_grow_from_leader_to_leader() {
@@ -308,7 +310,7 @@ fn each_lease_moves_on_with_what_it_had_left() {
             holds(w, A, "980 ms have not passed since A asked for the lock");
             told(w, second, Ret::Busy, "A's lease had 59 ms left, 35 ms ago");
         });
-        a_new_leader_removes_each_expired_lease(t);
+        requests::a_new_leader_removes_each_expired_lease(t);
     });
 }
 
@@ -331,7 +333,7 @@ fn whoever_asks_an_old_leader_gets_the_lock_from_the_new_one() {
                 "the lock is free, although the register has refused the write of server 1",
             );
         });
-        a_refused_leader_stops_for_all_locks(t);
+        requests::a_refused_leader_stops_for_all_locks(t);
     });
 }
 

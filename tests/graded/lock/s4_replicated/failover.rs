@@ -1,4 +1,6 @@
-// A primary with an asynchronous replica.
+//! A primary with an asynchronous replica.
+
+use super::*;
 
 #[test]
 fn the_primary_answers_before_its_replica_has_heard() {

@@ -1,4 +1,6 @@
-// One leader that stores its leases in the register.
+//! One leader that stores its leases in the register.
+
+use super::*;
 
 #[test]
 fn a_leader_on_the_register_grants_renews_and_releases() {
@@ -257,7 +259,7 @@ fn a_copy_of_a_question_makes_no_lease_longer() {
             w.run_for(longest(TTL) + ms(50));
             takes(w, B, "A crashed more than a TTL ago, and only a copy of its request came since");
         });
-        a_late_copy_of_a_request_gets_the_same_grant(t);
+        requests::a_late_copy_of_a_request_gets_the_same_grant(t);
     });
 }
 
@@ -298,7 +300,7 @@ fn a_leader_renews_for_the_time_that_it_is_asked_for() {
             );
             is_refused(w, B, "A has renewed for 1500 ms, and they have not passed");
         });
-        a_renewal_may_name_another_ttl(t);
+        requests::a_renewal_may_name_another_ttl(t);
     });
 }
 
@@ -330,7 +332,7 @@ fn a_late_renewal_makes_nobody_elses_lease_longer() {
                 );
             });
         }
-        a_token_proves_only_its_own_grant(t);
+        requests::a_token_proves_only_its_own_grant(t);
     });
 }
 
@@ -350,7 +352,7 @@ fn a_leader_refuses_what_it_does_not_do() {
             let text = "a leader should answer a `Set` with Refused, and has not";
             w.expect(refused == asked, text);
         });
-        a_leader_refuses_each_raw_command(t);
+        requests::a_leader_refuses_each_raw_command(t);
     });
 }
 

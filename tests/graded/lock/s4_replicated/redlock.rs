@@ -1,4 +1,6 @@
-// Redlock: a majority of independent servers.
+//! Redlock: a majority of independent servers.
+
+use super::*;
 
 #[test]
 fn a_majority_holds_the_lock() {

@@ -1,4 +1,6 @@
-// Single requests to a leader, also those that no session sends.
+//! Single requests to a leader, also those that no session sends.
+
+use super::*;
 
 /// A leader and its register. The messages between them arrive at once.
 #[derive(Clone)]
@@ -63,7 +65,7 @@ impl Service {
     }
 }
 
-fn a_renewal_may_name_another_ttl(t: &mut Test) {
+pub(super) fn a_renewal_may_name_another_ttl(t: &mut Test) {
     for millis in [200, 3_000] {
         let mut service = Service::new();
         let token = service.grant(t);
@@ -80,7 +82,7 @@ fn a_renewal_may_name_another_ttl(t: &mut Test) {
     }
 }
 
-fn a_late_copy_of_a_request_gets_the_same_grant(t: &mut Test) {
+pub(super) fn a_late_copy_of_a_request_gets_the_same_grant(t: &mut Test) {
     let mut service = Service::new();
     let token = service.grant(t);
     service.run_to(150);
@@ -94,7 +96,7 @@ fn a_late_copy_of_a_request_gets_the_same_grant(t: &mut Test) {
     }
 }
 
-fn a_token_proves_only_its_own_grant(t: &mut Test) {
+pub(super) fn a_token_proves_only_its_own_grant(t: &mut Test) {
     let mut service = Service::new();
     let old = service.grant(t);
     let replies = service.ask(release(Proof::Token(old)));
@@ -113,7 +115,7 @@ fn a_token_proves_only_its_own_grant(t: &mut Test) {
     t.check_eq(replies, vec![Reply::Done], "the answers to a renewal with the token of the lease");
 }
 
-fn a_leader_refuses_each_raw_command(t: &mut Test) {
+pub(super) fn a_leader_refuses_each_raw_command(t: &mut Test) {
     let mut service = Service::new();
     service.grant(t);
     let before = service.leader.lease(&name());
@@ -130,7 +132,7 @@ fn a_leader_refuses_each_raw_command(t: &mut Test) {
     }
 }
 
-fn a_new_leader_removes_each_expired_lease(t: &mut Test) {
+pub(super) fn a_new_leader_removes_each_expired_lease(t: &mut Test) {
     let leases = [("a", 40), ("b", 0), ("c", 20), ("d", 60)];
     let mut register = Alone::of(&registered(&[]), REGISTER);
     for (seq, (text, left)) in (0..).zip(leases) {
@@ -155,7 +157,7 @@ fn a_new_leader_removes_each_expired_lease(t: &mut Test) {
     }
 }
 
-fn a_refused_leader_stops_for_all_locks(t: &mut Test) {
+pub(super) fn a_refused_leader_stops_for_all_locks(t: &mut Test) {
     let mut first = Service::new();
     first.grant(t);
     first.ask(acquire("other", "a", 1_000));

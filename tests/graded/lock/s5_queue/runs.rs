@@ -1,4 +1,6 @@
-// Random runs.
+//! Random runs.
+
+use super::*;
 
 #[test]
 fn many_runs_of_a_queue() {

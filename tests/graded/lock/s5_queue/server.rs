@@ -1,4 +1,6 @@
-// The queue, and the server that grants locks to its waiters.
+//! The queue, and the server that grants locks to its waiters.
+
+use super::*;
 
 #[test]
 fn the_one_who_came_first_is_next() {

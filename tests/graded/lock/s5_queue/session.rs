@@ -1,4 +1,6 @@
-// A session confirms a grant for which it has waited.
+//! A session confirms a grant for which it has waited.
+
+use super::*;
 
 #[test]
 fn a_grant_after_a_wait_is_rechecked() {

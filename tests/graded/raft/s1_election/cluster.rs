@@ -1,4 +1,6 @@
-// Elections among several servers.
+//! Elections among several servers.
+
+use super::*;
 
 /// Three servers whose timeouts are so different that S1 always starts the first election.
 fn three_calm() -> Scenario<dist_raft::Raft> {

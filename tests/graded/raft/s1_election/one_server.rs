@@ -1,4 +1,6 @@
-// The rules of votes and terms, on one server.
+//! The rules of votes and terms, on one server.
+
+use super::*;
 
 #[test]
 fn a_vote_goes_to_an_up_to_date_log() {

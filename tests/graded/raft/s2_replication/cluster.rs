@@ -1,4 +1,6 @@
-// Replication among several servers.
+//! Replication among several servers.
+
+use super::*;
 
 #[test]
 fn three_servers_agree_on_a_log() {

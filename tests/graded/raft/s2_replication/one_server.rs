@@ -1,4 +1,6 @@
-// The rules of followers and leaders, on one server.
+//! The rules of followers and leaders, on one server.
+
+use super::*;
 
 /// Whether two logs can exist in the same cluster: before an index at which their terms are equal,
 /// they must be equal.

@@ -1,4 +1,6 @@
-// Every order of events, and random runs.
+//! Every order of events, and random runs.
+
+use super::*;
 
 #[test]
 fn every_order_of_requests_and_answers() {

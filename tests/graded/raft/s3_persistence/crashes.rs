@@ -1,4 +1,6 @@
-// Votes and entries survive a crash.
+//! Votes and entries survive a crash.
+
+use super::*;
 
 #[test]
 fn three_servers_with_disks_agree() {

@@ -1,4 +1,6 @@
-// Torn records, damaged records and failed syncs.
+//! Torn records, damaged records and failed syncs.
+
+use super::*;
 
 #[test]
 fn a_torn_record_is_dropped_for_good() {

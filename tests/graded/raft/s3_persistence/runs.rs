@@ -1,4 +1,6 @@
-// Every crash in a small scope, and random runs.
+//! Every crash in a small scope, and random runs.
+
+use super::*;
 
 #[test]
 fn every_crash_around_a_vote() {

@@ -1,4 +1,6 @@
-// No read is stale.
+//! No read is stale.
+
+use super::*;
 
 /// The rounds of the requests that were sent to `to`.
 fn rounds(sent: &[(Addr, Msg)], to: Addr) -> Vec<u64> {

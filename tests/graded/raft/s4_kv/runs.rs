@@ -1,4 +1,6 @@
-// Random runs.
+//! Random runs.
+
+use super::*;
 
 /// After this time without faults there is a leader, and soon all servers have its log.
 const HEALED: Duration = ms(2_700);

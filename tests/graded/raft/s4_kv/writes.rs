@@ -1,4 +1,6 @@
-// Each write takes effect exactly once.
+//! Each write takes effect exactly once.
+
+use super::*;
 
 #[test]
 fn the_table_knows_each_clients_last_write() {

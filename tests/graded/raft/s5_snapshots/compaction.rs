@@ -1,4 +1,6 @@
-// Compaction in a cluster, with crashes.
+//! Compaction in a cluster, with crashes.
+
+use super::*;
 
 #[test]
 fn logs_are_cut_short_while_all_is_well() {

@@ -1,4 +1,6 @@
-// A follower installs the snapshot of its leader.
+//! A follower installs the snapshot of its leader.
+
+use super::*;
 
 #[test]
 fn an_installation_is_cut_off_at_any_effect() {

@@ -1,4 +1,6 @@
-// The membership in a snapshot.
+//! The membership in a snapshot.
+
+use super::*;
 
 fn config(voters: &[Addr], term: u64) -> Entry {
     Entry { term: Term(term), payload: Payload::Config(Membership::of(voters.iter().copied())) }

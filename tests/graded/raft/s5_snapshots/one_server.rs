@@ -1,4 +1,6 @@
-// Compaction and the pieces of a snapshot, on one server.
+//! Compaction and the pieces of a snapshot, on one server.
+
+use super::*;
 
 /// S2 follows S1 in term 3. Its log has these terms, and the first `commit` entries are committed.
 fn follower(terms: &[u64], commit: u64) -> One {

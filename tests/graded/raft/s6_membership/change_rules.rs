@@ -1,4 +1,6 @@
-// When a change of the members may begin, on one server.
+//! When a change of the members may begin, on one server.
+
+use super::*;
 
 fn no(why: Refusal) -> Option<Ret> {
     Some(Ret::Refused(why))

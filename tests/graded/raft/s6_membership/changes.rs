@@ -1,4 +1,6 @@
-// Changes of the members in a cluster.
+//! Changes of the members in a cluster.
+
+use super::*;
 
 #[test]
 fn a_server_is_added_and_another_leaves() {

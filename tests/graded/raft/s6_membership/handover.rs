@@ -1,4 +1,6 @@
-// A leader hands its leadership over.
+//! A leader hands its leadership over.
+
+use super::*;
 
 #[test]
 fn leadership_is_handed_over() {

@@ -1,4 +1,6 @@
-// Reads under a lease.
+//! Reads under a lease.
+
+use super::*;
 
 #[test]
 fn a_lease_says_nothing_of_the_commit_index() {

@@ -1,4 +1,6 @@
-// Pre-vote and the rules of a handover, on one server.
+//! Pre-vote and the rules of a handover, on one server.
+
+use super::*;
 
 /// The pre-votes in `sent`: receiver, term, last index and last term.
 fn asked(sent: &[(Addr, Msg)]) -> Vec<(Addr, Term, Index, Term)> {

@@ -1,4 +1,6 @@
-// A leader that works stays, and one that does not is replaced.
+//! A leader that works stays, and one that does not is replaced.
+
+use super::*;
 
 #[test]
 fn only_voters_make_a_quorum() {

@@ -6,6 +6,7 @@ use crate::workbook::manifest::{Kind, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::error::Error;
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::mpsc;
@@ -60,14 +61,10 @@ impl StageRunner<'_> {
         rows: &[Row<'_>],
     ) -> Result<Vec<TestResult>, Error> {
         let present = names(program, &self.package.folder, self.cancel)?;
-        // The stage's file is a module of the program, or its root.
-        let modules = [format!("{}::", stage.target()), String::new()];
-        let run = |test: &Test, max: Points| {
-            let has = |module: &&String| present.contains(&format!("{module}{}", test.name));
-            match modules.iter().find(has) {
-                Some(module) => self.run_graded(program, module, (test, max)),
-                None => Ok(blank(test, max, Verdict::NotBuilt, absent(&test.name))),
-            }
+        let run = |test: &Test, max: Points| match module_of(&present, &stage.target(), &test.name)
+        {
+            Some(module) => self.run_graded(program, module, (test, max)),
+            None => Ok(blank(test, max, Verdict::NotBuilt, absent(&test.name))),
         };
         let (next, failed) = (AtomicUsize::new(0), AtomicBool::new(false));
         let take = || {
@@ -104,6 +101,16 @@ impl StageRunner<'_> {
         done.sort_by_key(|(index, _)| *index);
         done.into_iter().map(|(_, result)| result).collect()
     }
+}
+
+/// The path in front of a test's name in its program. The stage's file is a module of the program or its root, and a long stage
+/// has a module for each subject.
+fn module_of<'n>(names: &'n BTreeSet<String>, stage: &str, test: &str) -> Option<&'n str> {
+    let stage = format!("{stage}::");
+    let paths = names.iter().filter_map(|name| name.strip_suffix(test));
+    let in_stage = paths.filter(|path| path.starts_with(&stage) && path.ends_with("::"));
+    let outermost = in_stage.min_by_key(|path| path.len());
+    outermost.or_else(|| names.contains(test).then_some(""))
 }
 
 fn absent(name: &str) -> String {
