@@ -7,7 +7,7 @@ mod compare;
 // No handout has this module, and the formatter would look for it.
 #[rustfmt::skip]
 #[cfg(feature = "peers")]
-#[path = "../../../proofs/comparisons/maps/mod.rs"]
+#[path = "../../../proofs/comparisons/forward.rs"]
 mod peers;
 
 #[cfg(feature = "hash-ring-reference")]
@@ -25,13 +25,13 @@ mod yours {
 }
 
 fn main() {
+    #[cfg(feature = "peers")]
+    peers::main();
     #[allow(unused_mut)] // a handout can lack the reference
     let mut cases = compare::Cases::default();
     #[cfg(feature = "hash-ring-reference")]
     cases.side("reference", reference::cases::add);
     #[cfg(feature = "hash-ring-yours")]
     cases.side("yours", yours::cases::add);
-    #[cfg(feature = "peers")]
-    peers::add(&mut cases);
     cases.run();
 }

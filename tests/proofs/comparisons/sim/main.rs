@@ -1,4 +1,4 @@
-//! How fast the kit is, beside other tools on the same toy: `cargo bench -p bench --features peers --bench sim [PART…]`.
+//! How fast the kit is, beside other tools on the same toy: `cargo bench --bench sim [PART…]` in this workspace.
 //!
 //! Parts run in pairs, ours and theirs in turn, so that a busy machine slows both; times are CPU times of the process.
 

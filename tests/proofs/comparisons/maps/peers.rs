@@ -1,11 +1,9 @@
 //! Published crates, each as its documentation uses it; where a crate takes a hash
 //! function, it gets the lab's.
 
-mod fours;
-
+use crate::cases::{POINTS, SERVERS, SLOTS, with_keys};
 use crate::compare::Cases;
-use crate::reference::cases::{POINTS, SERVERS, SLOTS, with_keys};
-use fours::jump_four;
+use crate::fours::jump_four;
 use ring_reference::{hash_key, jump};
 use std::hash::{BuildHasherDefault, Hash, Hasher};
 use std::hint::black_box;
