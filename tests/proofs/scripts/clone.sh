@@ -25,11 +25,6 @@ build_lab_book() {
   cargo --quiet lab list >/dev/null # creates the runner's build folder
   book_target=$(echo "$clone_target"/lab/*)/book
   lab_book=$book_target/runner/lab-book
-  cargo_lab_book build
-}
-
-# cargo_lab_book COMMAND OPTION…: a command of cargo for the package `lab-book`, after `build_lab_book`.
-cargo_lab_book() {
-  CARGO_BUILD_BUILD_DIR=$book_target cargo "$1" --locked --quiet --package lab-book --target-dir "$book_target" \
-    --profile runner --config "profile.runner.inherits='book'" "${@:2}"
+  CARGO_BUILD_BUILD_DIR=$book_target cargo build --locked --quiet --package lab-book --target-dir "$book_target" \
+    --profile runner --config "profile.runner.inherits='book'"
 }

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# A class of the lock lab, graded in the sandbox as an instructor does it, with at least one student for each status; then what the
-# sandbox keeps out. With a number it plants so many students, and measures: `course.sh 200`.
+# A class of the lock lab, graded in the sandbox as an instructor does it, with at least one student for each status.
+# With a number it plants so many students, and measures: `course.sh 200`.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 count=${1:-10}
@@ -97,5 +97,3 @@ awk -F '\t' '{ n[$1]++; s[$1] += $2 } END { for (k in n) printf "        %-18s %
   "$place/seconds"
 [ "$wrong" -eq 0 ]
 echo "ok      $count students are judged right"
-
-cargo test --quiet -p lab-end-to-end --test commands -- course_sandbox --ignored --skip a_container

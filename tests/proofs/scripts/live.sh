@@ -17,8 +17,6 @@ rustup target list --installed | grep -qx wasm32-unknown-unknown || rustup targe
 cargo --quiet lab course handout "$work/handout" lock challenges capstone --hints 1 --yes
 reset_clone
 enter_clone
-# No package of the workspace contains the scenes, so `cargo fmt` and clippy do not see them.
-rustfmt --edition 2024 --check tests/graded/*/live.rs
 build_lab_book
 cargo --quiet lab site "$work/site" 2>&1 | tee "$work/site.log"
 if grep -q '^warning' "$work/site.log"; then echo "error: the scenes compile with warnings"; exit 1; fi

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `cargo lab` as a learner meets it, with a real browser, on a clone of what is committed here: the first screen, a save and its
-# verdict in the open page, hints, a failure in the player. Then what needs root or the locks of a real cargo.
+# verdict in the open page, hints, a failure in the player. Then what needs a full disk or the locks of a real cargo.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 browser=$PWD/tests/proofs/browser
@@ -22,10 +22,13 @@ check() { # WHAT CODE TEXT COMMAND…: how the command ends and what it says
 }
 progress=$(cat .lab/progress.json)
 full=$(mktemp -d)
-mount -t tmpfs -o size=64k tmpfs "$full"
-trap 'umount "$full"; rmdir "$full"' EXIT
-head -c 65536 /dev/zero >"$full/all" || true
-check "a full temporary folder is named, and no test is judged" 3 "$full is full" env TMPDIR="$full" cargo lab test lock 1
+trap 'rmdir "$full"' EXIT
+# In a namespace of its own, any user may mount a small file system.
+# shellcheck disable=SC2016 # the inner shell expands these
+check "a full temporary folder is named, and no test is judged" 3 "$full is full" unshare --map-root-user --mount sh -ec '
+  mount -t tmpfs -o size=64k tmpfs "$1"
+  head -c 65536 /dev/zero >"$1/all"
+  TMPDIR=$1 cargo lab test lock 1' sh "$full"
 [ "$progress" = "$(cat .lab/progress.json)" ]
 # As an editor, a plain cargo and another `cargo lab` that compile.
 locks=("$clone_target"/debug/.cargo-lock "$clone_target"/lab/*/turn "$clone_target"/lab/*/{,book/}runner/.cargo-lock)

@@ -22,7 +22,7 @@ pub use serve::{Shelf, Then, serve};
 pub use shared::SharedStore;
 
 // The shared store is also tested with a scheduler that tries many orders of the threads:
-// `tests/proofs/scripts/shared.sh`.
+// `cargo jobs threads`.
 #[cfg(feature = "shuttle")]
 use shuttle::sync;
 #[cfg(not(feature = "shuttle"))]

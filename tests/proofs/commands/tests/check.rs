@@ -86,39 +86,31 @@ fn told(said: &Said) -> usize {
 }
 
 #[test]
-fn of_a_lab_that_is_as_recorded_a_tenth_is_run_again() {
+fn a_check_writes_no_record_and_runs_every_bug_each_time() {
     let copy = toy("check_recorded");
     copy.commit("The workbook");
-    copy.lab("check toy --write")
-        .ends_with(0)
-        .has("toy: 2 bugs, 1 right variants");
-    let recorded = copy.read(RECORDED);
-    // Words are no input, nor are line ends.
-    copy.edit("tests/graded/toy/lab.toml", "Add them.", "Add all of them.");
-    copy.edit(
-        "tests/graded/toy/bugs/T2.md",
-        "```diff",
-        "A story.\n```diff",
-    );
-    let tests = copy.read("tests/graded/toy/s1_sum.rs");
-    copy.write("tests/graded/toy/s1_sum.rs", &tests.replace('\n', "\r\n"));
-    let said = copy.lab("check toy --recorded");
-    said.ends_with(0)
-        .has("red        toy: 7 tests, none passes untouched (7 to do)")
-        .has("green      toy: 7 tests pass on the reference")
-        .has("toy: recorded, 1 of 3 run again (");
-    assert_eq!(told(&said), 1, "{}", said.out);
-    // By hand everything is run, and so it is after a change of the kit.
-    copy.edit("tests/sim/src/lib.rs", "\n", "\nconst _OTHER: u8 = 1;\n");
-    let said = copy.lab("check toy --recorded");
-    said.ends_with(0)
-        .has("toy: changed since its recorded check: kit: everything is run")
-        .has("toy: 2 bugs, 1 right variants");
-    assert_eq!(told(&said), 3, "{}", said.out);
-    assert_eq!(copy.read(RECORDED), recorded);
-    copy.lab("check toy --write --recorded")
-        .ends_with(2)
-        .has("leave `--recorded` out");
+    for line in ["check toy --write", "check toy --recorded"] {
+        let said = copy.lab(line);
+        said.ends_with(0)
+            .has("red        toy: 7 tests, none passes untouched (7 to do)")
+            .has("green      toy: 7 tests pass on the reference")
+            .has("toy: 2 bugs, 1 right variants");
+        assert_eq!(told(&said), 3, "{}", said.out);
+    }
+    assert!(!copy.path(RECORDED).exists());
+}
+
+#[test]
+fn check_files_finds_and_rewrites_a_stale_skeleton_without_running_a_test() {
+    let copy = toy("check_files");
+    copy.edit("solutions/toy/src/lib.rs", "\n", "\n//! A new sentence.\n");
+    copy.lab("check files")
+        .ends_with(1)
+        .has("FAILED  skeleton   toy: labs/toy/src/lib.rs differ");
+    let said = copy.lab("check files --write");
+    said.has("ok      skeleton   toy:");
+    assert_eq!(told(&said), 0, "{}", said.out);
+    assert!(copy.read("labs/toy/src/lib.rs").contains("A new sentence."));
 }
 
 /// A page beside T2, which differs from it in `from`.

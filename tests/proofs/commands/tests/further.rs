@@ -94,7 +94,7 @@ fn the_check_of_ci_runs_a_sample() {
     };
     copy.commit("The workbook");
     only("V1");
-    copy.lab("check toy --recorded")
+    copy.lab("check toy --sample")
         .has("toy: 1 further wrong solutions, all killed");
     only("L1");
     copy.lab("check toy --recorded")

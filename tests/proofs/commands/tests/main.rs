@@ -15,7 +15,6 @@ mod course_roster;
 mod course_sandbox;
 mod course_submissions;
 mod doctor;
-mod every_test;
 mod evidence;
 mod explore;
 mod files;

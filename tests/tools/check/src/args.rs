@@ -6,6 +6,9 @@ use lab::error::Error;
 /// The check that is asked for. `words` are a lab and ids in it; see [`Chosen`](crate::chosen::Chosen).
 pub enum Check {
     Labs(Labs),
+    Files {
+        write: bool,
+    },
     Links,
     Generated {
         write: bool,
@@ -37,7 +40,8 @@ pub enum Check {
 pub struct Labs {
     pub lab: Option<String>,
     pub write: bool,
-    pub recorded: bool,
+    /// Whether a tenth of the further wrong solutions runs too.
+    pub sample: bool,
     pub seeds: Option<u64>,
 }
 
@@ -66,6 +70,9 @@ impl Check {
                     seeds: seeds(),
                 });
             }
+            Some("files") => Check::Files {
+                write: line.flag("write"),
+            },
             Some("links") => Check::Links,
             Some("generated") => Check::Generated {
                 write: line.flag("write"),
@@ -73,16 +80,10 @@ impl Check {
             Some("release") => Check::Release {
                 write: line.flag("write"),
             },
-            _ if line.flag("write") && line.flag("recorded") => {
-                return Err(Error::Usage(
-                    "`--write` records what a whole check has proved: leave `--recorded` out"
-                        .into(),
-                ));
-            }
             _ => Check::Labs(Labs {
                 lab: line.word(0),
                 write: line.flag("write"),
-                recorded: line.flag("recorded"),
+                sample: line.flag("sample") | line.flag("recorded"),
                 seeds: seeds(),
             }),
         };

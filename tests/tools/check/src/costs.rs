@@ -100,21 +100,12 @@ impl<'l> Measured<'l> {
         }
     }
 
-    /// Whether the file has these figures. Unless `is_whole` is set, some designs have not run, and their figures are not compared.
-    pub fn check(
-        mut self,
-        workbook: &Workbook,
-        is_whole: bool,
-        write: bool,
-    ) -> Result<bool, Error> {
-        if is_whole {
-            self.add_programs(workbook)?;
-        }
-        let (name, mut stored) = (&self.lab.name, self.lab.costs.clone());
+    /// Whether the file has these figures.
+    pub fn check(mut self, workbook: &Workbook, write: bool) -> Result<bool, Error> {
+        self.add_programs(workbook)?;
+        let name = &self.lab.name;
+        let stored = self.lab.costs.clone();
         let file = workbook.graded_folder(name).join(FILE);
-        for designs in stored.0.values_mut() {
-            designs.retain(|design, _| is_whole || self.designs.contains(design));
-        }
         if write && stored != self.costs {
             let text = toml::to_string(&self.costs).map_err(|error| {
                 Error::Environment(format!("{FILE} cannot be written: {error}"))

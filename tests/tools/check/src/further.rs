@@ -2,7 +2,7 @@
 
 use super::kills::{self, Mutant};
 use super::wrong::{self, Wrong};
-use super::{Chosen, recorded, say};
+use super::{Chosen, say};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::{Built, Package};
@@ -11,8 +11,10 @@ use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::source::schemata::Copies;
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
+use lab_core::workbook::checksums::hash_of;
 use lab_core::workbook::manifest::{Kind, Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use std::sync::atomic::AtomicBool;
@@ -45,10 +47,18 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
 pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
     let mut all = of_lab(workbook, lab)?;
     if let Some(commit) = grade::commit(workbook) {
-        let chosen = recorded::tenth(&commit, all.iter().map(|wrong| &*wrong.id));
+        let chosen = tenth(&commit, all.iter().map(|wrong| &*wrong.id));
         all.retain(|wrong| chosen.contains(&wrong.id));
     }
     Ok(all)
+}
+
+/// The tenth of `ids` that this commit chooses.
+fn tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
+    let mut ids: Vec<&str> = ids.collect();
+    ids.sort_by_cached_key(|id| hash_of(format!("{commit} {id}").as_bytes()));
+    ids.truncate(ids.len().div_ceil(10));
+    ids.into_iter().map(str::to_string).collect()
 }
 
 fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
@@ -185,4 +195,20 @@ pub fn who_notices<'l>(
         }
     }
     Ok(None)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_commit_chooses_a_tenth_and_in_time_all_are_chosen() {
+        let ids: Vec<String> = (1..=24).map(|number| format!("D{number}")).collect();
+        let of = |commit: &str| tenth(commit, ids.iter().map(String::as_str));
+        assert_eq!(of("a").len(), 3);
+        assert_eq!(of("a"), of("a"));
+        assert_ne!(of("a"), of("b"));
+        let some: BTreeSet<String> = (0..100).flat_map(|n| of(&n.to_string())).collect();
+        assert_eq!(some.len(), 24);
+    }
 }

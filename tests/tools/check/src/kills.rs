@@ -15,10 +15,9 @@ use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Kind, Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
-use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-/// Seeds for the swarm's rate, which is recorded and proves nothing.
+/// Seeds for the swarm's rate, which is printed and proves nothing.
 const SWARM_SEEDS: u64 = 2000;
 
 static NEVER: AtomicBool = AtomicBool::new(false);
@@ -27,41 +26,19 @@ static NEVER: AtomicBool = AtomicBool::new(false);
 pub struct Pages {
     bugs: Vec<Bug>,
     variants: Vec<Variant>,
-    /// The number of pages in the folders, including those that are not run.
-    all: usize,
 }
 
 pub fn read(workbook: &Workbook, lab: &Lab) -> Result<Pages, Error> {
     let graded = workbook.graded_folder(&lab.name);
     let bugs = bugs::read_bugs(&graded, lab)?;
     let variants = bugs::read_variants(workbook, lab)?;
-    Ok(Pages {
-        all: bugs.len() + variants.len(),
-        bugs,
-        variants,
-    })
+    Ok(Pages { bugs, variants })
 }
 
 impl Pages {
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         let variants = self.variants.iter().map(|variant| &*variant.id);
         self.bugs.iter().map(|bug| &*bug.id).chain(variants)
-    }
-
-    /// Keeps only the pages with these `ids`.
-    pub fn keep(&mut self, ids: &BTreeSet<String>) {
-        self.bugs.retain(|bug| ids.contains(&bug.id));
-        self.variants.retain(|variant| ids.contains(&variant.id));
-    }
-
-    /// A sentence that says how many pages were run.
-    fn count(&self) -> String {
-        let (bugs, variants) = (self.bugs.len(), self.variants.len());
-        let each = format!("{bugs} bugs, {variants} right variants");
-        match bugs + variants {
-            run if run == self.all => each,
-            run => format!("recorded, {run} of {} run again ({each})", self.all),
-        }
     }
 
     /// The reference with each bug, then each variant.
@@ -89,7 +66,7 @@ pub fn check(
     costs: &mut Measured<'_>,
     seeds: Seeds,
 ) -> Result<bool, Error> {
-    let Pages { bugs, variants, .. } = pages;
+    let Pages { bugs, variants } = pages;
     let mut good = true;
     for (index, bug) in bugs.iter().enumerate() {
         let (killed, line) = match copies.program(first + index)? {
@@ -113,7 +90,12 @@ pub fn check(
         }
         good &= check_variant(program, lab, variant, seeds.variants)?;
     }
-    let text = format!("{}: {}", lab.name, pages.count());
+    let text = format!(
+        "{}: {} bugs, {} right variants",
+        lab.name,
+        bugs.len(),
+        variants.len()
+    );
     Ok(say(good, "bugs", &text))
 }
 

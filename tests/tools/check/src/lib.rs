@@ -12,7 +12,6 @@ mod kills;
 mod layout;
 mod links;
 mod mutants;
-mod recorded;
 mod release;
 mod scopes;
 mod stages;
@@ -35,7 +34,6 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{self, Lab, Stage};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
-use recorded::Inputs;
 use std::collections::BTreeSet;
 use std::fs;
 use std::sync::atomic::AtomicBool;
@@ -47,6 +45,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = &Workbook::open()?;
     let good = match line.read(Check::of)? {
         Check::Labs(_)
+        | Check::Files { .. }
         | Check::Stages { .. }
         | Check::Mutants { .. }
         | Check::Further { .. }
@@ -60,6 +59,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             ));
         }
         Check::Labs(args) => check_labs(workbook, &args),
+        Check::Files { write } => check_files(workbook, write),
         Check::Links => links::check(workbook),
         Check::Generated { write } => generated::check_all(workbook, write),
         Check::Release { write } => release::check(workbook, write),
@@ -101,26 +101,40 @@ fn check_labs(workbook: &Workbook, args: &Labs) -> Result<bool, Error> {
     Ok(good)
 }
 
+/// Every check that compiles nothing.
+fn check_files(workbook: &Workbook, write: bool) -> Result<bool, Error> {
+    let mut good = true;
+    for lab in &workbook.labs {
+        good &= check_lab_files(workbook, lab, write)?;
+        good &= check_skeleton(workbook, lab, write)?;
+    }
+    good &= links::check(workbook)?;
+    good &= release::check_between_releases(workbook)?;
+    Ok(good)
+}
+
+/// Whether the lab's diffs apply, and its manifests, points and tasks agree with each other.
+fn check_lab_files(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
+    let mut good = diffs::check(workbook, lab, write)?;
+    good &= generated::check(workbook, lab, write)?;
+    good &= foreign::check_diffs(workbook, lab)?;
+    good &= check_points(workbook, lab);
+    good &= check_tasks(workbook, lab)?;
+    good &= check_own_tests(workbook, lab);
+    good &= layout::check(workbook, lab)?;
+    Ok(good)
+}
+
 fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error> {
     // What cannot be read is told before anything is built.
-    let mut good = diffs::check(workbook, lab, args.write)?;
-    good &= generated::check(workbook, lab, args.write)? & foreign::check_diffs(workbook, lab)?;
-    let mut pages = kills::read(workbook, lab)?;
-    let begun_with = match args.write {
-        true => Some(Inputs::of(workbook, lab)?),
-        false => None,
+    let mut good = check_lab_files(workbook, lab, args.write)?;
+    let pages = kills::read(workbook, lab)?;
+    let further = match args.sample {
+        true => further::sample(workbook, lab)?,
+        false => Vec::new(),
     };
-    let (mut is_recorded, mut further) = (false, Vec::new());
-    if args.recorded {
-        if let Some(again) = recorded::sample(workbook, lab, pages.ids())? {
-            pages.keep(&again);
-            is_recorded = true;
-        }
-        further = further::sample(workbook, lab)?;
-    }
-    good &= check_points(workbook, lab) & check_tasks(workbook, lab)?;
     let in_sync = check_skeleton(workbook, lab, args.write)?;
-    good &= in_sync & check_own_tests(workbook, lab) & layout::check(workbook, lab)?;
+    good &= in_sync;
     let scratch = Scratch::of(workbook, &lab.name)?;
     let skeleton = skeleton::derive(&workbook.solution_folder(&lab.name))?;
     let untouched = [skeleton, scratch.reference().clone()].map(Ok);
@@ -135,25 +149,20 @@ fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error>
     let results = run_stages(&reference.0, &reference.1, lab)?;
     let green = check_green(&results, lab);
     good &= green;
-    if green && !is_recorded {
-        good &= scopes::check(workbook, lab)?;
-    }
     if green {
+        good &= scopes::check(workbook, lab)?;
         let traces = Traces::of(workbook, lab, reference, args.write);
         let mut costs = Measured::of_reference(lab, &results);
         let seeds = kills::Seeds {
             rates: args.seeds,
-            // A record says that each variant passes the runs that a learner gets.
-            variants: args.seeds.filter(|_| !args.write && !args.recorded),
+            // These two forms prove that each variant passes the runs that a learner gets.
+            variants: args.seeds.filter(|_| !args.write && !args.sample),
         };
         good &= kills::check(lab, &pages, (&copies, 2), traces, &mut costs, seeds)?;
-        good &= costs.check(workbook, !is_recorded, args.write)?;
+        good &= costs.check(workbook, args.write)?;
         if !further.is_empty() {
             good &= further::kill(lab, &further, &scratch, (&copies, first_further), None)?;
         }
-    }
-    if let Some(inputs) = begun_with.filter(|_| good) {
-        recorded::write(workbook, lab, &inputs)?;
     }
     Ok(good)
 }
@@ -269,7 +278,7 @@ fn check_skeleton(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, E
         ),
         false => format!(
             "{0}: {1} differ from what the reference gives. In a learner's copy that is as it should be; an author derives them \
-             anew with `cargo lab check {0} --write`",
+             again with `cargo lab check {0} --write`",
             lab.name,
             differing.join(", ")
         ),

@@ -351,6 +351,7 @@ pub static COMMANDS: &[Command] = &[
         program: Program::Check,
         summary: "for authors: check skeletons, solutions, bugs and links",
         details: "These forms run one check only:\n  \
+                  check files                     all that needs no compiler: skeletons, diffs, points, links\n  \
                   check generated                 manifests and contents follow from lab.toml\n  \
                   check links                     links and included code exist\n  \
                   check release                   tests/release.sha256 lists the files as they are\n  \
@@ -360,14 +361,9 @@ pub static COMMANDS: &[Command] = &[
                   check variants [LAB [NAME…]]    each right variant passes\n  \
                   check mutants [LAB [FILE…]]     a test kills each change of cargo-mutants",
         options: &[
-            (
-                "write",
-                "write the derived files, and record each lab that passes",
-            ),
-            (
-                "recorded",
-                "run a tenth of the bugs of each lab that is as recorded",
-            ),
+            ("write", "write the derived files"),
+            ("sample", "also run a tenth of the further wrong solutions"),
+            ("recorded", "the earlier name of --sample"),
             SEEDS,
         ],
     },

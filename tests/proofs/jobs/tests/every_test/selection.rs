@@ -11,7 +11,7 @@ const WITH_VALUE: &str = "-p --package --exclude --features --test --bin --skip 
 const WITHOUT_VALUE: &str = "-- --workspace --all-features --no-default-features --lib --bins --tests --all-targets --doc --no-run \
     --ignored --include-ignored --exact --locked --offline --quiet --release --no-fail-fast --nocapture";
 
-pub fn has_value(option: &str) -> bool {
+fn has_value(option: &str) -> bool {
     WITH_VALUE.split(' ').any(|known| known == option)
 }
 
@@ -154,11 +154,7 @@ impl Workspace {
 
     fn is_selected(&self, package: &Value, options: &Options) -> bool {
         let name = text(&package["name"]);
-        // `$lab-server` stands for every server, because real.sh leaves out only those that are as recorded.
-        let is_named = |word: &&str| match word.strip_prefix('$') {
-            Some(word) => word.find('-').is_some_and(|at| name.ends_with(&word[at..])),
-            None => super::matches(word, name),
-        };
+        let is_named = |word: &&str| super::matches(word, name);
         match (options.has("--workspace"), options.has("-p")) {
             (true, _) => !options.values("--exclude").iter().any(is_named),
             (false, true) => options.values("-p").iter().any(is_named),

@@ -1,0 +1,85 @@
+//! The command line of `cargo jobs`.
+
+use lab_jobs::table::Kind;
+use lexopt::prelude::*;
+use std::num::NonZeroUsize;
+
+pub const HELP: &str = "\
+cargo jobs: runs the checks of tests/proofs/jobs.toml
+
+Choose jobs. The choices add up:
+  NAME…          these jobs; `*` stands for any text, as in 'lab-*'
+  --quick        the jobs of .ci/run
+  --full         the other jobs that a release needs
+  --since REV    the quick and full jobs that your changes since REV affect
+
+Run them:
+  --fresh        also those that have passed with the same inputs
+  --parallel N   N jobs at a time, and not 2
+  --verbose      print each job's log when the job ends
+
+Or run nothing, and print this of the chosen jobs, or of all:
+  --list         what each job proves, or why it is affected
+  --names        their names
+  --inputs       the files that they depend on
+  --missing      how to install what they lack: `apt PACKAGES` or `sh COMMAND`
+
+Exit code: 0 all passed, 1 a job failed, 2 wrong usage, 3 a job did not run.
+";
+
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub enum Action {
+    #[default]
+    Run,
+    List,
+    Names,
+    Inputs,
+    Missing,
+    Help,
+}
+
+#[derive(Default)]
+pub struct Args {
+    pub action: Action,
+    pub names: Vec<String>,
+    pub kinds: Vec<Kind>,
+    pub since: Option<String>,
+    pub fresh: bool,
+    pub verbose: bool,
+    pub parallel: usize,
+}
+
+impl Args {
+    pub fn parse() -> Result<Args, lexopt::Error> {
+        let mut args = Args {
+            parallel: 2,
+            ..Args::default()
+        };
+        let mut parser = lexopt::Parser::from_env();
+        while let Some(argument) = parser.next()? {
+            match argument {
+                Value(name) => args.names.push(name.string()?),
+                Long("quick") => args.kinds.push(Kind::Quick),
+                Long("full") => args.kinds.push(Kind::Full),
+                Long("since") => args.since = Some(parser.value()?.string()?),
+                Long("fresh") => args.fresh = true,
+                Long("parallel") => args.parallel = parser.value()?.parse::<NonZeroUsize>()?.get(),
+                Long("verbose") => args.verbose = true,
+                Long("list") => args.action = Action::List,
+                Long("names") => args.action = Action::Names,
+                Long("inputs") => args.action = Action::Inputs,
+                Long("missing") => args.action = Action::Missing,
+                Long("help") | Short('h') => args.action = Action::Help,
+                _ => return Err(argument.unexpected()),
+            }
+        }
+        if args.action == Action::Run && !args.has_choice() {
+            return Err("choose the jobs, for example with `--since main`".into());
+        }
+        Ok(args)
+    }
+
+    pub fn has_choice(&self) -> bool {
+        !self.names.is_empty() || !self.kinds.is_empty() || self.since.is_some()
+    }
+}

@@ -1,0 +1,93 @@
+//! The part of a file that can affect a run: the file without comments, stories and hints.
+
+use lab::rust_text::tokens;
+use toml::{Table, Value};
+
+/// The keys of `lab.toml` that affect only texts and points.
+const WORDS: &str = "title hints hours prerequisites real points order pages program";
+
+/// The code of the file at `path`. In a file of an unknown format, everything is code.
+pub fn of(path: &str, bytes: Vec<u8>) -> Vec<u8> {
+    let Ok(text) = std::str::from_utf8(&bytes) else {
+        return bytes;
+    };
+    let text = text.replace("\r\n", "\n");
+    let code = if path.ends_with(".rs") {
+        tokens(&text)
+            .into_iter()
+            .flat_map(|at| [&text[at], "\n"])
+            .collect()
+    } else if path.ends_with("/README.md") {
+        String::new()
+    } else if path.ends_with(".md") && (path.contains("/bugs/") || path.contains("/variants/")) {
+        page(&text)
+    } else if path.ends_with(".toml")
+        && let Ok(mut table) = text.parse::<Table>()
+    {
+        if path.ends_with("/lab.toml") {
+            remove(&mut table, WORDS);
+        }
+        table.to_string()
+    } else {
+        text
+    };
+    code.into_bytes()
+}
+
+/// The front matter without its title, and the diff.
+fn page(text: &str) -> String {
+    let mut inside = "";
+    let mut kept = String::new();
+    for (index, line) in text.lines().enumerate() {
+        match (inside, line) {
+            ("", "---") if index == 0 => inside = "---",
+            ("", "```diff") => inside = "```",
+            ("", _) => {}
+            (end, line) if line == end => inside = "",
+            ("---", line) if line.starts_with("title:") => {}
+            _ => kept.extend([line, "\n"]),
+        }
+    }
+    kept
+}
+
+/// Takes the keys `names` out, at any depth.
+fn remove(table: &mut Table, names: &str) {
+    table.retain(|name, _| !names.split(' ').any(|other| name == other));
+    for (_, value) in table.iter_mut() {
+        match value {
+            Value::Table(table) => remove(table, names),
+            Value::Array(rows) => {
+                let tables = rows.iter_mut().filter_map(Value::as_table_mut);
+                tables.for_each(|table| remove(table, names));
+            }
+            _ => {}
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn of_a_page_and_of_a_manifest_only_what_is_run_counts() {
+        let run = |name: &str, text: &str| of(name, text.into());
+        let page = |title, story, line| {
+            format!("---\nid: D1\ntitle: {title}\n---\n{story}\n```diff\n{line}\n```\n{story}\n")
+        };
+        let of = |text: String| run("tests/graded/lock/bugs/D1.md", &text);
+        assert_eq!(of(page("a", "b", "-c")), of(page("d", "e\n\nf", "-c")));
+        assert_ne!(of(page("a", "b", "-c")), of(page("a", "b", "-d")));
+        let of = |text: &str| run("tests/sim/src/lib.rs", text);
+        assert_eq!(of("/// One.\nfn f() {}"), of("/// Another.\nfn f() {\n}"));
+        assert_ne!(of("fn f() {}"), of("fn f() { g() }"));
+        assert_eq!(of("f(\"a\nb\")"), of("f(\"a\r\nb\")"));
+        let row = |title, kind| {
+            format!("[[stage]]\ntests = [{{ title = \"{title}\", kind = \"{kind}\" }}]\n")
+        };
+        let of = |text: String| run("tests/graded/lock/lab.toml", &text);
+        assert_eq!(of(row("a", "unit")), of(row("b", "unit")));
+        assert_ne!(of(row("a", "unit")), of(row("a", "swarm")));
+    }
+}

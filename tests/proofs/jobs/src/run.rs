@@ -1,0 +1,155 @@
+//! Runs one job, writes its log, and remembers the inputs with which it has passed.
+
+use crate::inputs::{self, Changes};
+use crate::machine::Machine;
+use crate::table::{Job, Kind, Table};
+use lab::error::Error;
+use std::fs::{self, File, TryLockError};
+use std::io::{self, Write};
+use std::path::PathBuf;
+use std::process::ExitStatus;
+use std::time::Instant;
+
+/// The exit code of a step that cannot run here, after it has printed why. Automake's tests use the same code.
+const CANNOT_RUN: i32 = 77;
+
+/// How a job ended.
+#[derive(PartialEq, Eq)]
+pub enum Verdict {
+    /// Every step succeeded.
+    Passed,
+    /// The job has passed before with the same inputs.
+    Cached,
+    /// A step failed. The text says which one.
+    Failed(String),
+    /// The job cannot run here. The text says why.
+    NotRun(String),
+}
+
+/// Runs the jobs of one table.
+pub struct Runner<'a> {
+    table: &'a Table,
+    machine: &'a Machine,
+    /// Has the logs, and in `passed` an empty file for each key with which a job has passed.
+    folder: PathBuf,
+    /// A second runner would not know which locks this one's jobs hold.
+    _lock: File,
+}
+
+impl<'a> Runner<'a> {
+    /// Fails while another runner works in the same target folder.
+    pub fn new(table: &'a Table, machine: &'a Machine) -> Result<Self, Error> {
+        let folder = machine.target.join("jobs");
+        fs::create_dir_all(folder.join("passed")).map_err(Error::file("create", &folder))?;
+        let path = folder.join("lock");
+        let lock = File::create(&path).map_err(Error::file("create", &path))?;
+        // A file system without locks gives another error. Cargo then works without a lock, too.
+        if let Err(TryLockError::WouldBlock) = lock.try_lock() {
+            return Err(Error::Environment(
+                "another `cargo jobs` is running here: wait until it has ended".into(),
+            ));
+        }
+        Ok(Runner {
+            table,
+            machine,
+            folder,
+            _lock: lock,
+        })
+    }
+
+    /// The file with the output of the job's last run.
+    pub fn log(&self, job: &Job) -> PathBuf {
+        self.folder.join(format!("{}.log", job.name))
+    }
+
+    /// Runs the job; if `fresh` is set, even one that has passed before. Calls `on_start` before the first step.
+    pub fn run(&self, job: &Job, fresh: bool, on_start: impl FnOnce()) -> Result<Verdict, Error> {
+        let marker = self.marker(job)?;
+        if marker.is_file() && !fresh {
+            return Ok(Verdict::Cached);
+        }
+        if let Some(why) = self.obstacle(job)? {
+            return Ok(Verdict::NotRun(why));
+        }
+        // An earlier pass must not hide a failure of this run.
+        if marker.is_file() {
+            fs::remove_file(&marker).map_err(Error::file("remove", &marker))?;
+        }
+        on_start();
+        let verdict = self
+            .steps(job)
+            .map_err(Error::file("write", &self.log(job)))?;
+        if verdict == Verdict::Passed && job.kind != Kind::Occasional {
+            if self.marker(job)? != marker {
+                return Ok(Verdict::NotRun(
+                    "its inputs changed while it ran: run it again".into(),
+                ));
+            }
+            File::create(&marker).map_err(Error::file("create", &marker))?;
+        }
+        Ok(verdict)
+    }
+
+    /// The file that exists if the job has passed with its present inputs.
+    fn marker(&self, job: &Job) -> Result<PathBuf, Error> {
+        let key = inputs::key(&self.machine.root, self.table, job)?;
+        Ok(self.folder.join("passed").join(key))
+    }
+
+    /// Why the job cannot start, if there is a reason.
+    fn obstacle(&self, job: &Job) -> Result<Option<String>, Error> {
+        if job.clones {
+            let uncommitted = Changes::since(&self.machine.root, "HEAD")?;
+            if let Some(path) = uncommitted.input_of(self.table, job) {
+                return Ok(Some(format!(
+                    "it tests the last commit: commit {path} first"
+                )));
+            }
+        }
+        Ok(self.machine.complaint(self.table, job))
+    }
+
+    /// Runs the steps until one does not succeed.
+    fn steps(&self, job: &Job) -> io::Result<Verdict> {
+        let mut log = File::create(self.log(job))?;
+        for step in &job.run {
+            writeln!(log, "$ {step}")?;
+            let start = Instant::now();
+            let status = match self.step(job, step, &log) {
+                Ok(status) => status,
+                Err(error) => {
+                    return Ok(Verdict::Failed(format!("cannot start `{step}`: {error}")));
+                }
+            };
+            writeln!(log, "({status}, after {} s)", start.elapsed().as_secs())?;
+            match status.code() {
+                Some(0) => {}
+                Some(CANNOT_RUN) => {
+                    return Ok(Verdict::NotRun(format!("`{step}` cannot run here")));
+                }
+                _ => return Ok(Verdict::Failed(format!("`{step}`"))),
+            }
+        }
+        Ok(Verdict::Passed)
+    }
+
+    fn step(&self, job: &Job, step: &str, log: &File) -> io::Result<ExitStatus> {
+        let mut words = Vec::new();
+        if job.nice && cfg!(unix) {
+            words.extend(["nice", "-n", "5"]);
+        }
+        words.extend(step.split_whitespace());
+        let mut command = self.machine.command(words[0]);
+        command.args(&words[1..]);
+        for (name, value) in &job.env {
+            command.env(
+                name,
+                value.replace("{target}", &self.machine.target.to_string_lossy()),
+            );
+        }
+        command
+            .stdout(log.try_clone()?)
+            .stderr(log.try_clone()?)
+            .status()
+    }
+}

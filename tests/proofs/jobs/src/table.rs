@@ -1,0 +1,189 @@
+//! Reads the job table.
+
+use lab::error::Error;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+/// The table's path below the repository.
+pub const FILE: &str = "tests/proofs/jobs.toml";
+
+/// The table, with one job for each value of `each`, and with each `@set` replaced by its patterns.
+#[derive(Default, Deserialize)]
+#[serde(default, deny_unknown_fields)]
+pub struct Table {
+    /// The jobs, in the order in which they start.
+    #[serde(rename = "job")]
+    pub jobs: Vec<Job>,
+    /// Patterns of the known files that no job needs to name as an input.
+    pub other_files: Vec<String>,
+    /// Named sets of patterns.
+    paths: BTreeMap<String, Vec<String>>,
+    /// What a job can need, by name.
+    pub programs: BTreeMap<String, Program>,
+    /// Pattern of tests or scripts → why no step of a job starts them itself.
+    pub indirect: BTreeMap<String, String>,
+}
+
+/// When a job runs.
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
+#[serde(rename_all = "lowercase")]
+pub enum Kind {
+    /// In each run of `.ci/run`, and whenever a full job would.
+    Quick,
+    /// After a change of its inputs, and before a release.
+    Full,
+    /// Only by name.
+    Occasional,
+}
+
+/// One check.
+#[derive(Clone, Debug, Deserialize, PartialEq, Eq)]
+#[serde(deny_unknown_fields)]
+pub struct Job {
+    /// Its name on the command line.
+    pub name: String,
+    /// When it runs.
+    pub kind: Kind,
+    /// What it proves.
+    pub about: String,
+    /// Its steps. Each is a program and its arguments, separated by white space.
+    pub run: Vec<String>,
+    /// The values of `{}` in a row that stands for several jobs.
+    #[serde(default)]
+    each: Vec<String>,
+    /// Variables for its steps. `{target}` stands for cargo's target folder.
+    #[serde(default)]
+    pub env: BTreeMap<String, String>,
+    /// Patterns of the files of which every byte matters.
+    #[serde(default)]
+    pub inputs: Vec<String>,
+    /// Patterns of the files of which only the code matters.
+    #[serde(default)]
+    pub code: Vec<String>,
+    /// Keys of [`Table::programs`].
+    #[serde(default)]
+    pub needs: Vec<String>,
+    /// Jobs with the same lock work in the same folder, so only one of them runs at a time.
+    pub lock: Option<String>,
+    /// Whether it tests a clone of the last commit, and not the working tree.
+    #[serde(default)]
+    pub clones: bool,
+    /// Whether it runs with a low priority, so that other jobs' clients and browsers do not time out.
+    #[serde(default)]
+    pub nice: bool,
+}
+
+/// Something that must be installed.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Program {
+    /// A line of shell that succeeds if it is installed. Without one, its name is looked up in `PATH`.
+    pub probe: Option<String>,
+    /// Its Debian packages.
+    pub apt: Option<String>,
+    /// A line of shell that installs it without root.
+    pub install: Option<String>,
+}
+
+impl Table {
+    /// The table of the repository at `root`.
+    pub fn read(root: &Path) -> Result<Table, Error> {
+        let path = root.join(FILE);
+        let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+        Table::parse(&text).map_err(|why| Error::Usage(format!("{FILE}: {why}")))
+    }
+
+    /// The table in `text`, or what is wrong with it.
+    pub fn parse(text: &str) -> Result<Table, String> {
+        let mut table: Table = toml::from_str(text).map_err(|error| error.to_string())?;
+        let rows = std::mem::take(&mut table.jobs);
+        for job in rows.iter().flat_map(Job::instances) {
+            let name = job.name.clone();
+            table
+                .add(job)
+                .map_err(|why| format!("the job `{name}` {why}"))?;
+        }
+        Ok(table)
+    }
+
+    /// The job of this name.
+    pub fn job(&self, name: &str) -> Option<&Job> {
+        self.jobs.iter().find(|job| job.name == name)
+    }
+
+    fn add(&mut self, mut job: Job) -> Result<(), String> {
+        if self.job(&job.name).is_some() {
+            return Err("is declared twice".into());
+        }
+        if job.run.is_empty() || job.run.iter().any(|step| step.trim().is_empty()) {
+            return Err("has nothing to run".into());
+        }
+        if job
+            .run
+            .iter()
+            .any(|step| step.contains(['"', '\'', '$', '|', '&', ';', '<', '>']))
+        {
+            return Err("has a step that needs a shell: put that step into a script".into());
+        }
+        if let Some(name) = job
+            .needs
+            .iter()
+            .find(|name| !self.programs.contains_key(*name))
+        {
+            return Err(format!("needs `{name}`, which is not in [programs]"));
+        }
+        job.inputs = self.expand(&job.inputs, 0)?;
+        job.code = self.expand(&job.code, 0)?;
+        self.jobs.push(job);
+        Ok(())
+    }
+
+    fn expand(&self, patterns: &[String], depth: usize) -> Result<Vec<String>, String> {
+        if depth > self.paths.len() {
+            return Err("names a set of [paths] that contains itself".into());
+        }
+        let mut expanded = Vec::new();
+        for pattern in patterns {
+            match pattern.strip_prefix('@').map(|name| self.paths.get(name)) {
+                Some(Some(set)) => expanded.extend(self.expand(set, depth + 1)?),
+                Some(None) => return Err(format!("names `{pattern}`, which is not in [paths]")),
+                None => expanded.push(pattern.clone()),
+            }
+        }
+        Ok(expanded)
+    }
+}
+
+impl Job {
+    /// The jobs that this row stands for.
+    fn instances(&self) -> Vec<Job> {
+        if self.each.is_empty() {
+            return vec![self.clone()];
+        }
+        let instance = |value: &String| {
+            let fill = |text: &String| text.replace("{}", value);
+            Job {
+                name: fill(&self.name),
+                run: self.run.iter().map(fill).collect(),
+                inputs: self.inputs.iter().map(fill).collect(),
+                code: self.code.iter().map(fill).collect(),
+                each: Vec::new(),
+                ..self.clone()
+            }
+        };
+        self.each.iter().map(instance).collect()
+    }
+}
+
+/// Whether `text` fits a pattern in which `*` stands for any text, also for one with `/`.
+pub fn matches(pattern: &str, text: &str) -> bool {
+    let Some((start, rest)) = pattern.split_once('*') else {
+        return pattern == text;
+    };
+    text.strip_prefix(start).is_some_and(|text| {
+        let mut ends = (0..=text.len()).rev().filter_map(|at| text.get(at..));
+        ends.any(|end| matches(rest, end))
+    })
+}

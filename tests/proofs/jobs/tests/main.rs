@@ -1,0 +1,7 @@
+//! Tests of `cargo jobs` and of the job table. The jobs are shell scripts, so these tests need Unix.
+#![cfg(unix)]
+
+mod affected;
+mod every_test;
+mod repository;
+mod running;

@@ -1,0 +1,87 @@
+//! A git repository in a temporary folder.
+
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+use tempfile::TempDir;
+
+/// The workbook's own repository.
+pub fn real_root() -> &'static Path {
+    Path::new(env!("CARGO_MANIFEST_DIR"))
+        .ancestors()
+        .nth(3)
+        .unwrap()
+}
+
+pub struct Repository(TempDir);
+
+impl Repository {
+    pub fn empty() -> Repository {
+        let repository = Repository(TempDir::new().unwrap());
+        repository.git("init --initial-branch main");
+        repository.write(".gitignore", "/target/\n");
+        repository
+    }
+
+    pub fn root(&self) -> &Path {
+        self.0.path()
+    }
+
+    pub fn read(&self, path: &str) -> String {
+        fs::read_to_string(self.root().join(path)).unwrap()
+    }
+
+    pub fn write(&self, path: &str, text: &str) {
+        let path = self.root().join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    pub fn append(&self, path: &str, text: &str) {
+        self.write(path, &(self.read(path) + text));
+    }
+
+    pub fn git(&self, line: &str) {
+        let mut git = Command::new("git");
+        git.args([
+            "-c",
+            "user.name=Test",
+            "-c",
+            "user.email=test@example.org",
+            "-c",
+            "commit.gpgsign=false",
+        ]);
+        let output = git
+            .args(line.split(' '))
+            .current_dir(self.root())
+            .output()
+            .unwrap();
+        assert!(output.status.success(), "git {line}: {output:?}");
+    }
+
+    pub fn commit(&self) {
+        self.git("add --all");
+        self.git("commit --message change");
+    }
+
+    /// Runs `cargo jobs`, which must exit with `code`. Returns its output, with single spaces between the words.
+    #[track_caller]
+    pub fn jobs(&self, line: &str, code: i32) -> String {
+        let mut jobs = Command::new(env!("CARGO_BIN_EXE_lab-jobs"));
+        jobs.args(line.split_whitespace()).current_dir(self.root());
+        let output = jobs
+            .env("CARGO_TARGET_DIR", self.root().join("target"))
+            .output()
+            .unwrap();
+        let printed = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
+        assert_eq!(output.status.code(), Some(code), "{printed}");
+        printed.split_whitespace().collect::<Vec<_>>().join(" ")
+    }
+
+    /// The same, and the output must contain `text`.
+    #[track_caller]
+    pub fn expect(&self, line: &str, code: i32, text: &str) {
+        let printed = self.jobs(line, code);
+        assert!(printed.contains(text), "no `{text}` in: {printed}");
+    }
+}

@@ -1,0 +1,111 @@
+//! Verdicts, logs and the cache, with a small table.
+
+use crate::repository::Repository;
+use lab_jobs::table::FILE;
+
+const TABLE: &str = r#"
+other_files = [".gitignore", "*.md", "*.toml"]
+programs.no-such-program.apt = "its-package"
+job = [
+    { name = "plain", kind = "quick", about = "", run = ["sh step.sh"], inputs = ["step.sh"], code = ["*.rs"] },
+    { name = "cloning", kind = "full", about = "", run = ["true"], code = ["*.rs"], clones = true },
+    { name = "needy", kind = "occasional", about = "", run = ["true"], needs = ["no-such-program"] },
+    { name = "soak", kind = "occasional", about = "", run = ["printenv OUT"], env.OUT = "{target}/x", nice = true },
+]
+"#;
+
+fn with_step(script: &str) -> Repository {
+    let repository = Repository::empty();
+    repository.write(FILE, TABLE);
+    repository.write("step.sh", script);
+    repository.write("lib.rs", "fn f() {}\n");
+    repository.commit();
+    repository
+}
+
+#[test]
+fn a_pass_is_cached_until_an_input_changes() {
+    let repository = with_step("printf x >>target/runs");
+    repository.expect("plain", 0, "ok plain");
+    repository.append("lib.rs", "// A comment.\n");
+    repository.write("page.md", "Words.");
+    repository.expect("plain", 0, "cached plain");
+    assert_eq!(repository.read("target/runs"), "x");
+    repository.append("lib.rs", "fn g() {}\n");
+    repository.expect("plain", 0, "ok plain");
+    repository.write("unknown", "");
+    repository.expect("plain", 0, "ok plain");
+    repository.write(FILE, &TABLE.replace("sh step.sh", "sh -e step.sh"));
+    repository.expect("plain", 0, "ok plain");
+    assert_eq!(repository.read("target/runs"), "xxxx");
+}
+
+#[test]
+fn a_failure_is_shown_voids_an_earlier_pass_and_stops_no_other_job() {
+    let repository = with_step("echo the reason >&2; test ! -e target/broken");
+    repository.expect("plain", 0, "ok plain");
+    repository.write("target/broken", "");
+    repository.expect("plain --fresh", 1, "the reason");
+    repository.expect(
+        "--quick --full --parallel 1",
+        1,
+        "1 passed, 1 failed, 0 not run",
+    );
+    assert!(
+        repository
+            .read("target/jobs/plain.log")
+            .contains("the reason")
+    );
+}
+
+#[test]
+fn a_job_that_cannot_run_does_not_pass() {
+    let repository = with_step("exit 77");
+    repository.expect("plain", 3, "0 passed, 0 failed, 1 not run");
+    repository.expect(
+        "needy",
+        3,
+        "missing: no-such-program (apt-get install its-package)",
+    );
+    assert_eq!(repository.jobs("needy --missing", 0), "apt its-package");
+}
+
+#[test]
+fn a_job_that_clones_says_nothing_about_uncommitted_code() {
+    let repository = with_step("");
+    repository.append("lib.rs", "fn g() {}\n");
+    repository.expect("cloning", 3, "commit lib.rs first");
+    repository.commit();
+    repository.expect("cloning", 0, "ok cloning");
+}
+
+#[test]
+fn a_job_whose_inputs_change_meanwhile_does_not_pass() {
+    with_step("echo 'fn g() {}' >>lib.rs").expect("plain", 3, "its inputs changed while it ran");
+}
+
+#[test]
+fn an_occasional_job_runs_each_time() {
+    let repository = with_step("");
+    repository.expect("soak", 0, "ok soak");
+    repository.expect("soak --verbose", 0, "/target/x");
+}
+
+#[test]
+fn a_wrong_command_line_or_table_is_refused() {
+    let repository = with_step("");
+    repository.expect("", 2, "choose the jobs");
+    repository.expect("plain plian", 2, "there is no job `plian`");
+    repository.expect("plain --parallel 0", 2, "zero");
+    for (from, to, complaint) in [
+        ("cloning", "plain", "declared twice"),
+        ("\"sh step.sh\"", "", "nothing to run"),
+        ("sh step.sh", "true && false", "needs a shell"),
+        ("*.rs", "@rust", "not in [paths]"),
+        ("programs.no", "programs.any", "not in [programs]"),
+        ("inputs", "input", "unknown field"),
+    ] {
+        repository.write(FILE, &TABLE.replace(from, to));
+        repository.expect("--list", 2, complaint);
+    }
+}
