@@ -1,0 +1,71 @@
+# Runs the jobs of tests/proofs/jobs.toml, each on a machine of its own: those that a pull request or a push affects, and each week all
+# quick and full jobs.
+name: Jobs
+on:
+  pull_request:
+  push:
+    branches: [main]
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+permissions:
+  contents: read
+concurrency:
+  group: jobs-${{ github.event.pull_request.number || github.run_id }}
+  cancel-in-progress: true
+defaults:
+  run:
+    shell: bash
+jobs:
+  choose:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 15
+    outputs:
+      names: ${{ steps.choose.outputs.names }}
+    steps:
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - run: rustup toolchain install
+      - id: choose
+        env:
+          BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+        run: |
+          if [ -n "$BASE" ]; then choice=(--since "$BASE"); else choice=(--quick --full); fi
+          names=$(cargo jobs --names "${choice[@]}" | jq --raw-input --null-input --compact-output '[inputs]')
+          echo "names=$names" | tee -a "$GITHUB_OUTPUT"
+  job:
+    name: ${{ matrix.name }}
+    needs: choose
+    if: needs.choose.outputs.names != '[]'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    strategy:
+      fail-fast: false
+      matrix:
+        name: ${{ fromJSON(needs.choose.outputs.names) }}
+    steps:
+      # Some jobs take earlier releases from the history.
+      - uses: actions/checkout@v7
+        with:
+          fetch-depth: 0
+          persist-credentials: false
+      - name: Allow the user namespaces that the grader's sandbox needs
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+      - run: bash .ci/run "$JOB"
+        env:
+          JOB: ${{ matrix.name }}
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@v7
+        with:
+          name: log-${{ matrix.name }}
+          path: target/jobs/*.log
+  # The one check that a branch rule can require, whichever jobs were chosen.
+  passed:
+    needs: [choose, job]
+    if: always()
+    runs-on: ubuntu-24.04
+    steps:
+      - if: needs.job.result != 'success' && needs.choose.outputs.names != '[]'
+        run: exit 1
