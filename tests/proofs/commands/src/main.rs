@@ -9,7 +9,7 @@ fn main() -> std::process::ExitCode {
         Program::Check => lab_check::run(line),
         Program::Course => lab_course::run(line),
         Program::Site => lab_site::run(line),
-        Program::Update => lab_update::run(line),
+        Program::Update => lab_refresh::run(line),
         Program::Learn | Program::FrontDoor => lab_learn::run(line),
     })
 }

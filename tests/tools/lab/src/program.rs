@@ -75,7 +75,7 @@ impl Build {
             "--message-format=json-render-diagnostics",
         ]);
         // With `sim` selected, the shared crates get the features that the labs need, so no lab compiles them again.
-        command.args(["--package", &package, "--package", "sim", "--bin", &package]);
+        command.args(["--package", &package, "--package", "sim", "--bins"]);
         if self.program == Program::Learn {
             // The first test needs the simulator, and a second processor would be idle meanwhile.
             command.arg("--lib");

@@ -1,5 +1,5 @@
 //! The program to which `lab` hands over.
 
 fn main() -> std::process::ExitCode {
-    lab_core::program::main(lab_update::run)
+    lab_core::program::main(lab_refresh::run)
 }
