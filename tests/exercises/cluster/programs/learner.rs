@@ -2,8 +2,18 @@
 
 extern crate challenges_lab as challenges;
 
+#[cfg(unix)]
 mod clients;
 
-fn main() -> std::process::ExitCode {
+use std::process::ExitCode;
+
+#[cfg(not(unix))]
+fn main() -> ExitCode {
+    eprintln!("error: a cluster of real processes needs Linux or macOS. On Windows, use WSL 2");
+    ExitCode::from(3)
+}
+
+#[cfg(unix)]
+fn main() -> ExitCode {
     cluster::main("Your", clients::ALL)
 }

@@ -48,35 +48,45 @@
 // Built for one lab's exercise, it uses less.
 #![cfg_attr(not(feature = "checks"), allow(dead_code))]
 
+#[cfg(unix)]
 mod block_on;
-#[cfg(feature = "cache")]
+#[cfg(all(unix, feature = "cache"))]
 mod cache;
 #[cfg_attr(feature = "checks", path = "../../../proofs/real/mod.rs")]
+#[cfg(unix)]
 mod checks;
+#[cfg(unix)]
 mod consent;
+#[cfg(unix)]
 mod draw;
-#[cfg(feature = "lock")]
+#[cfg(all(unix, feature = "lock"))]
 mod lock;
+#[cfg(unix)]
 mod locked;
-#[cfg(feature = "message-log")]
+#[cfg(all(unix, feature = "message-log"))]
 mod log;
+#[cfg(unix)]
 mod measure;
+#[cfg(unix)]
 mod outcome;
-#[cfg(feature = "raft")]
+#[cfg(all(unix, feature = "raft"))]
 mod raft;
-#[cfg(feature = "hash-ring")]
+#[cfg(all(unix, feature = "hash-ring"))]
 mod ring;
-#[cfg(feature = "rpc")]
+#[cfg(all(unix, feature = "rpc"))]
 mod rpc;
+#[cfg(unix)]
 mod servers;
-#[cfg(feature = "shop")]
+#[cfg(all(unix, feature = "shop"))]
 mod shop;
+#[cfg(unix)]
 mod tools;
-#[cfg(feature = "two-phase-commit")]
+#[cfg(all(unix, feature = "two-phase-commit"))]
 mod tx;
 
 use std::process::ExitCode;
 
+#[cfg(unix)]
 const USAGE: &str = "usage: real rpc [--solution] \
                      | lock [--solution] [--ours] [record --write] | clients [NAME…] | bench [--quick] \
                      | raft [--solution|checks|NAME…|bench [--quick]|record --write|proto --write] \
@@ -86,6 +96,13 @@ const USAGE: &str = "usage: real rpc [--solution] \
                      | message-log [--solution] [--ours] [checks|NAME…|bench [--quick]|get-kafka] \
                      | capstone [OPTION…|checks|NAME…] | shop [OPTION…]";
 
+#[cfg(not(unix))]
+fn main() -> ExitCode {
+    eprintln!("error: the exercises with real systems need Linux or macOS. On Windows, use WSL 2");
+    ExitCode::from(3)
+}
+
+#[cfg(unix)]
 fn main() -> ExitCode {
     let mut words: Vec<String> = std::env::args().skip(1).collect();
     consent::take_option(&mut words);
