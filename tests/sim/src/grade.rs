@@ -22,7 +22,7 @@ use crate::script::{Schedule, Script};
 use crate::shrink::Shrunk;
 use crate::success::Tally;
 use crate::swarm::{Effort, Swarm, swarm};
-use crate::trace::Trace;
+use crate::trace::{Facts, Trace};
 use failed::Failed;
 use node::Node;
 use std::fmt::{Debug, Display};
@@ -50,7 +50,7 @@ pub struct Test {
     /// A replay runs its seed in each of the test's calls. Of the runs that pass, the one with the most of its faults is shown.
     replayed_faults: Option<usize>,
     /// In a replay: the first run of the last [`Test::judge`], which is shown if a cost is above its budget.
-    sample: Option<Trace>,
+    sample: Option<(Trace, Facts)>,
 }
 
 /// What a failed test unwinds with.
@@ -205,14 +205,15 @@ impl Test {
         let is_wanted = self.settings.begin_part();
         let detailed = self.settings.with_details(scenario);
         let scenario = detailed.as_ref().unwrap_or(scenario);
-        let mut played = Script::run(scenario, checker, self.invariant, schedule, asked_at);
+        let (mut played, facts) =
+            Script::run(scenario, checker, self.invariant, schedule, asked_at);
         self.checks += played.checks;
         self.tally.add(played.tally);
         self.settings.sign(&mut played.trace);
         self.traced = true;
         let failed = played.failure.is_some();
         if is_wanted || failed {
-            self.settings.keep_trace(&played.trace, failed);
+            self.settings.keep_trace(&played.trace, &facts, failed);
         }
         self.lab.get_or_insert(scenario.lab);
         match (played.value, played.failure) {
@@ -241,12 +242,13 @@ impl Test {
         &mut self,
         checks: u64,
         trace: &Trace,
+        facts: &Facts,
         failure: Option<Failure>,
         said: Option<&str>,
     ) {
         let place = here();
         self.checks += checks;
-        self.settings.keep_trace(trace, failure.is_some());
+        self.settings.keep_trace(trace, facts, failure.is_some());
         self.traced = true;
         if let Some(failure) = failure {
             let mut failed = Failed::of(&failure, None);
@@ -290,7 +292,7 @@ impl Test {
         let scenario = &plan.0[0];
         let recorded = Regressions::of_test(scenario.lab, &self.settings.test);
         self.lab.get_or_insert(scenario.lab);
-        let swarm = swarm(plan, checker, &self.settings, &recorded);
+        let (swarm, facts) = swarm(plan, checker, &self.settings, &recorded);
         let vacuous = swarm.is_vacuous(scenario);
         let Swarm {
             runs,
@@ -312,7 +314,7 @@ impl Test {
             self.traced = true;
             if found.is_some() || Some(trace.kept.len()) > self.replayed_faults {
                 self.replayed_faults = Some(trace.kept.len());
-                self.settings.keep_trace(trace, found.is_some());
+                self.settings.keep_trace(trace, &facts, found.is_some());
             }
         }
         if let Some(shrunk) = found {

@@ -36,6 +36,7 @@ mod words;
 use crate::explore::{Choice, NotAChoice};
 use crate::panics::{self, Panic};
 use crate::script::{Played, Script};
+use crate::trace::Facts;
 use node::Node;
 use std::panic::resume_unwind;
 
@@ -62,6 +63,8 @@ pub struct InteractiveRun<'s, N: Node> {
 /// What came of playing a path.
 struct Playback {
     played: Played<()>,
+    /// The facts beside its trace.
+    facts: Facts,
     /// How many steps were taken.
     taken: usize,
     /// A sentence for each step that was begun.
@@ -114,7 +117,8 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
         let (mut taken, mut panic) = (0, None);
         let (mut said, mut seen, mut before) = (Vec::new(), None, Vec::new());
         let checker: Erased<N> = self.scene.checker.clone();
-        let played = Script::play(&self.scene.scenario, checker, FOLLOW, |w| {
+        let scenario = &self.scene.scenario;
+        let (played, facts) = Script::play_with_facts(scenario, checker, FOLLOW, |w| {
             let mut note = |w: &Script<N>, taken: usize| {
                 if taken == mark {
                     before = frame::views(w);
@@ -142,6 +146,7 @@ impl<'s, N: Node> InteractiveRun<'s, N> {
         });
         Playback {
             played,
+            facts,
             taken,
             said,
             seen,

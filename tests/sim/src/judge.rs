@@ -46,4 +46,5 @@ pub(crate) use explain::{FAULTS_HEADING, explain};
 pub use linearizable::{Linearizable, Service};
 pub use operation::{Operation, operations};
 pub use progress::Progress;
+pub(crate) use search::SearchSettings;
 pub use search::{Question, Search};

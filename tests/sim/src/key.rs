@@ -127,9 +127,9 @@ kinds! {
     AfterAnswer = 22 "answered",
     /// A fault that strikes a node just after a handler in which it has synced a file.
     AfterSync = 23 "synced",
-    /// A scene of a [search](crate::judge::Search): links are cut, nodes stop or restart, and some clients ask.
+    /// A phase of a [search](crate::judge::Search): links are cut, nodes stop or restart, and some clients ask.
     Scene = 24 "scene",
-    /// Step `n` of the probe that follows scene `a` of a search.
+    /// Step `n` of the probe that follows phase `a` of a search.
     Probe = 25 "probe",
     /// In a search, an old message arrives again just after a handler of its receiver.
     Echo = 26 "echo",
@@ -184,8 +184,8 @@ impl FaultKey {
             ..FaultKey::node(kind, a, n)
         }
     }
-    /// Whether it is a scene of a search, or a step of a probe.
-    pub(crate) fn is_scene(&self) -> bool {
+    /// Whether it is a main phase of a search, or a step of a probe.
+    pub(crate) fn is_phase(&self) -> bool {
         matches!(self.kind, FaultKind::Scene | FaultKind::Probe)
     }
     /// Its draw in the run `seed`.

@@ -3,7 +3,7 @@
 use crate::key::{FaultKey, mix, parse_keys, print_keys};
 use crate::protocol::{Record, Verdict};
 use crate::scenario::{Scenario, Takeover};
-use crate::trace::{self, Trace};
+use crate::trace::{self, Facts, Trace};
 use node::Node;
 use std::env;
 use std::fs;
@@ -209,9 +209,14 @@ impl Settings {
         })
     }
 
+    /// False for the traces of the book, which have neither the name of their test nor facts.
+    fn is_for_debugger(&self) -> bool {
+        self.detailed || self.failure.is_some()
+    }
+
     /// Gives a trace its title: the test's title, or its name as a sentence, and the bug that was put in.
     pub(crate) fn sign(&self, trace: &mut Trace) {
-        if self.detailed || self.failure.is_some() {
+        if self.is_for_debugger() {
             (trace.test, trace.part) = (self.test.clone(), self.parts as usize);
         }
         let name = self.test.replace('_', " ");
@@ -248,20 +253,27 @@ impl Settings {
 
     /// Writes the trace to the requested path. Without such a path, prints the nodes' notes of a failed run, so that they
     /// appear under the test.
-    pub(crate) fn keep_trace(&self, trace: &Trace, failed: bool) {
+    pub(crate) fn keep_trace(&self, trace: &Trace, facts: &Facts, failed: bool) {
+        let text = || {
+            if self.is_for_debugger() {
+                trace.to_json_with(facts)
+            } else {
+                trace.to_json()
+            }
+        };
         match &self.trace {
-            Some(path) => write_trace(path, trace),
+            Some(path) => write_trace(path, &text()),
             None if failed => print!("{}", trace::notes(trace)),
             None => {}
         }
         if let Some(path) = self.failure.as_ref().filter(|_| failed) {
-            write_trace(path, trace);
+            write_trace(path, &text());
         }
     }
 }
 
-fn write_trace(path: &Path, trace: &Trace) {
-    if let Err(why) = fs::write(path, trace.to_json()) {
+fn write_trace(path: &Path, text: &str) {
+    if let Err(why) = fs::write(path, text) {
         eprintln!(
             "the trace could not be written to {}: {why}",
             path.display()

@@ -1,5 +1,7 @@
 //! Random runs: one seed of a scenario.
 
+mod options;
+
 use crate::call::Call;
 use crate::check::{Checker, Violation};
 use crate::erased::Erased;
@@ -9,12 +11,13 @@ use crate::panics::Panic;
 use crate::printed::Printed;
 use crate::scenario::Scenario;
 use crate::time::SimTime;
-use crate::trace::Trace;
+use crate::trace::{Facts, Trace};
 use crate::world::World;
 use node::{Addr, Node};
 use std::sync::Arc;
 
 pub use crate::protocol::DEFAULT_SEEDS;
+pub use options::RunOptions;
 
 /// Which run of a scenario.
 #[derive(Clone, Debug, Default)]
@@ -52,6 +55,15 @@ pub struct Outcome<N: Node> {
     pub trace: Option<Trace>,
 }
 
+/// What [`run_with`] returns.
+#[non_exhaustive]
+pub struct Finished<N: Node> {
+    /// What [`run`] returns.
+    pub outcome: Outcome<N>,
+    /// The facts beside the outcome's trace. They are empty if the run was not traced.
+    pub facts: Facts,
+}
+
 /// Why a run failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Failure {
@@ -80,11 +92,29 @@ pub fn run_shared<N: Node, C: Checker<N>>(
     checker: C,
     spec: &RunSpec,
 ) -> Outcome<N> {
+    run_shared_with(scenario, checker, &spec.clone().into()).outcome
+}
+
+/// As [`run`], with settings and a result to which a later release can add.
+pub fn run_with<N: Node, C: Checker<N>>(
+    scenario: &Scenario<N>,
+    checker: C,
+    options: &RunOptions,
+) -> Finished<N> {
+    run_shared_with(&Arc::new(scenario.clone()), Erased::new(checker), options)
+}
+
+/// Every random run begins here.
+pub(crate) fn run_shared_with<N: Node, C: Checker<N>>(
+    scenario: &Arc<Scenario<N>>,
+    checker: C,
+    options: &RunOptions,
+) -> Finished<N> {
     let printed = Printed::from_here();
-    let outcome = match scenario.search {
-        Some(search) => (search.run)(scenario, Erased::of(checker), spec),
-        None => World::run(scenario, checker, spec),
+    let finished = match scenario.search {
+        Some(search) => (search.run)(search, scenario, Erased::of(checker), options),
+        None => World::run(scenario, checker, options),
     };
     printed.discard();
-    outcome
+    finished
 }

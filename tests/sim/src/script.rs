@@ -12,7 +12,7 @@ use crate::runs::Failure;
 use crate::scenario::Scenario;
 use crate::success::Tally;
 use crate::time::{SimTime, micros};
-use crate::trace::Trace;
+use crate::trace::{Facts, Trace};
 use crate::world::{Host, World};
 use node::{Addr, LocalTime, Node, OpId};
 use std::panic::{Location, resume_unwind};
@@ -69,13 +69,26 @@ impl<N: Node> Script<N> {
         label: &str,
         schedule: impl FnOnce(&mut Self) -> T,
     ) -> Played<T> {
+        let (played, _) = Script::play_with_facts(scenario, checker, label, schedule);
+        played
+    }
+
+    /// As [`Script::play`], and also returns the facts beside the trace.
+    #[track_caller]
+    pub fn play_with_facts<T>(
+        scenario: &Scenario<N>,
+        checker: impl Checker<N>,
+        label: &str,
+        schedule: impl FnOnce(&mut Self) -> T,
+    ) -> (Played<T>, Facts) {
         let (mut once, mut value) = (Some(schedule), None);
         let schedule =
             &mut |script: &mut Self| value = once.take().map(|schedule| schedule(script));
         // Inside of a closure the caller is this file.
         let asked_at = Location::caller();
-        let played = Script::run(scenario, Erased::new(checker), label, schedule, asked_at);
-        Played {
+        let (played, facts) =
+            Script::run(scenario, Erased::new(checker), label, schedule, asked_at);
+        let played = Played {
             value: played.value.and(value),
             checks: played.checks,
             failure: played.failure,
@@ -83,7 +96,8 @@ impl<N: Node> Script<N> {
             unknown: played.unknown,
             tally: played.tally,
             trace: played.trace,
-        }
+        };
+        (played, facts)
     }
 
     /// Compiled once for a lab's node, whatever the schedule is.
@@ -93,7 +107,7 @@ impl<N: Node> Script<N> {
         label: &str,
         schedule: Schedule<'_, N>,
         asked_at: &Location<'_>,
-    ) -> Played<()> {
+    ) -> (Played<()>, Facts) {
         let mut script = Script {
             world: World::scripted(scenario, checker),
             label: label.to_string(),
@@ -112,7 +126,7 @@ impl<N: Node> Script<N> {
         script.conclude(played)
     }
 
-    fn conclude(mut self, played: Result<(), panics::Panic>) -> Played<()> {
+    fn conclude(mut self, played: Result<(), panics::Panic>) -> (Played<()>, Facts) {
         if let Err(panic) = &played
             && !self.world.failed()
             && self.unknown.is_none()
@@ -127,16 +141,18 @@ impl<N: Node> Script<N> {
         let mut tally = self.world.tally();
         tally.add(self.explored);
         let failure = self.world.take_failure();
-        let trace = self.world.take_trace(failure.as_ref(), Vec::new());
-        Played {
+        let recorded = self.world.take_trace(failure.as_ref(), Vec::new());
+        let (trace, facts) = recorded.expect("a script is always recorded");
+        let played = Played {
             value: if failure.is_none() { played.ok() } else { None },
             checks: self.checks + self.world.handlers(),
             failure,
             location: self.failed_in,
             unknown: self.unknown,
             tally,
-            trace: trace.expect("a script is always recorded"),
-        }
+            trace,
+        };
+        (played, facts)
     }
 
     /// Ends the script if an invariant is broken.

@@ -28,9 +28,9 @@ pub struct Shrunk {
 }
 
 impl Shrunk {
-    /// The number of its faults. Leaving out operations is none, and neither is the frame of a search's scene.
+    /// The number of its faults. Leaving out operations is none, and neither is a phase of a search.
     pub fn faults(&self) -> usize {
-        let is_fault = |key: &&FaultKey| key.kind != FaultKind::Skip && !key.is_scene();
+        let is_fault = |key: &&FaultKey| key.kind != FaultKind::Skip && !key.is_phase();
         self.kept.iter().filter(is_fault).count()
     }
 }

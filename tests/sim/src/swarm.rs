@@ -5,11 +5,11 @@ use crate::judge::{Costs, explain};
 use crate::key::FaultKey;
 use crate::regress::Regression;
 use crate::report::Settings;
-use crate::runs::{Failure, Outcome, RunSpec, run_shared};
+use crate::runs::{Failure, Finished, Outcome, RunOptions, RunSpec, run_shared, run_shared_with};
 use crate::scenario::Scenario;
 use crate::shrink::{Shrunk, shrink};
 use crate::time::SimTime;
-use crate::trace::{Narrator, Trace};
+use crate::trace::{Facts, Narrator, Trace};
 use node::{Addr, Node};
 use std::sync::Arc;
 
@@ -79,35 +79,36 @@ pub(crate) enum Effort {
     Handlers(u64),
 }
 
-/// Runs seeds until one fails, recorded ones first. The seed chooses one of the scenarios.
+/// Runs seeds until one fails, recorded ones first. The seed chooses one of the scenarios. The facts belong to [`Swarm::trace`].
 pub(crate) fn swarm<N: Node, C: Checker<N>>(
     (scenarios, effort): (&[Scenario<N>], Effort),
     checker: &C,
     settings: &Settings,
     recorded: &[Regression],
-) -> Swarm {
+) -> (Swarm, Facts) {
     let mut seeds = Seeds {
         scenarios: scenarios.iter().cloned().map(Arc::new).collect(),
         checker,
         settings,
         swarm: Swarm::default(),
+        facts: Facts::default(),
     };
     // The faults of a run say whether a search has made it.
     let is_search = scenarios[0].search.is_some();
     let is_own =
-        |kept: &Option<Vec<FaultKey>>| kept.iter().flatten().any(FaultKey::is_scene) == is_search;
+        |kept: &Option<Vec<FaultKey>>| kept.iter().flatten().any(FaultKey::is_phase) == is_search;
     if let Some(seed) = settings.seed {
         if is_own(&settings.keep) {
             seeds.replay(seed, settings.keep.clone());
         }
-        return seeds.swarm;
+        return seeds.finish();
     }
     for old in recorded.iter().filter(|old| is_own(&old.kept())) {
         let outcome = seeds.run(old.seed, old.kept());
         if outcome.failure.is_some() && !settings.count {
             seeds.keep_smallest(vec![(old.seed, outcome)]);
             seeds.trace_failure();
-            return seeds.swarm;
+            return seeds.finish();
         }
     }
     // Recorded runs are shrunk and differ from learner to learner, so they do not count for a budget.
@@ -128,7 +129,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         let outcome = seeds.run_nth(i, seed);
         i += 1;
         if seeds.swarm.found.is_some() {
-            return seeds.swarm; // Not deterministic: nothing else is worth saying.
+            return seeds.finish(); // Not deterministic: nothing else is worth saying.
         }
         let Some(failure) = &outcome.failure else {
             continue;
@@ -155,7 +156,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         spent += outcome.handlers + seeds.keep_smallest(vec![(seed, outcome)]);
     }
     seeds.trace_failure();
-    seeds.swarm
+    seeds.finish()
 }
 
 struct Seeds<'c, N: Node, C> {
@@ -163,22 +164,28 @@ struct Seeds<'c, N: Node, C> {
     checker: &'c C,
     settings: &'c Settings,
     swarm: Swarm,
+    /// Those of the swarm's trace.
+    facts: Facts,
 }
 
 impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
+    fn finish(self) -> (Swarm, Facts) {
+        (self.swarm, self.facts)
+    }
+
     fn scenario(&self, seed: u64) -> Arc<Scenario<N>> {
         self.scenarios[(seed % self.scenarios.len() as u64) as usize].clone()
     }
 
     /// Runs one seed, and counts nothing.
-    fn outcome(&self, spec: &RunSpec) -> Outcome<N> {
+    fn run_uncounted(&self, spec: &RunSpec) -> Finished<N> {
         let mut scenario = self.scenario(spec.seed);
         if spec.trace
             && let Some(detailed) = self.settings.with_details(&scenario)
         {
             scenario = Arc::new(detailed);
         }
-        run_shared(&scenario, self.checker.clone(), spec)
+        run_shared_with(&scenario, self.checker.clone(), &spec.clone().into())
     }
 
     fn run(&mut self, seed: u64, kept: Option<Vec<FaultKey>>) -> Outcome<N> {
@@ -187,12 +194,12 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             kept,
             ..RunSpec::default()
         };
-        self.run_as(&spec)
+        self.run_as(&spec).outcome
     }
 
-    fn run_as(&mut self, spec: &RunSpec) -> Outcome<N> {
+    fn run_as(&mut self, spec: &RunSpec) -> Finished<N> {
         let scenario = self.scenario(spec.seed);
-        let outcome = self.outcome(spec);
+        let Finished { outcome, facts } = self.run_uncounted(spec);
         if scenario.focused {
             self.swarm.costs.add(&scenario, &outcome);
         }
@@ -207,7 +214,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 .filter(|c| c.answer().is_some_and(good));
             self.swarm.succeeded += good.count() as u64;
         }
-        outcome
+        Finished { outcome, facts }
     }
 
     /// The `i`-th run; the first ones twice.
@@ -220,7 +227,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             hash: true,
             ..RunSpec::default()
         };
-        let first = self.run_as(&spec);
+        let first = self.run_as(&spec).outcome;
         let second = run_shared(&self.scenario(seed), self.checker.clone(), &spec);
         if (first.hash, &first.failure) != (second.hash, &second.failure) {
             self.not_deterministic(&spec, &first);
@@ -229,25 +236,20 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
     }
 
     fn not_deterministic(&mut self, spec: &RunSpec, first: &Outcome<N>) {
-        let (message, node, at, trace) =
+        let (failure, trace, facts) =
             first_difference(&self.scenario(spec.seed), self.checker, spec);
-        let violation = Violation::new("the kit: determinism", message).at([node]);
         self.swarm.hits += 1;
         self.swarm.found = Some(Shrunk {
             seed: spec.seed,
             // Keep all faults: shrinking is impossible if runs are not deterministic.
             kept: first.faults.clone(),
             of: first.faults.len(),
-            failure: Failure {
-                violation,
-                at,
-                node,
-                panic: None,
-            },
+            failure,
             replays: 2,
             handlers: 0,
         });
         self.swarm.trace = Some(trace);
+        self.facts = facts;
     }
 
     /// Shrinks those of these runs that have failed, and returns the number of handlers that this took.
@@ -284,11 +286,16 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 hash: false,
             };
             let scenario = self.scenario(found.seed);
-            let traced = self.outcome(&spec);
+            let Finished {
+                outcome: traced,
+                facts,
+            } = self.run_uncounted(&spec);
             // A checker explains more in a traced run.
             found.failure = traced.failure.unwrap_or(found.failure);
             explain(&scenario, &traced.calls, traced.trace.as_ref(), &mut found);
-            (self.swarm.found, self.swarm.trace) = (Some(found), traced.trace);
+            self.swarm.found = Some(found);
+            self.swarm.trace = traced.trace;
+            self.facts = facts;
         }
     }
 
@@ -300,12 +307,13 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             trace: true,
             hash: true,
         };
-        let outcome = self.run_as(&spec);
-        let second = self.outcome(&spec);
+        let Finished { outcome, facts } = self.run_as(&spec);
+        let second = self.run_uncounted(&spec).outcome;
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
             return self.not_deterministic(&spec, &outcome);
         }
         self.swarm.trace = outcome.trace;
+        self.facts = facts;
         if let Some(failure) = outcome.failure {
             self.swarm.hits = 1;
             let mut found = Shrunk {
@@ -333,35 +341,40 @@ fn first_difference<N: Node, C: Checker<N>>(
     scenario: &Arc<Scenario<N>>,
     checker: &C,
     spec: &RunSpec,
-) -> (String, Addr, SimTime, Trace) {
-    let spec = RunSpec {
-        trace: true,
-        ..spec.clone()
-    };
+) -> (Failure, Trace, Facts) {
+    let options = RunOptions::from(spec.clone()).traced(true);
     let mut scenario = scenario.clone();
     if scenario.draw.is_some() {
         Arc::make_mut(&mut scenario).focused = false;
     }
     let run = || {
-        let trace = run_shared(&scenario, checker.clone(), &spec).trace;
-        trace.expect("a trace was wanted")
+        let Finished { outcome, facts } = run_shared_with(&scenario, checker.clone(), &options);
+        (outcome.trace.expect("a trace was wanted"), facts)
     };
     // Two runs of such code can be equal by chance.
-    let first = run();
+    let (first, facts) = run();
     let other = (0..TWICE)
-        .map(|_| run())
+        .map(|_| run().0)
         .find(|other| other.events != first.events);
-    difference(first, other, scenario.replay_advice)
+    let (message, node, at) = difference(&first, other, scenario.replay_advice);
+    let violation = Violation::new("the kit: determinism", message).at([node]);
+    let failure = Failure {
+        violation,
+        at,
+        node,
+        panic: None,
+    };
+    (failure, first, facts)
 }
 
-fn difference(one: Trace, two: Option<Trace>, advice: &str) -> (String, Addr, SimTime, Trace) {
+fn difference(one: &Trace, two: Option<Trace>, advice: &str) -> (String, Addr, SimTime) {
     let Some(two) = two else {
         let message = format!(
             "your code is not deterministic: the same seed ran twice, and the two runs differed. {advice}"
         );
-        return (message, Addr(0), SimTime(0), one);
+        return (message, Addr(0), SimTime(0));
     };
-    let sentences = (Narrator::sentences(&one), Narrator::sentences(&two));
+    let sentences = (Narrator::sentences(one), Narrator::sentences(&two));
     let parts = one.events.iter().zip(&two.events).position(|(a, b)| a != b);
     let at = parts.unwrap_or(one.events.len().min(two.events.len()));
     let tell = |list: &[String]| list.get(at).cloned().unwrap_or("the end".to_string());
@@ -377,5 +390,5 @@ fn difference(one: Trace, two: Option<Trace>, advice: &str) -> (String, Addr, Si
         "your code is not deterministic: the same seed ran twice and parted at event {at}, {}. {how} {advice}",
         SimTime(time)
     );
-    (message, Addr(node), SimTime(time), one)
+    (message, Addr(node), SimTime(time))
 }

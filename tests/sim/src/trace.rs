@@ -4,8 +4,9 @@
 //! both come from [`Narrator`], so that they cannot disagree. [`figure`] turns a trace into the list that a page includes.
 //!
 //! A [detailed](crate::Scenario::detailed) trace is for `cargo lab replay`. It has every event, each with a [`Detail`], and
-//! `tests/tools/debugger` chooses what a learner reads of it.
+//! `tests/tools/debugger` chooses what a learner reads of it. What a program must know beyond the events is in the [`Facts`].
 
+mod facts;
 pub(crate) mod fields;
 mod figure;
 mod file;
@@ -14,6 +15,7 @@ pub(crate) mod links;
 mod narrate;
 mod parts;
 
+pub use facts::{EventId, Facts, FaultImpact, Truncation};
 pub use fields::Fields;
 pub use figure::{escape, figure};
 pub use file::TraceError;

@@ -4,12 +4,13 @@
 //! |---|---|
 //! | `run.rs` | a random run, from the first boot to its outcome |
 //! | `control.rs`, `host_control.rs`, `link_script.rs` | what scripts read and order |
-//! | `search.rs` | a run that a search directs: scenes, probes and echoes |
+//! | `search.rs` | a run that a search directs: phases, probes and redeliveries |
 //! | `steered.rs` | a seeded run whose faults come from outside, for the book's live pictures |
 //! | `by_hand.rs` | a replay that a reader takes over |
 //! | `look.rs` | what checkers see |
 //! | `queue.rs` | the scheduled events |
 //! | `host.rs`, `random.rs` | one simulated computer: machine, clocks, timers, randomness |
+//! | `stream.rs` | the names of the random streams |
 //! | `handlers.rs`, `cause.rs` | the run of one handler, and the stable key of its decisions |
 //! | `effects.rs` | what the effects of a handler do |
 //! | `network.rs`, `delivery.rs` | links and messages in flight; the delivery of one message |
@@ -47,6 +48,7 @@ mod run;
 pub(crate) mod search;
 mod snapshot;
 pub mod steered;
+mod stream;
 mod triggers;
 mod variant;
 
@@ -157,6 +159,25 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             panic: None,
             failed_at: None,
         };
+        World { core, checker }
+    }
+
+    /// An independent copy of the world between two events.
+    fn fork(&self) -> Self {
+        let core = &self.core;
+        let core = Core {
+            scenario: core.scenario.clone(),
+            hosts: core.hosts.clone(),
+            net: core.net.clone(),
+            out: Output::default(),
+            views: core.hosts.iter().map(|_| OnceCell::new()).collect(),
+            looked: Cell::new(false),
+            chaos: core.chaos.clone(),
+            clients: core.clients.clone(),
+            panic: None,
+            ..*core
+        };
+        let checker = self.checker.clone();
         World { core, checker }
     }
 

@@ -6,7 +6,7 @@ use crate::erased::Erased;
 use crate::explore::Scope;
 use crate::judge::{Costs, Search};
 use crate::protocol::{Cost, Verdict};
-use crate::runs::{RunSpec, run_shared};
+use crate::runs::{RunOptions, run_shared_with};
 use crate::scenario::Scenario;
 use crate::swarm::Effort;
 use crate::trace::Violation;
@@ -56,11 +56,9 @@ impl Test {
         if self.settings.seed.is_none()
             && let Some(scenario) = self.settings.with_details(&scenarios[0])
         {
-            let spec = RunSpec {
-                trace: true,
-                ..RunSpec::default()
-            };
-            self.sample = run_shared(&Arc::new(scenario), checker.clone(), &spec).trace;
+            let options = RunOptions::default().traced(true);
+            let sample = run_shared_with(&Arc::new(scenario), checker.clone(), &options);
+            self.sample = sample.outcome.trace.map(|trace| (trace, sample.facts));
         }
         costs
     }
@@ -136,7 +134,7 @@ impl Test {
         }
         let message = format!("{name}: {seen:.1}, and the budget is {budget}");
         self.traced = self.judged > 0;
-        if let Some(mut trace) = self.sample.take() {
+        if let Some((mut trace, facts)) = self.sample.take() {
             trace.violation = Some(Violation {
                 t: trace.events.last().map_or(0, |event| event.t),
                 invariant: self.invariant.to_string(),
@@ -149,7 +147,7 @@ impl Test {
             // The budget is checked only in a run of all seeds.
             trace.seed = None;
             self.settings.sign(&mut trace);
-            self.settings.keep_trace(&trace, true);
+            self.settings.keep_trace(&trace, &facts, true);
         }
         self.end(Verdict::Failed, message)
     }

@@ -131,6 +131,7 @@ pub(super) fn frame<N: Node>(scene: &Scene<N>, wanted: &[Choice], playback: Play
         before,
         panic,
         refused,
+        ..
     } = playback;
     let mut trace = played.trace;
     let failure = played.failure;

@@ -62,6 +62,7 @@ pub(super) fn play<N: Node>(
     t.account(
         playback.played.checks,
         &frame.trace,
+        &playback.facts,
         failure,
         replay.as_deref(),
     );

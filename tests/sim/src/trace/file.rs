@@ -2,7 +2,9 @@
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
+use super::facts::Facts;
 use super::format::{Trace, VERSION};
+use serde::Deserialize;
 
 impl Trace {
     /// A copy without the events.
@@ -39,6 +41,14 @@ impl Trace {
         out
     }
 
+    /// As [`Trace::to_json`], with the further member `facts`. [`Trace::from_json`] skips that member, in every release.
+    pub fn to_json_with(&self, facts: &Facts) -> String {
+        let facts = serde_json::to_string(facts).expect("facts are plain data");
+        let trace = self.to_json();
+        let members = trace.strip_prefix('{').expect("a trace is an object");
+        format!("{{\"facts\":{facts},{members}")
+    }
+
     /// Reads what [`Trace::to_json`] wrote.
     // Inline, so that only a program that reads traces compiles their parser. The first result waits for this crate.
     #[inline]
@@ -49,6 +59,21 @@ impl Trace {
             return Err(TraceError::Version(trace.v));
         }
         Ok(trace)
+    }
+}
+
+impl Facts {
+    /// Reads the facts from the file of a trace; `None` if it has none.
+    // Inline for the same reason as `Trace::from_json`.
+    #[inline]
+    pub fn from_json(text: &str) -> Result<Option<Self>, TraceError> {
+        #[derive(Deserialize)]
+        struct File {
+            facts: Option<Facts>,
+        }
+        let file: File =
+            serde_json::from_str(text).map_err(|error| TraceError::Json(error.to_string()))?;
+        Ok(file.facts)
     }
 }
 

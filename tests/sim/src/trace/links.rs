@@ -7,58 +7,82 @@ use super::format::Lane;
 /// `the links between hotel and the others are cut`. A link is a sender and a receiver.
 pub fn links_text(cut: &[(u32, u32)], nodes: &[Lane]) -> String {
     let mut working = Vec::new();
-    for (from, to) in nodes
-        .iter()
-        .flat_map(|a| nodes.iter().map(move |b| (a.id, b.id)))
-    {
-        working.extend((from != to && !cut.contains(&(from, to))).then_some((from, to)));
+    for from in nodes {
+        for to in nodes {
+            if from.id != to.id && !cut.contains(&(from.id, to.id)) {
+                working.push((from.id, to.id));
+            }
+        }
     }
-    let (are_cut, work) = (listed(cut, nodes), listed(&working, nodes));
-    match (cut.len(), working.len()) {
-        (0, _) => "all links work".into(),
-        (_, 0) => "all links are cut".into(),
-        _ if work.len() < are_cut.len() => format!("only the links {work} work"),
-        _ => format!("the links {are_cut} are cut"),
+    if cut.is_empty() {
+        return "all links work".into();
+    }
+    if working.is_empty() {
+        return "all links are cut".into();
+    }
+    let cut_text = listed(cut, nodes);
+    let working_text = listed(&working, nodes);
+    if working_text.len() < cut_text.len() {
+        format!("only the links {working_text} work")
+    } else {
+        format!("the links {cut_text} are cut")
     }
 }
 
-fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
-    // The senders that have links to the same receivers, with these receivers.
-    let mut blocks: Vec<(Vec<u32>, Vec<u32>)> = Vec::new();
+/// The links from each of some nodes to each of some others.
+struct Block<'n> {
+    /// In the order of the lanes.
+    senders: Vec<&'n Lane>,
+    /// In the same order.
+    receivers: Vec<&'n Lane>,
+}
+
+/// Joins the senders that have links to the same receivers.
+fn blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
+    let mut blocks: Vec<Block<'n>> = Vec::new();
     for from in nodes {
-        let mut receivers = Vec::new();
-        for to in nodes {
-            receivers.extend(links.contains(&(from.id, to.id)).then_some(to.id));
-        }
-        match blocks.iter_mut().find(|block| block.1 == receivers) {
-            Some(block) => block.0.push(from.id),
+        let is_linked = |to: &&Lane| links.contains(&(from.id, to.id));
+        let receivers: Vec<&Lane> = nodes.iter().filter(is_linked).collect();
+        match blocks.iter_mut().find(|block| block.receivers == receivers) {
+            Some(block) => block.senders.push(from),
             None if receivers.is_empty() => {}
-            None => blocks.push((vec![from.id], receivers)),
+            None => blocks.push(Block {
+                senders: vec![from],
+                receivers,
+            }),
         }
     }
-    let names = |ids: &[u32]| {
-        let mut names = Vec::new();
-        for node in nodes {
-            names.extend(ids.contains(&node.id).then_some(node.name.as_str()));
-        }
-        names.join(", ")
-    };
-    let mut said = Vec::new();
-    for (place, (from, to)) in blocks.iter().enumerate() {
-        let (one, other) = if from.len() <= to.len() {
-            (from, to)
-        } else {
-            (to, from)
-        };
-        let other = match from.len() + to.len() == nodes.len() && other.len() > 1 {
-            true => "the others".to_string(),
-            false => names(other),
-        };
-        match blocks.iter().position(|it| it.0 == *to && it.1 == *from) {
-            Some(mirror) if mirror < place => {}
-            Some(_) => said.push(format!("between {} and {other}", names(one))),
-            None => said.push(format!("from {} to {}", names(from), names(to))),
+    blocks
+}
+
+fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
+    let blocks = blocks(links, nodes);
+    let mut phrases = Vec::new();
+    for (index, Block { senders, receivers }) in blocks.iter().enumerate() {
+        let reverse = blocks
+            .iter()
+            .position(|other| other.senders == *receivers && other.receivers == *senders);
+        match reverse {
+            Some(reverse) if reverse < index => {}
+            Some(_) => phrases.push(between(senders, receivers, nodes.len())),
+            None => phrases.push(format!("from {} to {}", names(senders), names(receivers))),
         }
     }
-    said.join(", and ")
+    phrases.join(", and ")
+}
+
+/// The links in both directions between two sides, of `total` nodes. The smaller side comes first.
+fn between(one: &[&Lane], other: &[&Lane], total: usize) -> String {
+    if one.len() > other.len() {
+        between(other, one, total)
+    } else if one.len() + other.len() == total && other.len() > 1 {
+        format!("between {} and the others", names(one))
+    } else {
+        format!("between {} and {}", names(one), names(other))
+    }
+}
+
+fn names(nodes: &[&Lane]) -> String {
+    let names: Vec<&str> = nodes.iter().map(|node| node.name.as_str()).collect();
+    names.join(", ")
 }

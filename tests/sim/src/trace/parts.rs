@@ -15,12 +15,17 @@ pub struct Parts<'t> {
 /// `None` for a number, a string, a word, and for what a hand-written `Debug` has made of a value.
 pub fn parts(text: &str) -> Option<Parts<'_>> {
     let start = text.find(|letter: char| !letter.is_alphanumeric() && letter != '_')?;
-    let (name, rest) = (&text[..start], text[start..].trim_start());
+    let name = &text[..start];
+    let rest = text[start..].trim_start();
     let open = *rest.as_bytes().first().filter(|it| b"{[(".contains(it))?;
-    let (mut items, mut rest) = (Vec::new(), &rest[1..]);
+    let mut items = Vec::new();
+    let mut rest = &rest[1..];
     loop {
         let end = next_outside(rest, b',')?;
-        items.extend(Some(rest[..end].trim()).filter(|item| !item.is_empty()));
+        let item = rest[..end].trim();
+        if !item.is_empty() {
+            items.push(item);
+        }
         if rest.as_bytes()[end] != b',' {
             return (end + 1 == rest.len()).then_some(Parts { name, open, items });
         }
@@ -37,7 +42,9 @@ pub fn entry(item: &str) -> Option<(&str, &str)> {
 
 /// The place of the first `sign` or closing bracket that is outside of all brackets, strings and characters.
 fn next_outside(text: &str, sign: u8) -> Option<usize> {
-    let (bytes, mut depth, mut at) = (text.as_bytes(), 0_usize, 0);
+    let bytes = text.as_bytes();
+    let mut depth = 0_usize;
+    let mut at = 0;
     while at < bytes.len() {
         match bytes[at] {
             b'"' => at = end_of_string(bytes, at),

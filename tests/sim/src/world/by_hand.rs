@@ -41,10 +41,12 @@ enum Move {
 struct Menu(Vec<Offer>, Vec<Move>);
 
 impl Menu {
-    fn add(&mut self, subject: std::fmt::Arguments<'_>, deeds: &[(&str, Move)]) {
-        for (deed, what) in deeds {
-            let (subject, deed) = (subject.to_string(), deed.to_string());
-            self.0.push(Offer { subject, deed });
+    fn add(&mut self, subject: std::fmt::Arguments<'_>, actions: &[(&str, Move)]) {
+        for (verb, what) in actions {
+            self.0.push(Offer {
+                subject: subject.to_string(),
+                deed: verb.to_string(),
+            });
             self.1.push(*what);
         }
     }
@@ -105,12 +107,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             links.push((packet.from, packet.to));
             let (id, text) = (packet.id, (scenario.show.msg)(&packet.msg).text);
             let (from, to) = (name(packet.from.into()), name(packet.to.into()));
-            let deeds = [
+            let actions = [
                 ("deliver", Deliver(id)),
                 ("deliver a copy", DeliverCopy(id)),
                 ("lose", Lose(id)),
             ];
-            menu.add(format_args!("{text} from {from} to {to}"), &deeds);
+            menu.add(format_args!("{text} from {from} to {to}"), &actions);
         }
         self.offer_nodes(&mut menu);
         if net.links.iter().any(|link| link.cuts > 0) {
@@ -141,7 +143,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let scenario = self.scenario();
         let name = |i: usize| &scenario.places[i].name;
         for (i, host) in self.core.hosts.iter().enumerate() {
-            let deeds: &[_] = match (host.machine.is_up(), host.is_ready()) {
+            let actions: &[_] = match (host.machine.is_up(), host.is_ready()) {
                 _ if host.gone => &[],
                 (false, _) => &[("restart", Restart(i))],
                 (true, false) => &[("crash", Crash(i)), ("resume", Resume(i))],
@@ -151,7 +153,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     ("cut off", Isolate(i)),
                 ],
             };
-            menu.add(format_args!("{}", name(i)), deeds);
+            menu.add(format_args!("{}", name(i)), actions);
             if host.machine.is_syncing() {
                 menu.add(
                     format_args!("{}", name(i)),

@@ -9,6 +9,7 @@ use crate::trace::{Kind, clock_text};
 use crate::world::World;
 use crate::world::injector::draw_within;
 use crate::world::queue::Scheduled;
+use crate::world::stream;
 use node::Node;
 
 /// The planned faults of a run, and the partitions that will heal.
@@ -21,6 +22,9 @@ pub(super) struct Chaos {
     /// Whether a clock that drifts does so as far as the scenario allows.
     pub(super) drifts_to_the_bound: bool,
 }
+
+/// An aimed fault interrupts a handler after fewer effects than this.
+const AIMED_EFFECTS: u64 = 4;
 
 const PER_NODE: [FaultKind; 5] = [
     FaultKind::Crash,
@@ -40,7 +44,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             let may_strike = scenario.faults.may_strike(FaultKind::Drift, self.addr(i));
             if may_strike && bound > 0 && self.core.net.injector.injects(key, scenario.faults.drift)
             {
-                let draw = key.draw(self.core.net.injector.seed).again(1);
+                let draw = key
+                    .draw(self.core.net.injector.seed)
+                    .again(stream::fault::DRIFT);
                 let mut ppm = draw.below(2 * bound + 1) as i64 - bound as i64;
                 if self.core.chaos.drifts_to_the_bound {
                     ppm = ppm.signum() * bound as i64;
@@ -62,13 +68,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Scheduled::Slot(slot) => self.slot(slot),
             Scheduled::Fault(n) => {
                 let (key, host) = self.core.chaos.planned[n as usize];
-                let mark = self.recorder().map(|recorder| recorder.lines.len());
+                let first_event = self.recorded_events();
                 if !self.core.net.injector.disabled && self.inject(key, host) {
-                    let net = &mut self.core.net;
-                    net.injector.record(key);
-                    if let Some(recorder) = &mut net.recorder {
-                        recorder.lines.fault(key, net.now, mark);
-                    }
+                    self.core.net.injector.record(key);
+                    self.trace_fault(key, first_event);
                 }
             }
             Scheduled::Heal(n) => self.heal_partition(n as usize),
@@ -142,7 +145,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         let slot = micros(self.core.scenario.faults.slot).max(1);
         let draw = key.draw(self.core.net.injector.seed);
-        let at = self.core.net.now + draw.again(1).below(slot);
+        let at = self.core.net.now + draw.again(stream::fault::START).below(slot);
         self.schedule_fault(key, None, at);
     }
 
@@ -162,7 +165,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         match (key.kind, node) {
             (FaultKind::Partition, _) => {
                 let links = self.draw_partition(draw);
-                let time = draw_within(draw.again(2), &faults.partition_for);
+                let time = draw_within(
+                    draw.again(stream::fault::PARTITION_TIME),
+                    &faults.partition_for,
+                );
                 self.partition_for(links, time)
             }
             (FaultKind::Aimed, _) => self.inject_aimed(key, draw),
@@ -198,7 +204,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let scenario = self.core.scenario.clone();
         let aim = &scenario.faults.aimed[key.a as usize];
         let n = self.core.hosts.len();
-        let start = draw.again(3).below(n as u64) as usize;
+        let start = draw.again(stream::fault::AIMED_NODE).below(n as u64) as usize;
         let has_role = |i: &usize| {
             let host = &self.core.hosts[*i];
             let view = host.machine.view(host.clock.local(self.core.net.now));
@@ -216,8 +222,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             others.iter().map(|j| (i as u16, *j)).collect::<Vec<_>>(),
             others.iter().map(|j| (*j, i as u16)).collect::<Vec<_>>(),
         );
-        let time = draw_within(draw.again(2), &scenario.faults.partition_for);
-        let k = draw.again(4).below(4) as usize;
+        let time = draw_within(
+            draw.again(stream::fault::PARTITION_TIME),
+            &scenario.faults.partition_for,
+        );
+        let k = draw
+            .again(stream::fault::AIMED_INTERRUPTION)
+            .below(AIMED_EFFECTS) as usize;
         match with {
             Strike::Crash => self.crash_for(i, draw, false),
             Strike::Pause => self.pause_for(i, draw),
@@ -231,7 +242,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Strike::Mute => self.partition_for(out, time),
             Strike::Deafen => self.partition_for(into, time),
             Strike::SlowSync => {
-                let time = draw_within(draw.again(5), &scenario.faults.slow_for);
+                let time = draw_within(
+                    draw.again(stream::fault::AIMED_SYNC_TIME),
+                    &scenario.faults.slow_for,
+                );
                 self.core.hosts[i].slow_next = Some(Some(time));
                 true
             }
@@ -247,8 +261,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     fn step_drawn(&mut self, i: usize, draw: Draw) -> bool {
-        let by = draw_within(draw.again(5), &self.core.scenario.faults.wall_by) as i64;
-        let back = draw.again(6).bits() & 1 == 1;
+        let by = draw_within(
+            draw.again(stream::fault::STEP_SIZE),
+            &self.core.scenario.faults.wall_by,
+        ) as i64;
+        let back = draw.again(stream::fault::STEP_DIRECTION).bits() & 1 == 1;
         self.step_wall(i, if back { -by } else { by });
         true
     }
@@ -280,6 +297,20 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin_text(kind, now, addr, text);
+        }
+    }
+
+    /// The number of events in the trace so far; 0 if there is no trace.
+    pub(super) fn recorded_events(&self) -> usize {
+        let recorder = self.core.net.recorder.as_ref();
+        recorder.map_or(0, |recorder| recorder.lines.len())
+    }
+
+    /// Notes in the trace that a fault has caused all events from `first_event` on.
+    pub(super) fn trace_fault(&mut self, key: FaultKey, first_event: usize) {
+        let now = self.now();
+        if let Some(recorder) = self.recorder() {
+            recorder.lines.fault(key, now, Some(first_event));
         }
     }
 

@@ -8,6 +8,7 @@ use crate::world::World;
 use crate::world::host::Waiting;
 use crate::world::queue::Scheduled;
 use crate::world::random::CLIENT;
+use crate::world::stream;
 use node::{Addr, Node, OpId};
 use std::ops::Range;
 
@@ -223,7 +224,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .injects(key, self.core.scenario.faults.cancel)
         {
             self.core.net.inject(key);
-            let draw = key.draw(self.core.net.injector.seed).again(1);
+            let draw = key
+                .draw(self.core.net.injector.seed)
+                .again(stream::fault::START);
             let slot = micros(self.core.scenario.faults.slot).max(1);
             self.core
                 .net

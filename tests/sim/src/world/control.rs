@@ -6,7 +6,7 @@ use crate::panics::Panic;
 use crate::runs::Failure;
 use crate::scenario::{Recording, Scenario};
 use crate::success::Tally;
-use crate::trace::Trace;
+use crate::trace::{Facts, Trace};
 use crate::world::World;
 use crate::world::host::{Host, Waiting};
 use crate::world::injector::FaultInjector;
@@ -135,30 +135,27 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         Tally::of::<N>(self.core.scenario.success, &self.core.net.calls)
     }
 
-    /// The trace, if it was recorded. `kept` is what a replay kept of the seed's faults.
+    /// The trace and its facts, if they were recorded. `kept` is what a replay kept of the seed's faults.
     pub(crate) fn take_trace(
         &mut self,
         failure: Option<&Failure>,
         kept: Vec<String>,
-    ) -> Option<Trace> {
+    ) -> Option<(Trace, Facts)> {
         let recorder = self.core.net.recorder.take()?;
+        let scenario = &self.core.scenario;
         let violation = failure.map(|f| (f.at.as_micros(), &f.violation));
-        if let Some(draw) = self.core.scenario.draw {
-            let mut trace = recorder.lines.finish(violation, kept, true);
+        let is_whole = scenario.detailed || scenario.draw.is_some();
+        let (mut trace, facts) = recorder.lines.finish(violation, kept, is_whole);
+        if let Some(draw) = scenario.draw {
             let recording = Recording {
                 messages: &recorder.messages.unwrap_or_default(),
                 calls: &self.core.net.calls,
                 violation: failure.map(|f| &f.violation),
-                focused: self.core.scenario.focused,
-                detailed: self.core.scenario.detailed,
+                focused: scenario.focused,
+                detailed: scenario.detailed,
             };
             draw(&recording, &mut trace);
-            return Some(trace);
         }
-        Some(
-            recorder
-                .lines
-                .finish(violation, kept, self.core.scenario.detailed),
-        )
+        Some((trace, facts))
     }
 }

@@ -10,6 +10,7 @@ use crate::world::cause::Cause;
 use crate::world::injector::draw_within;
 use crate::world::queue::Scheduled;
 use crate::world::random::HANDLER;
+use crate::world::stream;
 use node::Node;
 use node::driver::{DiskOp, Effect};
 
@@ -45,7 +46,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(super) fn resume_after(&mut self, i: usize, draw: Draw) {
-        let time = draw_within(draw.again(7), &self.core.scenario.faults.pause_for);
+        let time = draw_within(
+            draw.again(stream::fault::PAUSE_TIME),
+            &self.core.scenario.faults.pause_for,
+        );
         let (host, epoch) = (i as u16, self.core.hosts[i].epoch);
         let at = self.core.net.now + time;
         self.core
@@ -122,8 +126,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let faults = &self.core.scenario.faults;
         let (crash, pause) = (faults.crash_in_handler, faults.pause_in_handler);
         let (host, injector) = (&self.core.hosts[i], &self.core.net.injector);
-        let half_done = host.crash_half_done;
-        if self.core.net.scripted || injector.disabled || crash + pause + half_done <= 0.0 {
+        let mid_update = host.mid_update_crash_rate;
+        if self.core.net.scripted || injector.disabled || crash + pause + mid_update <= 0.0 {
             return Interruption::Never;
         }
         // One draw for all, with thresholds: this is asked for every handler of a run.
@@ -131,8 +135,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let draw = handler_key.draw(HANDLER, injector.seed);
         let below = |word: u64, rate: f64| (word as f64) < rate * (1u64 << 32) as f64;
         let (low, high) = (draw.bits() & 0xffff_ffff, draw.bits() >> 32);
-        let aimed = below(low, half_done)
-            .then(|| half_done_after(&self.core.out.effects, draw))
+        let aimed = below(low, mid_update)
+            .then(|| mid_update_point(&self.core.out.effects, draw))
             .flatten();
         let kind = if aimed.is_some() || below(low, crash) {
             FaultKind::CrashInHandler
@@ -148,7 +152,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         self.core.net.inject(key);
         let draw = key.draw(self.core.net.injector.seed);
-        let k = aimed.unwrap_or(draw.again(1).below(effects as u64 + 1) as usize);
+        let k = aimed.unwrap_or(
+            draw.again(stream::fault::INTERRUPTION)
+                .below(effects as u64 + 1) as usize,
+        );
         match kind {
             FaultKind::CrashInHandler => Interruption::CrashAfter(k),
             _ => Interruption::PauseAfter(k),
@@ -164,10 +171,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 let of = scripted_kept.iter().find(|(file, _)| **file == *name);
                 return of.map_or(Kept::SYNCED, |(_, kept)| *kept);
             }
-            file += 2;
-            let whole = draw.again(100 + file).below(pending.len() as u64 + 1) as usize;
+            file += 1;
+            let whole = draw
+                .again(stream::fault::whole_writes(file))
+                .below(pending.len() as u64 + 1) as usize;
             let next = pending.get(whole).map_or(0, size) as u64;
-            let torn = draw.again(101 + file).below(next + 1) as usize;
+            let torn = draw.again(stream::fault::torn_bytes(file)).below(next + 1) as usize;
             Kept { whole, torn }
         });
     }
@@ -214,7 +223,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.after(i, Event::Crash);
         let stopped = self.core.hosts[i].stopped.is_some();
         if !self.core.net.scripted && !stopped {
-            let time = draw_within(draw.again(8), &self.core.scenario.faults.down_for);
+            let time = draw_within(
+                draw.again(stream::fault::DOWN_TIME),
+                &self.core.scenario.faults.down_for,
+            );
             let (host, epoch) = (i as u16, self.core.hosts[i].epoch);
             let at = (now + time).min(self.horizon().max(now));
             self.core
@@ -227,7 +239,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
 /// A number of effects after which a handler has synced or sent something, and has not yet done its last write or sync. `None` for
 /// most handlers, which write once, sync, and only then send.
-fn half_done_after<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize> {
+fn mid_update_point<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize> {
     let is_write = |it: &Effect<M, R>| matches!(it, Effect::Disk { .. });
     let is_sync = |it: &Effect<M, R>| matches!(it, Effect::Sync { .. });
     let last_write = effects.iter().rposition(is_write)?;
@@ -241,6 +253,6 @@ fn half_done_after<M, R>(effects: &[Effect<M, R>], draw: Draw) -> Option<usize> 
         other => is_sync(other) && *at < last_write,
     };
     let marks = (0..last).filter(leaves_a_mark);
-    let at = marks.min_by_key(|at| draw.again(2 + *at as u64).bits())?;
+    let at = marks.min_by_key(|at| draw.again(stream::handler::crash_point(*at)).bits())?;
     Some(count_effects(&effects[..=at]))
 }

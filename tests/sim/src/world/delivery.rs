@@ -5,10 +5,11 @@ use crate::key::{Draw, FaultKey, FaultKind};
 use crate::world::cause::COPY;
 use crate::world::network::{Network, Packet};
 use crate::world::queue::Scheduled;
+use crate::world::stream;
 use crate::world::variant::variant_of;
 use node::Node;
 
-/// The share of the kinds of messages that a link loses, in a scene that loses kinds.
+/// The share of the kinds of messages that a link loses, in a phase of a search that loses kinds.
 const LOST_KINDS: f64 = 0.3;
 
 impl<N: Node> Network<N> {
@@ -51,12 +52,16 @@ impl<N: Node> Network<N> {
         }
         let late = self.fifo.is_none() && (bits >> 42) & MASK < self.rates.late;
         if inject(self, FaultKind::Late, late) {
-            delay += self.late_from + draw.again(2).below(self.late_span);
+            delay += self.late_from + draw.again(stream::message::LATENESS).below(self.late_span);
             self.remark("late");
         }
         let double = (bits >> 21) & MASK < self.rates.duplicate;
         if inject(self, FaultKind::Duplicate, double) {
-            let later = delay + self.late_from + draw.again(3).below(self.late_span);
+            let later = delay
+                + self.late_from
+                + draw
+                    .again(stream::message::DUPLICATE_DELAY)
+                    .below(self.late_span);
             let copy = self.copy(&packet);
             if self.fifo.is_some() {
                 self.put(packet, delay);

@@ -7,6 +7,7 @@ use crate::machine::{EffectSink, SyncOutcome};
 use crate::world::injector::draw_within;
 use crate::world::network::Network;
 use crate::world::queue::Scheduled;
+use crate::world::stream;
 use crate::world::triggers::Postponement;
 use node::driver::{DiskOp, FileName};
 use node::{Addr, Node, OpId};
@@ -76,7 +77,7 @@ impl<N: Node> EffectSink<N> for HostEffects<'_, N> {
             return SyncOutcome::Failed;
         }
         if let Some(draw) = self.fault(FaultKind::SlowSync, self.faults.slow_sync) {
-            let time = draw_within(draw.again(1), &self.faults.slow_for);
+            let time = draw_within(draw.again(stream::fault::SYNC_TIME), &self.faults.slow_for);
             return self.done_after(time);
         }
         SyncOutcome::Durable

@@ -1,11 +1,9 @@
-//! The faults of a random run in words. A key says little, so the words come from the events that the fault has caused.
+//! The faults of a random run, in words and as facts. A key says little, so both come from the events that the fault has caused.
 
-use crate::key::{FaultKey, FaultKind};
-use crate::small::Map;
+use crate::key::{FaultKey, FaultKind, print_keys};
 use crate::trace::links::links_text;
-use crate::trace::{Event, Fault, Kind, clock_text};
+use crate::trace::{Event, Fault, FaultImpact, Kind, clock_text};
 use crate::world::lines::Lines;
-use crate::world::outages::POWER_CUT;
 use std::ops::Range;
 
 /// The most bytes of a message in the text of a fault.
@@ -14,213 +12,259 @@ const LONGEST: usize = 70;
 /// The least number of losses on one link that are a series.
 const SERIES: usize = 3;
 
-/// A fault, and its place among the lines.
+/// The words for a fault that has caused no event at its moment.
+const PREPARED: &str =
+    "a fault is prepared: a later handler or sync is struck, or a cut lasts longer";
+
+/// A fault that has happened, and its place among the lines.
 #[derive(Clone)]
-pub(super) struct Struck {
+pub(super) struct InjectedFault {
+    /// Which fault it is.
     key: FaultKey,
-    t: u64,
+    /// True time in microseconds.
+    time: u64,
     /// The first event of the handler that has run last.
     handler: usize,
     /// The events that it has caused, if they are all there. Otherwise the range is empty, and they follow.
     events: Range<usize>,
 }
 
+impl InjectedFault {
+    /// The sender and the receiver, if the fault loses a message.
+    fn lossy_link(&self) -> Option<(u32, u32)> {
+        (self.key.kind == FaultKind::Drop).then_some((self.key.a, self.key.b))
+    }
+}
+
 impl Lines {
     /// A fault has caused the events `since` that index, or is about to cause its events.
-    pub(super) fn fault(&mut self, key: FaultKey, t: u64, since: Option<usize>) {
-        let (handler, events) = (self.first, since.unwrap_or(self.len())..self.len());
-        self.faults.push(Struck {
+    pub(super) fn fault(&mut self, key: FaultKey, time: u64, since: Option<usize>) {
+        self.faults.push(InjectedFault {
             key,
-            t,
-            handler,
-            events,
+            time,
+            handler: self.first,
+            events: since.unwrap_or(self.len())..self.len(),
         });
     }
 
-    /// A series of losses on one link is one fault for a reader.
-    pub(super) fn faults_in_words(&self) -> Vec<Fault> {
-        let mut all: Vec<Fault> = Vec::new();
-        // For each link with a series: its place among the faults, the words for its first loss, and the further losses.
-        let mut series: Map<(u32, u32), (usize, String, u64)> = Map::new();
-        for struck in &self.faults {
-            let (key, t) = (struck.key.to_string(), struck.t);
-            let is_copy = matches!(struck.key.kind, FaultKind::Duplicate | FaultKind::Echo);
-            let message = match struck.key.kind {
-                FaultKind::Drop | FaultKind::Late => self.last_sent(struck),
-                _ => self
-                    .events(struck.events.start)
-                    .find(|it| it.k == Kind::Dup)
-                    .filter(|_| is_copy),
-            };
-            let messages: Vec<u64> = message.and_then(|it| it.id).into_iter().collect();
-            let Some(text) = self.words(struck) else {
+    /// The faults that a reader can notice, and the impact of each.
+    pub(super) fn listed_faults(&self) -> (Vec<Fault>, Vec<FaultImpact>) {
+        let mut faults = Vec::new();
+        let mut impacts = Vec::new();
+        for group in self.fault_groups() {
+            let first = group[0];
+            let mut impact = self.impact(first);
+            // In such a phase of a search, only the clients do something.
+            if first.key.is_phase() && self.clauses(first, &impact).is_empty() {
                 continue;
-            };
-            if struck.key.kind == FaultKind::Drop {
-                let link = (struck.key.a, struck.key.b);
-                if let Some((place, first, more)) = series.get_mut(&link) {
-                    *more += 1;
-                    all[*place].messages.extend(messages);
-                    all[*place].key += &format!(",{key}");
-                    all[*place].text = format!(
-                        "{first}, and {more} more on this link until {}",
-                        clock_text(t)
-                    );
-                    continue;
-                }
-                if self
-                    .faults
-                    .iter()
-                    .filter(|it| {
-                        (it.key.kind, it.key.a, it.key.b) == (FaultKind::Drop, link.0, link.1)
-                    })
-                    .count()
-                    >= SERIES
-                {
-                    series.insert(link, (all.len(), text.clone(), 0));
-                }
             }
-            all.push(Fault {
-                key,
-                t,
+            let mut text = self
+                .words(first, &impact)
+                .unwrap_or_else(|| format!("the fault {} happens", first.key));
+            if let [_, .., last] = group[..] {
+                let more = group.len() - 1;
+                let until = clock_text(last.time);
+                text += &format!(", and {more} more on this link until {until}");
+            }
+            let keys: Vec<FaultKey> = group.iter().map(|fault| fault.key).collect();
+            impact.key = print_keys(&keys);
+            faults.push(Fault {
+                key: impact.key.clone(),
+                t: first.time,
                 text,
-                messages,
+                messages: group
+                    .iter()
+                    .filter_map(|fault| self.message_id(fault))
+                    .collect(),
             });
+            impacts.push(impact);
         }
-        all
+        (faults, impacts)
     }
 
-    /// `None` for a scene of a search in which only the clients do something.
-    fn words(&self, struck: &Struck) -> Option<String> {
-        let (key, handler, events) = (struck.key, &struck.handler, &struck.events);
-        let node = self.name(key.a);
-        let last_sent = || self.last_sent(struck);
-        let next = |kind| self.events(events.start).find(|it| it.k == kind);
-        Some(match key.kind {
-            FaultKind::Drop => format!("the network loses {}", self.message(last_sent()?)),
-            FaultKind::Duplicate => format!("the network copies {}", self.message(last_sent()?)),
-            FaultKind::Late => {
-                let sent = last_sent()?;
-                let arrival = self
-                    .events(events.start)
-                    .find(|it| it.k == Kind::Recv && it.id == sent.id);
-                let by = arrival.map(|it| format!(" for {}", clock_text(it.t - sent.t)));
-                format!(
-                    "the network delays {}{}",
-                    self.message(sent),
-                    by.unwrap_or_default()
-                )
+    /// A series of losses on one link is one fault for a reader. Any other fault is a group by itself.
+    fn fault_groups(&self) -> Vec<Vec<&InjectedFault>> {
+        let mut groups = Vec::new();
+        let mut links_with_series = Vec::new();
+        for fault in &self.faults {
+            match fault.lossy_link() {
+                Some(link) if links_with_series.contains(&link) => {}
+                Some(link) if self.losses_on(link).count() >= SERIES => {
+                    links_with_series.push(link);
+                    groups.push(self.losses_on(link).collect());
+                }
+                _ => groups.push(vec![fault]),
             }
-            FaultKind::Echo => {
-                let sent = self.sent_as(next(Kind::Dup)?.of)?;
-                format!(
-                    "the old {}, sent at {}, arrives",
-                    self.message(sent),
-                    clock_text(sent.t)
-                )
+        }
+        groups
+    }
+
+    fn losses_on(&self, link: (u32, u32)) -> impl Iterator<Item = &InjectedFault> {
+        self.faults
+            .iter()
+            .filter(move |fault| fault.lossy_link() == Some(link))
+    }
+
+    /// The message that the fault loses or delays, or the copy that it makes.
+    fn message_id(&self, fault: &InjectedFault) -> Option<u64> {
+        match fault.key.kind {
+            FaultKind::Drop | FaultKind::Late => self.last_sent(fault)?.id,
+            FaultKind::Duplicate | FaultKind::Echo => self.next_event(fault, Kind::Dup)?.id,
+            _ => None,
+        }
+    }
+
+    /// All but the key, which belongs to the fault's group.
+    fn impact(&self, fault: &InjectedFault) -> FaultImpact {
+        let mut impact = FaultImpact {
+            time: fault.time,
+            ..FaultImpact::default()
+        };
+        let handler_node = self.events(fault.handler).next().map(|event| event.n);
+        match fault.key.kind {
+            FaultKind::CrashInHandler => impact.crashed.extend(handler_node),
+            FaultKind::PauseInHandler => impact.paused.extend(handler_node),
+            FaultKind::Reboot => impact.crashed.push(fault.key.a),
+            _ => {}
+        }
+        let mut changes_links = false;
+        for event in self.caused_by(fault) {
+            match event.k {
+                Kind::Crash => impact.crashed.push(event.n),
+                Kind::Pause => impact.paused.push(event.n),
+                Kind::Part | Kind::Heal => changes_links = true,
+                _ => {}
             }
+        }
+        impact.cuts_links = changes_links && !self.cut_links_after(fault).is_empty();
+        impact
+    }
+
+    /// `None` if an event that the words need is not among the lines.
+    fn words(&self, fault: &InjectedFault, impact: &FaultImpact) -> Option<String> {
+        let node = self.name(fault.key.a);
+        let client = self.clients.get(fault.key.a as usize);
+        let message = || self.last_sent(fault).map(|sent| self.message(sent));
+        let caused = self.clauses(fault, impact).join("; ");
+        Some(match fault.key.kind {
+            FaultKind::Drop => format!("the network loses {}", message()?),
+            FaultKind::Duplicate => format!("the network copies {}", message()?),
+            FaultKind::Late => self.delay_words(fault)?,
+            FaultKind::Echo => self.redelivery_words(fault)?,
             FaultKind::CrashInHandler | FaultKind::PauseInHandler => {
-                let what = if key.kind == FaultKind::CrashInHandler {
-                    "crashes"
-                } else {
-                    "is paused"
-                };
-                let node = self.name(self.events(*handler).next()?.n);
-                format!("{node} {what} between two effects of a handler")
+                format!("{caused} between two effects of a handler")
             }
             FaultKind::Reboot => format!("{node} crashes and restarts"),
-            FaultKind::Drift => format!("the clock of {node} drifts: {}", next(Kind::Clock)?.m),
+            FaultKind::Drift => {
+                let drift = self.next_event(fault, Kind::Clock)?;
+                format!("the clock of {node} drifts: {}", drift.m)
+            }
             FaultKind::SlowSync => format!("a sync of {node} is slow"),
             FaultKind::BadSync => format!("a sync of {node} fails"),
             FaultKind::PostponedSyncs => {
                 format!("each sync of {node} ends only when a message or an answer waits for it")
             }
-            FaultKind::Cancel => format!(
-                "{} will not wait for its answer",
-                self.clients.get(key.a as usize)?
-            ),
-            _ => match self.caused(events) {
-                said if !said.is_empty() => {
-                    let after = match key.kind {
-                        FaultKind::AfterAnswer => format!(
-                            ", just after the answer to {}",
-                            self.clients.get(key.a as usize)?
-                        ),
-                        FaultKind::AfterSync => format!(", just after a sync of {node}"),
-                        _ => String::new(),
-                    };
-                    said.join("; ") + &after
-                }
-                _ if key.is_scene() => return None,
-                _ => {
-                    "a fault is prepared: a later handler or sync is struck, or a cut lasts longer"
-                        .into()
-                }
-            },
+            FaultKind::Cancel => format!("{} will not wait for its answer", client?),
+            _ if caused.is_empty() => PREPARED.to_string(),
+            FaultKind::AfterAnswer => format!("{caused}, just after the answer to {}", client?),
+            FaultKind::AfterSync => format!("{caused}, just after a sync of {node}"),
+            _ => caused,
         })
     }
 
-    /// What these events have done to the machines and the links.
-    fn caused(&self, events: &Range<usize>) -> Vec<String> {
-        let these = || self.events(events.start).take(events.len());
-        let mut said = Vec::new();
-        for (kind, one, many) in [
-            (Kind::Crash, "crashes", "crash"),
-            (Kind::Pause, "is paused", "are paused"),
-        ] {
-            let mut names = Vec::new();
-            for event in these().filter(|it| it.k == kind) {
-                names.push(self.name(event.n));
+    fn delay_words(&self, fault: &InjectedFault) -> Option<String> {
+        let sent = self.last_sent(fault)?;
+        let mut text = format!("the network delays {}", self.message(sent));
+        let mut later = self.events(fault.events.start);
+        if let Some(arrival) = later.find(|event| event.k == Kind::Recv && event.id == sent.id) {
+            text += &format!(" for {}", clock_text(arrival.t - sent.t));
+        }
+        Some(text)
+    }
+
+    fn redelivery_words(&self, fault: &InjectedFault) -> Option<String> {
+        let original = self.next_event(fault, Kind::Dup)?.of;
+        let sent = self
+            .events(0)
+            .find(|event| event.k == Kind::Send && event.id == original)?;
+        let message = self.message(sent);
+        let time = clock_text(sent.t);
+        Some(format!("the old {message}, sent at {time}, arrives"))
+    }
+
+    /// One clause for each thing that the fault has done to the machines and the links.
+    fn clauses(&self, fault: &InjectedFault, impact: &FaultImpact) -> Vec<String> {
+        let mut clauses = Vec::new();
+        if let Some(crashes) = self.clause(&impact.crashed, "crashes", "crash") {
+            if self.power_cuts.iter().any(|at| fault.events.contains(at)) {
+                clauses.push(format!("the power fails: {crashes}"));
+            } else {
+                clauses.push(crashes);
             }
-            let verb = if names.len() == 1 { one } else { many };
-            said.extend((!names.is_empty()).then(|| format!("{} {verb}", names.join(", "))));
         }
-        if these().any(|it| it.m == POWER_CUT) {
-            said = vec![format!("the power fails: {}", said.concat())];
+        if let Some(pauses) = self.clause(&impact.paused, "is paused", "are paused") {
+            clauses.push(pauses);
         }
-        for event in these()
-            .take(1)
-            .filter(|it| matches!(it.k, Kind::Clock | Kind::Note))
+        if let Some(event) = self.caused_by(fault).next()
+            && matches!(event.k, Kind::Clock | Kind::Note)
         {
-            said.push(format!("{}: {}", self.name(event.n), event.m));
+            clauses.push(format!("{}: {}", self.name(event.n), event.m));
         }
-        if these().any(|it| matches!(it.k, Kind::Part | Kind::Heal)) {
-            let mut links = Vec::new();
-            for event in self.events(0).take(events.end) {
-                let link = (event.n, event.to.unwrap_or_default());
-                match event.k {
-                    Kind::Part => links.push(link),
-                    Kind::Heal => links.retain(|other| *other != link),
-                    _ => {}
-                }
+        if impact.cuts_links {
+            clauses.push(links_text(&self.cut_links_after(fault), &self.head.nodes));
+        }
+        clauses
+    }
+
+    /// The names of the nodes with a verb; `None` without nodes.
+    fn clause(&self, nodes: &[u32], singular: &str, plural: &str) -> Option<String> {
+        let verb = match nodes.len() {
+            0 => return None,
+            1 => singular,
+            _ => plural,
+        };
+        let names: Vec<&str> = nodes.iter().map(|node| self.name(*node)).collect();
+        Some(format!("{} {verb}", names.join(", ")))
+    }
+
+    fn cut_links_after(&self, fault: &InjectedFault) -> Vec<(u32, u32)> {
+        let mut links = Vec::new();
+        for event in self.events(0).take(fault.events.end) {
+            let link = (event.n, event.to.unwrap_or_default());
+            match event.k {
+                Kind::Part => links.push(link),
+                Kind::Heal => links.retain(|other| *other != link),
+                _ => {}
             }
-            said.extend((!links.is_empty()).then(|| links_text(&links, &self.head.nodes)));
         }
-        said
+        links
     }
 
-    fn last_sent(&self, struck: &Struck) -> Option<&Event> {
-        let earlier = self.lines[..struck.events.start].iter();
-        earlier.map(|it| &it.event).rfind(|it| it.k == Kind::Send)
+    fn caused_by(&self, fault: &InjectedFault) -> impl Iterator<Item = &Event> {
+        self.events(fault.events.start).take(fault.events.len())
     }
 
-    fn sent_as(&self, id: Option<u64>) -> Option<&Event> {
-        self.events(0).find(|it| it.k == Kind::Send && it.id == id)
+    fn next_event(&self, fault: &InjectedFault, kind: Kind) -> Option<&Event> {
+        self.events(fault.events.start)
+            .find(|event| event.k == kind)
+    }
+
+    fn last_sent(&self, fault: &InjectedFault) -> Option<&Event> {
+        let earlier = self.lines[..fault.events.start].iter();
+        earlier
+            .map(|line| &line.event)
+            .rfind(|event| event.k == Kind::Send)
     }
 
     fn message(&self, sent: &Event) -> String {
-        let text = match sent.m.is_empty() {
-            true => "a message".to_string(),
-            false if sent.m.len() > LONGEST => {
-                format!("{}…", &sent.m[..sent.m.floor_char_boundary(LONGEST)])
-            }
-            false => sent.m.clone(),
+        let text = match sent.m.len() {
+            0 => "a message".to_string(),
+            1..=LONGEST => sent.m.clone(),
+            _ => format!("{}…", &sent.m[..sent.m.floor_char_boundary(LONGEST)]),
         };
-        format!(
-            "{text} from {} to {}",
-            self.name(sent.n),
-            self.name(sent.to.unwrap_or_default())
-        )
+        let sender = self.name(sent.n);
+        let receiver = self.name(sent.to.unwrap_or_default());
+        format!("{text} from {sender} to {receiver}")
     }
 
     fn name(&self, id: u32) -> &str {

@@ -8,6 +8,7 @@ use crate::world::cause::Cause;
 use crate::world::effects::HostEffects;
 use crate::world::host::Waiting;
 use crate::world::network::Packet;
+use crate::world::stream;
 use crate::world::{Core, World};
 use node::driver::{Input, Output};
 use node::{Node, OpId};
@@ -259,7 +260,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Crashes a machine that is at its crash point or has stopped itself. Its node shows nothing from here on.
     pub(super) fn crash_if_stopped(&mut self, i: usize, progress: &Progress) {
         if matches!(progress, Progress::CrashPoint | Progress::Stopped(_)) {
-            let draw = self.mid_handler_draw(i).again(9);
+            let draw = self
+                .mid_handler_draw(i)
+                .again(stream::fault::UNSYNCED_WRITES);
             self.crash(i, draw);
         }
     }

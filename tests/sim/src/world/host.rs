@@ -66,7 +66,7 @@ pub(crate) struct Host<N: Node> {
     /// Applies to the next handler that has more effects than the interruption's count.
     pub(super) planned_interruption: Option<Interruption>,
     /// In a search, the chance of a crash in a handler that writes after it has synced or sent.
-    pub(super) crash_half_done: f64,
+    pub(super) mid_update_crash_rate: f64,
     /// The next sync is slow: until a script ends it, or for this number of microseconds.
     pub(super) slow_next: Option<Option<u64>>,
     pub(super) fail_next_sync: bool,
@@ -101,7 +101,7 @@ impl<N: Node> Host<N> {
             first_firing: 0,
             syncs: 0,
             planned_interruption: None,
-            crash_half_done: 0.0,
+            mid_update_crash_rate: 0.0,
             slow_next: None,
             fail_next_sync: false,
             scripted_syncs: VecDeque::new(),

@@ -7,10 +7,10 @@ use crate::clock::Clock;
 use crate::printed::Printed;
 use crate::scenario::{BandLabel, Label, Takeover};
 use crate::small::{self, Set};
-use crate::trace::{self, Band, Event, Kind, Offer, Trace};
+use crate::trace::{self, Band, Event, EventId, Facts, Kind, Offer, Trace, Truncation};
 use crate::world::by_hand::TAKEN_OVER;
 use crate::world::details::Details;
-use crate::world::fault_words::Struck;
+use crate::world::fault_words::InjectedFault;
 use fold::fold;
 use node::driver::{DiskOp, FileName};
 use node::{Addr, OpId};
@@ -40,10 +40,15 @@ pub(super) struct Lines {
     pub(super) lines: Vec<Line>,
     /// `None` unless the trace is detailed.
     pub(super) details: Option<Details>,
-    pub(super) faults: Vec<Struck>,
+    /// The faults so far.
+    pub(super) faults: Vec<InjectedFault>,
+    /// The indices of the crashes that a power cut has caused.
+    pub(super) power_cuts: Vec<usize>,
+    /// The facts so far. Those of the faults are added at the end.
+    facts: Facts,
     /// Until the reader has taken over.
     takeover: Option<Takeover>,
-    /// The number of the lines that belong to the trace. A script or a scene can add more before it notices the run's end.
+    /// The number of the lines that belong to the trace. A script or a search can add more before it notices the run's end.
     end: usize,
     /// Where the output of the running handler begins.
     printed: Printed,
@@ -71,6 +76,8 @@ impl Lines {
             clients,
             details: is_detailed.then(Details::default),
             faults: Vec::new(),
+            power_cuts: Vec::new(),
+            facts: Facts::default(),
             takeover,
             end: usize::MAX,
             printed: Printed::default(),
@@ -228,6 +235,23 @@ impl Lines {
             DiskOp::Remove => format!("that the file {file} is deleted"),
         };
         self.push(Kind::Write, t, n).m = text;
+        if let DiskOp::Truncate(length) = op {
+            self.facts.truncations.push(Truncation {
+                event: self.last_event_id(),
+                file: file.to_string(),
+                length: *length,
+            });
+        }
+    }
+
+    fn last_event_id(&self) -> EventId {
+        let (last, earlier) = self.lines.split_last().expect("an event was just added");
+        EventId::of(&last.event, earlier.iter().map(|line| &line.event))
+    }
+
+    /// The next event is a crash in a power cut.
+    pub(super) fn power_fails(&mut self) {
+        self.power_cuts.push(self.len());
     }
 
     pub(super) fn synced(&mut self, t: u64, n: Addr, file: &FileName) {
@@ -305,9 +329,9 @@ impl Lines {
         violation: Option<(u64, &Violation)>,
         kept: Vec<String>,
         is_whole: bool,
-    ) -> Trace {
+    ) -> (Trace, Facts) {
         let is_detailed = self.is_detailed();
-        self.head.faults = self.faults_in_words();
+        (self.head.faults, self.facts.faults) = self.listed_faults();
         self.lines.truncate(self.end);
         let violation = violation.filter(|(_, it)| it.invariant != TAKEN_OVER);
         self.head.violation = violation.map(|(t, v)| trace::Violation {
@@ -327,7 +351,7 @@ impl Lines {
         self.head.kept = kept;
         if is_whole {
             self.head.events = self.lines.into_iter().map(|line| line.event).collect();
-            return self.head;
+            return (self.head, self.facts);
         }
         let hidden = self.hidden();
         let (shown, left_out): (Vec<Line>, Vec<Line>) = self.lines.into_iter().partition(|l| {
@@ -338,7 +362,7 @@ impl Lines {
         let sent = left_out.iter().filter(|l| l.event.k == Kind::Send);
         self.head.left_out = sent.count();
         self.head.events = fold(shown);
-        self.head
+        (self.head, self.facts)
     }
 
     /// The dull messages whose receipt changed nothing and caused no event that is shown.

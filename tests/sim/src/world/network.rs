@@ -15,6 +15,7 @@ use crate::world::link_script::LinkScript;
 use crate::world::queue::{Queue, Scheduled, Slab};
 use crate::world::random::MESSAGE;
 use crate::world::recorder::Recorder;
+use crate::world::stream;
 use node::{Addr, Node, OpId};
 use std::hash::Hash;
 
@@ -193,7 +194,8 @@ impl<N: Node> Network<N> {
 
     /// Sets the chance that a message is lost, and the draw that chooses the kinds of messages that are always lost.
     pub(super) fn set_drop(&mut self, rate: f64, lost_kinds: Option<Draw>) {
-        (self.rates.drop, self.rates.lost_kinds) = (threshold(rate), lost_kinds);
+        self.rates.drop = threshold(rate);
+        self.rates.lost_kinds = lost_kinds;
         self.rates.any |= rate > 0.0 || lost_kinds.is_some();
     }
 
@@ -205,7 +207,7 @@ impl<N: Node> Network<N> {
     }
 
     /// A copy of an old message. It has a new number, so that its handler draws other random numbers than that of any other copy.
-    pub(super) fn echo(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
+    pub(super) fn copy_for_redelivery(&mut self, packet: &Packet<N::Msg>) -> Packet<N::Msg> {
         let link = self.link(packet.from, packet.to);
         link.sent += 1;
         Packet {
@@ -282,7 +284,7 @@ impl<N: Node> Network<N> {
             return self.lose(&packet);
         }
         let draw = Draw::new(self.injector.seed, key);
-        let delay = self.delay_from + draw.again(1).below(self.delay_span);
+        let delay = self.delay_from + draw.again(stream::message::DELAY).below(self.delay_span);
         if self.rates.any && !self.injector.disabled && from != to {
             return self.route_with_faults(packet, nth, draw, delay);
         }

@@ -6,10 +6,14 @@ use crate::key::{Draw, FaultKey, FaultKind};
 use crate::trace::Kind;
 use crate::world::World;
 use crate::world::queue::Scheduled;
+use crate::world::stream;
 use node::{Addr, Node};
 
 /// What a trace says about each crash of a power cut.
-pub(super) const POWER_CUT: &str = "the power fails, and what was not synced may be lost";
+const POWER_CUT: &str = "the power fails, and what was not synced may be lost";
+
+/// A node that restarts at once is up again within this number of microseconds.
+pub(super) const RESTART_MICROS: u64 = 1_000;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Draws the faults that are decided once for a whole run.
@@ -56,29 +60,35 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     fn plan_once(&mut self, key: FaultKey, rate: f64) {
         let injector = &self.core.net.injector;
         if injector.injects(key, rate) {
-            let at = key.draw(injector.seed).again(1).below(self.horizon());
+            let at = key
+                .draw(injector.seed)
+                .again(stream::fault::START)
+                .below(self.horizon());
             self.schedule_fault(key, None, at);
         }
     }
 
     /// Crashes all nodes that a power cut may strike; false if none of them runs.
     pub(super) fn power_cut(&mut self, draw: Draw) -> bool {
-        let keeps_nothing = draw.again(9).bits() & 1 == 0;
-        let mut struck = false;
+        let keeps_nothing = draw.again(stream::fault::UNSYNCED_WRITES).bits() & 1 == 0;
+        let mut has_crashed = false;
         for i in 0..self.core.hosts.len() {
             let faults = &self.core.scenario.faults;
             if !faults.may_strike(FaultKind::PowerCut, self.addr(i)) || !self.is_up(i) {
                 continue;
             }
-            let draw = draw.again(20 + i as u64);
+            let draw = draw.again(stream::fault::power_cut_of(i));
             match keeps_nothing {
                 true => self.crash_keeping(i, |_, _| Kept::SYNCED),
                 false => self.crash(i, draw),
             }
+            if let Some(recorder) = self.recorder() {
+                recorder.lines.power_fails();
+            }
             self.show_crash_until(i, POWER_CUT, draw);
-            struck = true;
+            has_crashed = true;
         }
-        struck
+        has_crashed
     }
 
     /// Crashes a node, and restarts it within a millisecond; false if it may not crash now.
@@ -87,7 +97,11 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         if crashed {
             // The usual restart comes later, and then finds the node running.
             let (host, epoch) = (i as u16, self.core.hosts[i].epoch);
-            let at = self.core.net.now + 1 + draw.again(9).below(1_000);
+            let at = self.core.net.now
+                + 1
+                + draw
+                    .again(stream::fault::RESTART_TIME)
+                    .below(RESTART_MICROS);
             self.core
                 .net
                 .queue

@@ -5,23 +5,41 @@ use crate::key::Draw;
 use crate::trace::Kind;
 use crate::world::World;
 use crate::world::queue::Scheduled;
+use crate::world::stream;
 use node::Node;
 
+/// How a random partition separates its two sides.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shape {
+    /// In both directions.
+    Symmetric,
+    /// In one direction.
+    OneWay,
+    /// In both directions, but one node reaches both sides.
+    Bridged,
+}
+
+const SHAPES: [Shape; 3] = [Shape::Symmetric, Shape::OneWay, Shape::Bridged];
+
 impl<N: Node, C: Checker<N>> World<N, C> {
-    /// The links that a random partition cuts: in both directions, in one direction, or so that only one node (the
-    /// bridge) reaches both halves.
+    /// The links that a random partition cuts.
     pub(super) fn draw_partition(&self, draw: Draw) -> Vec<(u16, u16)> {
         let n = self.core.hosts.len() as u16;
         if n < 2 {
             return Vec::new();
         }
-        let way = draw.again(3).below(3);
-        let bridge = draw.again(5).below(u64::from(n)) as u16;
-        let bits = draw.again(4);
+        let shape_draw = draw.again(stream::fault::PARTITION_SHAPE);
+        let shape = SHAPES[shape_draw.below(SHAPES.len() as u64) as usize];
+        let bridge = draw
+            .again(stream::fault::PARTITION_BRIDGE)
+            .below(u64::from(n)) as u16;
+        let bits = draw.again(stream::fault::PARTITION_SIDES);
         let mut left = |i: u16| bits.again(i.into()).bits() & 1 == 1;
         let mut sides: Vec<bool> = (0..n).map(&mut left).collect();
         // Neither side is empty.
-        let odd = draw.again(6).below(u64::from(n)) as usize;
+        let odd = draw
+            .again(stream::fault::PARTITION_LONE_NODE)
+            .below(u64::from(n)) as usize;
         if sides.iter().all(|s| *s == sides[0]) {
             sides[odd] = !sides[odd];
         }
@@ -29,8 +47,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         for a in 0..n {
             for b in 0..n {
                 let (from, to) = (sides[usize::from(a)], sides[usize::from(b)]);
-                let spared = way == 2 && n > 2 && (a == bridge || b == bridge);
-                if from != to && (way != 1 || from) && !spared {
+                let spared = shape == Shape::Bridged && n > 2 && (a == bridge || b == bridge);
+                if from != to && (shape != Shape::OneWay || from) && !spared {
                     links.push((a, b));
                 }
             }

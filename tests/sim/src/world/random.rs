@@ -20,6 +20,18 @@ pub(super) const SEARCH: u8 = 105;
 /// How many microseconds a timeout that a search has chosen can differ from the end of its range.
 const NEARLY: u64 = 2_000;
 
+/// Where in its range a random timeout lies.
+#[derive(Clone, Copy, Default)]
+pub(super) enum TimeoutBias {
+    /// Anywhere.
+    #[default]
+    Uniform,
+    /// Near the start.
+    Short,
+    /// Near the end.
+    Long,
+}
+
 /// A node's randomness: keyed by the handler and the number of the draw in it, or set by a script.
 #[derive(Clone, Default)]
 pub(super) struct HostRandomness {
@@ -30,8 +42,8 @@ pub(super) struct HostRandomness {
     draws: u64,
     /// For each client, the key of its last operation here, and how often it has been tried.
     tries: Map<u32, (HandlerKey, u64)>,
-    /// In a search: whether each random timeout is nearly as short as it may be, or nearly as long.
-    pub(super) is_quick: Option<bool>,
+    /// Only a search changes it.
+    pub(super) timeout_bias: TimeoutBias,
     pub(super) scripted_times: VecDeque<Duration>,
     pub(super) scripted_choices: VecDeque<u32>,
 }
@@ -78,11 +90,12 @@ impl RandomSource for HostRandomness {
             return time.max(within.start).min(within.end);
         }
         let span = micros(within.end.saturating_sub(within.start));
-        let (draw, near) = (self.draw(WITHIN), span.clamp(1, NEARLY));
-        let drawn = match self.is_quick {
-            None => draw.below(span.max(1)),
-            Some(true) => draw.below(near),
-            Some(false) => span.max(1) - 1 - draw.below(near),
+        let near = span.clamp(1, NEARLY);
+        let draw = self.draw(WITHIN);
+        let drawn = match self.timeout_bias {
+            TimeoutBias::Uniform => draw.below(span.max(1)),
+            TimeoutBias::Short => draw.below(near),
+            TimeoutBias::Long => span.max(1) - 1 - draw.below(near),
         };
         within.start + Duration::from_micros(drawn)
     }

@@ -3,7 +3,7 @@
 use crate::check::Checker;
 use crate::digest::Digest;
 use crate::key::FaultKey;
-use crate::runs::{Outcome, RunSpec};
+use crate::runs::{Finished, Outcome, RunOptions};
 use crate::scenario::Scenario;
 use crate::time::micros;
 use crate::world::World;
@@ -13,15 +13,20 @@ use std::sync::Arc;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// Runs `scenario` to its end, or to the first broken invariant.
-    pub(crate) fn run(scenario: &Arc<Scenario<N>>, checker: C, spec: &RunSpec) -> Outcome<N> {
-        let mut world = World::of_run(scenario, checker, spec);
+    pub(crate) fn run(
+        scenario: &Arc<Scenario<N>>,
+        checker: C,
+        options: &RunOptions,
+    ) -> Finished<N> {
+        let mut world = World::of_run(scenario, checker, options);
         world.begin();
         world.run_to_end();
-        world.outcome(spec)
+        world.into_finished(options)
     }
 
     /// The world of a random run, before its nodes have booted.
-    pub(super) fn of_run(scenario: &Arc<Scenario<N>>, checker: C, spec: &RunSpec) -> Self {
+    pub(super) fn of_run(scenario: &Arc<Scenario<N>>, checker: C, options: &RunOptions) -> Self {
+        let spec = options.spec();
         let injector = FaultInjector::new(spec.seed, spec.kept.clone());
         let mut world = World::new(scenario.clone(), checker, Some(spec.seed), injector);
         if spec.trace {
@@ -39,25 +44,31 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         self.begin_clients();
     }
 
+    /// Carries out the events up to this time, or to the first broken invariant.
+    pub(super) fn run_until(&mut self, until: u64) {
+        while !self.failed() && self.advance(until) {}
+    }
+
     pub(super) fn run_to_end(&mut self) {
         let until = micros(self.core.scenario.horizon + self.core.scenario.quiet);
-        while !self.failed() && self.advance(until) {}
+        self.run_until(until);
         if !self.failed() {
             self.skip_to(until);
             self.end();
         }
     }
 
-    pub(super) fn outcome(mut self, spec: &RunSpec) -> Outcome<N> {
+    pub(super) fn into_finished(mut self, options: &RunOptions) -> Finished<N> {
+        let spec = options.spec();
         let failure = self.take_failure();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
         let kept = match spec.trace && (spec.kept.is_some() || self.core.scenario.detailed) {
             true => faults.iter().map(FaultKey::to_string).collect(),
             false => Vec::new(),
         };
-        let trace = self.take_trace(failure.as_ref(), kept);
+        let (trace, facts) = self.take_trace(failure.as_ref(), kept).unzip();
         let net = self.core.net;
-        Outcome {
+        let outcome = Outcome {
             failure,
             faults,
             hash: net.digest.map_or(0, Digest::value),
@@ -67,6 +78,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             counts: net.counts,
             calls: net.calls,
             trace,
-        }
+        };
+        let facts = facts.unwrap_or_default();
+        Finished { outcome, facts }
     }
 }

@@ -1,193 +1,207 @@
-//! One run of a [`Search`](crate::judge::Search): its scenes, and after each of them a probe on a copy of the world.
+//! One run of a [`Search`]: a series of phases, and after some of them a probe on a copy of the world.
 //!
-//! A replay makes no copies. It plays the scenes that it keeps, then the steps of the probe that it keeps, and then runs to the end.
-//! A scene that is not kept takes no time, so shrinking makes the run shorter.
+//! A replay makes no copies. It plays the phases that it keeps, then the steps of the probe that it keeps, and then runs to the end.
+//! A phase that is not kept takes no time, so shrinking makes the run shorter. `tests/proofs/docs/search.md` explains the design.
 //!
 //! | file | what is there |
 //! |---|---|
-//! | `plan.rs`, `plans.rs` | what a scene or a step of a probe is; how it is drawn from its key |
-//! | `scene.rs` | plays a plan |
-//! | `questions.rs` | chooses the client who asks next |
-//! | `echo.rs` | the messages so far, and the one that arrives again |
+//! | `phase.rs` | the identity of a phase, and its key |
+//! | `plan.rs`, `node_set.rs` | what a phase does, as plain data |
+//! | `planner.rs`, `rng.rs` | draws each plan from the seed |
+//! | `play.rs` | plays a plan, event by event |
+//! | `faults.rs` | cuts links, and pauses, crashes and restarts nodes |
+//! | `operations.rs` | chooses the client that asks next |
+//! | `redelivery.rs` | the messages so far, and the one that arrives again |
 
-mod echo;
+mod faults;
+mod node_set;
+mod operations;
+mod phase;
 mod plan;
-mod plans;
-mod questions;
-mod scene;
+mod planner;
+mod play;
+mod redelivery;
+mod rng;
 
 use crate::erased::Erased;
-use crate::key::FaultKey;
-use crate::runs::{Outcome, RunSpec};
+use crate::judge::Search;
+use crate::key::{Draw, FaultKey, FaultKind};
+use crate::runs::{Finished, RunOptions};
 use crate::scenario::Scenario;
 use crate::time::micros;
-use crate::world::{Core, World};
-use echo::OldMessages;
-use node::driver::Output;
-use node::{Addr, Node};
-use plans::{Active, Plans};
-use std::cell::{Cell, OnceCell};
+use crate::world::World;
+use node::Node;
+use phase::Phase;
+use planner::{Activity, Planner};
+use redelivery::MessageLog;
 use std::sync::Arc;
 
-pub(crate) use plan::Rules;
-
-/// A world with what the search remembers of it.
-struct Searched<N: Node> {
-    world: World<N, Erased<N>>,
-    plans: Plans,
-    old: OldMessages<N>,
-    /// The partition of the present scene, by its index among the run's partitions.
-    partition: Option<usize>,
-    /// The nodes that the present scene has paused or switched off.
-    stopped: Vec<usize>,
-    /// For each node, the number of the latest decision about it.
-    decisions: Vec<u64>,
-    active: Active,
-    /// How often a node has written or answered in a scene.
-    deeds: u64,
-}
-
-/// Runs one seed of a scenario that has a search.
+/// Runs one seed of a scenario under the direction of `search`.
 pub(crate) fn run<N: Node>(
+    search: Search<N>,
     scenario: &Arc<Scenario<N>>,
     checker: Erased<N>,
-    spec: &RunSpec,
-) -> Outcome<N> {
-    if let Some(kept) = &spec.kept {
-        return Searched::new(scenario, checker, spec).replay(kept, spec);
+    options: &RunOptions,
+) -> Finished<N> {
+    let new_run = |options| SearchRun::new(search, scenario, checker.clone(), options);
+    if let Some(kept) = &options.spec().kept {
+        return new_run(options).replay(kept).into_finished(options);
     }
-    let mut spec = spec.clone();
-    let is_traced = std::mem::take(&mut spec.trace);
-    let found = Searched::new(scenario, checker.clone(), &spec).search(&spec);
-    if !is_traced {
+    // Each probe would copy the recorder. So the search records nothing, and a replay of its faults makes the trace.
+    let untraced = options.clone().traced(false);
+    let found = new_run(&untraced).search().into_finished(&untraced);
+    if !options.spec().trace {
         return found;
     }
-    (spec.kept, spec.trace) = (Some(found.faults), true);
-    run(scenario, checker, &spec)
+    let replay = options.clone().keeping(found.outcome.faults);
+    run(search, scenario, checker, &replay)
 }
 
-impl<N: Node> Searched<N> {
-    fn new(scenario: &Arc<Scenario<N>>, checker: Erased<N>, spec: &RunSpec) -> Self {
-        let mut world = World::of_run(scenario, checker, spec);
-        let rules = scenario.search.map(|search| search.rules);
-        let addrs: Vec<Addr> = world.core.net.addrs.clone();
+/// A world with what the search remembers of it. A node is named by its index in the scenario.
+struct SearchRun<N: Node> {
+    /// The nodes, the network and the clients.
+    world: World<N, Erased<N>>,
+    /// What the test has asked for.
+    search: Search<N>,
+    /// Draws the plan of each phase.
+    planner: Planner,
+    /// The candidates for a redelivery.
+    sent: MessageLog<N>,
+    /// The partition of the present phase, by its index among the run's partitions.
+    partition: Option<usize>,
+    /// The nodes that the present phase has paused or keeps down.
+    stopped: Vec<usize>,
+    /// For each node, the number in the key of the latest decision about a restart or a redelivery.
+    decisions: Vec<u64>,
+    /// What the planner knows about the run so far.
+    activity: Activity,
+}
+
+impl<N: Node> SearchRun<N> {
+    fn new(
+        search: Search<N>,
+        scenario: &Arc<Scenario<N>>,
+        checker: Erased<N>,
+        options: &RunOptions,
+    ) -> Self {
+        let mut world = World::of_run(scenario, checker, options);
         world.core.net.outbox = Some(Vec::new());
         world.core.chaos.drifts_to_the_bound = true;
-        Searched {
-            plans: Plans::new(rules.unwrap_or_default(), &addrs, spec.seed),
-            old: OldMessages::new(addrs.len()),
+        let addrs = world.addrs();
+        SearchRun {
+            search,
+            planner: Planner::new(search.settings, addrs, options.spec().seed),
+            sent: MessageLog::new(addrs.len()),
             partition: None,
             stopped: Vec::new(),
             decisions: vec![0; addrs.len()],
-            active: Active::default(),
-            deeds: 0,
+            activity: Activity::default(),
             world,
         }
     }
 
-    /// Boots the nodes. A failure at the boot belongs to the `first` scene, because a run without scenes is not played.
-    fn begin(&mut self, first: FaultKey) {
-        self.set_quick(self.plans.of(first, self.active).quick);
-        self.world.begin();
-        self.world.rest_clients();
-        if self.world.failed() {
-            self.world.core.net.injector.record(first);
-        }
-    }
-
-    fn search(mut self, spec: &RunSpec) -> Outcome<N> {
-        self.begin(Plans::scene(0));
-        // The last probe needs some of the time for faults too.
+    /// Plays all phases of the seed. Returns the first copy of the world that fails in a probe, or else the world itself.
+    fn search(mut self) -> World<N, Erased<N>> {
+        self.boot(Phase::main(0));
+        // The last quarter of the time for faults is left to the final probe.
         let last_start = self.world.horizon() / 4 * 3;
-        let mut in_probes = 0;
-        for number in 0..self.plans.scenes() {
-            if self.world.failed() || self.world.core.net.now > last_start {
+        let mut handlers_in_probes = 0;
+        for number in 0..self.planner.phase_count() {
+            if self.world.failed() || self.world.now() > last_start {
                 break;
             }
-            let before = self.deeds;
-            self.play(Plans::scene(number));
-            if self.world.failed() || self.deeds == before || !self.plans.has_probe(number) {
+            let progress_before = self.activity.progress;
+            self.play(Phase::main(number));
+            let has_progressed = self.activity.progress > progress_before;
+            if self.world.failed() || !has_progressed || !self.planner.has_probe(number) {
                 continue;
             }
-            self.old.take_in(&mut self.world.core.net);
-            let mut copy = self.copy();
+            let mut copy = self.fork();
             copy.probe(number);
             if copy.world.failed() {
                 self = copy;
                 break;
             }
-            in_probes += copy.world.core.handlers - self.world.core.handlers;
+            handlers_in_probes += copy.world.handlers() - self.world.handlers();
         }
-        Plans::tour().into_iter().for_each(|step| self.play(step));
+        self.play_and_check(&Phase::final_probe());
+        self.world.core.handlers += handlers_in_probes;
+        self.world
+    }
+
+    /// Plays only the phases that are among the `kept` faults.
+    fn replay(mut self, kept: &[FaultKey]) -> World<N, Erased<N>> {
+        let phases = Phase::all_among(kept);
+        if let Some(first) = phases.first() {
+            self.boot(*first);
+            self.play_and_check(&phases);
+            self.run_to_end();
+        }
+        self.world
+    }
+
+    /// Boots the nodes. A failure at the boot belongs to the `first` phase, because a replay without phases plays nothing.
+    fn boot(&mut self, first: Phase) {
+        let plan = self.planner.plan(first, self.activity);
+        self.bias_timeouts(plan.short_timeouts);
+        self.world.begin();
+        self.world.rest_clients();
+        if self.world.failed() {
+            self.world.core.net.injector.record(first.key());
+        }
+    }
+
+    fn probe(&mut self, after_phase: u64) {
+        let probe = self.planner.probe(after_phase);
+        self.play_and_check(&probe.steps);
+        if probe.runs_to_end {
+            self.run_to_end();
+        }
+    }
+
+    fn play_and_check(&mut self, phases: &[Phase]) {
+        for phase in phases {
+            self.play(*phase);
+        }
         self.world.check_so_far();
-        self.world.core.handlers += in_probes;
-        self.world.outcome(spec)
     }
 
-    fn probe(&mut self, after_scene: u64) {
-        let (steps, to_the_end) = self.plans.probe(after_scene);
-        steps.into_iter().for_each(|step| self.play(step));
-        self.world.check_so_far();
-        if to_the_end {
-            self.finish();
-        }
-    }
-
-    fn replay(mut self, kept: &[FaultKey], spec: &RunSpec) -> Outcome<N> {
-        let scenes = plans::scenes_among(kept);
-        if let Some(first) = scenes.first() {
-            self.begin(*first);
-            scenes.into_iter().for_each(|scene| self.play(scene));
-            self.world.check_so_far();
-            self.finish();
-        }
-        self.world.outcome(spec)
-    }
-
-    /// Ends all faults, and runs to the scenario's end.
-    fn finish(&mut self) {
+    /// Ends all faults, and runs to the scenario's end. The clients decide by themselves again when they ask.
+    fn run_to_end(&mut self) {
         if self.world.failed() {
             return;
         }
-        self.world.core.net.injector.disabled = true;
-        self.world.core.net.outbox = None;
-        self.set_quick(None);
-        self.set_links(Vec::new());
-        self.start_stopped();
-        let asking = micros(self.world.core.scenario.asks_after_faults);
-        let wake = self.world.horizon() + self.plans.silence(asking);
-        while !self.world.failed() && self.world.advance(wake) {}
+        self.end_faults();
+        let asking_time = micros(self.world.scenario().asks_after_faults);
+        let clients_wake_at = self.world.horizon() + self.planner.idle_time(asking_time);
+        self.world.run_until(clients_wake_at);
         if !self.world.failed() {
-            self.world.skip_to(wake);
+            self.world.skip_to(clients_wake_at);
             self.world.wake_clients();
             self.world.run_to_end();
         }
     }
 
-    fn copy(&self) -> Self {
-        let core = &self.world.core;
-        let core = Core {
-            scenario: core.scenario.clone(),
-            hosts: core.hosts.clone(),
-            net: core.net.clone(),
-            out: Output::default(),
-            views: core.hosts.iter().map(|_| OnceCell::new()).collect(),
-            looked: Cell::new(false),
-            chaos: core.chaos.clone(),
-            clients: core.clients.clone(),
-            panic: None,
-            ..*core
-        };
-        let checker = self.world.checker.clone();
-        Searched {
-            world: World { core, checker },
-            plans: self.plans,
-            old: self.old.clone(),
-            partition: self.partition,
+    /// An independent copy of the run.
+    fn fork(&mut self) -> Self {
+        // The two logs share their messages, whereas the network's outbox would be cloned.
+        self.sent.collect_from(&mut self.world.core.net);
+        SearchRun {
+            world: self.world.fork(),
+            sent: self.sent.clone(),
             stopped: self.stopped.clone(),
             decisions: self.decisions.clone(),
-            active: self.active,
-            deeds: self.deeds,
+            ..*self
         }
+    }
+
+    /// The key of the search's next decision about a node.
+    fn next_key(&mut self, kind: FaultKind, node: usize) -> FaultKey {
+        self.decisions[node] += 1;
+        FaultKey::node(kind, self.world.addr(node).0, self.decisions[node])
+    }
+
+    fn draw(&self, key: FaultKey) -> Draw {
+        key.draw(self.world.core.net.injector.seed)
     }
 }

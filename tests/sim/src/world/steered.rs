@@ -116,11 +116,9 @@ impl<N: Node> Steered<N> {
         let recorder = self.world.core.net.recorder.clone()?;
         let violation = self.violation();
         let at_now = violation.as_ref().map(|violation| (self.now(), violation));
-        Some(
-            recorder
-                .lines
-                .finish(at_now, Vec::new(), recorder.messages.is_some()),
-        )
+        let is_whole = recorder.messages.is_some();
+        let (trace, _) = recorder.lines.finish(at_now, Vec::new(), is_whole);
+        Some(trace)
     }
     /// The calls so far.
     pub fn calls(&self) -> &[Call<N::Op, N::Ret>] {

@@ -12,16 +12,27 @@ pub(super) fn variant_of(message: &impl Hash) -> u64 {
 
 /// A derived `Hash` writes a variant as an `isize`.
 #[derive(Default)]
-struct Variant(u64, u8);
+struct Variant {
+    /// Of the variants so far.
+    hash: u64,
+    /// How many variants it covers.
+    depth: u8,
+}
+
+/// Deeper variants are values in a message, and not its kind.
+const MAX_DEPTH: u8 = 2;
 
 impl Hasher for Variant {
     fn write(&mut self, _: &[u8]) {}
+
     fn write_isize(&mut self, variant: isize) {
-        if self.1 < 2 {
-            *self = Variant(mix(self.0 + 1) ^ variant as u64, self.1 + 1);
+        if self.depth < MAX_DEPTH {
+            self.hash = mix(self.hash + 1) ^ variant as u64;
+            self.depth += 1;
         }
     }
+
     fn finish(&self) -> u64 {
-        self.0
+        self.hash
     }
 }

@@ -1,0 +1,81 @@
+//! [`Facts`]: what a program needs to know about a run, where the trace has only words for people.
+//!
+//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
+
+use super::format::Event;
+use serde::{Deserialize, Serialize};
+
+/// Typed facts about one run. They travel beside its [`Trace`](super::format::Trace), and share its file.
+///
+/// A new field or variant in the types of a trace would break code that builds or matches them. These types can grow: they are not
+/// exhaustive, a missing field has its default, and an unknown field is ignored.
+///
+/// A fact never holds the index of an event, because a lab that draws its own traces removes events afterwards.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Facts {
+    /// One for each of the trace's faults.
+    pub faults: Vec<FaultImpact>,
+    /// The writes that make a file shorter, in order.
+    pub truncations: Vec<Truncation>,
+}
+
+/// What one fault has done to nodes and links at its moment.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct FaultImpact {
+    /// The fault's key in the trace.
+    pub key: String,
+    /// The fault's true time in microseconds. The retries of an operation can have faults with the same key.
+    pub time: u64,
+    /// The ids of the nodes that it has crashed.
+    pub crashed: Vec<u32>,
+    /// The ids of the nodes that it has paused.
+    pub paused: Vec<u32>,
+    /// Whether it has changed the links, and has left some of them cut.
+    pub cuts_links: bool,
+}
+
+/// A write that truncates a file.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Truncation {
+    /// The write in the trace.
+    pub event: EventId,
+    /// The name of the file.
+    pub file: String,
+    /// Its new length in bytes.
+    pub length: u64,
+}
+
+/// Identifies an event among those of its kind. It stays valid when the events of other nodes, moments or kinds are removed.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct EventId {
+    /// True time in microseconds.
+    pub time: u64,
+    /// The id of its node.
+    pub node: u32,
+    /// The number of earlier events of its kind, on this node and at this time.
+    pub nth: usize,
+}
+
+impl EventId {
+    /// The id of `event`. `earlier` are the events before it, in the order of the trace.
+    pub fn of<'t>(event: &Event, earlier: impl DoubleEndedIterator<Item = &'t Event>) -> EventId {
+        let nth = earlier
+            .rev()
+            .take_while(|other| other.t == event.t)
+            .filter(|other| other.n == event.n && other.k == event.k)
+            .count();
+        EventId {
+            time: event.t,
+            node: event.n,
+            nth,
+        }
+    }
+}

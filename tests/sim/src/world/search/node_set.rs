@@ -1,0 +1,45 @@
+//! [`NodeSet`]: a set of nodes that is cheap to copy.
+
+/// One bit for each node, by its index in the scenario.
+#[derive(Clone, Copy, Default)]
+pub(super) struct NodeSet(u64);
+
+impl NodeSet {
+    pub(super) const CAPACITY: usize = u64::BITS as usize;
+    pub(super) const EMPTY: NodeSet = NodeSet(0);
+
+    /// The nodes `0..count`. `count` is between 1 and [`NodeSet::CAPACITY`].
+    pub(super) fn all(count: usize) -> NodeSet {
+        NodeSet(u64::MAX >> (NodeSet::CAPACITY - count))
+    }
+
+    pub(super) fn single(node: usize) -> NodeSet {
+        NodeSet(1 << node)
+    }
+
+    pub(super) fn contains(self, node: usize) -> bool {
+        self.0 & (1 << node) != 0
+    }
+
+    pub(super) fn len(self) -> usize {
+        self.0.count_ones() as usize
+    }
+
+    pub(super) fn is_empty(self) -> bool {
+        self.0 == 0
+    }
+
+    /// In ascending order.
+    pub(super) fn iter(self) -> impl Iterator<Item = usize> {
+        let end = NodeSet::CAPACITY - self.0.leading_zeros() as usize;
+        (0..end).filter(move |node| self.contains(*node))
+    }
+
+    pub(super) fn union(self, other: NodeSet) -> NodeSet {
+        NodeSet(self.0 | other.0)
+    }
+
+    pub(super) fn difference(self, other: NodeSet) -> NodeSet {
+        NodeSet(self.0 & !other.0)
+    }
+}

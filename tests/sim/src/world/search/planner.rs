@@ -1,0 +1,264 @@
+//! [`Planner`]: draws the plan of each phase from the seed and the phase's key. No code here is generic.
+//!
+//! This file has the choices for a whole run, and each module below draws one kind of plan.
+//!
+//! Architecture invariant: the constants of the planner, and the order of its calls to an [`Rng`], are frozen. Stored seeds depend
+//! on them.
+
+mod contention;
+mod failover;
+mod mixed;
+mod probes;
+mod warm_up;
+
+use super::node_set::NodeSet;
+use super::phase::{PHASE_LIMIT, Phase, PhaseKind};
+use super::plan::{Plan, Topology};
+use super::rng::Rng;
+use crate::judge::SearchSettings;
+use crate::key::Draw;
+use crate::world::random::SEARCH;
+use node::Addr;
+
+// A run picks one entry of each list. Most lists have zeros, because a few kinds of faults at a time find more than all at once.
+const PHASE_COUNTS: &[u64] = &[5, 8, PHASE_LIMIT - 1, PHASE_LIMIT - 1];
+const LOSS_RATES: &[f64] = &[0.0, 0.0, 0.0, 0.2, 0.45];
+const RESTART_RATES: &[f64] = &[0.0, 0.2, 0.5];
+const REDELIVERY_RATES: &[f64] = &[0.0, 0.2, 0.5, 0.8];
+const MID_UPDATE_CRASH_RATES: &[f64] = &[0.0, 0.0, 0.1, 0.3];
+const IDLE_TENTHS: &[u64] = &[0, 9];
+const STRATEGIES: &[(Strategy, usize)] = &[
+    (Strategy::Mixed, 2),
+    (Strategy::Failover, 1),
+    (Strategy::Contention, 1),
+    (Strategy::SelectiveLoss, 1),
+];
+
+/// The share of the runs that begin with a warm-up.
+const WARM_UP_SHARE: f64 = 0.06;
+/// The share of the phases that follow [`Strategy::Failover`] in such a run. The others are mixed.
+const FAILOVER_SHARE: f64 = 0.9;
+/// The same for [`Strategy::Contention`].
+const CONTENTION_SHARE: f64 = 0.8;
+/// The share of the phases that lose the messages on the links that they cut.
+const IN_FLIGHT_LOSS_SHARE: f64 = 0.8;
+/// The share of the phases in which every node reaches the shared node.
+const SHARED_CONNECTED_SHARE: f64 = 0.8;
+
+/// What most phases of a run are like. A deep mistake needs the same kind of phase several times in a row.
+#[derive(Clone, Copy)]
+enum Strategy {
+    /// Any combination of faults.
+    Mixed,
+    /// A node begins some work, and the others go on without it.
+    Failover,
+    /// Two nodes compete for a third, with timeouts that expire at nearly the same moment.
+    Contention,
+    /// Two nodes compete, and each link loses some kinds of messages.
+    SelectiveLoss,
+}
+
+/// The state of the nodes outside the group that works.
+#[derive(Clone, Copy)]
+enum Outsiders {
+    Paused,
+    Down,
+    Running,
+}
+
+const OUTSIDERS: &[(Outsiders, usize)] = &[
+    (Outsiders::Paused, 1),
+    (Outsiders::Down, 1),
+    (Outsiders::Running, 6),
+];
+
+/// The random streams of the choices that several phases share. They depend on the seed, and not on the phases that a replay keeps.
+#[derive(Clone, Copy)]
+enum RunStream {
+    /// The strategy and the rates of faults.
+    Profile,
+    /// The number of main phases.
+    PhaseCount,
+    /// The steps of the probe with this number.
+    ProbeSteps(u64),
+    /// How long the clients are idle after the faults.
+    IdleTime,
+    /// The kind and the majority of the probe with this number.
+    ProbeKind(u64),
+    /// The handler after which most failover phases stop.
+    FailoverStop,
+    /// Whether most mixed phases cut no links.
+    StableNetwork,
+    /// The rate of crashes inside handlers.
+    MidUpdateCrashes,
+    /// Whether a probe follows the main phase with this number.
+    HasProbe(u64),
+}
+
+impl RunStream {
+    fn rng(self, seed: u64) -> Rng {
+        let (stream, index) = match self {
+            RunStream::Profile => (0, 0),
+            RunStream::PhaseCount => (1, 0),
+            RunStream::ProbeSteps(probe) => (2, probe),
+            RunStream::IdleTime => (3, 0),
+            RunStream::ProbeKind(probe) => (4, probe),
+            RunStream::FailoverStop => (5, 0),
+            RunStream::StableNetwork => (5, 1),
+            RunStream::MidUpdateCrashes => (5, 2),
+            RunStream::HasProbe(phase) => (6, phase),
+        };
+        Rng::new(Draw::new(seed, Draw::key(SEARCH, stream, 0, index)))
+    }
+}
+
+/// What the nodes have done lately. An active node is often the leader, or knows something that no other node knows yet.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Activity {
+    /// How often a participant of a main phase has written or answered.
+    pub(super) progress: u64,
+    /// The node that has done so last, if any.
+    pub(super) last_active: NodeSet,
+    /// The last node that has answered with a success, if any. Probes count too.
+    pub(super) last_to_answer: NodeSet,
+}
+
+/// Draws the plans of one run.
+#[derive(Clone, Copy)]
+pub(super) struct Planner {
+    /// What the test allows.
+    settings: SearchSettings,
+    /// The run's seed.
+    seed: u64,
+    /// The nodes that count for a majority: all but the shared one.
+    peers: NodeSet,
+    /// The node that all others need, if there is one.
+    shared: NodeSet,
+    /// The [`Plan::loss_rate`] of the phases that lose messages.
+    loss_rate: f64,
+    /// The chance that a mixed phase begins with a restart.
+    restart_rate: f64,
+    /// The [`Plan::redelivery_rate`], before a phase scales it.
+    redelivery_rate: f64,
+    /// What most phases are like.
+    strategy: Strategy,
+    /// Whether the first phase is a warm-up.
+    warms_up: bool,
+}
+
+impl Planner {
+    /// # Panics
+    /// Without nodes, or with more than [`NodeSet::CAPACITY`].
+    pub(super) fn new(settings: SearchSettings, addrs: &[Addr], seed: u64) -> Planner {
+        assert!(
+            (1..=NodeSet::CAPACITY).contains(&addrs.len()),
+            "a search needs 1 to {} nodes",
+            NodeSet::CAPACITY
+        );
+        let shared = addrs
+            .iter()
+            .position(|addr| Some(*addr) == settings.shared)
+            .map_or(NodeSet::EMPTY, NodeSet::single);
+        let mut rng = RunStream::Profile.rng(seed);
+        let loss_rate = rng.pick(LOSS_RATES);
+        let restart_rate = rng.pick(RESTART_RATES);
+        let redelivery_rate = rng.pick(REDELIVERY_RATES);
+        let strategy = rng.weighted(STRATEGIES);
+        let warms_up = rng.chance(WARM_UP_SHARE);
+        Planner {
+            settings,
+            seed,
+            peers: NodeSet::all(addrs.len()).difference(shared),
+            shared,
+            loss_rate,
+            restart_rate: if settings.crashes { restart_rate } else { 0.0 },
+            redelivery_rate,
+            strategy,
+            warms_up,
+        }
+    }
+
+    /// How many main phases the run has, if its time allows.
+    pub(super) fn phase_count(&self) -> u64 {
+        self.rng(RunStream::PhaseCount).pick(PHASE_COUNTS)
+    }
+
+    /// For how much of their `asking_time` after the faults the clients stay idle.
+    pub(super) fn idle_time(&self, asking_time: u64) -> u64 {
+        asking_time / 10 * self.rng(RunStream::IdleTime).pick(IDLE_TENTHS)
+    }
+
+    pub(super) fn plan(&self, phase: Phase, activity: Activity) -> Plan {
+        let rng = &mut Rng::new(phase.key().draw(self.seed));
+        let mut plan = match phase.kind() {
+            PhaseKind::Main { number } => self.main_phase(number, activity.last_active, rng),
+            PhaseKind::ProbeStep { probe, step } => self.probe_step(probe, step, activity, rng),
+        };
+        plan.loses_in_flight = rng.chance(IN_FLIGHT_LOSS_SHARE);
+        if rng.chance(SHARED_CONNECTED_SHARE) {
+            plan.always_connected = self.shared;
+        }
+        plan
+    }
+
+    fn main_phase(&self, number: u64, last_active: NodeSet, rng: &mut Rng) -> Plan {
+        let mut plan = match self.strategy {
+            _ if number == 0 && self.warms_up => self.warm_up(rng),
+            Strategy::Failover if rng.chance(FAILOVER_SHARE) => self.failover(last_active, rng),
+            Strategy::Contention if rng.chance(CONTENTION_SHARE) => self.contention(rng),
+            Strategy::SelectiveLoss => self.selective_loss(rng),
+            _ => self.mixed(last_active, rng),
+        };
+        if self.settings.crashes {
+            let mut run_rng = self.rng(RunStream::MidUpdateCrashes);
+            plan.mid_update_crash_rate = run_rng.pick(MID_UPDATE_CRASH_RATES);
+        }
+        plan
+    }
+
+    fn rng(&self, stream: RunStream) -> Rng {
+        stream.rng(self.seed)
+    }
+
+    fn all_nodes(&self) -> NodeSet {
+        self.peers.union(self.shared)
+    }
+
+    fn majority(&self) -> usize {
+        self.peers.len() / 2 + 1
+    }
+
+    /// `size` peers, but at least one. None of them is `avoided`, if there are enough others.
+    fn draw_peers(&self, size: usize, avoided: NodeSet, rng: &mut Rng) -> NodeSet {
+        let size = size.max(1);
+        let preferred = self.peers.difference(avoided);
+        if preferred.len() >= size {
+            rng.subset(preferred, size)
+        } else {
+            rng.subset(self.peers, size)
+        }
+    }
+
+    /// The start of a plan in which the clients ask all peers.
+    fn plan_with(&self, topology: Topology) -> Plan {
+        Plan {
+            topology: Some(topology),
+            targets: self.peers,
+            ..Plan::default()
+        }
+    }
+
+    /// The start of a plan in which the clients ask `group`, which is cut off from the other peers.
+    fn plan_for_group(&self, group: NodeSet, rng: &mut Rng) -> Plan {
+        let outsiders = self.peers.difference(group);
+        let other_side = rng.pick(&[outsiders, NodeSet::EMPTY]);
+        let mut plan = self.plan_with(Topology::Partition(group.union(self.shared), other_side));
+        plan.targets = group;
+        match rng.weighted(OUTSIDERS) {
+            Outsiders::Paused => plan.paused = outsiders,
+            Outsiders::Down if self.settings.crashes => plan.down = outsiders,
+            Outsiders::Down | Outsiders::Running => {}
+        }
+        plan
+    }
+}

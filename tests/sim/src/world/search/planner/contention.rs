@@ -1,0 +1,77 @@
+//! Contention: two nodes get operations and timeouts at nearly the same moment, and compete for a third node, the hub.
+//!
+//! The hub may crash between their requests. If it forgets a vote or a promise, both contenders win.
+
+use super::Planner;
+use crate::time::ms;
+use crate::world::search::node_set::NodeSet;
+use crate::world::search::plan::{Action, Plan, StopAfter, Topology};
+use crate::world::search::rng::Rng;
+use std::time::Duration;
+
+const CONTENDERS: usize = 2;
+const OPERATIONS: &[u32] = &[2, 2, 3];
+const MAX_GAPS: &[Duration] = &[ms(4), ms(12)];
+const HANDLERS_PER_PEER: u64 = 40;
+const MAX_TIME: Duration = ms(500);
+const HUB_CRASH_RATES: &[f64] = &[0.0, 0.3, 0.6];
+/// The share of the phases that restart both contenders, so that their timers start together.
+const RESTART_SHARE: f64 = 0.3;
+/// A phase that stops after a write allows at most this many for each member of a majority.
+const WRITES_PER_MEMBER: usize = 6;
+
+const SELECTIVE_LOSS_REDELIVERY_RATE: f64 = 0.7;
+const SELECTIVE_LOSS_MAX_GAP: Duration = ms(4);
+
+impl Planner {
+    pub(super) fn contention(&self, rng: &mut Rng) -> Plan {
+        let hub = self.draw_hub(rng);
+        let contenders = self.draw_peers(CONTENDERS, NodeSet::single(hub), rng);
+        let topology = rng.weighted(&[(Topology::Star(hub), 2), (Topology::Connected, 1)]);
+        let mut plan = Plan {
+            loss_rate: self.loss_rate,
+            redelivery_rate: self.redelivery_rate,
+            crash_prone: NodeSet::single(hub),
+            short_timeouts: Some(contenders),
+            targets: contenders,
+            max_handlers: HANDLERS_PER_PEER * self.peers.len() as u64,
+            max_time: MAX_TIME,
+            ..self.plan_with(topology)
+        };
+        if self.settings.crashes && rng.chance(RESTART_SHARE) {
+            plan.restarted = contenders;
+        }
+        let writes = rng.one_to(WRITES_PER_MEMBER * self.majority());
+        if self.settings.crashes {
+            plan.crash_rate = rng.pick(HUB_CRASH_RATES);
+        }
+        plan.operations = rng.pick(OPERATIONS);
+        plan.max_gap = rng.pick(MAX_GAPS);
+        plan.stop_after = rng.weighted(&[
+            (None, 2),
+            (Some(StopAfter::first(Action::Answer)), 1),
+            (Some(StopAfter::nth(writes, Action::Write)), 1),
+        ]);
+        plan
+    }
+
+    /// Contention in which each link loses some kinds of messages. So a node takes part in one round of a protocol, and misses another.
+    pub(super) fn selective_loss(&self, rng: &mut Rng) -> Plan {
+        let lost_kinds = rng.draw();
+        Plan {
+            topology: Some(Topology::Connected),
+            loss_rate: 0.0,
+            lost_kinds: Some(lost_kinds),
+            redelivery_rate: SELECTIVE_LOSS_REDELIVERY_RATE,
+            max_gap: SELECTIVE_LOSS_MAX_GAP,
+            stop_after: Some(StopAfter::first(Action::Answer)),
+            ..self.contention(rng)
+        }
+    }
+
+    /// The centre of a star. This takes the peers for the scenario's first nodes: if the shared node is not the last one, it can be
+    /// drawn, and the last peer cannot.
+    pub(super) fn draw_hub(&self, rng: &mut Rng) -> usize {
+        rng.below(self.peers.len())
+    }
+}

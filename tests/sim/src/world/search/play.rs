@@ -1,0 +1,294 @@
+//! Plays one phase: begins its operations, watches each handler, and injects the faults that follow a handler.
+
+use super::SearchRun;
+use super::node_set::NodeSet;
+use super::phase::Phase;
+use super::plan::{Action, Plan};
+use crate::judge::Counts;
+use crate::key::FaultKind;
+use crate::time::micros;
+use crate::world::cause::Why;
+use crate::world::outages::RESTART_MICROS;
+use crate::world::stream;
+use node::Node;
+use std::ops::ControlFlow;
+
+/// What the start of a phase costs, counted in handlers. So a search uses up its budget even if the nodes do nothing.
+const SETUP_COST: u64 = 10;
+/// The [weight](Handler::fault_weight) of a handler that only sends, such as that of a heartbeat.
+const SENDING_WEIGHT: f64 = 0.3;
+/// The weight of a handler that does not even send.
+const SILENT_WEIGHT: f64 = 0.1;
+
+/// A phase that is being played. Times are true times in microseconds.
+struct Playing {
+    /// Which phase it is.
+    phase: Phase,
+    /// What it does.
+    plan: Plan,
+    /// When it ends at the latest.
+    deadline: u64,
+    /// The number of operations that it has begun.
+    operations: u32,
+    /// The clients of these operations, in order. After the last has begun, only the clients that still wait.
+    clients: Vec<u32>,
+    /// When the next operation begins, unless the one before it is answered earlier.
+    next_operation_at: u64,
+    /// The number of handlers that have run.
+    handlers: u64,
+    /// The number of handlers that count for [`Plan::stop_after`].
+    stop_actions: u32,
+}
+
+impl Playing {
+    fn has_run_last_handler(&self) -> bool {
+        let stop = self.plan.stop_after;
+        self.handlers >= self.plan.max_handlers
+            || stop.is_some_and(|stop| self.stop_actions >= stop.count)
+    }
+}
+
+/// What all nodes together have done so far. The search learns what a handler did from the totals before and after it.
+#[derive(Clone, Copy)]
+struct Totals {
+    /// The handlers that have run.
+    handlers: u64,
+    /// What they have sent and written.
+    counts: Counts,
+    /// Their answers that were a success.
+    successes: u64,
+}
+
+/// A handler that has just run, as seen from outside.
+#[derive(Clone, Copy)]
+struct Handler {
+    /// Where it ran.
+    node: usize,
+    /// What it was called for.
+    cause: Why,
+    /// Whether it wrote to a file.
+    wrote: bool,
+    /// Whether it answered with a success.
+    answered: bool,
+    /// Whether it sent a message.
+    sent: bool,
+}
+
+impl Handler {
+    fn did(self, action: Action) -> bool {
+        match action {
+            Action::Write => self.wrote,
+            Action::WriteForClient => self.wrote && self.cause == Why::Client,
+            Action::WriteForTimer => self.wrote && self.cause == Why::Timer,
+            Action::Answer => self.answered,
+        }
+    }
+
+    fn made_progress(self) -> bool {
+        self.wrote || self.answered
+    }
+
+    /// The factor for the chance of a fault after this handler. Without it, most faults would follow heartbeats.
+    fn fault_weight(self) -> f64 {
+        if self.made_progress() || self.cause == Why::Boot {
+            1.0
+        } else if self.sent {
+            SENDING_WEIGHT
+        } else {
+            SILENT_WEIGHT
+        }
+    }
+}
+
+impl<N: Node> SearchRun<N> {
+    /// Does nothing if the run has failed, or if the time for faults is too short for a restart.
+    pub(super) fn play(&mut self, phase: Phase) {
+        if self.world.failed() || self.world.now() + RESTART_MICROS >= self.world.horizon() {
+            return;
+        }
+        let mut playing = self.begin_phase(phase);
+        while !self.world.failed() && !playing.has_run_last_handler() {
+            let before = self.totals();
+            if self.step(&mut playing).is_break() {
+                return;
+            }
+            self.after_step(&mut playing, before);
+        }
+    }
+
+    /// Does all that comes before the first operation.
+    fn begin_phase(&mut self, phase: Phase) -> Playing {
+        let start = self.world.now();
+        let plan = self.planner.plan(phase, self.activity);
+        self.world.core.handlers += SETUP_COST;
+        self.count_from(phase.first_counter());
+        self.begin_faults(phase, &plan);
+        if !plan.restarted.is_empty() {
+            self.world.run_until(start + RESTART_MICROS);
+        }
+        for _ in 0..plan.initial_redeliveries {
+            for node in plan.targets.iter() {
+                self.try_redelivery(node, 1.0);
+            }
+        }
+        let planned_end = start.saturating_add(micros(plan.max_time));
+        Playing {
+            phase,
+            plan,
+            deadline: planned_end.min(self.world.horizon()),
+            operations: 0,
+            clients: Vec::new(),
+            next_operation_at: start,
+            handlers: 0,
+            stop_actions: 0,
+        }
+    }
+
+    /// Raises all counters that the keys of faults are made of. See [`Phase::first_counter`].
+    fn count_from(&mut self, first: u64) {
+        self.world.core.net.count_from(first);
+        for host in &mut self.world.core.hosts {
+            host.count_from(first);
+        }
+        for decision in &mut self.decisions {
+            *decision = first.max(*decision);
+        }
+    }
+
+    /// Begins the next operation, or carries out the next event. Breaks at the deadline.
+    fn step(&mut self, playing: &mut Playing) -> ControlFlow<()> {
+        if playing.operations == playing.plan.operations {
+            self.linger_if_answered(playing);
+            return self.advance(playing.deadline, playing);
+        }
+        let now = self.world.now();
+        if let Some(client) = playing.clients.last()
+            && self.world.is_idle(*client)
+        {
+            playing.next_operation_at = playing.next_operation_at.min(now);
+        }
+        if now < playing.next_operation_at {
+            return self.advance(playing.next_operation_at, playing);
+        }
+        let Some(idle) = self.world.idle_clients() else {
+            return self.advance(playing.deadline, playing);
+        };
+        self.begin_operation(playing, &idle);
+        ControlFlow::Continue(())
+    }
+
+    /// Carries out the next event, or lets the time pass if there is none `until` then. Breaks at the deadline.
+    fn advance(&mut self, until: u64, playing: &Playing) -> ControlFlow<()> {
+        let until = until.min(playing.deadline);
+        if !self.world.advance(until) {
+            self.world.skip_to(until);
+            if until == playing.deadline {
+                return ControlFlow::Break(());
+            }
+        }
+        ControlFlow::Continue(())
+    }
+
+    /// Brings the deadline forward once no client waits any more.
+    fn linger_if_answered(&self, playing: &mut Playing) {
+        playing
+            .clients
+            .retain(|client| !self.world.is_idle(*client));
+        if playing.clients.is_empty() {
+            let end = self.world.now().saturating_add(micros(playing.plan.linger));
+            playing.deadline = playing.deadline.min(end);
+        }
+    }
+
+    /// The operation counts as begun even if no `idle` client has one.
+    fn begin_operation(&mut self, playing: &mut Playing, idle: &[u32]) {
+        let phase = playing.phase;
+        let nth = playing.operations;
+        let draw = self.draw(phase.key()).again(stream::phase::operation(nth));
+        if let Some(target) = self.target(phase, playing.plan.targets, nth)
+            && let Some((client, ask)) = self.choose_operation(phase, target, idle, draw)
+        {
+            self.world.prompt(client, ask);
+            playing.clients.push(client);
+        }
+        playing.operations += 1;
+        let max_gap = micros(playing.plan.max_gap);
+        let gap = draw.again(stream::operation::GAP).below(max_gap);
+        playing.next_operation_at = self.world.now() + gap;
+    }
+
+    /// If a handler has run since `before`, its node may restart or receive an old message. The same then holds for the handler
+    /// of that message.
+    fn after_step(&mut self, playing: &mut Playing, mut before: Totals) {
+        while !self.world.failed()
+            && let Some(handler) = self.handler_since(before)
+        {
+            self.count_handler(playing, handler);
+            if self.try_restart(&playing.plan, handler) {
+                return;
+            }
+            before = self.totals();
+            let chance = playing.plan.redelivery_rate * handler.fault_weight();
+            if !self.try_redelivery(handler.node, chance) {
+                return;
+            }
+        }
+    }
+
+    fn totals(&self) -> Totals {
+        let core = &self.world.core;
+        Totals {
+            handlers: core.handlers,
+            counts: core.net.counts.iter().copied().sum(),
+            successes: core.net.successes,
+        }
+    }
+
+    /// If one event has run several handlers, the last one stands for them all.
+    fn handler_since(&self, before: Totals) -> Option<Handler> {
+        let after = self.totals();
+        if after.handlers == before.handlers {
+            return None;
+        }
+        let (node, cause) = self.world.core.last_handler;
+        Some(Handler {
+            node,
+            cause,
+            wrote: after.counts.written > before.counts.written,
+            answered: after.successes > before.successes,
+            sent: after.counts.messages > before.counts.messages,
+        })
+    }
+
+    fn count_handler(&mut self, playing: &mut Playing, handler: Handler) {
+        playing.handlers += 1;
+        if handler.answered {
+            self.activity.last_to_answer = NodeSet::single(handler.node);
+        }
+        if !playing.plan.participants().contains(handler.node) {
+            return;
+        }
+        if let Some(stop) = playing.plan.stop_after
+            && handler.did(stop.action)
+        {
+            playing.stop_actions += 1;
+        }
+        if playing.phase.is_main() && handler.made_progress() {
+            self.activity.progress += 1;
+            self.activity.last_active = NodeSet::single(handler.node);
+        }
+    }
+
+    /// Decides whether the handler's node crashes and restarts now, and returns that decision.
+    fn try_restart(&mut self, plan: &Plan, handler: Handler) -> bool {
+        let key = self.next_key(FaultKind::Reboot, handler.node);
+        let may_crash = plan.crash_prone.contains(handler.node) && handler.cause != Why::Boot;
+        let chance = plan.crash_rate * handler.fault_weight();
+        if !may_crash || !self.world.core.net.injector.injects(key, chance) {
+            return false;
+        }
+        self.world.core.net.inject(key);
+        self.restart(handler.node, self.draw(key));
+        true
+    }
+}
