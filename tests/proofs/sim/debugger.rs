@@ -2,12 +2,14 @@
 
 use crate::highest::{Design, Highest};
 use crate::judge::{JUDGE, scenario};
-use lab_debugger::{Row, Run, Story, Told, Wish, states};
+use lab_debugger::{Description, Row, Run, Selection, Story, TraceFile, states};
 use node::{Addr, Ctx, LocalTime, Node, OpId, append_record, load, save};
 use sim::disk::Kept;
 use sim::key::{parse_keys, print_keys};
+use sim::runs::{RunOptions, run_with};
 use sim::scenario::WithoutDebug as _;
 use sim::shrink::shrink;
+use sim::trace::{Facts, Trace};
 use sim::{After, Faults, RunSpec, Scenario, Script, Strike, ms, run};
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -62,8 +64,8 @@ impl Node for Till {
     fn view(&self, _: LocalTime) {}
 }
 
-fn read(trace: &sim::trace::Trace) -> Run {
-    Run::new(lab_debugger::Trace::from_json(&trace.to_json()).unwrap())
+fn read(trace: &Trace, facts: &Facts) -> Run {
+    Run::new(TraceFile::from_json(&trace.to_json_with(facts)).unwrap())
 }
 
 fn play(schedule: impl FnOnce(&mut Script<Till>)) -> Run {
@@ -74,21 +76,21 @@ fn play(schedule: impl FnOnce(&mut Script<Till>)) -> Run {
         detailed: true,
         ..nodes.showing_fields()
     };
-    let played = Script::play(&scenario, (), "", schedule);
+    let (played, facts) = Script::play_with_facts(&scenario, (), "", schedule);
     assert_eq!(played.failure, None);
-    read(&played.trace)
+    read(&played.trace, &facts)
 }
 
 fn text(run: &Run, only: &str) -> String {
-    let wish = Wish {
+    let selection = Selection {
         whole: true,
         only: only.into(),
-        ..Wish::default()
+        ..Selection::default()
     };
-    Story::of(run, None, &wish).text()
+    Story::of(run, None, &selection).text()
 }
 
-fn steps(story: &Story) -> impl Iterator<Item = &Told> {
+fn steps(story: &Story) -> impl Iterator<Item = &Description> {
     story.rows.iter().filter_map(|row| match row {
         Row::Step(step) => Some(step),
         Row::Fold { .. } => None,
@@ -111,9 +113,9 @@ fn each_effect_names_its_line_and_each_step_its_changes() {
     let story = Story::of(
         &run,
         None,
-        &Wish {
+        &Selection {
             whole: true,
-            ..Wish::default()
+            ..Selection::default()
         },
     );
     let lines = steps(&story).flat_map(|step| step.lines.iter().chain([&step.head]));
@@ -218,9 +220,9 @@ fn a_filter_keeps_the_steps_that_name_a_value_and_clocks_order_the_steps() {
     let story = Story::of(
         &run,
         None,
-        &Wish {
+        &Selection {
             only: "701".into(),
-            ..Wish::default()
+            ..Selection::default()
         },
     );
     let kept: Vec<_> = steps(&story)
@@ -281,11 +283,11 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
         ..plain.clone()
     }
     .showing_fields();
-    let spec = |seed, kept| RunSpec {
-        seed,
-        kept,
-        trace: true,
-        hash: true,
+    let options = |seed, kept: Vec<_>| {
+        RunOptions::new(seed)
+            .keeping(kept)
+            .traced(true)
+            .hashed(true)
     };
     let outcomes = (0..300).map(|seed| {
         (
@@ -308,25 +310,27 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
     for (seed, outcome) in failing {
         let shrunk = shrink(&Arc::new(plain.clone()), &JUDGE, seed, &outcome).unwrap();
         let kept = parse_keys(&print_keys(&shrunk.kept)).unwrap();
-        let replay = run(&detailed, JUDGE, &spec(seed, Some(kept.clone())));
-        assert!(replay.calls.len() < outcome.calls.len());
+        let replay = run_with(&detailed, JUDGE, &options(seed, kept.clone()));
+        assert!(replay.outcome.calls.len() < outcome.calls.len());
         assert_eq!(
-            replay.hash,
-            run(&plain, JUDGE, &spec(seed, Some(kept.clone()))).hash,
+            replay.outcome.hash,
+            run_with(&plain, JUDGE, &options(seed, kept.clone()))
+                .outcome
+                .hash,
             "details change no run"
         );
-        let failed = read(&replay.trace.unwrap());
+        let failed = read(&replay.outcome.trace.unwrap(), &replay.facts);
         assert_tells_the_lost_write(&failed, shrunk.failure.at.as_micros());
 
         // Without the power cuts the run passes, and the story says where it leaves the failed one.
         let others = kept
             .into_iter()
             .filter(|key| key.kind != sim::FaultKind::AfterAnswer);
-        let without = run(&detailed, JUDGE, &spec(seed, Some(others.collect())));
+        let without = run_with(&detailed, JUDGE, &options(seed, others.collect()));
         let story = Story::of(
-            &read(&without.trace.unwrap()),
+            &read(&without.outcome.trace.unwrap(), &without.facts),
             Some(&failed),
-            &Wish::default(),
+            &Selection::default(),
         );
         let other = story.parting.unwrap().other.unwrap();
         assert!(
@@ -338,7 +342,7 @@ fn the_story_of_a_judged_failure_is_short_shows_the_lost_write_and_ends_at_the_w
 }
 
 fn assert_tells_the_lost_write(failed: &Run, end: u64) {
-    let story = Story::of(failed, None, &Wish::default());
+    let story = Story::of(failed, None, &Selection::default());
     let (text, last) = (story.text(), steps(&story).last().unwrap());
     assert_eq!(last.t, end, "{text}");
     assert!(

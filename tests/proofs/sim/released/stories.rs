@@ -2,7 +2,7 @@
 
 use crate::cases::{JUDGE, scenario};
 use crate::{assert_matches_fixture, fixture, read_fixture};
-use lab_debugger::{Run, Story, Trace, Wish, states, states_text, step_text};
+use lab_debugger::{Facts, Run, Selection, Story, TraceFile, states, states_text, step_text};
 use sim::regress::{Regression, Regressions};
 use sim::{KeptRun, grade};
 use std::process::Command;
@@ -17,14 +17,14 @@ fn failures() -> Vec<Regression> {
 
 /// The default story, a filtered one, and one step with all fields.
 fn story(trace: &str) -> String {
-    let run = Run::new(Trace::from_json(trace).unwrap());
-    let filtered = Wish {
+    let run = Run::new(TraceFile::from_json(trace).unwrap());
+    let filtered = Selection {
         only: "writer".into(),
-        ..Wish::default()
+        ..Selection::default()
     };
     let middle = run.length() / 2;
     [
-        Story::of(&run, None, &Wish::default()).text(),
+        Story::of(&run, None, &Selection::default()).text(),
         Story::of(&run, None, &filtered).text(),
         step_text(&run, middle),
         states_text(&states(&run, middle).unwrap()),
@@ -76,5 +76,56 @@ fn a_stored_trace_has_its_story() {
 fn a_kept_run_fails_with_its_story() {
     for Regression { test, .. } in failures() {
         assert_matches_fixture(&format!("{test}.story.txt"), &story(&replay(&test)));
+    }
+}
+
+#[test]
+fn a_replay_records_the_facts_that_a_stored_trace_has_in_words() {
+    for Regression { test, .. } in failures() {
+        let stored = read_fixture(&format!("{test}.trace.json"));
+        assert_eq!(Facts::from_json(&stored), Ok(None));
+        let recovered = TraceFile::from_json(&stored).unwrap().facts;
+        assert_eq!(Facts::from_json(&replay(&test)), Ok(Some(recovered)));
+    }
+}
+
+/// The first line of each step of the default story, and every line about a truncation.
+fn outline(file: TraceFile) -> Vec<String> {
+    let run = Run::new(file);
+    let story = Story::of(&run, None, &Selection::default()).text();
+    let all_steps: String = (1..=run.length())
+        .map(|number| step_text(&run, number))
+        .collect();
+    let heads = story.lines().filter(|line| line.starts_with("  #"));
+    let truncations = all_steps.lines().filter(|line| line.contains("truncates"));
+    heads.chain(truncations).map(String::from).collect()
+}
+
+#[test]
+fn other_words_of_the_simulator_change_no_decision_of_the_debugger() {
+    let mut seen = String::new();
+    for Regression { test, .. } in failures() {
+        let file = TraceFile::from_json(&replay(&test)).unwrap();
+        let mut reworded = file.clone();
+        for fault in &mut reworded.trace.faults {
+            fault.text = "something goes wrong".into();
+        }
+        for event in &mut reworded.trace.events {
+            event.m = event.m.replace("cut down to", "shortened to");
+            event.m = event.m.replace("comes before", "rules out");
+        }
+        // The runner copies a trace's file, and the facts must survive that.
+        let copied = TraceFile::from_json(&reworded.to_json()).unwrap();
+        let expected = outline(file);
+        assert_eq!(outline(copied), expected, "{test}");
+        seen += &expected.concat();
+    }
+    for words in [
+        "crashes (fault",
+        "paused (fault",
+        "work (fault",
+        "truncates",
+    ] {
+        assert!(seen.contains(words), "no story has {words:?}");
     }
 }

@@ -1,13 +1,15 @@
 //! [`Chart`]: what a run has done over time.
 
-use crate::format::{Class, Event, Kind};
-use crate::run::{Run, detail};
+use crate::format::{Event, Kind};
+use crate::run::Run;
 use serde::Serialize;
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashSet};
 
-/// The most periods of a chart, and the most kinds of answers and of messages.
-const PERIODS: u64 = 10;
-const KINDS: usize = 6;
+/// The most columns of a chart.
+const MAX_PERIODS: u64 = 10;
+/// The most rows of one group.
+const MAX_SERIES: usize = 6;
 
 /// Counts for periods of equal length. The first begins at the time 0.
 #[derive(Serialize)]
@@ -31,89 +33,155 @@ pub struct Series {
 
 impl Chart {
     pub(crate) fn of(run: &Run) -> Chart {
-        let events = &run.trace.events;
-        let last_call = events
-            .iter()
-            .rfind(|it| matches!(it.k, Kind::Op | Kind::Ret));
-        let end_ms = last_call.or(events.last()).map_or(0, |it| it.t / 1000) + 1;
-        let round = (0..16).flat_map(|power| [1, 2, 5].map(|it| it * 10_u64.pow(power)));
-        let period_ms = round
-            .into_iter()
-            .find(|it| it * PERIODS >= end_ms)
-            .unwrap_or(end_ms);
-        let mut chart = Chart {
-            period_ms,
-            series: Vec::new(),
-        };
-        let periods = end_ms.div_ceil(period_ms) as usize;
-        let period =
-            |event: &Event| Some((event.t / 1000 / period_ms) as usize).filter(|it| *it < periods);
-        for group in ["answers", "refusals", "messages", "syncs"] {
-            let mut counts: BTreeMap<String, Vec<u64>> = BTreeMap::new();
-            let own = events.iter().filter(|it| group_of(it) == Some(group));
-            for (event, period) in own.filter_map(|it| Some((it, period(it)?))) {
-                let name = if event.k == Kind::Sync {
-                    run.name(event.n).to_string()
-                } else {
-                    run.kind_of(&event.m)
-                };
-                counts.entry(name).or_insert_with(|| vec![0; periods])[period] += 1;
-            }
-            chart.add(group, counts);
+        let periods = Periods::of(run);
+        let mut series = vec![calls_in_flight(run, periods)];
+        for group in [
+            Group::Answers,
+            Group::Refusals,
+            Group::Messages,
+            Group::Syncs,
+        ] {
+            series.extend(most_frequent(counts(run, periods, group)));
         }
-        let (mut open, mut most) = (HashSet::new(), vec![0; periods]);
-        for (event, period) in events.iter().filter_map(|it| Some((it, period(it)?))) {
-            most[period] = most[period].max(open.len() as u64);
-            match event.k {
-                Kind::Op => _ = open.insert((event.n, event.id)),
-                Kind::Ret => _ = open.remove(&(event.n, event.id)),
-                Kind::Note if detail(event).begins => _ = open.remove(&(event.n, event.of)),
-                Kind::Crash => open.retain(|(node, _)| *node != event.n),
-                _ => {}
-            }
+        Chart {
+            period_ms: periods.length_ms,
+            series,
         }
-        chart.series.insert(
-            0,
-            Series {
-                group: "calls in flight",
-                name: "at most".into(),
-                values: most,
-            },
-        );
-        chart
-    }
-
-    /// The most frequent kinds get a series each, and the others share one.
-    fn add(&mut self, group: &'static str, counts: BTreeMap<String, Vec<u64>>) {
-        let mut all: Vec<Series> = counts
-            .into_iter()
-            .map(|(name, values)| Series {
-                group,
-                name,
-                values,
-            })
-            .collect();
-        all.sort_by_key(|series| u64::MAX - series.values.iter().sum::<u64>());
-        while all.len() > KINDS
-            && let Some((rare, others)) = all.pop().zip(all.last_mut())
-        {
-            others.name = "others".into();
-            others
-                .values
-                .iter_mut()
-                .zip(rare.values)
-                .for_each(|(sum, value)| *sum += value);
-        }
-        self.series.extend(all);
     }
 }
 
-fn group_of(event: &Event) -> Option<&'static str> {
-    match (event.k, event.c) {
-        (Kind::Ret, _) => Some("answers"),
-        (Kind::Send, Some(Class::Refusal)) => Some("refusals"),
-        (Kind::Send, _) => Some("messages"),
-        (Kind::Sync, _) => Some("syncs"),
-        _ => None,
+/// The events that a chart counts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Group {
+    Answers,
+    Refusals,
+    Messages,
+    Syncs,
+}
+
+impl Group {
+    fn of(event: &Event) -> Option<Group> {
+        match event.kind() {
+            Kind::Ret => Some(Group::Answers),
+            Kind::Send if event.is_refusal() => Some(Group::Refusals),
+            Kind::Send => Some(Group::Messages),
+            Kind::Sync => Some(Group::Syncs),
+            _ => None,
+        }
     }
+
+    fn title(self) -> &'static str {
+        match self {
+            Group::Answers => "answers",
+            Group::Refusals => "refusals",
+            Group::Messages => "messages",
+            Group::Syncs => "syncs",
+        }
+    }
+}
+
+/// The time axis. It ends with the last operation or answer.
+#[derive(Clone, Copy)]
+struct Periods {
+    /// A round number: 1, 2 or 5 times a power of ten.
+    length_ms: u64,
+    /// At most [`MAX_PERIODS`].
+    count: usize,
+}
+
+impl Periods {
+    fn of(run: &Run) -> Periods {
+        let events = &run.trace().events;
+        let last_call = events
+            .iter()
+            .rfind(|event| matches!(event.kind(), Kind::Op | Kind::Ret));
+        let end_ms = last_call.or(events.last()).map_or(0, millis) + 1;
+        let shortest = end_ms.div_ceil(MAX_PERIODS);
+        let power = 10_u64.pow(shortest.ilog10());
+        let length_ms = [power, 2 * power, 5 * power]
+            .into_iter()
+            .find(|length| *length >= shortest)
+            .unwrap_or(10 * power);
+        Periods {
+            length_ms,
+            count: end_ms.div_ceil(length_ms) as usize,
+        }
+    }
+
+    /// The events within the axis, each with the index of its period.
+    fn events(self, run: &Run) -> impl Iterator<Item = (&Event, usize)> {
+        let events = run.trace().events.iter();
+        events
+            .map(move |event| (event, (millis(event) / self.length_ms) as usize))
+            .filter(move |(_, period)| *period < self.count)
+    }
+}
+
+fn millis(event: &Event) -> u64 {
+    event.time() / 1000
+}
+
+fn calls_in_flight(run: &Run, periods: Periods) -> Series {
+    let mut open = HashSet::new();
+    let mut peaks = vec![0; periods.count];
+    for (event, period) in periods.events(run) {
+        peaks[period] = peaks[period].max(open.len() as u64);
+        let node = event.node();
+        match event.kind() {
+            Kind::Op => {
+                open.insert((node, event.id));
+            }
+            Kind::Ret => {
+                open.remove(&(node, event.id));
+            }
+            Kind::Note if event.begins_step() => {
+                open.remove(&(node, event.abandoned_call()));
+            }
+            Kind::Crash => open.retain(|(asked, _)| *asked != node),
+            _ => {}
+        }
+    }
+    Series {
+        group: "calls in flight",
+        name: "at most".into(),
+        values: peaks,
+    }
+}
+
+/// One series for each kind of answer or message, or for each node that syncs.
+fn counts(run: &Run, periods: Periods, group: Group) -> Vec<Series> {
+    let mut counts: BTreeMap<String, Vec<u64>> = BTreeMap::new();
+    for (event, period) in periods.events(run) {
+        if Group::of(event) != Some(group) {
+            continue;
+        }
+        let name = match group {
+            Group::Syncs => run.name(event.node()).to_string(),
+            _ => run.kind_of(event.label()),
+        };
+        let values = counts.entry(name).or_insert_with(|| vec![0; periods.count]);
+        values[period] += 1;
+    }
+    let series = |(name, values)| Series {
+        group: group.title(),
+        name,
+        values,
+    };
+    counts.into_iter().map(series).collect()
+}
+
+/// The most frequent kinds keep their series, and the others share the last one.
+fn most_frequent(mut all: Vec<Series>) -> Vec<Series> {
+    all.sort_by_key(|series| Reverse(series.values.iter().sum::<u64>()));
+    if all.len() > MAX_SERIES {
+        let rare = all.split_off(MAX_SERIES);
+        let others = &mut all[MAX_SERIES - 1];
+        others.name = "others".into();
+        for series in rare {
+            for (sum, value) in others.values.iter_mut().zip(series.values) {
+                *sum += value;
+            }
+        }
+    }
+    all
 }

@@ -1,6 +1,6 @@
 //! [`Diagram`]: what the page draws between the steps of a story. A place in it is the number of a step.
 
-use crate::format::Kind;
+use crate::format::{Event, Kind};
 use crate::run::Run;
 use serde::Serialize;
 use std::collections::BTreeSet;
@@ -44,36 +44,49 @@ pub struct Stop {
 
 impl Diagram {
     pub(crate) fn of(run: &Run, shown: &BTreeSet<usize>) -> Diagram {
-        let mut diagram = Diagram::default();
-        for event in shown.iter().flat_map(|step| run.events(*step)) {
-            let sent = run.source(event);
-            let drawn = run
-                .message(event)
-                .filter(|it| event.k == Kind::Recv || it.lost.is_some());
-            diagram.arrows.extend(drawn.map(|message| Arrow {
-                nodes: (sent.n, sent.to.unwrap_or(sent.n)),
-                sent: message.sent_in + 1,
-                received: message.received_in.map(|step| step + 1),
-                kind: run.kind_of(&sent.m),
-                is_unusual: message.is_late || message.copied.is_some(),
-            }));
+        let events = shown.iter().flat_map(|step| run.events(*step));
+        Diagram {
+            arrows: events.filter_map(|event| arrow(run, event)).collect(),
+            stops: stops(run),
         }
-        for (from, head) in (1..).zip((0..run.length()).map(|step| run.head(step))) {
-            let (node, kind) = (head.n, head.k);
-            if matches!(kind, Kind::Crash | Kind::Pause | Kind::Up | Kind::Resume)
-                && let Some(last) = diagram.stops.iter_mut().rfind(|it| it.node == node)
-            {
-                last.to.get_or_insert(from);
-            }
-            if matches!(kind, Kind::Crash | Kind::Pause) {
-                diagram.stops.push(Stop {
-                    node,
-                    kind,
-                    from,
-                    to: None,
-                });
-            }
-        }
-        diagram
     }
+}
+
+/// A message is drawn for its receipt, or for its sending if it is lost.
+fn arrow(run: &Run, event: &Event) -> Option<Arrow> {
+    let message = run.message(event)?;
+    if event.kind() == Kind::Send && !message.is_lost() {
+        return None;
+    }
+    let sent = run.source(event);
+    Some(Arrow {
+        nodes: (sent.node(), sent.to.unwrap_or(sent.node())),
+        sent: message.sent_in + 1,
+        received: message.received_in.map(|step| step + 1),
+        kind: run.kind_of(sent.label()),
+        is_unusual: message.is_late_or_copy(),
+    })
+}
+
+fn stops(run: &Run) -> Vec<Stop> {
+    let mut stops: Vec<Stop> = Vec::new();
+    for step in run.all_steps() {
+        let node = run.head(step).node();
+        let kind = run.head(step).kind();
+        let begins_stop = matches!(kind, Kind::Crash | Kind::Pause);
+        // A crash ends a pause.
+        let ends_stop = begins_stop || matches!(kind, Kind::Up | Kind::Resume);
+        if ends_stop && let Some(last) = stops.iter_mut().rfind(|stop| stop.node == node) {
+            last.to.get_or_insert(step + 1);
+        }
+        if begins_stop {
+            stops.push(Stop {
+                node,
+                kind,
+                from: step + 1,
+                to: None,
+            });
+        }
+    }
+    stops
 }

@@ -4,16 +4,24 @@
 //!
 //! | step | file |
 //! |---|---|
-//! | the events of a [`Trace`] become the steps of a [`Run`]: one handler or one fault each | `run.rs` |
-//! | the verdict says what the story is about: `trip 2082` | `subject.rs` |
-//! | the steps that concern it are chosen | `choose.rs`, `score.rs` |
-//! | each chosen step is put into words | `tell.rs`, `words.rs` |
+//! | a [`TraceFile`] has the events and the facts | `trace_file.rs`, `event.rs`, `legacy.rs` |
+//! | the events become the steps of a [`Run`]: one handler or one fault each | `run.rs` |
+//! | the verdict says what the story is about: `trip 2082` | `focus.rs`, `subject.rs` |
+//! | the steps that concern it are chosen | `choose.rs`, `score.rs`, `news.rs` |
+//! | each chosen step is put into words | `describe.rs`, `words.rs` |
 //! | with the nodes' fields, a diagram and a chart, they are a [`Story`] | `story.rs`, `state.rs`, `diagram.rs`, `chart.rs` |
 //! | the terminal's form of it | `text.rs` |
 //!
-//! Architecture invariant: nothing here knows a lab or a design. The runner's first screen waits for this crate, so it does not
-//! depend on the simulator, and compiles four of its files instead.
+//! In this crate, a `step` is an index from 0, and a step's `number` is what a reader sees, from 1.
+//!
+//! Architecture invariants:
+//! - Nothing here knows a lab or a design. The values of a design are known only by their `Debug` text.
+//! - What the simulator has done is read from typed fields and from [`Facts`], so its sentences can be reworded. Only `legacy.rs`
+//!   reads sentences, in files that have no facts.
+//! - A learner's first result waits for this crate. So it does not depend on the simulator, and compiles five of its files instead.
 
+#[path = "../../../sim/src/trace/facts.rs"]
+pub mod facts;
 #[path = "../../../sim/src/trace/file.rs"]
 mod file;
 #[path = "../../../sim/src/trace/format.rs"]
@@ -25,24 +33,32 @@ mod parts;
 
 mod chart;
 mod choose;
+mod describe;
 mod diagram;
+mod event;
+mod focus;
+mod legacy;
 mod news;
 mod run;
 mod score;
 mod state;
 mod story;
 mod subject;
-mod tell;
+#[cfg(test)]
+mod tests;
 mod text;
+mod trace_file;
 mod what_if;
 mod words;
 
 pub use chart::{Chart, Series};
+pub use describe::{Description, Line};
 pub use diagram::{Arrow, Diagram, Stop};
+pub use facts::Facts;
 pub use file::TraceError;
 pub use format::Trace;
 pub use run::Run;
-pub use state::{Field, NodeState, states};
-pub use story::{Parting, Row, Story, Verdict, Wish, name_of};
-pub use tell::{Line, Told};
+pub use state::{Field, NodeState, Status, states};
+pub use story::{Parting, Row, Selection, Story, Verdict, name_of};
 pub use text::{states_text, step_text};
+pub use trace_file::TraceFile;

@@ -3,62 +3,91 @@
 //! Gossip makes all steps look alike, so no score singles one out. What matters is when the first node last had news of the second.
 
 use crate::format::Kind;
-use crate::run::{Run, detail};
-use crate::subject::{differing_items, has_phrase};
+use crate::run::Run;
+use crate::subject::differing_items;
+use crate::words::{address, has_phrase};
 use std::collections::{BTreeSet, HashMap};
 
 /// This number of the last changes of each field is shown.
-const LAST: usize = 2;
+const CHANGES_PER_FIELD: usize = 2;
 /// No further change is looked for when this number of steps is found.
-const ENOUGH: usize = 16;
+const ENOUGH_STEPS: usize = 16;
 
-/// The answering node and the node that it is wrong about, if the verdict is about news.
-pub(crate) fn speaker_and_other(run: &Run) -> Option<[u32; 2]> {
-    let violation = run.trace.violation.as_ref().filter(|it| it.is_about_news)?;
-    violation.nodes[..].try_into().ok()
+/// The two nodes of a verdict that [is about news](crate::format::Violation::is_about_news).
+#[derive(Clone, Copy)]
+pub(crate) struct Claim {
+    /// The node that has answered.
+    observer: u32,
+    /// The node that the answer is wrong about.
+    pub(crate) about: u32,
 }
 
-/// The last steps in which the answering node has changed a field that names the other, or has received a message from it. With
-/// them come the steps that sent the news. Returns `None` for any other verdict, and if there is no such step.
+impl Claim {
+    pub(crate) fn of(run: &Run) -> Option<Claim> {
+        let violation = run.violation()?;
+        match violation.nodes[..] {
+            [observer, about] if violation.is_about_news => Some(Claim { observer, about }),
+            _ => None,
+        }
+    }
+
+    /// The observer's steps, the last one first.
+    fn steps_backwards(self, run: &Run) -> impl Iterator<Item = usize> {
+        run.all_steps()
+            .rev()
+            .filter(move |step| run.head(*step).node() == self.observer)
+    }
+}
+
+/// The last steps in which the observer has changed a field that names the other node, or has received a message from it. With them
+/// come the steps that sent the news. Returns `None` for any other verdict, and if there is no such step.
 pub(crate) fn last_news(run: &Run) -> Option<BTreeSet<usize>> {
-    let [speaker, other] = speaker_and_other(run)?;
-    let names_other = |text: &str| has_phrase(text, &format!("n{other}"));
-    let (mut found, mut shown) = (BTreeSet::new(), HashMap::<&str, usize>::new());
-    for step in (0..run.steps.len()).rev() {
+    let claim = Claim::of(run)?;
+    let mut found = last_changes(run, claim);
+    // News that the observer has ignored changes no field.
+    for step in claim.steps_backwards(run) {
+        if let Some(sending) = run.cause(step)
+            && run.head(sending).node() == claim.about
+        {
+            found.extend([sending, step]);
+            break;
+        }
+    }
+    (!found.is_empty()).then_some(found)
+}
+
+fn last_changes(run: &Run, claim: Claim) -> BTreeSet<usize> {
+    let address = address(claim.about);
+    let names_node = |text: &str| has_phrase(text, &address);
+    let mut found = BTreeSet::new();
+    let mut changes_of_field: HashMap<&str, usize> = HashMap::new();
+    for step in claim.steps_backwards(run) {
         let head = run.head(step);
-        if head.n != speaker || head.k == Kind::Up || found.len() >= ENOUGH {
+        if head.kind() == Kind::Up {
             continue;
         }
-        for change in &detail(head).changes {
-            if names_other(&change.path) || differing_items(change).into_iter().any(names_other) {
-                let count = shown.entry(&change.path).or_default();
+        for change in head.changes() {
+            if names_node(&change.path) || differing_items(change).into_iter().any(names_node) {
+                let count = changes_of_field.entry(&change.path).or_default();
                 *count += 1;
-                if *count <= LAST {
+                if *count <= CHANGES_PER_FIELD {
                     found.insert(step);
                     found.extend(run.cause(step));
                 }
             }
         }
+        if found.len() >= ENOUGH_STEPS {
+            break;
+        }
     }
-    // News that the node has ignored changes no field.
-    let received = (0..run.steps.len())
-        .rev()
-        .filter(|step| run.head(*step).n == speaker);
-    let mut messages = received.filter_map(|step| Some([run.cause(step)?, step]));
-    found.extend(
-        messages
-            .find(|[sent, _]| run.head(*sent).n == other)
-            .into_iter()
-            .flatten(),
-    );
-    (!found.is_empty()).then_some(found)
+    found
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::Trace;
-    use crate::choose::Focus;
+    use crate::TraceFile;
+    use crate::focus::Focus;
     use serde_json::{Value, json};
 
     fn run(events: &[Value], is_about_news: bool) -> Run {
@@ -67,7 +96,7 @@ mod tests {
             "is_about_news": is_about_news});
         let trace = json!({"v": 1, "lab": "", "title": "", "seed": 1, "kept": [],
             "nodes": nodes, "violation": violation, "events": events});
-        Run::new(Trace::from_json(&trace.to_string()).unwrap())
+        Run::new(TraceFile::from_json(&trace.to_string()).unwrap())
     }
 
     #[test]
@@ -92,7 +121,7 @@ mod tests {
         });
         let run = run(events.as_flattened(), true);
         assert_eq!(last_news(&run), Some([2, 3].into()));
-        let subject = Focus::of(&run, &run).subject;
+        let subject = Focus::of(&run, None).subject;
         assert!(subject.may_be_in("n2: Beat") && !subject.may_be_in("n20: Beat"));
     }
 }

@@ -1,13 +1,34 @@
 //! [`states`]: the nodes after one step.
 
-use crate::format::{Event, Kind, Splice};
+use crate::describe::Describer;
+use crate::format::{Change, Event, Kind, Splice};
 use crate::parts::{entry, parts};
-use crate::run::{Run, detail};
+use crate::run::Run;
 use crate::subject::Subject;
-use crate::tell::Teller;
-use crate::words::{time, with_names};
+use crate::words::time;
 use serde::Serialize;
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
+
+/// The bytes of one field at the end of a story.
+const FIELD_WIDTH: usize = 280;
+/// If a node has more fields than this, the end of a story shows only [`FEW_FIELDS`] of them.
+const MAX_FIELDS: usize = 30;
+const FEW_FIELDS: usize = 6;
+
+/// Whether a node handles events. The page shows the serialised form beside the node's name.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Status {
+    /// It does.
+    #[default]
+    #[serde(rename = "")]
+    Running,
+    /// Its events wait until it resumes.
+    Paused,
+    /// It has crashed, and has not restarted.
+    Down,
+}
 
 /// One node after a step.
 #[derive(Serialize)]
@@ -16,8 +37,8 @@ pub struct NodeState {
     pub id: u32,
     /// What a reader calls it.
     pub name: String,
-    /// `down`, `paused`, or nothing. A node that is down has the fields that it had before the crash.
-    pub status: &'static str,
+    /// A node that is down has the fields that it had before the crash.
+    pub status: Status,
     /// Its fields, or else those of its `View`.
     pub fields: Vec<Field>,
     /// Its pending timers: `Retry, set to 100.000 ms in #12`.
@@ -41,139 +62,194 @@ pub struct Field {
 
 /// The nodes after the step with this number, with whole values; `None` if the run has no such step.
 pub fn states(run: &Run, number: usize) -> Option<Vec<NodeState>> {
-    let teller = Teller {
-        run,
-        subject: &Subject::default(),
-        is_whole: true,
-    };
-    run.events_until(number)?;
-    Some(states_with(&teller, number - 1, &|value| {
-        with_names(value, &run.trace.nodes)
-    }))
+    let step = run.step_with_number(number)?;
+    let subject = Subject::default();
+    let describer = Describer::whole(run, &subject);
+    let mut nodes = states_after(describer, step, &|value| describer.named(value));
+    for node in &mut nodes {
+        add_changes(describer, step, node);
+    }
+    Some(nodes)
 }
 
-pub(crate) fn states_with(
-    teller: &Teller<'_>,
-    step: usize,
-    show: &dyn Fn(&str) -> String,
-) -> Vec<NodeState> {
-    let run = teller.run;
-    let of_node = |id: u32| {
-        let mut node = Node::default();
-        for earlier in
-            (0..=step).filter(|it| run.steps[*it].links.is_none() && run.head(*it).n == id)
-        {
-            run.events(earlier)
-                .for_each(|event| node.take(event, earlier));
-        }
-        let changes = run
-            .events(step)
-            .filter(|it| it.n == id && it.k != Kind::Write);
-        let changes: Vec<_> = changes.flat_map(|it| &detail(it).changes).collect();
-        let field = |(name, value): (String, String)| {
-            let is_own = |path: &str| {
-                name.is_empty()
-                    || path.trim_start_matches('[').split(['.', '[', ']']).next() == Some(&name)
-            };
-            let items = parts(&value).filter(|it| it.items.len() > 1 && teller.is_whole);
-            Field {
-                items: items.map_or(Vec::new(), |it| it.items.into_iter().map(show).collect()),
-                changes: changes
-                    .iter()
-                    .filter(|it| is_own(&it.path))
-                    .map(|it| teller.change(it))
-                    .collect(),
-                value: show(&value),
-                name,
-            }
-        };
-        let timer = |(name, (after, step)): (&&str, &(u64, usize))| {
-            format!("{}, set to {} in #{}", show(name), time(*after), step + 1)
-        };
-        NodeState {
-            id,
-            name: run.name(id).to_string(),
+/// The nodes after the last step, with long values cut down.
+pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
+    let Some(last) = describer.run.all_steps().last() else {
+        return Vec::new();
+    };
+    let mut nodes = states_after(describer, last, &|value| {
+        describer.within(FIELD_WIDTH, value)
+    });
+    for node in &mut nodes {
+        limit_fields(&mut node.fields, describer.subject);
+    }
+    nodes
+}
+
+/// A service of the capstone has one field for each key. Those about the subject stay, and then the largest.
+fn limit_fields(fields: &mut Vec<Field>, subject: &Subject) {
+    if fields.len() <= MAX_FIELDS {
+        return;
+    }
+    fields.sort_by_cached_key(|field| Reverse((subject.may_be_in(&field.name), field.value.len())));
+    let hidden = fields.len() - FEW_FIELDS;
+    fields.truncate(FEW_FIELDS);
+    fields.push(Field {
+        value: format!("… and {hidden} more"),
+        ..Field::default()
+    });
+}
+
+/// Puts a value into words.
+type Show<'f> = &'f dyn Fn(&str) -> String;
+
+fn states_after(describer: Describer<'_>, step: usize, show: Show<'_>) -> Vec<NodeState> {
+    let mut states = Vec::new();
+    for lane in &describer.run.trace().nodes {
+        let node = Replayed::until(describer.run, lane.id, step);
+        let fields = node
+            .fields()
+            .into_iter()
+            .filter(|(_, value)| !value.starts_with("PhantomData"))
+            .map(|(name, value)| field(name, value, describer.is_whole, show));
+        let timers = node.timers.iter().map(|(name, timer)| {
+            let duration = time(timer.duration);
+            format!("{}, set to {duration} in #{}", show(name), timer.set_in + 1)
+        });
+        states.push(NodeState {
+            id: lane.id,
+            name: lane.name.clone(),
             status: node.status,
+            fields: fields.collect(),
+            timers: timers.collect(),
             knows_timers: node.knows_timers,
-            fields: node
-                .fields()
-                .into_iter()
-                .filter(|it| !it.1.starts_with("PhantomData"))
-                .map(field)
-                .collect(),
-            timers: node.timers.iter().map(timer).collect(),
-        }
+        });
+    }
+    states
+}
+
+fn field(name: &str, value: &str, with_items: bool, show: Show<'_>) -> Field {
+    let items = match parts(value) {
+        Some(parts) if with_items && parts.items.len() > 1 => parts.items,
+        _ => Vec::new(),
     };
-    run.trace
-        .nodes
-        .iter()
-        .map(|lane| of_node(lane.id))
-        .collect()
+    Field {
+        name: name.to_string(),
+        value: show(value),
+        items: items.into_iter().map(show).collect(),
+        changes: Vec::new(),
+    }
 }
 
-#[derive(Default)]
-struct Node<'r> {
-    text: String,
-    view: BTreeMap<&'r str, String>,
-    status: &'static str,
-    knows_timers: bool,
-    /// Each with its duration, and the step that has set it.
-    timers: BTreeMap<&'r str, (u64, usize)>,
-}
-
-impl<'r> Node<'r> {
-    fn take(&mut self, event: &'r Event, step: usize) {
-        for Splice(from, length, inserted) in &detail(event).splices {
-            // A damaged file must not end the program.
-            if let Some(end) = from
-                .checked_add(*length)
-                .filter(|end| self.text.get(*from..*end).is_some())
-            {
-                self.text.replace_range(*from..end, inserted);
+/// Notes in each field what the step has changed in it. The changes of a write belong to a file.
+fn add_changes(describer: Describer<'_>, step: usize, node: &mut NodeState) {
+    let changes = describer
+        .run
+        .events(step)
+        .filter(|event| event.node() == node.id && event.kind() != Kind::Write)
+        .flat_map(Event::changes);
+    for change in changes {
+        for field in &mut node.fields {
+            if field.name.is_empty() || field.name == outermost_field(change) {
+                field.changes.push(describer.change(change));
             }
         }
-        self.knows_timers |= detail(event).time.is_some();
-        self.view.extend(
-            event
-                .s
-                .iter()
-                .map(|(name, value)| (name.as_str(), value.to_string())),
-        );
-        match event.k {
-            Kind::Crash => (self.status, self.timers) = ("down", BTreeMap::new()),
-            Kind::Pause => self.status = "paused",
-            Kind::Up | Kind::Resume => self.status = "",
-            Kind::Set => {
-                _ = self
-                    .timers
-                    .insert(&event.m, (detail(event).time.unwrap_or_default(), step))
+    }
+}
+
+/// `trips` for a change of `trips[7].phase`.
+fn outermost_field(change: &Change) -> &str {
+    let path = change.path.trim_start_matches('[');
+    path.split(['.', '[', ']']).next().unwrap_or_default()
+}
+
+/// A node as its events so far describe it.
+#[derive(Default)]
+struct Replayed<'r> {
+    /// The `Debug` text of its fields; empty if the trace does not have them.
+    text: String,
+    /// The fields of its `View`.
+    view: BTreeMap<&'r str, String>,
+    /// Whether it runs.
+    status: Status,
+    /// Whether the trace has its timers at all.
+    knows_timers: bool,
+    /// By their names.
+    timers: BTreeMap<&'r str, PendingTimer>,
+}
+
+struct PendingTimer {
+    /// In microseconds.
+    duration: u64,
+    /// The step that has set it.
+    set_in: usize,
+}
+
+impl<'r> Replayed<'r> {
+    fn until(run: &'r Run, id: u32, last: usize) -> Self {
+        let mut node = Replayed::default();
+        for step in (0..=last).filter(|step| run.node(*step) == Some(id)) {
+            for event in run.events(step) {
+                node.apply(event, step);
             }
-            Kind::Unset | Kind::Timer => _ = self.timers.remove(&*event.m),
+        }
+        node
+    }
+
+    fn apply(&mut self, event: &'r Event, step: usize) {
+        let details = event.details();
+        for Splice(start, length, inserted) in &details.splices {
+            let range = *start..start.saturating_add(*length);
+            // A damaged file must not end the program.
+            if self.text.get(range.clone()).is_some() {
+                self.text.replace_range(range, inserted);
+            }
+        }
+        for (name, value) in event.view_changes() {
+            self.view.insert(name, value.to_string());
+        }
+        self.knows_timers |= details.time.is_some();
+        match event.kind() {
+            Kind::Crash => {
+                self.status = Status::Down;
+                self.timers.clear();
+            }
+            Kind::Pause => self.status = Status::Paused,
+            Kind::Up | Kind::Resume => self.status = Status::Running,
+            Kind::Set => {
+                let timer = PendingTimer {
+                    duration: details.time.unwrap_or_default(),
+                    set_in: step,
+                };
+                self.timers.insert(event.label(), timer);
+            }
+            Kind::Unset | Kind::Timer => {
+                self.timers.remove(event.label());
+            }
             _ => {}
         }
     }
 
-    fn fields(&self) -> Vec<(String, String)> {
+    /// The name and the value of each field. A value without a name has an empty one.
+    fn fields(&self) -> Vec<(&str, &str)> {
         if self.text.is_empty() {
-            return self
-                .view
-                .iter()
-                .map(|(name, value)| (name.to_string(), value.clone()))
-                .collect();
+            let view = self.view.iter();
+            return view.map(|(name, value)| (*name, value.as_str())).collect();
         }
-        // The variant of a cast, or a newtype, is around the struct.
+        // A newtype, or a variant for the node's role, may be around the struct.
         let mut text = self.text.as_str();
-        while let Some(inner) = parts(text).filter(|it| it.open == b'(' && it.items.len() == 1) {
-            text = inner.items[0];
+        while let Some(wrapper) = parts(text)
+            && wrapper.open == b'('
+            && let [inner] = wrapper.items[..]
+        {
+            text = inner;
         }
-        let items = parts(text).filter(|it| it.open == b'{').map(|it| it.items);
-        let named = |item: &str| {
-            entry(item).map_or((String::new(), item.to_string()), |(name, value)| {
-                (name.into(), value.into())
-            })
-        };
-        items.map_or(vec![(String::new(), text.to_string())], |items| {
-            items.into_iter().map(named).collect()
-        })
+        match parts(text) {
+            Some(record) if record.open == b'{' => {
+                let named = |item| entry(item).unwrap_or(("", item));
+                record.items.into_iter().map(named).collect()
+            }
+            _ => vec![("", text)],
+        }
     }
 }

@@ -5,21 +5,21 @@ use crate::Trace;
 impl Trace {
     /// The keys of this run without its fault `number`, or why there is no such run.
     pub fn kept_without(&self, number: usize) -> Result<Vec<String>, String> {
-        match (self.seed, self.faults.get(number.wrapping_sub(1))) {
-            (None, _) => Err(
+        if self.seed.is_none() {
+            return Err(
                 "the test has chosen this run itself, so its faults cannot be switched off".into(),
-            ),
-            (_, None) if self.faults.is_empty() => Err("this run has no fault".into()),
-            (_, None) => Err(format!(
-                "this run has the faults 1 to {}",
-                self.faults.len()
-            )),
-            (_, Some(fault)) => Ok(self
-                .kept
-                .iter()
-                .filter(|key| fault.key.split(',').all(|own| own != *key))
-                .cloned()
-                .collect()),
+            );
         }
+        if self.faults.is_empty() {
+            return Err("this run has no fault".into());
+        }
+        let count = self.faults.len();
+        if !(1..=count).contains(&number) {
+            return Err(format!("this run has the faults 1 to {count}"));
+        }
+        let removed: Vec<&str> = self.faults[number - 1].key.split(',').collect();
+        let mut kept = self.kept.clone();
+        kept.retain(|key| !removed.contains(&key.as_str()));
+        Ok(kept)
     }
 }

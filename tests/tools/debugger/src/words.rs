@@ -1,7 +1,18 @@
-//! Texts for a reader: times, the names of nodes, and long values cut down to what matters.
+//! Small functions on texts: times, whole words, the kinds of values, and the names of nodes.
 
-use crate::format::{Change, Lane};
+mod abridge;
+
+pub(crate) use abridge::{abridged, change_text};
+
+use crate::format::Lane;
 use crate::parts::{end_of_string, entry, parts};
+
+/// What the `Debug` text of a `node::LocalTime` ends with.
+const LOCAL_TIME_SUFFIX: &str = "(own clock)";
+/// The most words of a label that name its kind.
+const KIND_WORDS: usize = 2;
+/// The words with which the name of a kind does not end.
+const FILLERS: [&str; 8] = ["the", "a", "an", "of", "to", "for", "by", "is"];
 
 /// Formats microseconds as milliseconds: `402.500 ms`.
 pub(crate) fn time(micros: u64) -> String {
@@ -13,41 +24,77 @@ pub(crate) fn count(number: usize, noun: &str) -> String {
     format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
 }
 
+/// Whether it can be a part of an identifier.
 pub(crate) fn is_letter(letter: char) -> bool {
     letter.is_alphanumeric() || letter == '_'
 }
 
-/// The first word of a value in the notation of `Debug`, and that of its last part which is no number.
-pub(crate) fn variants(text: &str) -> (&str, Option<&str>) {
-    fn first(text: &str) -> &str {
-        text.split(|letter| !is_letter(letter))
-            .next()
-            .unwrap_or_default()
+/// Whether `text` has `phrase` as whole words, in any letter case.
+pub(crate) fn has_phrase(text: &str, phrase: &str) -> bool {
+    let text = text.to_lowercase();
+    let phrase = phrase.to_lowercase();
+    whole_matches(&text, &phrase).next().is_some()
+}
+
+/// Removes `phrase` wherever it stands as whole words.
+pub(crate) fn without_phrase(text: &str, phrase: &str) -> String {
+    let mut rest = String::new();
+    let mut copied = 0;
+    for start in whole_matches(text, phrase) {
+        rest += &text[copied..start];
+        copied = start + phrase.len();
     }
-    let items = parts(text).map_or(Vec::new(), |it| it.items);
-    let values = items
+    rest + &text[copied..]
+}
+
+/// The places of `phrase` as whole words. So `server 1` is not in `server 12`, and `8` is not in `call#8`.
+fn whole_matches(text: &str, phrase: &str) -> impl Iterator<Item = usize> {
+    let joins = |letter| is_letter(letter) || letter == '#';
+    let starts = text.match_indices(phrase).map(|(start, _)| start);
+    starts.filter(move |&start| {
+        let end = start + phrase.len();
+        let begins_in_word = phrase.starts_with(is_letter) && text[..start].ends_with(joins);
+        let ends_in_word = phrase.ends_with(is_letter) && text[end..].starts_with(joins);
+        !begins_in_word && !ends_in_word
+    })
+}
+
+/// Whether a value holds a time of its node's own clock.
+pub(crate) fn has_local_time(value: &str) -> bool {
+    value.contains(LOCAL_TIME_SUFFIX)
+}
+
+/// The direct parts of a value, without their names or keys.
+pub(crate) fn values_of(value: &str) -> impl DoubleEndedIterator<Item = &str> {
+    let items = parts(value).map_or(Vec::new(), |parts| parts.items);
+    items
         .into_iter()
-        .rev()
-        .map(|item| first(entry(item).map_or(item, |(_, value)| value)));
-    (
-        first(text),
-        values
-            .into_iter()
-            .find(|it| it.starts_with(char::is_uppercase) && !matches!(*it, "Some" | "None")),
-    )
+        .map(|item| entry(item).map_or(item, |(_, value)| value))
+}
+
+/// The first word of a value: `Reply` for `Reply(7, Booked)`.
+pub(crate) fn outer_variant(value: &str) -> &str {
+    let end = value.find(|letter| !is_letter(letter));
+    &value[..end.unwrap_or(value.len())]
+}
+
+/// The last variant directly inside a value, other than that of an `Option`: `Booked` for `Reply(7, Booked)`.
+pub(crate) fn inner_variant(value: &str) -> Option<&str> {
+    values_of(value)
+        .map(outer_variant)
+        .rfind(|word| word.starts_with(char::is_uppercase) && !matches!(*word, "Some" | "None"))
 }
 
 /// The first words of a label, without its values: `not swapped`.
-pub(crate) fn first_words(text: &str) -> String {
+pub(crate) fn first_words(label: &str) -> String {
     let is_word = |word: &&str| !word.is_empty() && word.chars().all(char::is_alphabetic);
-    let phrase = text.split([',', ':']).next().unwrap_or_default();
-    let mut words: Vec<&str> = phrase.split(' ').take(2).take_while(is_word).collect();
-    words.pop_if(|last| {
-        matches!(
-            *last,
-            "the" | "a" | "an" | "of" | "to" | "for" | "by" | "is"
-        )
-    });
+    let phrase = label.split([',', ':']).next().unwrap_or_default();
+    let mut words: Vec<&str> = phrase
+        .split(' ')
+        .take(KIND_WORDS)
+        .take_while(is_word)
+        .collect();
+    words.pop_if(|last| FILLERS.contains(last));
     if words.is_empty() {
         "a value".into()
     } else {
@@ -55,121 +102,41 @@ pub(crate) fn first_words(text: &str) -> String {
     }
 }
 
+/// The `Debug` text of a node's address.
+pub(crate) fn address(node: u32) -> String {
+    format!("n{node}")
+}
+
 /// Replaces each address outside of strings, such as `n3`, with the name of its node. `hotel (n3)` becomes `hotel`.
 pub(crate) fn with_names(text: &str, nodes: &[Lane]) -> String {
-    let (mut out, mut rest) = (String::new(), text);
-    while let Some(first) = rest.chars().next() {
-        let end = match first {
-            '"' => (end_of_string(rest.as_bytes(), 0) + 1).min(rest.len()),
-            _ if is_letter(first) => rest.find(|letter| !is_letter(letter)).unwrap_or(rest.len()),
-            _ => first.len_utf8(),
-        };
-        let (word, after) = rest.split_at(end);
-        let id = word
-            .strip_prefix('n')
-            .and_then(|digits| digits.parse::<u32>().ok());
+    let mut named = String::new();
+    let mut rest = text;
+    while let Some((token, after)) = split_token(rest) {
         rest = after;
-        match nodes.iter().find(|lane| Some(lane.id) == id) {
-            Some(lane) if out.ends_with(&format!("{} (", lane.name)) && after.starts_with(')') => {
-                out.truncate(out.len() - 2);
-                rest = &after[1..];
+        match name_at(token, nodes) {
+            Some(name) if named.ends_with(&format!("{name} (")) && after.starts_with(')') => {
+                named.truncate(named.len() - " (".len());
+                rest = &after[")".len()..];
             }
-            Some(lane) => out += &lane.name,
-            None => out += word,
+            Some(name) => named += name,
+            None => named += token,
         }
     }
-    out
+    named
 }
 
-/// Cuts a value down to about `width` bytes. Of a collection, the items that `matter` stay, then the last and the first ones.
-pub(crate) fn abridged(text: &str, width: usize, matter: &dyn Fn(&str) -> bool) -> String {
-    if text.len() <= width {
-        return text.to_string();
-    }
-    if let Some((key, value)) = entry(text).filter(|(key, _)| key.len() < width / 2) {
-        return format!("{key}: {}", abridged(value, width - key.len(), matter));
-    }
-    let Some(whole) = parts(text).filter(|it| !it.items.is_empty() && width > NARROWEST) else {
-        let end = text.ceil_char_boundary(text.len() - width / 3);
-        return format!(
-            "{} … {}",
-            &text[..text.floor_char_boundary(width * 2 / 3)],
-            &text[end..]
-        );
+/// Splits off the first string, word or other character.
+fn split_token(text: &str) -> Option<(&str, &str)> {
+    let end = match text.chars().next()? {
+        '"' => (end_of_string(text.as_bytes(), 0) + 1).min(text.len()),
+        first if is_letter(first) => text.find(|letter| !is_letter(letter)).unwrap_or(text.len()),
+        first => first.len_utf8(),
     };
-    let is_record = !whole.name.is_empty() || whole.open == b'(';
-    let items = match is_record {
-        true => fields(&whole.items, width - NARROWEST / 2, matter),
-        false => some_items(&whole.items, width - NARROWEST / 2, matter),
-    };
-    match (whole.open, is_record) {
-        (b'{', true) => format!("{} {{ {items} }}", whole.name),
-        (b'{', false) => format!("{{{items}}}"),
-        (b'[', _) => format!("{}[{items}]", whole.name),
-        _ => format!("{}({items})", whole.name),
-    }
+    Some(text.split_at(end))
 }
 
-/// Below this width, a value is not taken apart any further.
-const NARROWEST: usize = 24;
-
-/// All fields stay. The long ones share the room that the short ones leave.
-fn fields(items: &[&str], width: usize, matter: &dyn Fn(&str) -> bool) -> String {
-    let is_short = |item: &&&str| item.len() <= width / items.len();
-    let taken: usize = items.iter().filter(is_short).map(|item| item.len()).sum();
-    let long = items.len() - items.iter().filter(is_short).count();
-    let each = ((width - taken) / long.max(1)).max(width.min(2 * NARROWEST));
-    items
-        .iter()
-        .map(|item| abridged(item, each, matter))
-        .collect::<Vec<_>>()
-        .join(", ")
-}
-
-fn some_items(items: &[&str], width: usize, matter: &dyn Fn(&str) -> bool) -> String {
-    let (last, mut shown, mut used) = (items.len() - 1, vec![None; items.len()], 0);
-    let wanted = (0..=last).rev().filter(|place| matter(items[*place]));
-    for place in wanted.chain([last, 0]).chain((0..last).rev()) {
-        if shown[place].is_none() {
-            let item = abridged(items[place], width, matter);
-            // Hiding one of two items saves little, and may hide the one that matters.
-            if used > 0 && used + item.len() > width && last > 1 {
-                break;
-            }
-            used += item.len() + 2;
-            shown[place] = Some(item);
-        }
-    }
-    let gap = |gap: &[Option<String>]| {
-        gap[0]
-            .clone()
-            .unwrap_or_else(|| format!("…{} more…", gap.len()))
-    };
-    let pieces = shown.chunk_by(|a, b| a.is_none() && b.is_none());
-    pieces.map(gap).collect::<Vec<_>>().join(", ")
-}
-
-/// Describes a change of a field, such as `trips[7].phase: Held → Booked` or `stock: adds 4, 5`.
-pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> String {
-    let several = |text: &str| {
-        let list = format!("[{text}]");
-        match parts(&list).map_or(1, |it| it.items.len()) {
-            0..=5 => shorten(&list)
-                .trim_start_matches('[')
-                .strip_suffix(']')
-                .filter(|_| !text.starts_with('['))
-                .map_or_else(|| shorten(text), str::to_string),
-            many => format!("{many} items {}", shorten(&list)),
-        }
-    };
-    let what = match (&change.was, &change.now) {
-        (Some(was), Some(now)) => format!("{} → {}", shorten(was), shorten(now)),
-        (Some(was), None) => format!("removes {}", several(was)),
-        (None, now) => format!("adds {}", several(now.as_deref().unwrap_or_default())),
-    };
-    if change.path.is_empty() {
-        what
-    } else {
-        format!("{}: {what}", change.path)
-    }
+fn name_at<'n>(address: &str, nodes: &'n [Lane]) -> Option<&'n str> {
+    let id: u32 = address.strip_prefix('n')?.parse().ok()?;
+    let lane = nodes.iter().find(|lane| lane.id == id)?;
+    Some(&lane.name)
 }

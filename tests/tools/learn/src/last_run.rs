@@ -9,7 +9,7 @@ use lab::style;
 use lab_core::report::readable::say;
 use lab_core::run::trace::{folder_of_failures, forget};
 use lab_core::workbook::{Workbook, durable};
-use lab_debugger::{Run, Story, Trace, Wish, states, states_text};
+use lab_debugger::{Run, Selection, Story, Trace, TraceFile, states, states_text};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
@@ -22,12 +22,20 @@ fn file(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
 
 /// The plain trace of the test's last failure.
 pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trace>, Error> {
+    Ok(read_failure(workbook, lab, test)?.map(|file| file.trace))
+}
+
+fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<TraceFile>, Error> {
     read(&folder_of_failures(workbook, lab)?.join(format!("{test}.json")))
 }
 
 /// Makes the plain trace that a failed test has left the shown run, and returns it.
-pub fn publish_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trace>, Error> {
-    let trace = failure(workbook, lab, test)?;
+pub fn publish_failure(
+    workbook: &Workbook,
+    lab: &str,
+    test: &str,
+) -> Result<Option<TraceFile>, Error> {
+    let trace = read_failure(workbook, lab, test)?;
     publish(workbook, trace.as_ref(), None)?;
     Ok(trace)
 }
@@ -35,8 +43,8 @@ pub fn publish_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Opt
 /// Makes `trace` the shown run. The page loads both files when the second one changes.
 pub fn publish(
     workbook: &Workbook,
-    trace: Option<&Trace>,
-    beside: Option<&Trace>,
+    trace: Option<&TraceFile>,
+    beside: Option<&TraceFile>,
 ) -> Result<(), Error> {
     for (name, trace) in [("beside", beside), ("last", trace)] {
         match trace {
@@ -51,7 +59,7 @@ pub fn publish(
 pub fn record<T>(
     workbook: &Workbook,
     run: impl FnOnce(&Path) -> Result<T, Error>,
-) -> Result<(T, Option<Trace>), Error> {
+) -> Result<(T, Option<TraceFile>), Error> {
     let path = file(workbook, &format!("replay-{}", std::process::id()))?;
     let result = run(&path);
     let trace = read(&path);
@@ -65,7 +73,7 @@ pub fn shown_before(
     (lab, test): (&str, &str),
     seed: Option<u64>,
     keep: Option<&str>,
-) -> Result<Option<Trace>, Error> {
+) -> Result<Option<TraceFile>, Error> {
     let mut wanted: Vec<&str> = keep
         .into_iter()
         .flat_map(|it| it.split(','))
@@ -73,7 +81,7 @@ pub fn shown_before(
         .collect();
     wanted.sort_unstable();
     wanted.dedup();
-    let is_it = |trace: &Trace| {
+    let is_it = |TraceFile { trace, .. }: &TraceFile| {
         let mut kept: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
         kept.sort_unstable();
         kept.dedup();
@@ -94,12 +102,12 @@ pub fn shown_before(
     Ok(None)
 }
 
-fn read(path: &Path) -> Result<Option<Trace>, Error> {
+fn read(path: &Path) -> Result<Option<TraceFile>, Error> {
     let text = match fs::read_to_string(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         read => read.map_err(Error::file("read", path))?,
     };
-    Trace::from_json(&text)
+    TraceFile::from_json(&text)
         .map(Some)
         .map_err(|error| Error::Manifest {
             file: path.to_path_buf(),
@@ -109,7 +117,7 @@ fn read(path: &Path) -> Result<Option<Trace>, Error> {
 }
 
 /// Prints the story of a run, or its nodes after one step.
-pub fn tell(trace: Trace, beside: Option<Trace>, shown: &Shown) -> Result<(), Error> {
+pub fn tell(trace: TraceFile, beside: Option<TraceFile>, shown: &Shown) -> Result<(), Error> {
     let (run, beside) = (Run::new(trace), beside.map(Run::new));
     let text = match shown.at {
         Some(number) => {
@@ -126,12 +134,12 @@ pub fn tell(trace: Trace, beside: Option<Trace>, shown: &Shown) -> Result<(), Er
             )
         }
         None => {
-            let wish = Wish {
+            let selection = Selection {
                 whole: shown.whole,
                 only: shown.only.clone().unwrap_or_default(),
-                ..Wish::default()
+                ..Selection::default()
             };
-            Story::of(&run, beside.as_ref(), &wish).text()
+            Story::of(&run, beside.as_ref(), &selection).text()
         }
     };
     say(&style::visible(&text));

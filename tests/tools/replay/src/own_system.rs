@@ -8,7 +8,7 @@ use crate::http::{HTML, Request, Response, SCRIPT, STYLE};
 use crate::page::{self, BODY, Shown, Task, Tests};
 use crate::stamp;
 use cargo_tests::CargoTests;
-use lab_debugger::{Story, Wish};
+use lab_debugger::{Selection, Story};
 use lexopt::prelude::*;
 use std::error::Error;
 use std::io::{self, Write};
@@ -45,7 +45,7 @@ pub fn main() -> ExitCode {
 }
 
 fn run() -> Result<ExitCode, Box<dyn Error>> {
-    let (mut filter, mut text, mut port, mut open) = (String::new(), None::<Wish>, 0, true);
+    let (mut filter, mut text, mut port, mut open) = (String::new(), None::<Selection>, 0, true);
     let mut words = lexopt::Parser::from_env();
     while let Some(word) = words.next()? {
         match word {
@@ -69,9 +69,9 @@ fn run() -> Result<ExitCode, Box<dyn Error>> {
         return Ok(ExitCode::SUCCESS);
     }
     tests.run(Task::Newest)?;
-    if let Some(wish) = text {
+    if let Some(selection) = text {
         let run = page::read(tests.trace())?.ok_or("the run's file is gone")?;
-        let told = Story::of(&run, None, &wish)
+        let told = Story::of(&run, None, &selection)
             .text()
             .replace(|it: char| it.is_control() && it != '\n', " ");
         return match io::stdout().write_all(told.as_bytes()) {

@@ -2,7 +2,7 @@
 
 use crate::http::{JSON, Request, Response, SCRIPT, STYLE};
 use crate::stamp::{self, Stamp};
-use lab_debugger::{Run, Story, Told, Trace, Wish, states};
+use lab_debugger::{Description, Run, Selection, Story, Trace, TraceFile, states};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::fs;
@@ -50,7 +50,7 @@ pub trait Tests {
 
 pub enum Task<'t> {
     /// Plays this failed run on today's code, and shows it.
-    Again(&'t Trace, Change),
+    Again(&'t TraceFile, Change),
     /// Runs all tests that belong with this run.
     All(&'t Trace),
     /// Shows the last failure.
@@ -117,8 +117,9 @@ impl Shown {
         let trace = run.trace();
         let task = match question["for"].as_str() {
             Some("story") => {
-                let wish: Wish = serde_json::from_value(question).map_err(|it| it.to_string())?;
-                return Ok(json!(Story::of(run, beside.as_ref(), &wish)));
+                let selection: Selection =
+                    serde_json::from_value(question).map_err(|it| it.to_string())?;
+                return Ok(json!(Story::of(run, beside.as_ref(), &selection)));
             }
             Some("step") => {
                 return step(
@@ -136,7 +137,7 @@ impl Shown {
                     .as_ref()
                     .filter(|_| is_changed || trace.violation.is_none());
                 Task::Again(
-                    failed.unwrap_or(run).trace(),
+                    failed.unwrap_or(run).file(),
                     serde_json::from_value(question).map_err(|it| it.to_string())?,
                 )
             }
@@ -174,7 +175,7 @@ impl Shown {
 pub(crate) fn read(file: &Path) -> Result<Option<Run>, String> {
     match fs::read_to_string(file) {
         Ok(text) => Ok(Some(Run::new(
-            Trace::from_json(&text).map_err(|it| it.to_string())?,
+            TraceFile::from_json(&text).map_err(|it| it.to_string())?,
         ))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(format!("cannot read {}: {error}", file.display())),
@@ -183,7 +184,8 @@ pub(crate) fn read(file: &Path) -> Result<Option<Run>, String> {
 
 /// One step with whole values, the nodes after it, and the text of each file that it names.
 fn step(run: &Run, number: usize, root: &Path) -> Result<Value, String> {
-    let told = Told::whole(run, number).ok_or_else(|| format!("this run has no step {number}"))?;
+    let told =
+        Description::whole(run, number).ok_or_else(|| format!("this run has no step {number}"))?;
     let mut sources = json!({});
     for (file, _) in told
         .lines

@@ -29,8 +29,8 @@ impl Tests for Site {
         let mut command = runner::command(self);
         match task {
             Task::Again(failed, change) => command
-                .args(["replay", &failed.lab, &failed.test])
-                .args(options(failed, change)),
+                .args(["replay", &failed.trace.lab, &failed.trace.test])
+                .args(options(&failed.trace, change)),
             Task::All(trace) => {
                 let stage = trace.replay.as_ref().and_then(|it| it.stage);
                 command

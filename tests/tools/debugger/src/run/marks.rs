@@ -1,115 +1,133 @@
 //! What a [`Run`] works out about its steps and messages once it has them all.
 
-use super::{Message, Run, detail};
-use crate::format::Kind;
+use super::{Message, Run};
+use crate::facts::FaultImpact;
+use crate::format::{Event, Fault, Kind};
 use std::collections::{BTreeSet, HashMap};
 
+/// A message is late if it takes more than this multiple of the median delay.
+const LATE_FACTOR: u64 = 5;
+/// A smaller median counts as this number of microseconds.
+const MIN_MEDIAN_DELAY: u64 = 1_000;
+
 impl Run {
-    pub(super) fn mark_late(&mut self) {
-        let (events, steps) = (&self.trace.events, &self.steps);
-        let delay = |it: &Message| {
-            Some(
-                events[steps[it.received_in?].events[0]]
-                    .t
-                    .saturating_sub(events[it.sent].t),
-            )
+    pub(super) fn mark_late_messages(&mut self) {
+        let events = &self.file.trace.events;
+        let delay = |message: &Message| {
+            let receipt = &events[self.steps[message.received_in?].events[0]];
+            let sending = &events[message.send_event];
+            Some(receipt.time().saturating_sub(sending.time()))
         };
         let mut delays: Vec<u64> = self.messages.values().filter_map(delay).collect();
         delays.sort_unstable();
-        let usual = delays
-            .get(delays.len() / 2)
-            .map_or(0, |median| 5 * median.max(&1_000));
+        let median = delays.get(delays.len() / 2).copied().unwrap_or(0);
+        let limit = LATE_FACTOR * median.max(MIN_MEDIAN_DELAY);
         for message in self.messages.values_mut() {
-            message.is_late =
-                delay(message) > Some(usual) || !detail(&events[message.sent]).remark.is_empty();
+            // A sending has a remark only if a fault delays it.
+            let is_delayed = events[message.send_event].remark().is_some();
+            message.is_late = is_delayed || delay(message).is_some_and(|delay| delay > limit);
         }
     }
 
-    /// Sets the vector clocks. A step follows its node's last step, the sending of its message, and the last answer to its client.
-    pub(super) fn set_clocks(&mut self) {
-        let lanes = self.trace.nodes.len();
-        let (mut last, mut answered) = (vec![None; lanes], HashMap::<String, usize>::new());
-        for step in 0..self.steps.len() {
+    /// A step follows its node's last step, the sending of its message, and the last answer to its client.
+    pub(super) fn set_vector_clocks(&mut self) {
+        let lanes = self.trace().nodes.len();
+        let mut last_step_of_lane = vec![None; lanes];
+        let mut last_answer_to: HashMap<String, usize> = HashMap::new();
+        for step in self.all_steps() {
             let mut clock = vec![0; lanes];
             if let Some(lane) = self.lane(step) {
-                let head = self.head(step);
-                let told = answered
-                    .get(&detail(head).name)
-                    .filter(|_| head.k == Kind::Op);
-                for before in [last[lane].replace(step), self.cause(step), told.copied()]
-                    .into_iter()
-                    .flatten()
-                {
-                    for (own, other) in clock.iter_mut().zip(&self.steps[before].clock) {
-                        *own = *other.max(own);
-                    }
+                let client = self.head(step).client();
+                let last_answer = client.and_then(|client| last_answer_to.get(client).copied());
+                let predecessors = [last_step_of_lane[lane], self.cause(step), last_answer];
+                for predecessor in predecessors.into_iter().flatten() {
+                    merge(&mut clock, &self.steps[predecessor].clock);
                 }
                 clock[lane] = step + 1;
-                for ret in self
-                    .events(step)
-                    .filter(|it| it.k == Kind::Ret && detail(it).remark.is_empty())
-                {
-                    let client = self.asked(ret.id).map(|op| &detail(op).name);
-                    answered.extend(
-                        client
-                            .filter(|name| !name.is_empty())
-                            .map(|name| (name.clone(), step)),
-                    );
+                last_step_of_lane[lane] = Some(step);
+                for client in self.answered_clients(step) {
+                    last_answer_to.insert(client.to_string(), step);
                 }
             }
             self.steps[step].clock = clock;
         }
     }
 
+    /// An answer with a remark has not reached its client.
+    fn answered_clients(&self, step: usize) -> impl Iterator<Item = &str> {
+        self.events_of_kind(step, Kind::Ret)
+            .filter(|answer| answer.remark().is_none())
+            .filter_map(|answer| self.request(answer.id)?.client())
+    }
+
     pub(super) fn mark_last_timers(&mut self) {
+        let events = &self.file.trace.events;
         let mut pending: HashMap<u32, BTreeSet<&str>> = HashMap::new();
         for step in &mut self.steps {
-            let head = &self.trace.events[step.events[0]];
-            let timers = pending.entry(head.n).or_default();
-            let had_some = !timers.is_empty();
-            for event in step.events.iter().map(|index| &self.trace.events[*index]) {
-                match event.k {
+            let node = events[step.events[0]].node();
+            let timers = pending.entry(node).or_default();
+            let had_timers = !timers.is_empty();
+            for event in step.events.iter().map(|index| &events[*index]) {
+                match event.kind() {
                     Kind::Up => timers.clear(),
-                    Kind::Set => _ = timers.insert(&event.m),
-                    Kind::Unset | Kind::Timer => _ = timers.remove(&*event.m),
+                    Kind::Set => {
+                        timers.insert(event.label());
+                    }
+                    Kind::Unset | Kind::Timer => {
+                        timers.remove(event.label());
+                    }
                     _ => {}
                 }
             }
-            step.ends_timers = had_some && timers.is_empty();
+            step.ends_timers = had_timers && timers.is_empty();
         }
     }
 
-    /// A fault of a message shows where the message arrives, or else where it is sent. Any other shows in the faults of its moment.
     pub(super) fn mark_faults(&mut self) {
-        for (number, fault) in (1..).zip(&self.trace.faults) {
-            let messages = fault
-                .messages
-                .iter()
-                .take(1)
-                .filter_map(|id| self.messages.get(id));
-            let mut steps: Vec<usize> = messages
-                .map(|it| it.received_in.unwrap_or(it.sent_in))
-                .collect();
-            if fault.messages.is_empty() {
-                let first = self
-                    .steps
-                    .partition_point(|step| self.trace.events[step.events[0]].t < fault.t);
-                let now =
-                    (first..self.steps.len()).take_while(|step| self.head(*step).t == fault.t);
-                let is_named = |step: &usize| match self.head(*step).k {
-                    Kind::Part | Kind::Heal => fault.text.contains("links"),
-                    Kind::Crash => {
-                        fault.text.contains("crash")
-                            && fault.text.contains(self.name(self.head(*step).n))
-                    }
-                    Kind::Pause => fault.text.contains("paused"),
-                    _ => false,
-                };
-                steps.extend(now.filter(is_named));
+        for (number, fault) in (1..).zip(&self.file.trace.faults) {
+            let steps = match fault.messages.first() {
+                Some(id) => Vec::from_iter(self.step_of_message(*id)),
+                None => self.steps_of_impact(fault),
+            };
+            for step in steps {
+                self.steps[step].faults.push(number);
             }
-            steps
-                .into_iter()
-                .for_each(|step| self.steps[step].faults.push(number));
         }
+    }
+
+    /// A fault of a message shows where the message arrives, or else where it is sent.
+    fn step_of_message(&self, id: u64) -> Option<usize> {
+        let message = self.messages.get(&id)?;
+        Some(message.received_in.unwrap_or(message.sent_in))
+    }
+
+    /// Any other fault shows in the crashes, pauses and changes of the links that it causes at its moment.
+    fn steps_of_impact(&self, fault: &Fault) -> Vec<usize> {
+        let is_its_own = |impact: &&FaultImpact| impact.time == fault.t && impact.key == fault.key;
+        let Some(impact) = self.file.facts.faults.iter().find(is_its_own) else {
+            return Vec::new();
+        };
+        let first = self
+            .steps
+            .partition_point(|step| self.event(step.events[0]).time() < fault.t);
+        (first..self.length())
+            .take_while(|step| self.head(*step).time() == fault.t)
+            .filter(|step| is_part_of(impact, self.head(*step)))
+            .collect()
+    }
+}
+
+fn merge(clock: &mut [usize], other: &[usize]) {
+    for (own, other) in clock.iter_mut().zip(other) {
+        *own = usize::max(*own, *other);
+    }
+}
+
+fn is_part_of(impact: &FaultImpact, event: &Event) -> bool {
+    match event.kind() {
+        Kind::Part | Kind::Heal => impact.cuts_links,
+        Kind::Crash => impact.crashed.contains(&event.node()),
+        Kind::Pause => impact.paused.contains(&event.node()),
+        _ => false,
     }
 }

@@ -13,7 +13,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_debugger::format::Replay;
-use lab_debugger::{Run, Trace, name_of};
+use lab_debugger::{Run, Trace, TraceFile, name_of};
 
 const MORE: &str = "  `cargo lab replay` takes --at STEP for all fields, --only TEXT for the steps that name a value, --whole, \
                     --without FAULT, --from STEP to take over, and --open for the picture.\n";
@@ -34,7 +34,7 @@ pub(super) fn tell(
             test(&package, settings)
         })?;
         package.quiet = true;
-        if let Some(trace) = &mut trace {
+        if let Some(TraceFile { trace, .. }) = &mut trace {
             trace.replay = Some(about(workbook, (lab, stage), trace));
         }
         Ok::<_, Error>((result, trace))
@@ -50,13 +50,13 @@ pub(super) fn tell(
         .filter(|it| it.seed.is_none() && settings.seed.is_none());
     settings.part = failed
         .iter()
-        .chain(&beside)
+        .chain(beside.as_ref().map(|it| &it.trace))
         .map(|it| it.part)
         .find(|part| *part > 0);
     let (mut result, mut trace) = run(&mut settings)?;
     if let Some(part) = trace
         .as_ref()
-        .map(|it| it.part)
+        .map(|it| it.trace.part)
         .filter(|part| settings.part.is_some_and(|it| it != *part))
     {
         settings.part = Some(part);
@@ -65,10 +65,10 @@ pub(super) fn tell(
     beside = beside.filter(|it| {
         trace
             .as_ref()
-            .is_some_and(|now| now != it && now.part == it.part)
+            .is_some_and(|now| now.trace != it.trace && now.trace.part == it.trace.part)
     });
     if let Some((number, before)) = args.without.zip(trace.as_ref()) {
-        leave_out(number, before, &mut settings)?;
+        leave_out(number, &before.trace, &mut settings)?;
         (beside, (result, trace)) = (trace.take(), run(&mut settings)?);
     }
     if let Some((step, before)) = args.from.zip(trace.as_ref()) {
@@ -79,7 +79,7 @@ pub(super) fn tell(
     let Some(mut result) = result else {
         return Ok(None);
     };
-    if let Some(trace) = &mut trace {
+    if let Some(TraceFile { trace, .. }) = &mut trace {
         note_changes(args, trace, &mut result)?;
     }
     // The page keeps its run while the code does not compile.
@@ -87,7 +87,7 @@ pub(super) fn tell(
         last_run::publish(workbook, trace.as_ref(), beside.as_ref())?;
     }
     match (&args.save, trace) {
-        (Some(name), Some(trace)) => own_tests::keep(workbook, (lab, stage), &trace, name)?,
+        (Some(name), Some(file)) => own_tests::keep(workbook, (lab, stage), &file.trace, name)?,
         (_, Some(_)) if args.is_quiet => {}
         (_, trace) => print(lab, (trace, beside), &result, args)?,
     }
@@ -132,11 +132,11 @@ fn note_changes(
 
 fn print(
     lab: &Lab,
-    (trace, beside): (Option<Trace>, Option<Trace>),
+    (trace, beside): (Option<TraceFile>, Option<TraceFile>),
     result: &TestResult,
     args: &args::Replay,
 ) -> Result<(), Error> {
-    let head = trace.as_ref().map(Trace::head);
+    let head = trace.as_ref().map(|it| it.trace.head());
     trace
         .map(|it| last_run::tell(it, beside, &args.shown))
         .transpose()?;
@@ -187,16 +187,17 @@ fn leave_out(number: usize, trace: &Trace, settings: &mut Settings) -> Result<()
 
 fn take_over(
     (step, choices): (usize, &[usize]),
-    trace: &Trace,
+    file: &TraceFile,
     settings: &mut Settings,
 ) -> Result<(), Error> {
+    let trace = &file.trace;
     if !trace.replay.as_ref().is_some_and(|it| it.can_take_over) {
         return Err(Error::Usage(
             "--from: you cannot take over a run of async code, or one whose replay follows only some nodes. --without switches a fault off"
                 .into(),
         ));
     }
-    let run = Run::new(trace.clone());
+    let run = Run::new(file.clone());
     let Some(events) = run.events_until(step) else {
         return Err(Error::Usage(format!(
             "--from {step}: this run has the steps 1 to {}",

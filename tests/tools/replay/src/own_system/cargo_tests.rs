@@ -2,7 +2,7 @@
 
 use crate::page::{Change, Ran, Task, Tests};
 use lab_debugger::format::Replay;
-use lab_debugger::{Run, Trace};
+use lab_debugger::{Run, Trace, TraceFile};
 use std::error::Error;
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -120,7 +120,7 @@ impl CargoTests {
     }
 
     /// The run of `failed` with these faults and all details.
-    fn record(&self, failed: &Trace, kept: &[String], takeover: &[usize]) -> Result<Trace> {
+    fn record(&self, failed: &Trace, kept: &[String], takeover: &[usize]) -> Result<TraceFile> {
         let path = self.fresh("recorded.json")?;
         let mut settings = vec![
             ("LAB_DETAILED", "1".to_string()),
@@ -144,18 +144,18 @@ impl CargoTests {
         if !path.exists() {
             return Err(said.into());
         }
-        let mut trace = Trace::from_json(&fs::read_to_string(path)?)?;
-        trace.replay = Some(Replay {
+        let mut file = TraceFile::from_json(&fs::read_to_string(path)?)?;
+        file.trace.replay = Some(Replay {
             can_take_over: true,
             ..Replay::default()
         });
-        Ok(trace)
+        Ok(file)
     }
 
-    /// Shows the changed run, and returns whether it fails. `is_shown` compares it with `failed`.
+    /// Shows the changed run, and returns whether it fails. `is_shown` compares it with the `earlier` run.
     fn replay(
         &self,
-        failed: &Trace,
+        earlier: &TraceFile,
         Change {
             without,
             from,
@@ -164,23 +164,24 @@ impl CargoTests {
         }: Change,
         is_shown: bool,
     ) -> Result<bool> {
+        let failed = &earlier.trace;
         let kept = without.map_or(Ok(failed.kept.clone()), |it| failed.kept_without(it))?;
-        let mut trace = self.record(failed, &kept, &[])?;
+        let mut file = self.record(failed, &kept, &[])?;
         if let Some(step) = from {
-            let events = Run::new(trace)
+            let events = Run::new(file)
                 .events_until(step)
                 .ok_or("this run has no such step")?;
-            trace = self.record(failed, &kept, &[&[events], &choices[..]].concat())?;
+            file = self.record(failed, &kept, &[&[events], &choices[..]].concat())?;
         }
-        let replay = trace.replay.get_or_insert_default();
+        let replay = file.trace.replay.get_or_insert_default();
         (replay.without, replay.from, replay.choices) = (without, from, choices);
         let (beside, new) = (self.fresh("beside.json")?, self.fresh("new.json")?);
-        if is_shown && trace != *failed {
-            fs::write(beside, failed.to_json())?;
+        if is_shown && file.trace != *failed {
+            fs::write(beside, earlier.to_json())?;
         }
-        fs::write(&new, trace.to_json())?;
+        fs::write(&new, file.to_json())?;
         fs::rename(new, &self.trace)?;
-        Ok(trace.violation.is_some())
+        Ok(file.trace.violation.is_some())
     }
 
     fn fails(&self, task: Task<'_>) -> Result<bool> {
@@ -188,7 +189,7 @@ impl CargoTests {
             Task::Again(failed, change) => self.replay(failed, change, true),
             Task::All(_) => self.find_failure(""),
             Task::Newest => {
-                let failed = Trace::from_json(&fs::read_to_string(
+                let failed = TraceFile::from_json(&fs::read_to_string(
                     self.trace.with_file_name("failure.json"),
                 )?)?;
                 self.replay(&failed, Change::default(), false)

@@ -1,0 +1,242 @@
+//! [`Description`]: one step in words. `head.rs` writes its first line, and `effects.rs` and `writes.rs` the lines below it.
+
+mod effects;
+mod head;
+mod writes;
+
+use crate::format::{Change, Event, Kind};
+use crate::run::Run;
+use crate::subject::Subject;
+use crate::words::{abridged, change_text, count, with_names};
+use serde::Serialize;
+use std::collections::HashMap;
+
+/// The bytes of one value in a line.
+const WIDTH: usize = 150;
+/// The bytes of one value if the reader wants everything.
+const WHOLE_WIDTH: usize = 30_000;
+/// The number of changes that remain of a step with too many.
+const MAX_CHANGES: usize = 10;
+/// A step with more lines than this keeps only its first and last ones, and those about the subject.
+const MAX_LINES: usize = 15;
+const FIRST_LINES: usize = 7;
+const LAST_LINES: usize = 3;
+/// From this number of lines on, those about the subject are left out too.
+const FAR_TOO_MANY_LINES: usize = 50;
+
+/// One step for a reader.
+#[derive(Serialize)]
+pub struct Description {
+    /// Its number in the whole run, from 1.
+    pub number: usize,
+    /// True time in microseconds.
+    pub t: u64,
+    /// The id of its node. A change of the links has none.
+    pub node: Option<u32>,
+    /// What has caused it: `desk receives Reply(…) from hotel`.
+    pub head: Line,
+    /// The changes of the node's fields.
+    pub changes: Vec<String>,
+    /// What the handler has done, or what the crash has destroyed.
+    pub lines: Vec<Line>,
+    /// For each lane, the number of the last step there that has happened before this one, in Lamport's sense; 0 if there is none.
+    pub clock: Vec<usize>,
+}
+
+impl Description {
+    /// The step with this number, with whole values; `None` if the run has no such step.
+    pub fn whole(run: &Run, number: usize) -> Option<Description> {
+        let step = run.step_with_number(number)?;
+        Some(Describer::whole(run, &Subject::default()).step(step))
+    }
+}
+
+/// One thing that happens in a step.
+#[derive(Serialize)]
+pub struct Line {
+    /// The kind of its event.
+    pub kind: Kind,
+    /// Long values are cut down.
+    pub text: String,
+    /// Its message, operation, answer or saved changes in full; empty if it has none.
+    pub whole: String,
+    /// `file:line` of the code that has asked for it, or has set the timer that fires; empty if that is not known.
+    pub at: String,
+    /// Whether something has gone wrong: a loss, a delay, an answer to a client who has left.
+    pub is_unusual: bool,
+}
+
+impl Line {
+    /// A line that stands for no single event.
+    fn plain(kind: Kind, text: String) -> Line {
+        Line {
+            kind,
+            text,
+            whole: String::new(),
+            at: String::new(),
+            is_unusual: false,
+        }
+    }
+}
+
+/// Puts steps and values into words.
+#[derive(Clone, Copy)]
+pub(crate) struct Describer<'r> {
+    /// The run that has the steps.
+    pub(crate) run: &'r Run,
+    /// Decides which parts of a long value or step stay.
+    pub(crate) subject: &'r Subject,
+    /// If set, nothing is left out of a step.
+    pub(crate) is_whole: bool,
+}
+
+impl<'r> Describer<'r> {
+    pub(crate) fn whole(run: &'r Run, subject: &'r Subject) -> Self {
+        Describer {
+            run,
+            subject,
+            is_whole: true,
+        }
+    }
+
+    pub(crate) fn step(&self, step: usize) -> Description {
+        let run = self.run;
+        let head = run.head(step);
+        let mut changes = self.changes(head);
+        let mut lines = self.effects(step);
+        if !self.is_whole {
+            self.limit_changes(&mut changes);
+            self.limit_lines(&mut lines);
+        }
+        if run.steps[step].ends_timers {
+            lines.push(Line::plain(Kind::Unset, "no timer is pending now".into()));
+        }
+        Description {
+            number: step + 1,
+            t: head.time(),
+            node: run.lane(step).map(|lane| run.trace().nodes[lane].id),
+            head: self.head(step),
+            changes,
+            lines,
+            clock: run.steps[step].clock.clone(),
+        }
+    }
+
+    /// The changes of the node's fields, or of its view if the trace does not have the fields.
+    fn changes(&self, head: &Event) -> Vec<String> {
+        let mut changes: Vec<String> = head
+            .changes()
+            .iter()
+            .map(|change| self.change(change))
+            .collect();
+        if !self.run.nodes_with_fields.contains(&head.node()) {
+            for (field, value) in head.view_changes() {
+                changes.push(format!("{field} = {}", self.short(&value.to_string())));
+            }
+        }
+        changes
+    }
+
+    /// The first change of each field comes before the second of any. A change about the subject ranks second at worst.
+    fn limit_changes(&self, changes: &mut Vec<String>) {
+        // The note on the hidden changes takes a line too.
+        if changes.len() <= MAX_CHANGES + 1 {
+            return;
+        }
+        let mut counts: HashMap<String, usize> = HashMap::new();
+        let mut ranked = Vec::new();
+        for change in changes.drain(..) {
+            let field = change.split(['[', ':']).next().unwrap_or_default();
+            let nth = counts.entry(field.to_string()).or_default();
+            *nth += 1;
+            let rank = if self.subject.may_be_in(&change) {
+                usize::min(*nth, 2)
+            } else {
+                *nth
+            };
+            ranked.push((rank, change));
+        }
+        ranked.sort_by_key(|(rank, _)| *rank);
+        let hidden = ranked.len() - MAX_CHANGES;
+        ranked.truncate(MAX_CHANGES);
+        changes.extend(ranked.into_iter().map(|(_, change)| change));
+        changes.push(format!("… and {hidden} more changes"));
+    }
+
+    fn limit_lines(&self, lines: &mut Vec<Line>) {
+        let total = lines.len();
+        if total <= MAX_LINES {
+            return;
+        }
+        let middle = FIRST_LINES..total - LAST_LINES;
+        let is_hidden =
+            |line: &mut Line| total >= FAR_TOO_MANY_LINES || !self.subject.may_be_in(&line.text);
+        let hidden = lines.extract_if(middle, is_hidden).count();
+        if hidden > 0 {
+            let text = format!("… and {} like these", count(hidden, "more effect"));
+            lines.push(Line::plain(Kind::Note, text));
+        }
+    }
+
+    /// The text with the names of nodes in the place of their addresses.
+    pub(crate) fn named(&self, text: &str) -> String {
+        with_names(text, &self.run.trace().nodes)
+    }
+
+    /// A value as it stands in a line.
+    pub(crate) fn short(&self, value: &str) -> String {
+        self.within(WIDTH, value)
+    }
+
+    pub(crate) fn within(&self, width: usize, value: &str) -> String {
+        let width = if self.is_whole { WHOLE_WIDTH } else { width };
+        let matters = |item: &str| self.subject.may_be_in(item);
+        self.named(&abridged(value, width, &matters))
+    }
+
+    /// Such as `trips[7].phase: Held → Booked`.
+    pub(crate) fn change(&self, change: &Change) -> String {
+        let what = change_text(change, &|value| self.short(value));
+        if change.path.is_empty() {
+            what
+        } else {
+            format!("{}: {what}", self.named(&change.path))
+        }
+    }
+
+    fn line(&self, event: &Event, text: String) -> Line {
+        let kind = event.kind();
+        let value = match kind {
+            Kind::Send | Kind::Recv | Kind::Op | Kind::Ret => self.run.source(event).full_text(),
+            _ => "",
+        };
+        Line {
+            kind,
+            text,
+            whole: self.named(value),
+            at: event.details().at.clone(),
+            is_unusual: matches!(kind, Kind::Crash | Kind::Loss | Kind::Pause | Kind::Part),
+        }
+    }
+
+    fn client(&self, call: Option<u64>) -> &str {
+        let client = self.run.request(call).and_then(Event::client);
+        client.unwrap_or("the caller")
+    }
+
+    /// What a call asks, and which call it is: `Read (call#8, try 2)`. It is empty if the trace does not have the call.
+    fn request(&self, call: Option<u64>) -> String {
+        match self.run.request(call) {
+            Some(request) => self.short(request.label()) + &self.call_suffix(call),
+            None => String::new(),
+        }
+    }
+
+    fn call_suffix(&self, call: Option<u64>) -> String {
+        match call.and_then(|id| self.run.calls.get_key_value(&id)) {
+            Some((id, call)) if call.nth > 1 => format!(" (call#{id}, try {})", call.nth),
+            Some((id, _)) => format!(" (call#{id})"),
+            None => String::new(),
+        }
+    }
+}

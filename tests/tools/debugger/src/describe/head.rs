@@ -1,0 +1,136 @@
+//! The first line of a step: what has caused it.
+
+use super::{Describer, Line};
+use crate::format::{Event, Kind};
+use crate::links::links_text;
+use crate::words::{has_local_time, time};
+
+impl Describer<'_> {
+    pub(super) fn head(&self, step: usize) -> Line {
+        let run = self.run;
+        let event = run.head(step);
+        let Some(text) = self.cause_text(step) else {
+            return Line::plain(Kind::Send, format!("{} continues", run.name(event.node())));
+        };
+        let mut line = self.line(event, text);
+        if let Some(message) = run.message(event) {
+            line.is_unusual = message.is_late_or_copy();
+        }
+        if let Some(start) = self.start_of_timer(step) {
+            line.at = start.details().at.clone();
+        }
+        if let Some(local) = self.relevant_local_time(event) {
+            line.text += &format!("; its own clock shows {}", time(local));
+        }
+        for number in &run.steps[step].faults {
+            line.text += &format!(" (fault {number})");
+        }
+        line
+    }
+
+    /// `None` if the step has only effects, because the trace leaves out their cause.
+    fn cause_text(&self, step: usize) -> Option<String> {
+        let run = self.run;
+        if let Some(cut) = &run.steps[step].cut_links {
+            let links = links_text(cut, &run.trace().nodes);
+            return Some(format!("from here on, {links}"));
+        }
+        let event = run.head(step);
+        let node = run.name(event.node());
+        if let call @ Some(_) = event.abandoned_call() {
+            let client = self.client(call);
+            let request = self.request(call);
+            return Some(format!(
+                "{client} stops waiting for {node} to answer {request}"
+            ));
+        }
+        let label = self.short(event.label());
+        let tail = if label.is_empty() {
+            String::new()
+        } else {
+            format!(": {label}")
+        };
+        Some(match event.kind() {
+            Kind::Recv => self.receipt_text(event),
+            Kind::Timer => format!("{node}: the timer {label} fires"),
+            Kind::Op => {
+                let client = self.client(event.id);
+                let call = self.call_suffix(event.id);
+                format!("{client} asks {node}: {label}{call}")
+            }
+            Kind::Up => self.start_text(step),
+            Kind::Crash => format!("{node} crashes{tail}"),
+            Kind::Pause => format!("{node} is paused{tail}"),
+            Kind::Resume => format!("{node} resumes"),
+            Kind::Clock => format!("the clock of {node}{tail}"),
+            _ if event.begins_step() => format!("{node}{tail}"),
+            _ => return None,
+        })
+    }
+
+    fn receipt_text(&self, event: &Event) -> String {
+        let run = self.run;
+        let node = run.name(event.node());
+        let Some(message) = run.message(event) else {
+            return format!("{node} receives a message");
+        };
+        let sent = run.event(message.send_event);
+        let delay = time(event.time().saturating_sub(sent.time()));
+        let number = message.sent_in + 1;
+        let how = if message.is_copy {
+            format!("a copy, {delay} after #{number}")
+        } else if message.is_late {
+            format!("late, {delay} after #{number}")
+        } else {
+            format!("sent in #{number}")
+        };
+        let text = self.short(sent.label());
+        let sender = run.name(sent.node());
+        format!("{node} receives {text} from {sender} ({how})")
+    }
+
+    fn start_text(&self, step: usize) -> String {
+        let start = self.run.head(step);
+        let node = self.run.name(start.node());
+        let is_own_crash =
+            |event: &Event| event.kind() == Kind::Crash && event.node() == start.node();
+        let is_restart = self.run.events_before(step).iter().any(is_own_crash);
+        if is_restart && start.changes().is_empty() {
+            format!("{node} restarts")
+        } else if is_restart {
+            format!("{node} restarts; these fields differ from before the crash")
+        } else if let Some(fields) = start.initial_fields() {
+            format!("{node} starts as {}", self.short(fields))
+        } else {
+            format!("{node} starts")
+        }
+    }
+
+    /// If a timer fires in this step, the event that has set it.
+    fn start_of_timer(&self, step: usize) -> Option<&Event> {
+        let timer = self.run.head(step);
+        if timer.kind() != Kind::Timer {
+            return None;
+        }
+        self.run.events_before(step).iter().rfind(|event| {
+            event.kind() == Kind::Set
+                && event.node() == timer.node()
+                && event.label() == timer.label()
+        })
+    }
+
+    /// What the node's own clock shows, if that is not the true time and the node works with such times.
+    fn relevant_local_time(&self, head: &Event) -> Option<u64> {
+        let local = head.details().time?;
+        if !head.begins_step() || local == head.time() {
+            return None;
+        }
+        let changes_a_time = head
+            .changes()
+            .iter()
+            .flat_map(|change| change.was.iter().chain(&change.now))
+            .any(|value| has_local_time(value));
+        let has_drift = self.run.nodes_with_drift.contains(&head.node());
+        (changes_a_time || has_drift).then_some(local)
+    }
+}

@@ -1,0 +1,118 @@
+//! The line for a write to the disk.
+
+use super::{Describer, Line, MAX_CHANGES};
+use crate::format::{Change, Event, Kind};
+use crate::words::count;
+
+impl Describer<'_> {
+    /// The line of the write with this index. `sync` is the sync of its file, if that follows directly.
+    pub(super) fn write_line(&self, step: usize, index: usize, sync: Option<&Event>) -> Line {
+        let write = self.run.event(index);
+        let mut line = self.line(write, self.write_text(step, index));
+        line.whole = self.written_in_full(write);
+        if let Some(sync) = sync {
+            line.text += ", and syncs it";
+            line.kind = Kind::Sync;
+            line.at = sync.details().at.clone();
+        } else if write.details().is_unsynced {
+            line.text += ", without a sync";
+        } else if write.file().is_some() && !self.is_synced_in(step, index) {
+            line.text += "; its sync does not end in this step";
+        }
+        line
+    }
+
+    fn is_synced_in(&self, step: usize, write: usize) -> bool {
+        let run = self.run;
+        let file = run.event(write).file();
+        run.steps[step]
+            .events
+            .iter()
+            .filter(|index| **index > write)
+            .map(|index| run.event(*index))
+            .any(|event| event.kind() == Kind::Sync && event.file() == file)
+    }
+
+    fn write_text(&self, step: usize, index: usize) -> String {
+        let write = self.run.event(index);
+        let file = write.file().unwrap_or_default();
+        if let Some(record) = appended_record(write) {
+            format!("appends {} to {file:?}", self.short(record))
+        } else if write.details().is_save || !write.changes().is_empty() {
+            self.save_text(file, write.changes(), self.run.head(step).changes())
+        } else if let Some(truncation) = self.run.truncation(index) {
+            let size = count(truncation.length as usize, "byte");
+            format!("truncates the file {} to {size}", truncation.file)
+        } else {
+            format!("writes {}", write.label())
+        }
+    }
+
+    /// A change that the step already shows among those of its `fields` is only named.
+    fn save_text(&self, file: &str, changes: &[Change], fields: &[Change]) -> String {
+        let is_shown = |change: &Change| {
+            fields
+                .iter()
+                .any(|field| field.was == change.was && field.now == change.now)
+        };
+        if changes.is_empty() {
+            return format!("saves {file:?}, which stays as it was");
+        }
+        if let [change] = changes
+            && let Some(value) = first_value(change)
+            && !is_shown(change)
+        {
+            return format!("saves {file:?} with {}", self.short(value));
+        }
+        if changes.len() == fields.len() && changes.iter().all(is_shown) {
+            return format!("saves {file:?} with these changes");
+        }
+        let mut texts = Vec::new();
+        for change in changes.iter().take(MAX_CHANGES) {
+            if is_shown(change) && !change.path.is_empty() {
+                texts.push(self.named(&change.path));
+            } else {
+                texts.push(self.change(change));
+            }
+        }
+        texts.dedup();
+        if changes.len() > MAX_CHANGES {
+            texts.push("…".into());
+        }
+        format!(
+            "saves {file:?}, in which this changes: {}",
+            texts.join("; ")
+        )
+    }
+
+    /// All changes of a write, one on each line. It is empty for a record that its line shows whole.
+    fn written_in_full(&self, write: &Event) -> String {
+        if appended_record(write).is_some_and(|record| self.short(record) == self.named(record)) {
+            return String::new();
+        }
+        let describer = Describer::whole(self.run, self.subject);
+        let changes: Vec<String> = write
+            .changes()
+            .iter()
+            .map(|change| describer.change(change))
+            .collect();
+        changes.join("\n")
+    }
+}
+
+/// What `node::append_record` has written.
+fn appended_record(write: &Event) -> Option<&str> {
+    match write.changes() {
+        [change] if !write.details().is_save => change.now.as_deref(),
+        _ => None,
+    }
+}
+
+/// The whole value, if it is the first that its file holds.
+fn first_value(change: &Change) -> Option<&str> {
+    if change.path.is_empty() && change.was.is_none() {
+        change.now.as_deref()
+    } else {
+        None
+    }
+}

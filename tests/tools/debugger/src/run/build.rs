@@ -1,0 +1,179 @@
+//! Makes a [`Run`] of a trace: groups the events into steps, and connects the events of each message and call.
+
+use super::{Call, Message, Run, Step};
+use crate::TraceFile;
+use crate::format::{Event, Kind, Splice};
+use crate::words::{has_local_time, inner_variant, outer_variant};
+use std::collections::{HashMap, HashSet};
+
+impl Run {
+    /// Groups the trace's events into steps, and drops those after the violation.
+    pub fn new(mut file: TraceFile) -> Run {
+        let trace = &mut file.trace;
+        if let Some(violation) = &trace.violation {
+            trace.events.retain(|event| event.time() <= violation.t);
+            trace.faults.retain(|fault| fault.t <= violation.t);
+        }
+        let events = &trace.events;
+        let mut builder = Builder::default();
+        for (index, event) in events.iter().enumerate() {
+            builder.add_to_step(index, events);
+            builder.connect(index, event);
+        }
+        let mut run = Run {
+            steps: builder.steps,
+            messages: builder.messages,
+            calls: builder.calls,
+            nodes_with_fields: nodes_where(events, |event| !event.details().splices.is_empty()),
+            nodes_with_drift: nodes_with_drift(events),
+            envelopes: envelopes(events),
+            file,
+        };
+        run.set_vector_clocks();
+        run.mark_late_messages();
+        run.mark_last_timers();
+        run.mark_faults();
+        run
+    }
+}
+
+/// The state of one pass over the events.
+#[derive(Default)]
+struct Builder {
+    /// The last one may still grow.
+    steps: Vec<Step>,
+    /// By their ids.
+    messages: HashMap<u64, Message>,
+    /// By their ids.
+    calls: HashMap<u64, Call>,
+    /// The links that are cut at present.
+    cut_links: Vec<(u32, u32)>,
+    /// The number of each operation's tries, by the id of its first.
+    tries: HashMap<u64, usize>,
+}
+
+impl Builder {
+    /// Puts an event into the last step or into a new one. What the network does to one message is in no step.
+    fn add_to_step(&mut self, index: usize, events: &[Event]) {
+        let event = &events[index];
+        let link = (event.node(), event.to.unwrap_or_default());
+        match event.kind() {
+            Kind::Drop | Kind::Dup => return,
+            Kind::Part => self.cut_links.push(link),
+            Kind::Heal => self.cut_links.retain(|other| *other != link),
+            _ => {}
+        }
+        let is_continued = |step: &mut Step| continues(&events[step.events[0]], event);
+        let mut step = self.steps.pop_if(is_continued).unwrap_or_default();
+        step.events.push(index);
+        if event.changes_link() {
+            step.cut_links = Some(self.cut_links.clone());
+        }
+        self.steps.push(step);
+    }
+
+    /// Adds an event to its message or its call. A lab may have left out the beginning of either.
+    fn connect(&mut self, index: usize, event: &Event) {
+        let Some(id) = event.id else { return };
+        let original = event.of.unwrap_or(id);
+        let step = self.steps.len().saturating_sub(1);
+        match event.kind() {
+            Kind::Send => {
+                let message = Message {
+                    send_event: index,
+                    sent_in: step,
+                    ..Message::default()
+                };
+                self.messages.insert(id, message);
+            }
+            Kind::Dup => self.add_copy(id, original),
+            Kind::Recv => {
+                if let Some(message) = self.messages.get_mut(&original) {
+                    message.received_in = Some(step);
+                }
+            }
+            Kind::Drop => {
+                if let Some(message) = self.messages.get_mut(&original) {
+                    message.drop_event = Some(index);
+                }
+            }
+            Kind::Op => self.add_call(id, original, step),
+            Kind::Ret => {
+                if let Some(call) = self.calls.get_mut(&id) {
+                    call.answers.push(index);
+                    call.answered_in = Some(step);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    fn add_copy(&mut self, id: u64, original: u64) {
+        let Some(original) = self.messages.get_mut(&original) else {
+            return;
+        };
+        original.copies.push(id);
+        let copy = Message {
+            send_event: original.send_event,
+            sent_in: original.sent_in,
+            is_copy: true,
+            ..Message::default()
+        };
+        self.messages.insert(id, copy);
+    }
+
+    fn add_call(&mut self, id: u64, first_try: u64, step: usize) {
+        let tries = self.tries.entry(first_try).or_default();
+        *tries += 1;
+        let call = Call {
+            first_try,
+            nth: *tries,
+            asked_in: step,
+            answers: Vec::new(),
+            answered_in: None,
+        };
+        self.calls.insert(id, call);
+    }
+}
+
+/// Whether `event` belongs to the step that begins with `head`.
+fn continues(head: &Event, event: &Event) -> bool {
+    if head.time() != event.time() || head.changes_link() != event.changes_link() {
+        return false;
+    }
+    event.changes_link() || (head.node() == event.node() && !event.begins_step())
+}
+
+fn nodes_where(events: &[Event], holds: impl Fn(&Event) -> bool) -> HashSet<u32> {
+    events
+        .iter()
+        .filter(|event| holds(event))
+        .map(Event::node)
+        .collect()
+}
+
+fn nodes_with_drift(events: &[Event]) -> HashSet<u32> {
+    let stores_time = |Splice(_, _, text): &Splice| has_local_time(text);
+    let with_times = nodes_where(events, |event| {
+        event.details().splices.iter().any(stores_time)
+    });
+    let with_clock_faults = nodes_where(events, |event| event.kind() == Kind::Clock);
+    &with_times & &with_clock_faults
+}
+
+/// The outer variants that are sent with more than one inner variant.
+fn envelopes(events: &[Event]) -> HashSet<String> {
+    let mut first_inner = HashMap::new();
+    let mut envelopes = HashSet::new();
+    for sent in events.iter().filter(|event| event.kind() == Kind::Send) {
+        let outer = outer_variant(sent.label());
+        let Some(inner) = inner_variant(sent.label()) else {
+            continue;
+        };
+        let first = *first_inner.entry(outer).or_insert(inner);
+        if inner != first {
+            envelopes.insert(outer.to_string());
+        }
+    }
+    envelopes
+}

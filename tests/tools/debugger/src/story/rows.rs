@@ -1,0 +1,80 @@
+//! [`Row`]: the shown steps, and a summary of the steps between them.
+
+use crate::describe::{Describer, Description};
+use crate::format::{Event, Kind};
+use crate::run::Run;
+use crate::words::count;
+use serde::Serialize;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+/// The most kinds of steps that a summary names.
+const MAX_KINDS: usize = 4;
+
+/// A step that is shown, or several that are not.
+#[derive(Serialize)]
+#[serde(tag = "row", rename_all = "lowercase")]
+pub enum Row {
+    /// One step.
+    Step(Description),
+    /// The steps from one number up to and including another.
+    Fold {
+        /// The first.
+        from: usize,
+        /// The last.
+        to: usize,
+        /// A summary of the hidden steps, such as `14 steps: 9 × Tick, 5 × Ack`.
+        text: String,
+    },
+}
+
+pub(super) fn rows(describer: Describer<'_>, shown: &BTreeSet<usize>) -> Vec<Row> {
+    let run = describer.run;
+    let mut rows = Vec::new();
+    let mut next = 0;
+    for &step in shown {
+        if next < step {
+            rows.push(fold(run, next..step));
+        }
+        rows.push(Row::Step(describer.step(step)));
+        next = step + 1;
+    }
+    if next < run.length() {
+        rows.push(fold(run, next..run.length()));
+    }
+    rows
+}
+
+fn fold(run: &Run, steps: Range<usize>) -> Row {
+    let mut counts: BTreeMap<String, usize> = BTreeMap::new();
+    for step in steps.clone() {
+        *counts.entry(kind_text(run, run.head(step))).or_default() += 1;
+    }
+    let mut kinds = Vec::from_iter(counts);
+    kinds.sort_by_key(|(_, times)| Reverse(*times));
+    let mut texts: Vec<String> = kinds
+        .iter()
+        .take(MAX_KINDS)
+        .map(|(kind, times)| format!("{times} × {kind}"))
+        .collect();
+    if kinds.len() > MAX_KINDS {
+        texts.push("…".into());
+    }
+    Row::Fold {
+        from: steps.start + 1,
+        to: steps.end,
+        text: format!("{}: {}", count(steps.len(), "step"), texts.join(", ")),
+    }
+}
+
+fn kind_text(run: &Run, head: &Event) -> String {
+    match head.kind() {
+        Kind::Recv | Kind::Op | Kind::Send => run.kind_of(run.source(head).label()),
+        Kind::Timer => format!("timer {}", run.kind_of(head.label())),
+        Kind::Up => "start".into(),
+        Kind::Part | Kind::Heal => "change of the links".into(),
+        Kind::Note if head.abandoned_call().is_some() => "client stops waiting".into(),
+        other => format!("{other:?}").to_lowercase(),
+    }
+}

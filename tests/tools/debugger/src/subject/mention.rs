@@ -1,0 +1,99 @@
+//! [`Mention`]: finds the numbers and the quoted texts in a sentence or in the `Debug` text of a value.
+
+use crate::words::is_letter;
+
+/// From here on, a number is taken for an id.
+const MIN_ID: u64 = 100;
+/// From this length on, a quoted text is taken for an id. The length includes its quotes.
+const MIN_ID_BYTES: usize = 4;
+/// The most bytes between the quotes of a `char`. A single quote without a partner so near is an apostrophe.
+const MAX_CHAR_BYTES: usize = 4;
+
+/// A value with the word before it.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Mention {
+    /// In lower case and without a plural `s`. It is empty if no word comes before the value.
+    pub(super) word: String,
+    /// A number, or a text with its quotes.
+    pub(super) value: String,
+}
+
+impl Mention {
+    /// Whether the value identifies something without its word.
+    pub(super) fn is_id(&self) -> bool {
+        match self.value.parse::<u64>() {
+            Ok(number) => number >= MIN_ID,
+            Err(_) => self.value.len() >= MIN_ID_BYTES,
+        }
+    }
+
+    /// The values 0 and 1 stand beside each other by chance in most steps.
+    pub(super) fn is_too_common(&self) -> bool {
+        matches!(self.value.as_str(), "0" | "1")
+    }
+}
+
+/// The values in a text. Times and durations are no values.
+pub(super) fn mentions(text: &str) -> Vec<Mention> {
+    mentions_after("", text)
+}
+
+/// As [`mentions`], for a text that follows `word`.
+pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
+    let mut found = Vec::new();
+    let mut word = stem(word);
+    let mut rest = text;
+    while let Some((token, after)) = next_token(rest) {
+        let is_quoted = token.starts_with(is_quote) && token.len() > 1;
+        let is_number = token.parse::<u64>().is_ok() && !after.starts_with(" ms");
+        if is_quoted || is_number {
+            found.push(Mention {
+                word: word.clone(),
+                value: token.to_string(),
+            });
+        } else if is_word(token) {
+            word = stem(token);
+        }
+        rest = after;
+    }
+    found
+}
+
+/// The first word, number or quoted text, and all that follows it.
+fn next_token(text: &str) -> Option<(&str, &str)> {
+    let start = text.find(|letter| is_letter(letter) || is_quote(letter))?;
+    let text = &text[start..];
+    let first = text.chars().next()?;
+    let length = if is_quote(first) {
+        quoted_length(text, first)
+    } else {
+        // `call#8` and `1.5` are one token each.
+        let is_number = first.is_ascii_digit();
+        let belongs = |letter| is_letter(letter) || letter == '#' || (letter == '.' && is_number);
+        text.find(|letter| !belongs(letter)).unwrap_or(text.len())
+    };
+    let (token, after) = text.split_at(length);
+    Some((token.trim_end_matches('.'), after))
+}
+
+/// The length of the quotation that begins the text, with both quotes; 1 if the first quote has no partner.
+fn quoted_length(text: &str, quote: char) -> usize {
+    match text[1..].find(quote) {
+        Some(inner) if quote == '"' || inner <= MAX_CHAR_BYTES => inner + 2,
+        _ => 1,
+    }
+}
+
+fn is_quote(letter: char) -> bool {
+    matches!(letter, '"' | '\'')
+}
+
+/// In `holder: Some(4)`, the word of 4 is `holder`.
+fn is_word(token: &str) -> bool {
+    let is_alphabetic = |letter: char| letter.is_alphabetic() || letter == '_';
+    token != "Some" && token.chars().all(is_alphabetic)
+}
+
+fn stem(word: &str) -> String {
+    word.to_lowercase().trim_end_matches('s').to_string()
+}

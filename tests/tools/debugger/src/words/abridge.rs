@@ -1,0 +1,120 @@
+//! Cuts long values down to what matters. All widths are in bytes.
+
+use crate::format::Change;
+use crate::parts::{entry, parts};
+
+/// Within this width, a value is not taken apart any further.
+const NARROWEST: usize = 24;
+/// The room that is left for the name and the brackets of a value.
+const BRACKETS_WIDTH: usize = 12;
+/// A long field gets at least this width, if its whole value has as much.
+const MIN_FIELD_WIDTH: usize = 48;
+/// If a change adds or removes more items than this, it says how many.
+const MAX_UNCOUNTED_ITEMS: usize = 5;
+const SEPARATOR: &str = ", ";
+
+/// Whether an item of a collection should stay.
+type Matters<'f> = &'f dyn Fn(&str) -> bool;
+
+/// Cuts a value down to about `width`. Of a collection, each item that `matters` stays, then the last and the first ones.
+pub(crate) fn abridged(text: &str, width: usize, matters: Matters<'_>) -> String {
+    if text.len() <= width {
+        return text.to_string();
+    }
+    if let Some((key, value)) = entry(text)
+        && key.len() < width / 2
+    {
+        return format!("{key}: {}", abridged(value, width - key.len(), matters));
+    }
+    let value = match parts(text) {
+        Some(value) if !value.items.is_empty() && width > NARROWEST => value,
+        _ => return without_middle(text, width),
+    };
+    let name = value.name;
+    let is_record = !name.is_empty() || value.open == b'(';
+    let items = if is_record {
+        all_fields(&value.items, width - BRACKETS_WIDTH, matters)
+    } else {
+        some_items(&value.items, width - BRACKETS_WIDTH, matters)
+    };
+    match value.open {
+        b'{' if is_record => format!("{name} {{ {items} }}"),
+        b'{' => format!("{{{items}}}"),
+        b'[' => format!("{name}[{items}]"),
+        _ => format!("{name}({items})"),
+    }
+}
+
+/// The start of the text gets two thirds of the width, and its end gets one third.
+fn without_middle(text: &str, width: usize) -> String {
+    let start = &text[..text.floor_char_boundary(width * 2 / 3)];
+    let end = &text[text.ceil_char_boundary(text.len() - width / 3)..];
+    format!("{start} … {end}")
+}
+
+/// The long fields share the room that the short ones leave.
+fn all_fields(fields: &[&str], width: usize, matters: Matters<'_>) -> String {
+    let fair_share = width / fields.len();
+    let lengths = fields.iter().map(|field| field.len());
+    let (short, long): (Vec<usize>, Vec<usize>) = lengths.partition(|length| *length <= fair_share);
+    let room = width - short.iter().sum::<usize>();
+    let share = room / long.len().max(1);
+    let field_width = share.max(MIN_FIELD_WIDTH.min(width));
+    let fields: Vec<String> = fields
+        .iter()
+        .map(|field| abridged(field, field_width, matters))
+        .collect();
+    fields.join(SEPARATOR)
+}
+
+fn some_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
+    // Hiding one of two items saves little, and may hide the one that matters.
+    let may_hide = items.len() > 2;
+    let last = items.len() - 1;
+    let wanted = (0..=last).rev().filter(|index| matters(items[*index]));
+    let by_priority = wanted.chain([last, 0]).chain((0..last).rev());
+    let mut shown = vec![None; items.len()];
+    let mut used = 0;
+    for index in by_priority {
+        if shown[index].is_some() {
+            continue;
+        }
+        let item = abridged(items[index], width, matters);
+        if may_hide && used > 0 && used + item.len() > width {
+            break;
+        }
+        used += item.len() + SEPARATOR.len();
+        shown[index] = Some(item);
+    }
+    let pieces: Vec<String> = shown
+        .chunk_by(|one, next| one.is_none() && next.is_none())
+        .map(|chunk| match chunk {
+            [Some(item)] => item.clone(),
+            hidden => format!("…{} more…", hidden.len()),
+        })
+        .collect();
+    pieces.join(SEPARATOR)
+}
+
+/// Describes a change without its path, such as `Held → Booked` or `adds 4, 5`.
+pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> String {
+    match (change.was.as_deref(), change.now.as_deref()) {
+        (Some(was), Some(now)) => format!("{} → {}", shorten(was), shorten(now)),
+        (Some(was), None) => format!("removes {}", items_text(was, shorten)),
+        (None, now) => format!("adds {}", items_text(now.unwrap_or_default(), shorten)),
+    }
+}
+
+/// Shortens items that have commas between them and no brackets around them.
+fn items_text(items: &str, shorten: &dyn Fn(&str) -> String) -> String {
+    let list = format!("[{items}]");
+    let count = parts(&list).map_or(1, |list| list.items.len());
+    let short_list = shorten(&list);
+    if count > MAX_UNCOUNTED_ITEMS {
+        return format!("{count} items {short_list}");
+    }
+    match short_list.trim_start_matches('[').strip_suffix(']') {
+        Some(short_items) if !items.starts_with('[') => short_items.to_string(),
+        _ => shorten(items),
+    }
+}
