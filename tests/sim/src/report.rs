@@ -125,6 +125,8 @@ pub(crate) struct Settings {
     pub(crate) count: bool,
     /// `LAB_DETAILED`: the trace is [detailed](crate::Scenario::detailed).
     pub(crate) detailed: bool,
+    /// `LAB_WHOLE`, deprecated for `LAB_DETAILED`: a traced run is not [focused](crate::Scenario::focused).
+    whole: bool,
     /// `LAB_PART`: the [part](Trace::part) of the test whose run is wanted.
     pub(crate) part: Option<u64>,
     /// `LAB_TAKEOVER`: [`Takeover::after`] and then the choices, with commas between them.
@@ -169,6 +171,7 @@ impl Settings {
                 }
             }),
             parts: 0,
+            whole: text("LAB_WHOLE").is_some_and(|t| t != "0"),
             detailed: text("LAB_DETAILED").is_some_and(|t| t != "0"),
         }
     }
@@ -200,13 +203,20 @@ impl Settings {
         self.part.is_none_or(|part| part == self.parts)
     }
 
-    /// The scenario for the traced run of a replay; `None` unless the details of this part are wanted.
+    /// The scenario for the traced run of a replay; `None` unless more is wanted of this part than its usual trace.
     pub(crate) fn with_details<N: Node>(&self, scenario: &Scenario<N>) -> Option<Scenario<N>> {
-        (self.detailed && self.is_wanted()).then(|| {
-            let mut scenario = scenario.clone();
-            (scenario.detailed, scenario.takeover) = (true, self.takeover.clone());
-            scenario
-        })
+        if !self.is_wanted() || !(self.detailed || self.whole) {
+            return None;
+        }
+        let mut scenario = scenario.clone();
+        if self.detailed {
+            scenario.detailed = true;
+            scenario.takeover = self.takeover.clone();
+        }
+        if self.whole {
+            scenario.focused = false;
+        }
+        Some(scenario)
     }
 
     /// False for the traces of the book, which have neither the name of their test nor facts.

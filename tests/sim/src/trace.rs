@@ -14,6 +14,7 @@ mod format;
 pub(crate) mod links;
 mod narrate;
 mod parts;
+mod text;
 
 pub use facts::{EventId, Facts, FaultImpact, Truncation};
 pub use fields::Fields;
@@ -25,6 +26,8 @@ pub use format::{
 };
 pub(crate) use narrate::notes;
 pub use narrate::{Narrator, ViewChange, clock_text, in_words, value_text};
+#[expect(deprecated)]
+pub use text::text;
 
 /// A place in the code as [`Detail::at`] has it.
 pub fn line_of(place: &std::panic::Location<'_>) -> String {

@@ -3,11 +3,14 @@
 use crate::call::Call;
 use crate::check::Violation;
 use node::Node;
+use std::collections::BTreeMap;
 
 /// The values behind the events of a trace. See [`crate::Scenario::draw`].
+#[non_exhaustive]
 pub struct Recording<'a, N: Node> {
-    /// The messages that are not [dull](crate::Show::dull), in the order of their ids in the trace.
-    pub(crate) messages: &'a [(u64, N::Msg)],
+    /// The messages that are not [dull](crate::Show::dull), by their ids in the trace.
+    #[deprecated(note = "use `Recording::message`")]
+    pub messages: &'a BTreeMap<u64, N::Msg>,
     /// The clients' calls. A call's index is its id in the trace.
     pub calls: &'a [Call<N::Op, N::Ret>],
     /// The broken invariant, if there is one.
@@ -20,12 +23,9 @@ pub struct Recording<'a, N: Node> {
 
 impl<'a, N: Node> Recording<'a, N> {
     /// The message with this id in the trace, unless it is [dull](crate::Show::dull).
+    #[expect(deprecated)]
     pub fn message(&self, id: u64) -> Option<&'a N::Msg> {
-        let place = self
-            .messages
-            .binary_search_by_key(&id, |(id, _)| *id)
-            .ok()?;
-        Some(&self.messages[place].1)
+        self.messages.get(&id)
     }
 }
 

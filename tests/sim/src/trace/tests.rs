@@ -157,3 +157,29 @@ fn times_and_values_are_for_people() {
         "A · token 33 · until 1250.198 ms on its clock · valid until –"
     );
 }
+
+#[test]
+#[expect(deprecated)]
+fn a_terminal_gets_a_line_an_event_and_the_violation() {
+    let mut trace = sample();
+    trace.kept = ["late:1>0#7", "cut:0.Expire#2", "cut:1>0#7+"]
+        .map(str::to_owned)
+        .to_vec();
+    let shown = text(&trace);
+    let events = sample().events.len();
+    assert!(shown.lines().count() > events + 1, "{shown}");
+    assert!(shown.contains("holder = A"), "{shown}");
+    for line in [
+        "nodes: server (n0), client A (n1)",
+        "left out: messages that changed nothing, such as heartbeats (2)",
+        "late:1>0#7  message 7 from client A to server is late",
+        "cut:0.Expire#2  a crash while server handles Expire 2",
+        "cut:1>0#7+  a crash while server handles the copy of message 7 from client A to server",
+    ] {
+        assert!(shown.contains(line), "{shown}");
+    }
+    assert!(
+        shown.contains("3000.000 ms  BROKEN: D-I1 ServiceMutex: "),
+        "{shown}"
+    );
+}

@@ -12,6 +12,7 @@ use crate::world::host::{Host, Waiting};
 use crate::world::injector::FaultInjector;
 use crate::world::network::Network;
 use node::{Addr, Node};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
@@ -147,8 +148,14 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let is_whole = scenario.detailed || scenario.draw.is_some();
         let (mut trace, facts) = recorder.lines.finish(violation, kept, is_whole);
         if let Some(draw) = scenario.draw {
+            // `collect` would compile a sort for each lab.
+            let mut messages = BTreeMap::new();
+            for (id, message) in recorder.messages.unwrap_or_default() {
+                messages.insert(id, message);
+            }
+            #[expect(deprecated)]
             let recording = Recording {
-                messages: &recorder.messages.unwrap_or_default(),
+                messages: &messages,
                 calls: &self.core.net.calls,
                 violation: failure.map(|f| &f.violation),
                 focused: scenario.focused,

@@ -14,7 +14,7 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 /// The environment variables that the test harness reads. The runner removes them, and sets only those that it needs.
-const CHOICES: [&str; 15] = [
+const CHOICES: [&str; 16] = [
     "LAB_SEEDS",
     "LAB_SEED",
     "LAB_KEEP",
@@ -25,6 +25,7 @@ const CHOICES: [&str; 15] = [
     "LAB_SCHEDULE",
     "LAB_COUNT",
     "LAB_DETAILED",
+    "LAB_WHOLE",
     "LAB_PART",
     "LAB_TAKEOVER",
     "LAB_BREADCRUMB",
