@@ -14,14 +14,24 @@ const HistoryModels = (() => {
 
   /** Reads lines such as `Ann  [ write x 1 ]  [ read x 0, read y 0 ]`. @param {string} text */
   function parse(text) {
-    const ops = text.trimEnd().split('\n').flatMap((line) => {
-      const client = line.match(/^(\w+)(?: *\[[^[\]]+\])+ *$/)?.[1];
-      if (!client) throw new Error(`"${line}" must be a name, followed by operations in brackets`);
-      return [...line.matchAll(/\[[^\]]+\]/g)].map((bar) => ({ client, from: bar.index, to: bar.index + bar[0].length - 1, accesses: accessesOf(bar[0]) }));
-    });
+    const ops = text
+      .trimEnd()
+      .split('\n')
+      .flatMap((line) => {
+        const client = line.match(/^(\w+)(?: *\[[^[\]]+\])+ *$/)?.[1];
+        if (!client) throw new Error(`"${line}" must be a name, followed by operations in brackets`);
+        return [...line.matchAll(/\[[^\]]+\]/g)].map((bar) => ({
+          client,
+          from: bar.index,
+          to: bar.index + bar[0].length - 1,
+          accesses: accessesOf(bar[0]),
+        }));
+      });
     const writes = ops.flatMap((op) => op.accesses).filter((one) => one.write);
-    if (writes.some((a) => a.value === 0 || writes.some((b) => a !== b && same(a, b)))) throw new Error('Each write to a key needs a value of its own, other than 0');
-    if (ops.some((a) => ops.some((b) => a !== b && collide(a, b)))) throw new Error('The operations of one client must not overlap');
+    if (writes.some((a) => a.value === 0 || writes.some((b) => a !== b && same(a, b))))
+      throw new Error('Each write to a key needs a value of its own, other than 0');
+    if (ops.some((a) => ops.some((b) => a !== b && collide(a, b))))
+      throw new Error('The operations of one client must not overlap');
     return ops;
   }
 
@@ -31,7 +41,12 @@ const HistoryModels = (() => {
       const found = part[0].match(/^([- ]*)((read|write) (\w+) (\d+))[- ]*$/);
       if (!found) throw new Error(`"${part[0].trim()}" must look like "read x 0" or "write x 1"`);
       const [, padding, label, verb, key, value] = found;
-      return { write: verb === 'write', key, value: Number(value), middle: part.index + padding.length + label.length / 2 };
+      return {
+        write: verb === 'write',
+        key,
+        value: Number(value),
+        middle: part.index + padding.length + label.length / 2,
+      };
     });
   }
 
@@ -45,9 +60,11 @@ const HistoryModels = (() => {
   /** @type {Before} */
   const collide = (a, b) => a.client === b.client && !realTime(a, b) && !realTime(b, a);
   /** @type {Before} */
-  const isReadBy = (a, b) => a !== b && a.accesses.some((w) => w.write && b.accesses.some((r) => !r.write && same(w, r)));
+  const isReadBy = (a, b) =>
+    a !== b && a.accesses.some((w) => w.write && b.accesses.some((r) => !r.write && same(w, r)));
   /** The reads of keys that the transaction has not yet written itself. @param {HistoryOp} op */
-  const outsideReads = ({ accesses }) => accesses.filter((read, i) => !read.write && !accesses.slice(0, i).some((w) => w.write && w.key === read.key));
+  const outsideReads = ({ accesses }) =>
+    accesses.filter((read, i) => !read.write && !accesses.slice(0, i).some((w) => w.write && w.key === read.key));
 
   /** The values after these accesses, or null if a read is wrong. @param {Map<string, number>} before @param {HistoryAccess[]} accesses */
   function apply(before, accesses) {
@@ -66,7 +83,14 @@ const HistoryModels = (() => {
    */
   function order(steps, before, values = new Map()) {
     for (const first of steps.filter((b) => !steps.some((a) => before(a, b)))) {
-      const after = apply(values, first.accesses), rest = after && order(steps.filter((step) => step !== first), before, after);
+      const after = apply(values, first.accesses),
+        rest =
+          after &&
+          order(
+            steps.filter((step) => step !== first),
+            before,
+            after,
+          );
       if (rest) return [first, ...rest];
     }
     return steps.length ? null : [];
@@ -91,27 +115,47 @@ const HistoryModels = (() => {
     const happensBefore = closure(ops, (a, b) => session(a, b) || isReadBy(a, b));
     if (!happensBefore) return false;
     /** @type {Before} */
-    const before = (a, b) => happensBefore(a, b) && (keeps(a, b) || (isWrite(a) && isWrite(b) && a.accesses[0].key === b.accesses[0].key));
-    return [...new Set(ops.map((op) => op.client))].every((client) => order(ops.filter((op) => isWrite(op) || op.client === client), before));
+    const before = (a, b) =>
+      happensBefore(a, b) && (keeps(a, b) || (isWrite(a) && isWrite(b) && a.accesses[0].key === b.accesses[0].key));
+    return [...new Set(ops.map((op) => op.client))].every((client) =>
+      order(
+        ops.filter((op) => isWrite(op) || op.client === client),
+        before,
+      ),
+    );
   }
 
   /** A transaction reads when it begins, and writes when it commits. In between, it locks the keys that it writes. @param {HistoryOp[]} ops */
   function snapshot(ops) {
     const steps = ops.flatMap((op) => {
       /** @type {(write: boolean, value: number) => HistoryAccess[]} */
-      const locks = (write, value) => op.accesses.filter((one) => one.write).map(({ key }) => ({ write, key: `lock of ${key}`, value }));
-      const reads = outsideReads(op), rest = op.accesses.filter((one) => !reads.includes(one));
-      return [{ op, begins: true, accesses: [...reads, ...locks(false, 0), ...locks(true, 1)] }, { op, begins: false, accesses: [...rest, ...locks(true, 0)] }];
+      const locks = (write, value) =>
+        op.accesses.filter((one) => one.write).map(({ key }) => ({ write, key: `lock of ${key}`, value }));
+      const reads = outsideReads(op),
+        rest = op.accesses.filter((one) => !reads.includes(one));
+      return [
+        { op, begins: true, accesses: [...reads, ...locks(false, 0), ...locks(true, 1)] },
+        { op, begins: false, accesses: [...rest, ...locks(true, 0)] },
+      ];
     });
     return !!order(steps, (a, b) => a.op === b.op && a.begins && !b.begins);
   }
 
   /** A transaction reads its own writes, and otherwise any value that an earlier transaction has committed. @param {HistoryOp[]} ops */
   function readCommitted(ops) {
-    const committed = ops.map((op) => apply(new Map(), op.accesses.filter((one) => !outsideReads(op).includes(one))));
+    const committed = ops.map((op) =>
+      apply(
+        new Map(),
+        op.accesses.filter((one) => !outsideReads(op).includes(one)),
+      ),
+    );
     /** @type {(read: HistoryAccess, reader: number) => boolean} */
-    const exists = ({ key, value }, reader) => value === 0 || committed.some((values, i) => i !== reader && values?.get(key) === value);
-    return !!closure(ops, isReadBy) && ops.every((op, i) => committed[i] && outsideReads(op).every((read) => exists(read, i)));
+    const exists = ({ key, value }, reader) =>
+      value === 0 || committed.some((values, i) => i !== reader && values?.get(key) === value);
+    return (
+      !!closure(ops, isReadBy) &&
+      ops.every((op, i) => committed[i] && outsideReads(op).every((read) => exists(read, i)))
+    );
   }
 
   /** @typedef {Record<string, (ops: HistoryOp[]) => boolean>} Checkers */
@@ -124,14 +168,20 @@ const HistoryModels = (() => {
     'monotonic reads': (ops) => eachClient(ops, (a, b) => !isWrite(a) && !isWrite(b)),
   };
   /** @type {Checkers} */
-  const TRANSACTIONS = { 'strictly serializable': SINGLE.linearizable, serializable: (ops) => !!order(ops, () => false), snapshot, 'read committed': readCommitted };
+  const TRANSACTIONS = {
+    'strictly serializable': SINGLE.linearizable,
+    serializable: (ops) => !!order(ops, () => false),
+    snapshot,
+    'read committed': readCommitted,
+  };
 
   /** Whether all claims of a list such as `causal, not sequential` are true. @param {HistoryOp[]} ops @param {string} claims */
   function holds(ops, claims) {
     const checkers = { ...(ops.every((op) => op.accesses.length === 1) ? SINGLE : {}), ...TRANSACTIONS };
     return claims.split(', ').every((claim) => {
       const model = claim.replace(/^not /, '');
-      if (!Object.hasOwn(checkers, model)) throw new Error(`"${model}" is not a model for this history. Use one of: ${Object.keys(checkers).join(', ')}`);
+      if (!Object.hasOwn(checkers, model))
+        throw new Error(`"${model}" is not a model for this history. Use one of: ${Object.keys(checkers).join(', ')}`);
       return checkers[model](ops) === (model === claim);
     });
   }

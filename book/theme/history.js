@@ -9,8 +9,10 @@
   const KEYS = { ArrowLeft: [-1, 0], ArrowRight: [1, 0], ArrowUp: [0, -1], ArrowDown: [0, 1] };
 
   /** @param {Element} parent @param {string} tag @param {string} className */
-  const add = (parent, tag, className, textContent = '') => parent.appendChild(Object.assign(document.createElement(tag), { className, textContent }));
-  const sentence = (/** @type {HistoryOp} */ op) => `${op.client} ${op.accesses.map((one) => `${one.write ? 'writes' : 'reads'} ${one.key} = ${one.value}`).join(', ')}`;
+  const add = (parent, tag, className, textContent = '') =>
+    parent.appendChild(Object.assign(document.createElement(tag), { className, textContent }));
+  const sentence = (/** @type {HistoryOp} */ op) =>
+    `${op.client} ${op.accesses.map((one) => `${one.write ? 'writes' : 'reads'} ${one.key} = ${one.value}`).join(', ')}`;
 
   class Picture {
     /** @param {Element} box @param {HistoryOp[]} ops @param {string} tag The element of a bar. */
@@ -26,16 +28,24 @@
       this.rows = add(this.frame, 'div', 'lh-rows');
       add(this.frame, 'div', 'lh-time', 'time →');
       this.bars = ops.map((op) => {
-        const bar = add(this.rows, tag, op.accesses.some((one) => one.write) ? 'lh-bar lh-write' : 'lh-bar'), width = op.to + 1 - op.from;
+        const bar = add(this.rows, tag, op.accesses.some((one) => one.write) ? 'lh-bar lh-write' : 'lh-bar'),
+          width = op.to + 1 - op.from;
         bar.style.width = `${(100 * width) / this.columns}%`;
-        for (const { write, key, value, middle } of op.accesses) add(bar, 'span', '', `${write ? 'writes' : 'reads'}\n${key} = ${value}`).style.left = `${(100 * middle) / width}%`;
+        for (const { write, key, value, middle } of op.accesses)
+          add(bar, 'span', '', `${write ? 'writes' : 'reads'}\n${key} = ${value}`).style.left =
+            `${(100 * middle) / width}%`;
         return bar;
       });
       this.place();
     }
 
     place() {
-      this.ops.forEach((op, i) => Object.assign(this.bars[i].style, { left: `${(100 * (op.from - this.first)) / this.columns}%`, top: `${this.clients.indexOf(op.client) * ROW}px` }));
+      this.ops.forEach((op, i) =>
+        Object.assign(this.bars[i].style, {
+          left: `${(100 * (op.from - this.first)) / this.columns}%`,
+          top: `${this.clients.indexOf(op.client) * ROW}px`,
+        }),
+      );
     }
 
     /** @param {HistoryOp} op */
@@ -56,9 +66,16 @@
 
     /** @param {Element} box @param {HistoryOp[]} ops @param {string[]} claims One for each item of `list`. @param {Element} list */
     constructor(box, ops, claims, list) {
-      add(box, 'p', 'lh-help', 'Drag an operation to another time or client. Or select it, then click an empty place or use the arrow keys.');
+      add(
+        box,
+        'p',
+        'lh-help',
+        'Drag an operation to another time or client. Or select it, then click an empty place or use the arrow keys.',
+      );
       this.picture = new Picture(box, ops, 'button');
-      const report = add(box, 'div', ''), verdicts = add(report, 'ul', 'lh-verdicts'), start = structuredClone(ops);
+      const report = add(box, 'div', ''),
+        verdicts = add(report, 'ul', 'lh-verdicts'),
+        start = structuredClone(ops);
       report.setAttribute('aria-live', 'polite');
       this.verdicts = models.map(() => add(verdicts, 'li', ''));
       this.reason = add(report, 'p', 'lh-reason');
@@ -117,21 +134,38 @@
      * @param {HistoryOp} op @param {number} column @param {number} row @param {number} direction With -1 or 1, only places on that side count.
      */
     move(op, column, row, direction = 0) {
-      const { ops, clients, first, columns } = this.picture, length = op.to - op.from, client = clients[row] ?? op.client;
-      const [nearest] = Array.from({ length: columns - length }, (_, i) => ({ ...op, client, from: first + i, to: first + i + length }))
-        .filter((place) => (!direction || Math.sign(place.from - op.from) === direction) && !ops.some((other) => other !== op && collide(other, place)))
+      const { ops, clients, first, columns } = this.picture,
+        length = op.to - op.from,
+        client = clients[row] ?? op.client;
+      const [nearest] = Array.from({ length: columns - length }, (_, i) => ({
+        ...op,
+        client,
+        from: first + i,
+        to: first + i + length,
+      }))
+        .filter(
+          (place) =>
+            (!direction || Math.sign(place.from - op.from) === direction) &&
+            !ops.some((other) => other !== op && collide(other, place)),
+        )
         .sort((a, b) => Math.abs(a.from - column) - Math.abs(b.from - column));
       Object.assign(op, nearest);
       this.judge();
     }
 
     judge() {
-      const { ops, bars } = this.picture, broken = models.filter((model) => !holds(ops, model)), weakest = broken.at(-1);
-      const order = witness(ops.toSorted((a, b) => a.from - b.from)), blamed = weakest ? culprits(ops, weakest) : [];
+      const { ops, bars } = this.picture,
+        broken = models.filter((model) => !holds(ops, model)),
+        weakest = broken.at(-1);
+      const order = witness(ops.toSorted((a, b) => a.from - b.from)),
+        blamed = weakest ? culprits(ops, weakest) : [];
       this.picture.place();
       ops.forEach((op, i) => {
         bars[i].dataset.order = order ? String(order.indexOf(op) + 1) : '';
-        bars[i].setAttribute('aria-label', this.picture.describe(op) + (order ? `, number ${bars[i].dataset.order}` : ''));
+        bars[i].setAttribute(
+          'aria-label',
+          this.picture.describe(op) + (order ? `, number ${bars[i].dataset.order}` : ''),
+        );
         bars[i].classList.toggle('lh-blamed', blamed.includes(op));
         bars[i].classList.toggle('lh-selected', op === this.selected);
       });
@@ -139,12 +173,19 @@
         this.verdicts[i].classList.toggle('lh-broken', broken.includes(model));
         announce(this.verdicts[i], `${model}: ${broken.includes(model) ? 'no' : 'yes'}`);
       });
-      const numbers = order ? `The numbers show one order that explains every read${weakest ? ', but it contradicts' : ' and agrees with'} real time.` : '';
-      announce(this.reason, weakest ? `“${weakest}” fails because ${blamed.map(sentence).join(' and ')}. ${numbers}` : numbers);
+      const numbers = order
+        ? `The numbers show one order that explains every read${weakest ? ', but it contradicts' : ' and agrees with'} real time.`
+        : '';
+      announce(
+        this.reason,
+        weakest ? `“${weakest}” fails because ${blamed.map(sentence).join(' and ')}. ${numbers}` : numbers,
+      );
     }
 
     award() {
-      this.goals.filter(({ claim }) => holds(this.picture.ops, claim)).forEach(({ mark }) => announce(mark, ' ✓\u00a0Solved'));
+      this.goals
+        .filter(({ claim }) => holds(this.picture.ops, claim))
+        .forEach(({ mark }) => announce(mark, ' ✓\u00a0Solved'));
     }
   }
 
@@ -153,18 +194,24 @@
     if (element.textContent !== text) element.textContent = text;
   }
 
-  customElements.define('lab-history', class extends HTMLElement {
-    connectedCallback() {
-      const listing = this.querySelector('pre > code'), list = this.querySelector('ol'), goals = this.getAttribute('goals');
-      if (this.dataset.ready || !listing) return;
-      const ops = parse(listing.textContent), box = add(this, 'div', 'lab-history');
-      if (goals && list) new Puzzle(box, ops, goals.split('; '), list);
-      else {
-        const picture = new Picture(box, ops, 'div');
-        picture.frame.setAttribute('role', 'img');
-        picture.frame.setAttribute('aria-label', ops.map((op) => picture.describe(op)).join('. '));
+  customElements.define(
+    'lab-history',
+    class extends HTMLElement {
+      connectedCallback() {
+        const listing = this.querySelector('pre > code'),
+          list = this.querySelector('ol'),
+          goals = this.getAttribute('goals');
+        if (this.dataset.ready || !listing) return;
+        const ops = parse(listing.textContent),
+          box = add(this, 'div', 'lab-history');
+        if (goals && list) new Puzzle(box, ops, goals.split('; '), list);
+        else {
+          const picture = new Picture(box, ops, 'div');
+          picture.frame.setAttribute('role', 'img');
+          picture.frame.setAttribute('aria-label', ops.map((op) => picture.describe(op)).join('. '));
+        }
+        this.dataset.ready = 'yes';
       }
-      this.dataset.ready = 'yes';
-    }
-  });
+    },
+  );
 })();

@@ -6,10 +6,15 @@
 (() => {
   const folder = new URL('../assets/live/', /** @type {HTMLScriptElement} */ (document.currentScript).src);
   /** @type {Promise<Record<string, {server?: string, module?: string} | undefined>>} */
-  const engines = location.protocol.startsWith('http') && document.querySelector('live-run')
-    ? fetch(new URL('engines.json', folder)).then((answer) => answer.json()).catch(() => ({}))
-    : Promise.resolve({});
-  const inView = new IntersectionObserver((seen) => seen.forEach((one) => one.isIntersecting && /** @type {LiveRun} */ (one.target).start()));
+  const engines =
+    location.protocol.startsWith('http') && document.querySelector('live-run')
+      ? fetch(new URL('engines.json', folder))
+          .then((answer) => answer.json())
+          .catch(() => ({}))
+      : Promise.resolve({});
+  const inView = new IntersectionObserver((seen) =>
+    seen.forEach((one) => one.isIntersecting && /** @type {LiveRun} */ (one.target).start()),
+  );
 
   class LiveRun extends HTMLElement {
     /** @type {Promise<{open(link: string): Promise<void>} | undefined> | undefined} */
@@ -35,9 +40,14 @@
       // The recorded run is not drawn while it is unknown whether the reader will see it.
       this.say('loading', 'The simulator is loading…');
       const engine = await this.engine();
-      if (!engine) return this.say('recorded', `This is ${this.fallback}, because this copy of the book has no simulator for it.`);
+      if (!engine)
+        return this.say('recorded', `This is ${this.fallback}, because this copy of the book has no simulator for it.`);
       // The server may compile for a minute, and the reader has the recorded run in the meantime.
-      if (engine.server) this.say('compiling', `The live picture starts when its simulator is compiled. Until then, this is ${this.fallback}.`);
+      if (engine.server)
+        this.say(
+          'compiling',
+          `The live picture starts when its simulator is compiled. Until then, this is ${this.fallback}.`,
+        );
       return inView.observe(this);
     }
 
@@ -58,7 +68,11 @@
       if (!engine) return undefined;
       try {
         const { start } = await import(new URL('start.js', folder).href);
-        const picture = await start(this, engine, (/** @type {string} */ link) => new URL(`#run/${this.name}/${link}`, location.href).href);
+        const picture = await start(
+          this,
+          engine,
+          (/** @type {string} */ link) => new URL(`#run/${this.name}/${link}`, location.href).href,
+        );
         this.say('live', '');
         return picture;
       } catch (error) {
@@ -76,7 +90,11 @@
     host.scrollIntoView();
     const picture = await host.start();
     if (picture) await picture.open(link);
-    else host.say('recorded', `The link cannot be opened, because the simulator does not run here. This is ${host.fallback}.`);
+    else
+      host.say(
+        'recorded',
+        `The link cannot be opened, because the simulator does not run here. This is ${host.fallback}.`,
+      );
     host.scrollIntoView();
   };
   addEventListener('hashchange', openSharedRun);

@@ -7,13 +7,15 @@
   const inIndex = index.search;
   /** @type {(text: string, word: string) => number} */
   const count = (text, word) => {
-    const letters = word.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'), edge = '[^\\p{L}\\p{N}]';
+    const letters = word.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&'),
+      edge = '[^\\p{L}\\p{N}]';
     return (text.match(new RegExp(`(?<=^|${edge})${letters}(?=$|${edge})`, 'giu')) || []).length;
   };
   index.search = function search(query, options) {
     const found = inIndex.call(this, query, options);
     if (found.length) return found;
-    const words = query.split(/\s+/).filter(Boolean), docs = this.documentStore.docs;
+    const words = query.split(/\s+/).filter(Boolean),
+      docs = this.documentStore.docs;
     /** @type {(doc: {title: string, body: string}) => number} */
     const score = ({ title, body }) => {
       const each = words.map((word) => 100 * count(title, word) + count(body, word));

@@ -5,7 +5,10 @@
 const TraceLabels = (() => {
   const { esc, short } = TraceRun;
   // Pixels: a line of text, its part above the baseline, and the distance of a text from its own arrow and from other arrows.
-  const LINE = 14, ASCENT = 11, NEAR = 4, APART = 7;
+  const LINE = 14,
+    ASCENT = 11,
+    NEAR = 4,
+    APART = 7;
   // A long run has thousands of texts, so obstacles are kept by stretches of this many pixels.
   const STRETCH = 100;
   const pen = /** @type {CanvasRenderingContext2D} */ (document.createElement('canvas').getContext('2d'));
@@ -24,7 +27,8 @@ const TraceLabels = (() => {
 
   /** The least and the greatest x of a line between two heights. @type {(line: TraceBox, top: number, bottom: number) => number[]} */
   const reach = ([x0, y0, x1, y1], top, bottom) => {
-    const low = Math.max(top, Math.min(y0, y1)), high = Math.min(bottom, Math.max(y0, y1));
+    const low = Math.max(top, Math.min(y0, y1)),
+      high = Math.min(bottom, Math.max(y0, y1));
     if (low > high) return [Infinity, -Infinity];
     const [a, b] = y0 === y1 ? [x0, x1] : [low, high].map((y) => x0 + ((x1 - x0) * (y - y0)) / (y1 - y0));
     return [Math.min(a, b), Math.max(a, b)];
@@ -32,7 +36,10 @@ const TraceLabels = (() => {
 
   /** `text` in one line, and in two lines of nearly equal width if it has a blank. @type {(text: string) => string[][]} */
   const shapes = (text) => {
-    const splits = [...text.matchAll(text.includes(' · ') ? / · /g : / /g)].map((at) => [text.slice(0, at.index), text.slice(at.index + at[0].length)]);
+    const splits = [...text.matchAll(text.includes(' · ') ? / · /g : / /g)].map((at) => [
+      text.slice(0, at.index),
+      text.slice(at.index + at[0].length),
+    ]);
     const widest = (/** @type {string[]} */ lines) => Math.max(...lines.map(widthOf));
     return [[text], ...splits.sort((a, b) => widest(a) - widest(b)).slice(0, 1)];
   };
@@ -67,18 +74,25 @@ const TraceLabels = (() => {
 
     /** @param {TraceBox} line */
     avoidLine(line) {
-      for (const stretch of this.between(Math.min(line[0], line[2]), Math.max(line[0], line[2]))) stretch.lines.push(line);
+      for (const stretch of this.between(Math.min(line[0], line[2]), Math.max(line[0], line[2])))
+        stretch.lines.push(line);
     }
 
     /** @param {TraceBox} box @param {TraceBox} [own] The arrow that the text names. */
     isFree([left, top, right, bottom], own) {
       const apart = own ? APART : 2;
-      return left >= 2 && right <= this.width - 2 && this.between(left - apart, right + apart).every(({ boxes, lines }) =>
-        boxes.every((other) => left >= other[2] || right <= other[0] || top >= other[3] || bottom <= other[1])
-        && lines.every((line) => {
-          const [from, to] = reach(line, top - 1, bottom + 1);
-          return line === own || from >= right + apart || to <= left - apart;
-        }));
+      return (
+        left >= 2 &&
+        right <= this.width - 2 &&
+        this.between(left - apart, right + apart).every(
+          ({ boxes, lines }) =>
+            boxes.every((other) => left >= other[2] || right <= other[0] || top >= other[3] || bottom <= other[1]) &&
+            lines.every((line) => {
+              const [from, to] = reach(line, top - 1, bottom + 1);
+              return line === own || from >= right + apart || to <= left - apart;
+            }),
+        )
+      );
     }
 
     /**
@@ -88,30 +102,40 @@ const TraceLabels = (() => {
      */
     put(lines, spots, { i, cls, own, from = 0 }) {
       const width = Math.max(...lines.map(widthOf));
-      const boxAt = (/** @type {number[]} */ [x, y]) => /** @type {TraceBox} */ ([x, y, x + width, y + lines.length * LINE]);
+      const boxAt = (/** @type {number[]} */ [x, y]) =>
+        /** @type {TraceBox} */ ([x, y, x + width, y + lines.length * LINE]);
       const spot = spots.find((one) => this.isFree(boxAt(one), own));
       if (!spot) return false;
-      const [left, top, right, bottom] = boxAt(spot), isLeftOfArrow = own && right <= reach(own, top, bottom)[0];
+      const [left, top, right, bottom] = boxAt(spot),
+        isLeftOfArrow = own && right <= reach(own, top, bottom)[0];
       this.avoid([left - 3, top, right + 3, bottom]);
       lines.forEach((text, row) => {
-        const x = isLeftOfArrow ? right - widthOf(text) + 1 : left + 1, y = top + ASCENT + row * LINE;
-        this.svg.push(`<text data-i="${i}" data-x="${from.toFixed(0)}" class="tp-label ${cls}${row ? ' tp-second' : ''}" x="${x.toFixed(1)}" y="${y.toFixed(1)}">${esc(text)}</text>`);
+        const x = isLeftOfArrow ? right - widthOf(text) + 1 : left + 1,
+          y = top + ASCENT + row * LINE;
+        this.svg.push(
+          `<text data-i="${i}" data-x="${from.toFixed(0)}" class="tp-label ${cls}${row ? ' tp-second' : ''}" x="${x.toFixed(1)}" y="${y.toFixed(1)}">${esc(text)}</text>`,
+        );
       });
       return true;
     }
 
     /** Writes `text` beside one of `arrows`, as near to its middle as possible. @param {string} text @param {{i: number, cls: string, own: TraceBox}[]} arrows */
     beside(text, arrows) {
-      return shapes(text).some((lines) => arrows.some((arrow) => {
-        const [x0, y0, x1, y1] = arrow.own, width = Math.max(...lines.map(widthOf)), height = lines.length * LINE, spots = [];
-        for (let away = 0; away <= Math.abs(y1 - y0) / 2; away += 4) {
-          for (const top of new Set([-away, away].map((by) => (y0 + y1 - height) / 2 + by))) {
-            const [from, to] = reach(arrow.own, top - 2, top + height + 2);
-            if (Math.min(x0, x1) <= to) spots.push([to + NEAR, top], [from - NEAR - width, top]);
+      return shapes(text).some((lines) =>
+        arrows.some((arrow) => {
+          const [x0, y0, x1, y1] = arrow.own,
+            width = Math.max(...lines.map(widthOf)),
+            height = lines.length * LINE,
+            spots = [];
+          for (let away = 0; away <= Math.abs(y1 - y0) / 2; away += 4) {
+            for (const top of new Set([-away, away].map((by) => (y0 + y1 - height) / 2 + by))) {
+              const [from, to] = reach(arrow.own, top - 2, top + height + 2);
+              if (Math.min(x0, x1) <= to) spots.push([to + NEAR, top], [from - NEAR - width, top]);
+            }
           }
-        }
-        return this.put(lines, spots, arrow);
-      }));
+          return this.put(lines, spots, arrow);
+        }),
+      );
     }
 
     /**

@@ -14,11 +14,22 @@ const TraceLabs = (() => {
     raft: {
       fields: ['role', 'current_term', 'voted_for', 'log', 'commit_index'],
       messages: {
-        'vote granted': 'Vote granted', 'vote refused': 'Vote refused', 'pre-vote granted': 'PreVote granted', 'pre-vote refused': 'PreVote refused',
-        'vote for me?': 'RequestVote', 'no vote': 'Vote denied', vote: 'Vote granted',
-        'would you?': 'PreVote', 'I would not': 'PreVote denied', 'I would': 'PreVote granted',
-        heartbeat: 'AppendEntries (heartbeat)', append: 'AppendEntries', 'match to': 'Appended to', conflict: 'Append rejected: conflict',
-        'snapshot to': 'InstallSnapshot to', 'stand now': 'TimeoutNow',
+        'vote granted': 'Vote granted',
+        'vote refused': 'Vote refused',
+        'pre-vote granted': 'PreVote granted',
+        'pre-vote refused': 'PreVote refused',
+        'vote for me?': 'RequestVote',
+        'no vote': 'Vote denied',
+        vote: 'Vote granted',
+        'would you?': 'PreVote',
+        'I would not': 'PreVote denied',
+        'I would': 'PreVote granted',
+        heartbeat: 'AppendEntries (heartbeat)',
+        append: 'AppendEntries',
+        'match to': 'Appended to',
+        conflict: 'Append rejected: conflict',
+        'snapshot to': 'InstallSnapshot to',
+        'stand now': 'TimeoutNow',
       },
     },
   };
@@ -27,15 +38,21 @@ const TraceLabs = (() => {
 
   /** A message's text with the protocol's name, and that name alone. @param {Trace} trace @param {string} text */
   const message = (trace, text) => {
-    const known = Object.entries(lab(trace).messages || {}).find(([words]) => text === words || text.startsWith(`${words} `));
-    return known ? { text: known[1] + text.slice(known[0].length), name: known[1].replace(/ (to|\(.*)$/, '') } : { text, name: '' };
+    const known = Object.entries(lab(trace).messages || {}).find(
+      ([words]) => text === words || text.startsWith(`${words} `),
+    );
+    return known
+      ? { text: known[1] + text.slice(known[0].length), name: known[1].replace(/ (to|\(.*)$/, '') }
+      : { text, name: '' };
   };
 
   /** The names of a node's fields, those that matter first, and how many are always shown. @param {Trace} trace @param {number} node */
   const order = (trace, node) => {
     const changes = new Map();
-    for (const e of trace.events) if (e.n === node) for (const name of Object.keys(e.s || {})) changes.set(name, (changes.get(name) || 0) + 1);
-    const all = [...changes.keys()], told = (lab(trace).fields || []).filter((name) => changes.has(name));
+    for (const e of trace.events)
+      if (e.n === node) for (const name of Object.keys(e.s || {})) changes.set(name, (changes.get(name) || 0) + 1);
+    const all = [...changes.keys()],
+      told = (lab(trace).fields || []).filter((name) => changes.has(name));
     const often = [...all].sort((a, b) => changes.get(b) - changes.get(a)).slice(0, FEW);
     const first = all.length <= FEW ? [...told, ...all] : told.length ? told : often;
     const shown = [...new Set(first)];

@@ -3,16 +3,22 @@
 /* exported TracePicture */
 'use strict';
 const TracePicture = (() => {
-  const { esc, short, clamp, brief } = TraceRun, { widthOf } = TraceLabels;
+  const { esc, short, clamp, brief } = TraceRun,
+    { widthOf } = TraceLabels;
   // Pixels: above the first lane, from lane to lane, half of a band, and the room that a missing label asks for.
-  const TOP = 40, LANE = 82, EDGE = 11, MORE = 24;
+  const TOP = 40,
+    LANE = 82,
+    EDGE = 11,
+    MORE = 24;
   // How often the time axis is widened for missing labels, and the number of events that count as the last ones.
-  const ROUNDS = 5, LAST = 20;
+  const ROUNDS = 5,
+    LAST = 20;
   /** @type {Record<string, string>} */
   const MARKS = {
     timer: '<circle class="tp-ring" r="8"/><path class="tp-hand" d="M0 -5V0L3.5 2.5"/>',
     clock: '<circle class="tp-ring" r="8"/><path class="tp-hand" d="M-5 1q2.5 -5 5 0t5 0"/>',
-    write: '<rect class="tp-ring" x="-6" y="-6" width="12" height="12" rx="1.5"/><path class="tp-hand" d="M-3 -1.5h6M-3 2h4"/>',
+    write:
+      '<rect class="tp-ring" x="-6" y="-6" width="12" height="12" rx="1.5"/><path class="tp-hand" d="M-3 -1.5h6M-3 2h4"/>',
     sync: '<rect class="tp-solid" x="-6" y="-6" width="12" height="12" rx="1.5"/><path class="tp-tick" d="M-3 0l2 2.5L3.2 -2.5"/>',
     note: '<path class="tp-ring" d="M0 -8L8 0L0 8L-8 0z"/><path class="tp-hand" d="M0 -3.5v4M0 3v.6"/>',
     crash: '<path class="tp-bolt" d="M-6 -6l12 12m0 -12l-12 12"/>',
@@ -46,7 +52,8 @@ const TracePicture = (() => {
     /** Draws `run` at least `width` pixels wide, and wider if its labels need that. @param {TraceRunData} run @param {number} width @param {string} id */
     static of(run, width, id) {
       let picture = new Picture(run, new TraceScale(run, width), id);
-      for (let round = 0; round < ROUNDS && picture.wishes.length; round++) picture = new Picture(run, picture.s.widened(picture.wishes), id);
+      for (let round = 0; round < ROUNDS && picture.wishes.length; round++)
+        picture = new Picture(run, picture.s.widened(picture.wishes), id);
       return picture;
     }
 
@@ -72,7 +79,10 @@ const TracePicture = (() => {
       this.id = id;
       this.height = TOP + (run.nodes.length - 0.5) * LANE + (run.violation ? 40 : 24);
       this.labels = new TraceLabels(scale.width);
-      const fields = [...groupsOf(run.cuts, (cut) => `${cut.t0} ${cut.t1}`).flatMap((group) => this.cut(group)), ...this.bands()];
+      const fields = [
+        ...groupsOf(run.cuts, (cut) => `${cut.t0} ${cut.t1}`).flatMap((group) => this.cut(group)),
+        ...this.bands(),
+      ];
       run.messages.forEach((m) => this.arrow(m));
       this.placeMarks();
       this.flag = this.placeFlag();
@@ -85,7 +95,10 @@ const TracePicture = (() => {
       for (const n of run.nodes) this.labels.avoid([0, this.y(n.id) - 4, scale.width, this.y(n.id) + 4]);
       this.marks.forEach((x, i) => this.callLabel(i, x));
       // A broadcast has one label.
-      groupsOf(run.messages.filter((m) => m.text && !m.copy), (m) => `${m.from} ${m.t0} ${m.text}`).forEach((group) => this.arrowLabel(group));
+      groupsOf(
+        run.messages.filter((m) => m.text && !m.copy),
+        (m) => `${m.from} ${m.t0} ${m.text}`,
+      ).forEach((group) => this.arrowLabel(group));
     }
 
     /** @param {number} node */
@@ -114,12 +127,19 @@ const TracePicture = (() => {
      * @param {TraceCut[]} group
      */
     cut(group) {
-      const { run, s } = this, c = group[0], x0 = s.x(c.t0), x1 = Math.max(s.x(run.ends(c)), x0 + 8);
+      const { run, s } = this,
+        c = group[0],
+        x0 = s.x(c.t0),
+        x1 = Math.max(s.x(run.ends(c)), x0 + 8);
       const field = (/** @type {number} */ top, /** @type {number} */ tall, /** @type {string} */ text) => {
-        this.add(c.i0, `<rect class="tp-cut" x="${x0}" y="${top}" width="${x1 - x0}" height="${tall}" rx="4" fill="url(#${this.id}c)"/>`);
+        this.add(
+          c.i0,
+          `<rect class="tp-cut" x="${x0}" y="${top}" width="${x1 - x0}" height="${tall}" rx="4" fill="url(#${this.id}c)"/>`,
+        );
         return { span: c, text, box: /** @type {TraceBox} */ ([x0, top, x1, top + tall]), cls: 'tp-cutlabel' };
       };
-      const pairs = new Set(group.map((o) => [o.a, o.b].sort().join())), down = run.lane(c.b) - run.lane(c.a);
+      const pairs = new Set(group.map((o) => [o.a, o.b].sort().join())),
+        down = run.lane(c.b) - run.lane(c.a);
       if (pairs.size === 1 && Math.abs(down) === 1) {
         const text = group.length > 1 ? 'link cut' : down > 0 ? 'cut ↓' : 'cut ↑';
         return [field(Math.min(this.y(c.a), this.y(c.b)) + EDGE + 3, LANE - 2 * EDGE - 6, text)];
@@ -131,60 +151,109 @@ const TracePicture = (() => {
     }
 
     bands() {
-      const { run, s } = this, rows = new Map(), texts = [...new Set(run.bands.map((b) => b.text))];
+      const { run, s } = this,
+        rows = new Map(),
+        texts = [...new Set(run.bands.map((b) => b.text))];
       return run.bands.map((b) => {
-        const x0 = s.x(b.t0), x1 = Math.max(s.x(run.ends(b)), x0 + 6), y = this.y(b.n), isLease = b.kind === 'lease';
+        const x0 = s.x(b.t0),
+          x1 = Math.max(s.x(run.ends(b)), x0 + 6),
+          y = this.y(b.n),
+          isLease = b.kind === 'lease';
         // Bands that overlap on one lane share its height.
-        const peers = run.bands.filter((o) => o.n === b.n && o.kind === 'lease' && isLease && o.t0 < run.ends(b) && b.t0 < run.ends(o));
-        const many = Math.min(peers.length, 3), row = [0, 1, 2].find((r) => peers.every((o) => rows.get(o) !== r)) ?? 0;
+        const peers = run.bands.filter(
+          (o) => o.n === b.n && o.kind === 'lease' && isLease && o.t0 < run.ends(b) && b.t0 < run.ends(o),
+        );
+        const many = Math.min(peers.length, 3),
+          row = [0, 1, 2].find((r) => peers.every((o) => rows.get(o) !== r)) ?? 0;
         rows.set(b, row);
-        const tall = many > 1 ? 15 : 2 * EDGE, top = many > 1 ? y - (many * 16) / 2 + row * 16 : y - EDGE;
+        const tall = many > 1 ? 15 : 2 * EDGE,
+          top = many > 1 ? y - (many * 16) / 2 + row * 16 : y - EDGE;
         const cls = isLease ? `tp-lease tp-hue${texts.indexOf(b.text) % 4}` : `tp-${b.kind}`;
         const fill = isLease ? '' : ` fill="url(#${this.id}${b.kind === 'crash' ? 'd' : 'p'})"`;
         const ticks = b.ticks.map((t) => `<path class="tp-renew" d="M${s.x(t)} ${top + 3}v${tall - 6}"/>`).join('');
         for (const t of b.ticks) this.labels.avoid([s.x(t) - 2, top, s.x(t) + 2, top + tall]);
         this.add(b.i0, `<rect x="${x0}" y="${top}" width="${x1 - x0}" height="${tall}" rx="5"${fill}/>${ticks}`, cls);
-        return { span: b, text: b.text, box: /** @type {TraceBox} */ ([x0, top, x1, top + tall]), cls: `tp-band ${cls}` };
+        return {
+          span: b,
+          text: b.text,
+          box: /** @type {TraceBox} */ ([x0, top, x1, top + tall]),
+          cls: `tp-band ${cls}`,
+        };
       });
     }
 
     /** A message that does not arrive ends a little after half of its way. @param {TraceMessage} m @returns {TraceBox} */
     lineOf(m) {
-      const { run, s } = this, down = this.y(m.to) < this.y(m.from) ? -1 : 1, t1 = run.ends(m);
-      const edge = (/** @type {number} */ n, /** @type {number} */ t) => (run.bands.some((b) => b.n === n && b.t0 <= t && run.ends(b) >= t) ? EDGE + 1 : 2);
-      const x0 = s.x(m.t0), y0 = this.y(m.from) + down * edge(m.from, m.t0), y1 = this.y(m.to) - down * edge(m.to, t1);
-      return m.t1 !== undefined && m.kind !== 'lost' ? [x0, y0, s.x(t1), y1] : [x0, y0, Math.max(s.x(t1), x0 + 12), y0 + (y1 - y0) * 0.55];
+      const { run, s } = this,
+        down = this.y(m.to) < this.y(m.from) ? -1 : 1,
+        t1 = run.ends(m);
+      const edge = (/** @type {number} */ n, /** @type {number} */ t) =>
+        run.bands.some((b) => b.n === n && b.t0 <= t && run.ends(b) >= t) ? EDGE + 1 : 2;
+      const x0 = s.x(m.t0),
+        y0 = this.y(m.from) + down * edge(m.from, m.t0),
+        y1 = this.y(m.to) - down * edge(m.to, t1);
+      return m.t1 !== undefined && m.kind !== 'lost'
+        ? [x0, y0, s.x(t1), y1]
+        : [x0, y0, Math.max(s.x(t1), x0 + 12), y0 + (y1 - y0) * 0.55];
     }
 
     /** @param {TraceMessage} m */
     arrow(m) {
-      const line = this.lineOf(m), [x0, y0, x1, y1] = line, angle = Math.atan2(y1 - y0, x1 - x0);
-      const back = (/** @type {number} */ by, /** @type {number} */ turn) => [x1 - by * Math.cos(angle + turn), y1 - by * Math.sin(angle + turn)];
-      const at = (/** @type {number} */ by, /** @type {number} */ turn) => back(by, turn).map((v) => v.toFixed(1)).join(' ');
+      const line = this.lineOf(m),
+        [x0, y0, x1, y1] = line,
+        angle = Math.atan2(y1 - y0, x1 - x0);
+      const back = (/** @type {number} */ by, /** @type {number} */ turn) => [
+        x1 - by * Math.cos(angle + turn),
+        y1 - by * Math.sin(angle + turn),
+      ];
+      const at = (/** @type {number} */ by, /** @type {number} */ turn) =>
+        back(by, turn)
+          .map((v) => v.toFixed(1))
+          .join(' ');
       const open = `<path class="tp-line" d="M${at(10, 0.5)}L${x1} ${y1}L${at(10, -0.5)}"/>`;
-      const head = m.t1 === undefined ? `<circle class="tp-open" cx="${x1}" cy="${y1}" r="3.5"/>` : {
-        reply: open,
-        refusal: `${open}<path class="tp-bar" d="M${at(13, 0.55)}L${at(13, -0.55)}"/>`,
-        gossip: `<circle class="tp-fill" cx="${x1}" cy="${y1}" r="4"/>`,
-        lost: `<path class="tp-bar" d="M${x1 - 5} ${y1 - 5}l10 10m0 -10l-10 10"/>`,
-      }[m.kind] ?? `<path class="tp-fill" d="M${x1} ${y1}L${at(11, 0.38)}L${at(11, -0.38)}z"/>`;
-      const svg = this.add(m.i0, `<path class="tp-line${m.copy ? ' tp-copy' : ''}" d="M${x0} ${y0}L${x1} ${y1}"/>${head}`, `tp-msg tp-${m.kind}`);
+      const head =
+        m.t1 === undefined
+          ? `<circle class="tp-open" cx="${x1}" cy="${y1}" r="3.5"/>`
+          : ({
+              reply: open,
+              refusal: `${open}<path class="tp-bar" d="M${at(13, 0.55)}L${at(13, -0.55)}"/>`,
+              gossip: `<circle class="tp-fill" cx="${x1}" cy="${y1}" r="4"/>`,
+              lost: `<path class="tp-bar" d="M${x1 - 5} ${y1 - 5}l10 10m0 -10l-10 10"/>`,
+            }[m.kind] ?? `<path class="tp-fill" d="M${x1} ${y1}L${at(11, 0.38)}L${at(11, -0.38)}z"/>`);
+      const svg = this.add(
+        m.i0,
+        `<path class="tp-line${m.copy ? ' tp-copy' : ''}" d="M${x0} ${y0}L${x1} ${y1}"/>${head}`,
+        `tp-msg tp-${m.kind}`,
+      );
       for (const i of [m.i0, m.i1 ?? m.i0]) this.ofEvent.set(i, { svg, left: x0, right: x1 });
       this.arrows.set(m, line);
       this.labels.avoidLine(line);
-      const corners = [[x1 - 6, y1 - 6], [x1 + 6, y1 + 6], back(13, 0.55), back(13, -0.55)], [xs, ys] = [0, 1].map((axis) => corners.map((p) => p[axis]));
+      const corners = [[x1 - 6, y1 - 6], [x1 + 6, y1 + 6], back(13, 0.55), back(13, -0.55)],
+        [xs, ys] = [0, 1].map((axis) => corners.map((p) => p[axis]));
       this.labels.avoid([Math.min(...xs), Math.min(...ys), Math.max(...xs), Math.max(...ys)]);
     }
 
     /** A message whose label has no room is still told by the caption. @param {TraceMessage[]} group */
     arrowLabel(group) {
-      const m = group[0], [text, name] = wordings(m);
-      const arrows = group.map((one) => ({ i: m.i0, cls: `tp-${one.kind}`, own: /** @type {TraceBox} */ (this.arrows.get(one)) }));
-      const fits = this.labels.beside(text, arrows), named = fits || (name !== text && this.labels.beside(name, arrows));
+      const m = group[0],
+        [text, name] = wordings(m);
+      const arrows = group.map((one) => ({
+        i: m.i0,
+        cls: `tp-${one.kind}`,
+        own: /** @type {TraceBox} */ (this.arrows.get(one)),
+      }));
+      const fits = this.labels.beside(text, arrows),
+        named = fits || (name !== text && this.labels.beside(name, arrows));
       // Arrows without a label must not hide each other.
-      if (!named && m.t1 !== m.t0 && this.s.x(this.run.ends(m)) - this.s.x(m.t0) < MORE) this.wishes.push({ t0: m.t0, t1: this.run.ends(m), pixels: MORE / 2 });
+      if (!named && m.t1 !== m.t0 && this.s.x(this.run.ends(m)) - this.s.x(m.t0) < MORE)
+        this.wishes.push({ t0: m.t0, t1: this.run.ends(m), pixels: MORE / 2 });
       // Of a long text, the name is enough. The reader sees the last messages first, so each of them asks for room.
-      this.wish(this.run.events.length - m.i0 < LAST ? `${m.i0}` : `${m.from} ${m.to} ${text}`, fits || (named && text !== m.text), m.t0, this.run.ends(m));
+      this.wish(
+        this.run.events.length - m.i0 < LAST ? `${m.i0}` : `${m.from} ${m.to} ${text}`,
+        fits || (named && text !== m.text),
+        m.t0,
+        this.run.ends(m),
+      );
     }
 
     // Marks of one moment stand side by side. A call stands above its lane.
@@ -192,30 +261,52 @@ const TracePicture = (() => {
       const last = new Map();
       this.run.events.forEach((e, i) => {
         if (!MARKS[e.k] || (e.k === 'up' && e.t === this.run.start)) return;
-        const due = this.s.x(e.t), y = this.y(e.n), x = isCall(e) ? due : clamp((last.get(e.n) ?? -Infinity) + 15, due, due + 30);
+        const due = this.s.x(e.t),
+          y = this.y(e.n),
+          x = isCall(e) ? due : clamp((last.get(e.n) ?? -Infinity) + 15, due, due + 30);
         if (!isCall(e)) last.set(e.n, x);
         this.marks.set(i, x);
         this.labels.avoid(isCall(e) ? [x - 7, y - 22, x + 7, y - 10] : [x - 10, y - 10, x + 10, y + 10]);
-        this.ofEvent.set(i, { svg: this.add(i, `<g transform="translate(${x} ${y})">${MARKS[e.k]}</g>`, `tp-mark tp-${e.k}mark`, this.markScene), left: due, right: x });
+        this.ofEvent.set(i, {
+          svg: this.add(
+            i,
+            `<g transform="translate(${x} ${y})">${MARKS[e.k]}</g>`,
+            `tp-mark tp-${e.k}mark`,
+            this.markScene,
+          ),
+          left: due,
+          right: x,
+        });
       });
     }
 
     /** Beside its mark, higher where two bands share the lane; else above it. @param {number} i @param {number} x */
     callLabel(i, x) {
-      const e = this.run.events[i], y = this.y(e.n);
+      const e = this.run.events[i],
+        y = this.y(e.n);
       if (!isCall(e) || !e.m) return;
-      const text = short(e.m, 24), w = widthOf(text);
-      const spots = [...[26, 31].flatMap((up) => [[x + 8, y - up], [x - w - 8, y - up]]), ...[6, w / 2, w - 6].map((left) => [x - left, y - 37])];
+      const text = short(e.m, 24),
+        w = widthOf(text);
+      const spots = [
+        ...[26, 31].flatMap((up) => [
+          [x + 8, y - up],
+          [x - w - 8, y - up],
+        ]),
+        ...[6, w / 2, w - 6].map((left) => [x - left, y - 37]),
+      ];
       this.wish(`${e.n} ${text}`, this.labels.put([text], spots, { i, cls: 'tp-calllabel' }), e.t, e.t);
     }
 
     // The violation: a line through all lanes, a ring on each node that has a part in it, and the invariant's name.
     placeFlag() {
-      const { run, s, height } = this, v = run.violation;
+      const { run, s, height } = this,
+        v = run.violation;
       if (!v) return '';
       let text = v.invariant;
       while (text.length > 8 && widthOf(text) > s.least - 80) text = short(text, text.length - 1);
-      const x = s.x(v.t), w = widthOf(text) + 36, left = clamp(x - w + 10, 2, s.width - w - 2);
+      const x = s.x(v.t),
+        w = widthOf(text) + 36,
+        left = clamp(x - w + 10, 2, s.width - w - 2);
       const ys = v.nodes.filter((n) => run.lane(n) >= 0).map((n) => this.y(n));
       this.labels.avoid([left, height - 22, left + w, height]);
       this.labels.avoidLine([x, 0, x, height]);
@@ -227,20 +318,37 @@ const TracePicture = (() => {
       const { s } = this;
       let free = 0;
       const ticks = s.ticks().map((t) => {
-        const half = widthOf(brief(t)) / 2, x = clamp(s.x(t), half, s.width - half);
+        const half = widthOf(brief(t)) / 2,
+          x = clamp(s.x(t), half, s.width - half);
         if (x - half < free) return '';
         free = x + half + (s.linear ? 6 : 26);
         return `<path class="tp-grid" d="M${s.x(t)} ${TOP - 12}V${this.height - 8}"/><text class="tp-tick-text" x="${x}" y="${TOP - 20}">${brief(t)}</text>`;
       });
-      return [...ticks, ...s.breaks.map((x) => `<path class="tp-break" d="M${x - 4} ${TOP - 8}l4 -7M${x} ${TOP - 8}l4 -7"/>`)].join('');
+      return [
+        ...ticks,
+        ...s.breaks.map((x) => `<path class="tp-break" d="M${x - 4} ${TOP - 8}l4 -7M${x} ${TOP - 8}l4 -7"/>`),
+      ].join('');
     }
 
     /** @param {string} title */
     svg(title) {
-      const { s, run, id, height } = this, scene = this.scene.join(''), marks = this.markScene.join('');
-      const lanes = run.nodes.map((n) => `<path class="tp-lane" d="M4 ${this.y(n.id)}H${s.width - 6}"/><text class="tp-printed" x="4" y="${this.y(n.id) - 14}">${esc(n.name)}</text>`).join('');
-      const hatches = Object.entries({ p: 'M-2 10L10 -2', d: 'M-2 10L10 -2M-2 -2L10 10', c: 'M-2 2L2 -2M-2 10L10 -2M6 10L10 6' }).map(([key, d]) =>
-        `<pattern id="${id}${key}" width="8" height="8" patternUnits="userSpaceOnUse"><rect class="tp-hatch-${key}-bg" width="8" height="8"/><path class="tp-hatch-${key}" d="${d}"/></pattern>`);
+      const { s, run, id, height } = this,
+        scene = this.scene.join(''),
+        marks = this.markScene.join('');
+      const lanes = run.nodes
+        .map(
+          (n) =>
+            `<path class="tp-lane" d="M4 ${this.y(n.id)}H${s.width - 6}"/><text class="tp-printed" x="4" y="${this.y(n.id) - 14}">${esc(n.name)}</text>`,
+        )
+        .join('');
+      const hatches = Object.entries({
+        p: 'M-2 10L10 -2',
+        d: 'M-2 10L10 -2M-2 -2L10 10',
+        c: 'M-2 2L2 -2M-2 10L10 -2M6 10L10 6',
+      }).map(
+        ([key, d]) =>
+          `<pattern id="${id}${key}" width="8" height="8" patternUnits="userSpaceOnUse"><rect class="tp-hatch-${key}-bg" width="8" height="8"/><path class="tp-hatch-${key}" d="${d}"/></pattern>`,
+      );
       return `<svg role="img" aria-label="${esc(title)}" viewBox="0 0 ${s.width} ${height}" width="${s.width}" height="${height}">
 <defs>${hatches.join('')}<clipPath id="${id}k"><rect x="-20" y="0" width="0" height="${height}"/></clipPath></defs>
 <g>${this.axis()}${lanes}</g><g class="tp-ghost">${scene}${marks}</g><g class="tp-done" clip-path="url(#${id}k)">${scene}</g><g class="tp-done">${marks}</g>

@@ -5,12 +5,27 @@
 const TracePlayback = (() => {
   const { Run, esc, clamp, clock, brief, words, value } = TraceRun;
   // Pixels a second while the run plays, and the pixels that stay visible beside the current event.
-  const SPEED = 110, MARGIN = 44;
+  const SPEED = 110,
+    MARGIN = 44;
   /** @type {Record<string, string>} */
-  const CLASSES = { request: 'request', reply: 'reply', refusal: 'refusal', gossip: 'message', lost: 'lost', copy: 'copied' };
+  const CLASSES = {
+    request: 'request',
+    reply: 'reply',
+    refusal: 'refusal',
+    gossip: 'message',
+    lost: 'lost',
+    copy: 'copied',
+  };
   const quiet = matchMedia('(prefers-reduced-motion: reduce)');
-  const ICON = (/** @type {string} */ d) => `<svg viewBox="0 0 16 16" width="16" height="16" aria-hidden="true"><path d="${d}"/></svg>`;
-  const ICONS = { first: ICON('M8 3v10L2 8zM14 3v10L8 8z'), back: ICON('M3 3h2v10H3zM13 3v10L6 8z'), next: ICON('M11 3h2v10h-2zM3 3v10l7-5z'), play: ICON('M4 2.5v11L13 8z'), pause: ICON('M3.5 3h3v10h-3zM9.5 3h3v10h-3z') };
+  const ICON = (/** @type {string} */ d) =>
+    `<svg viewBox="0 0 16 16" width="16" height="16" aria-hidden="true"><path d="${d}"/></svg>`;
+  const ICONS = {
+    first: ICON('M8 3v10L2 8zM14 3v10L8 8z'),
+    back: ICON('M3 3h2v10H3zM13 3v10L6 8z'),
+    next: ICON('M11 3h2v10h-2zM3 3v10l7-5z'),
+    play: ICON('M4 2.5v11L13 8z'),
+    pause: ICON('M3.5 3h3v10h-3zM9.5 3h3v10h-3z'),
+  };
 
   return class Playback {
     playing = false;
@@ -58,15 +73,31 @@ const TracePlayback = (() => {
     }
 
     build() {
-      const { trace, run } = this, kinds = new Set(run.messages.map((m) => m.kind));
+      const { trace, run } = this,
+        kinds = new Set(run.messages.map((m) => m.kind));
       if (run.messages.some((m) => m.copy)) kinds.add('copy');
       const key = (/** @type {string} */ c) => {
-        const head = { request: 'M30 7l-9-4v8z', gossip: 'M23 7a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0', reply: 'M22 2l8 5l-8 5', refusal: 'M22 2l8 5l-8 5M19 2v10', lost: 'M24 3l8 8m0-8l-8 8' }[c] || 'M30 7l-9-4v8z';
+        const head =
+          {
+            request: 'M30 7l-9-4v8z',
+            gossip: 'M23 7a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0-7 0',
+            reply: 'M22 2l8 5l-8 5',
+            refusal: 'M22 2l8 5l-8 5M19 2v10',
+            lost: 'M24 3l8 8m0-8l-8 8',
+          }[c] || 'M30 7l-9-4v8z';
         const fill = c === 'request' || c === 'gossip' || c === 'copy' ? 'tp-fill' : 'tp-bar';
         return `<li class="tp-${c === 'copy' ? 'request' : c}"><svg viewBox="0 0 34 14" width="34" height="14" aria-hidden="true"><path class="tp-line${c === 'copy' ? ' tp-copy' : ''}" d="M1 7h${c === 'lost' ? 26 : 24}"/><path class="${fill}" d="${head}"/></svg>${CLASSES[c]}</li>`;
       };
-      const seed = trace.seed === null || trace.seed === undefined ? '' : `<p class="tp-seed">seed ${trace.seed}${trace.kept.length ? `, faults: ${esc(trace.kept.join(', '))}` : ''}</p>`;
-      this.root.innerHTML = `<div class="tp-head"><p class="tp-title">${esc(trace.title)}</p>${seed}<ul class="tp-legend" aria-label="Kinds of messages">${Object.keys(CLASSES).filter((c) => kinds.has(c)).map(key).join('')}</ul></div>
+      const seed =
+        trace.seed === null || trace.seed === undefined
+          ? ''
+          : `<p class="tp-seed">seed ${trace.seed}${trace.kept.length ? `, faults: ${esc(trace.kept.join(', '))}` : ''}</p>`;
+      this.root.innerHTML = `<div class="tp-head"><p class="tp-title">${esc(trace.title)}</p>${seed}<ul class="tp-legend" aria-label="Kinds of messages">${Object.keys(
+        CLASSES,
+      )
+        .filter((c) => kinds.has(c))
+        .map(key)
+        .join('')}</ul></div>
 <div class="tp-stage"><div class="tp-scroll" tabindex="0" role="group" aria-label="Diagram: arrow keys step, space plays"></div><div class="tp-names" aria-hidden="true"></div></div>
 <div class="tp-controls" role="group" aria-label="Playback">
 <button type="button" data-do="first" aria-label="First event" title="First event (Home)">${ICONS.first}</button>
@@ -80,13 +111,22 @@ const TracePlayback = (() => {
     }
 
     listen() {
-      const [slider, speed] = /** @type {HTMLInputElement[]} */ ([this.$('input'), this.$('select')]), scroll = this.$('.tp-scroll');
-      const actions = { first: () => this.go(0), back: () => this.go(this.i - 1), next: () => this.go(this.i + 1), play: () => this.play(), unfold: () => this.unfold() };
-      for (const [name, action] of Object.entries(actions)) this.root.querySelector(`[data-do=${name}]`)?.addEventListener('click', action);
+      const [slider, speed] = /** @type {HTMLInputElement[]} */ ([this.$('input'), this.$('select')]),
+        scroll = this.$('.tp-scroll');
+      const actions = {
+        first: () => this.go(0),
+        back: () => this.go(this.i - 1),
+        next: () => this.go(this.i + 1),
+        play: () => this.play(),
+        unfold: () => this.unfold(),
+      };
+      for (const [name, action] of Object.entries(actions))
+        this.root.querySelector(`[data-do=${name}]`)?.addEventListener('click', action);
       this.root.addEventListener('keydown', (event) => this.key(event));
       slider.addEventListener('input', () => this.go(+slider.value));
       speed.addEventListener('change', () => (this.rate = +speed.value));
-      const scrub = (/** @type {MouseEvent} */ event) => this.seek(event.clientX - this.$('svg[role]').getBoundingClientRect().left);
+      const scrub = (/** @type {MouseEvent} */ event) =>
+        this.seek(event.clientX - this.$('svg[role]').getBoundingClientRect().left);
       scroll.addEventListener('pointerdown', (event) => {
         if (event.pointerType === 'mouse' && event.button === 0) {
           scroll.setPointerCapture(event.pointerId);
@@ -101,14 +141,24 @@ const TracePlayback = (() => {
 
     // The names have a column of their own, so that they cover nothing when the diagram scrolls. On a phone they wrap.
     draw() {
-      const { run } = this, wide = this.wide || 700, narrow = wide <= 620, stage = this.$('.tp-stage');
-      const longest = Math.max(...run.nodes.flatMap((n) => (narrow ? n.name.split(/(?<=-)| /) : n.name)).map(TraceLabels.widthOf));
+      const { run } = this,
+        wide = this.wide || 700,
+        narrow = wide <= 620,
+        stage = this.$('.tp-stage');
+      const longest = Math.max(
+        ...run.nodes.flatMap((n) => (narrow ? n.name.split(/(?<=-)| /) : n.name)).map(TraceLabels.widthOf),
+      );
       const column = Math.ceil(narrow ? Math.min(longest * 0.92 + 4, 90) : Math.min(longest * 1.17 + 16, 170));
       stage.style.setProperty('--tp-column', column + 'px');
       stage.classList.toggle('tp-narrow', narrow);
-      const room = wide - column - (narrow ? 8 : 16), picture = TracePicture.of(run, room, this.id);
-      this.$('.tp-scroll').innerHTML = picture.svg(`Time diagram of “${this.trace.title}”: ${run.nodes.length} nodes, ${this.last + 1} events, each told below.`);
-      this.$('.tp-names').innerHTML = run.nodes.map((n) => `<span style="top:${picture.y(n.id)}px">${esc(n.name)}</span>`).join('');
+      const room = wide - column - (narrow ? 8 : 16),
+        picture = TracePicture.of(run, room, this.id);
+      this.$('.tp-scroll').innerHTML = picture.svg(
+        `Time diagram of “${this.trace.title}”: ${run.nodes.length} nodes, ${this.last + 1} events, each told below.`,
+      );
+      this.$('.tp-names').innerHTML = run.nodes
+        .map((n) => `<span style="top:${picture.y(n.id)}px">${esc(n.name)}</span>`)
+        .join('');
       stage.classList.toggle('tp-wide', picture.s.width > room);
       this.$('.tp-scale-note').hidden = picture.s.linear;
       return picture;
@@ -117,7 +167,11 @@ const TracePlayback = (() => {
     // Shows the current event in a new picture.
     begin() {
       const all = (/** @type {string} */ selector) => [...this.root.querySelectorAll(selector)];
-      this.parts = all('.tp-done > [data-i], .tp-labels > [data-i], .tp-flag').map((el) => ({ el, i: Number(el.getAttribute('data-i')), x: Number(el.getAttribute('data-x')) }));
+      this.parts = all('.tp-done > [data-i], .tp-labels > [data-i], .tp-flag').map((el) => ({
+        el,
+        i: Number(el.getAttribute('data-i')),
+        x: Number(el.getAttribute('data-x')),
+      }));
       this.ticks = all('.tp-tick-text').map((el) => ({ el, x: Number(el.getAttribute('x')) }));
       this.told = -1;
       this.show(this.i);
@@ -126,8 +180,12 @@ const TracePlayback = (() => {
 
     /** Shows the run up to event `i`. @param {number} i @param {number} [x] The cursor's pixel, if it is after the event. */
     show(i, x) {
-      const e = this.run.events[i], { s, arrows, marks, ofEvent } = this.picture, at = x ?? s.x(e.t), pill = clamp(at, 36, s.width - 36);
-      const set = (/** @type {string} */ selector, /** @type {string} */ name, /** @type {string | number} */ to) => this.$(selector).setAttribute(name, String(to));
+      const e = this.run.events[i],
+        { s, arrows, marks, ofEvent } = this.picture,
+        at = x ?? s.x(e.t),
+        pill = clamp(at, 36, s.width - 36);
+      const set = (/** @type {string} */ selector, /** @type {string} */ name, /** @type {string | number} */ to) =>
+        this.$(selector).setAttribute(name, String(to));
       this.i = i;
       this.x = at;
       set('clipPath rect', 'width', at + 21);
@@ -136,8 +194,13 @@ const TracePlayback = (() => {
       set('.tp-cursor text', 'x', pill - at);
       this.$('.tp-cursor text').textContent = brief(x === undefined ? e.t : s.t(at));
       for (const tick of this.ticks) tick.el.classList.toggle('tp-covered', Math.abs(tick.x - pill) < 64);
-      this.$('.tp-flying').innerHTML = [...arrows].filter(([m, line]) => m.i0 <= i && line[0] <= at && at < line[2]).map(([m, [x0, y0, x1, y1]]) =>
-        `<circle class="tp-${m.kind}" cx="${at}" cy="${y0 + ((y1 - y0) * (at - x0)) / (x1 - x0)}" r="4.5"/>`).join('');
+      this.$('.tp-flying').innerHTML = [...arrows]
+        .filter(([m, line]) => m.i0 <= i && line[0] <= at && at < line[2])
+        .map(
+          ([m, [x0, y0, x1, y1]]) =>
+            `<circle class="tp-${m.kind}" cx="${at}" cy="${y0 + ((y1 - y0) * (at - x0)) / (x1 - x0)}" r="4.5"/>`,
+        )
+        .join('');
       if (i === this.told) return;
       this.told = i;
       for (const part of this.parts) part.el.classList.toggle('tp-future', part.i > i || part.x > at);
@@ -151,14 +214,18 @@ const TracePlayback = (() => {
     tell(i, e) {
       this.$('.tp-when').textContent = `Event ${i + 1} of ${this.last + 1} · ${clock(e.t)}`;
       this.$('.tp-said').textContent = this.texts.said[i] || '';
-      const broken = this.$('.tp-broken'), now = i >= this.run.broken;
+      const broken = this.$('.tp-broken'),
+        now = i >= this.run.broken;
       broken.hidden = !now;
       broken.textContent = now ? this.texts.broken : '';
       this.root.classList.toggle('tp-is-broken', now);
       const range = /** @type {HTMLInputElement} */ (this.$('input'));
       range.valueAsNumber = i;
       range.style.setProperty('--tp-part', `${(100 * i) / (this.last || 1)}%`);
-      range.setAttribute('aria-valuetext', `event ${i + 1} of ${this.last + 1}, ${clock(e.t)}: ${this.texts.said[i] || ''}`);
+      range.setAttribute(
+        'aria-valuetext',
+        `event ${i + 1} of ${this.last + 1}, ${clock(e.t)}: ${this.texts.said[i] || ''}`,
+      );
       this.nodes(i, e);
       this.root.dispatchEvent(new CustomEvent('trace-event', { bubbles: true, detail: i }));
     }
@@ -173,18 +240,29 @@ const TracePlayback = (() => {
       });
       const rows = Math.ceil(this.run.nodes.length / 4);
       this.$('.tp-nodes').style.setProperty('--tp-share', `${100 / Math.ceil(this.run.nodes.length / rows)}%`);
-      this.$('.tp-nodes').innerHTML = this.run.nodes.map((n, lane) => {
-        const mine = this.run.state(n.id, i), { names, shown } = this.orders[lane], folded = this.all ? [] : names.slice(shown);
-        const rows = names.slice(0, names.length - folded.length).map((name) => {
-          // A field that is still to come keeps its row, so that the cards do not jump.
-          const f = mine.get(name), text = value(f?.v), was = f?.was !== undefined ? `<small>was ${esc(value(f.was))}</small> ` : '';
-          const cls = `${f?.now ? 'tp-changed' : ''}${text.length > 12 ? ' tp-long' : ''}`;
-          return `<div class="${cls}"><dt>${esc(words(name))}</dt><dd>${was}${esc(text)}</dd></div>`;
-        }).join('');
-        const now = folded.filter((name) => mine.get(name)?.now).map(words);
-        const more = folded.length ? `<p class="tp-folded">${folded.length} more${now.length ? `, changed: ${esc(now.join(', '))}` : ''}</p>` : '';
-        return `<div class="tp-node${n.id === e.n ? ' tp-here' : ''}"><p>${esc(n.name)}${is.has(n.id) ? ` <b class="tp-is">${is.get(n.id)}</b>` : ''}</p>${rows ? `<dl>${rows}</dl>` : ''}${more}</div>`;
-      }).join('');
+      this.$('.tp-nodes').innerHTML = this.run.nodes
+        .map((n, lane) => {
+          const mine = this.run.state(n.id, i),
+            { names, shown } = this.orders[lane],
+            folded = this.all ? [] : names.slice(shown);
+          const rows = names
+            .slice(0, names.length - folded.length)
+            .map((name) => {
+              // A field that is still to come keeps its row, so that the cards do not jump.
+              const f = mine.get(name),
+                text = value(f?.v),
+                was = f?.was !== undefined ? `<small>was ${esc(value(f.was))}</small> ` : '';
+              const cls = `${f?.now ? 'tp-changed' : ''}${text.length > 12 ? ' tp-long' : ''}`;
+              return `<div class="${cls}"><dt>${esc(words(name))}</dt><dd>${was}${esc(text)}</dd></div>`;
+            })
+            .join('');
+          const now = folded.filter((name) => mine.get(name)?.now).map(words);
+          const more = folded.length
+            ? `<p class="tp-folded">${folded.length} more${now.length ? `, changed: ${esc(now.join(', '))}` : ''}</p>`
+            : '';
+          return `<div class="tp-node${n.id === e.n ? ' tp-here' : ''}"><p>${esc(n.name)}${is.has(n.id) ? ` <b class="tp-is">${is.get(n.id)}</b>` : ''}</p>${rows ? `<dl>${rows}</dl>` : ''}${more}</div>`;
+        })
+        .join('');
     }
 
     folds() {
@@ -199,9 +277,11 @@ const TracePlayback = (() => {
 
     // Scrolls to the current event. All of its arrow comes into sight if it fits.
     follow(atOnce = false) {
-      const box = this.$('.tp-scroll'), { clientWidth: view, scrollLeft: now } = box;
+      const box = this.$('.tp-scroll'),
+        { clientWidth: view, scrollLeft: now } = box;
       const { left, right } = this.picture.ofEvent.get(this.i) ?? { left: this.x, right: this.x };
-      const whole = right - left <= view - 2 * MARGIN, [from, to] = whole ? [left, right] : [this.x, this.x];
+      const whole = right - left <= view - 2 * MARGIN,
+        [from, to] = whole ? [left, right] : [this.x, this.x];
       // A violation ends the run, and its flag stands before that end.
       const wanted = this.i >= this.run.broken ? this.picture.s.width - view : (from + to - view) / 2;
       const stays = this.i < this.run.broken && from - MARGIN >= now && to + MARGIN <= now + view;
@@ -214,12 +294,16 @@ const TracePlayback = (() => {
     // Scrolls as little as keeps the cursor in sight, with `ahead` pixels after it.
     pan(ahead = MARGIN) {
       const box = this.$('.tp-scroll');
-      box.scrollTo({ left: clamp(box.scrollLeft, this.x + ahead - box.clientWidth, this.x - MARGIN), behavior: 'instant' });
+      box.scrollTo({
+        left: clamp(box.scrollLeft, this.x + ahead - box.clientWidth, this.x - MARGIN),
+        behavior: 'instant',
+      });
     }
 
     // An edge fades where the diagram goes on behind it.
     shade() {
-      const { scrollLeft, scrollWidth, clientWidth } = this.$('.tp-scroll'), { classList } = this.$('.tp-stage');
+      const { scrollLeft, scrollWidth, clientWidth } = this.$('.tp-scroll'),
+        { classList } = this.$('.tp-stage');
       classList.toggle('tp-earlier', scrollLeft > 1);
       classList.toggle('tp-later', scrollLeft + clientWidth < scrollWidth - 1);
     }
@@ -234,8 +318,15 @@ const TracePlayback = (() => {
     /** @param {number} x */
     seek(x) {
       this.stop();
-      const { s } = this.picture, t = s.t(x);
-      this.show(Math.max(0, this.run.events.findLastIndex((e) => e.t <= t)), s.x(t));
+      const { s } = this.picture,
+        t = s.t(x);
+      this.show(
+        Math.max(
+          0,
+          this.run.events.findLastIndex((e) => e.t <= t),
+        ),
+        s.x(t),
+      );
       this.pan();
     }
 
@@ -262,7 +353,8 @@ const TracePlayback = (() => {
         }
       } else {
         this.clock = now;
-        const { s } = this.picture, x = this.x + passed * SPEED * this.rate;
+        const { s } = this.picture,
+          x = this.x + passed * SPEED * this.rate;
         let i = this.i;
         while (i < this.last && s.x(this.run.events[i + 1].t) <= x) i++;
         this.show(i, i === this.last ? undefined : x);
@@ -281,7 +373,9 @@ const TracePlayback = (() => {
     }
 
     button() {
-      this.$('.tp-play').innerHTML = this.playing ? `${ICONS.pause}<span>Pause</span>` : `${ICONS.play}<span>Play</span>`;
+      this.$('.tp-play').innerHTML = this.playing
+        ? `${ICONS.pause}<span>Pause</span>`
+        : `${ICONS.play}<span>Play</span>`;
     }
 
     /** @param {KeyboardEvent} event */

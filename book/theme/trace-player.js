@@ -12,7 +12,11 @@
   const all = (root, selector) => /** @type {HTMLElement[]} */ ([...root.querySelectorAll(selector)]);
 
   // A page of twenty runs opens at once: a run is drawn when the reader comes near.
-  const near = new IntersectionObserver((seen) => font.then(() => seen.forEach((one) => one.isIntersecting && /** @type {TracePlayer} */ (one.target).draw())), { rootMargin: '1500px 0px' });
+  const near = new IntersectionObserver(
+    (seen) =>
+      font.then(() => seen.forEach((one) => one.isIntersecting && /** @type {TracePlayer} */ (one.target).draw())),
+    { rootMargin: '1500px 0px' },
+  );
   // The picture measures its texts, so their font comes first.
   const font = document.fonts.load('600 12px "Open Sans"').catch(() => {});
 
@@ -67,7 +71,8 @@
       near.unobserve(this);
       const figures = all(this, '.trace');
       let traces = figures.map(inline);
-      if (traces.includes(undefined)) traces = await Promise.all(traces.map((trace, i) => (trace === undefined ? fetched(figures[i]) : trace)));
+      if (traces.includes(undefined))
+        traces = await Promise.all(traces.map((trace, i) => (trace === undefined ? fetched(figures[i]) : trace)));
       if (!figures.length || !traces.every((trace) => trace !== null && trace !== undefined)) {
         this.dataset.ready = 'list';
         for (const list of this.querySelectorAll('.trace-events')) list.removeAttribute('tabindex');
@@ -83,18 +88,24 @@
       const sent = new Map();
       return trace.events.map((e, i) => {
         if (e.k === 'send' || e.k === 'dup') sent.set(e.id, e.k === 'send' ? e.m || '' : sent.get(e.of));
-        const text = ['send', 'dup', 'recv', 'drop'].includes(e.k) && sent.get(e.id), name = text && TraceLabs.message(trace, text).text;
-        if (texts[i] && text && name !== text) texts[i].textContent = texts[i].textContent.replace(`“${text}”`, () => `“${name}”`);
+        const text = ['send', 'dup', 'recv', 'drop'].includes(e.k) && sent.get(e.id),
+          name = text && TraceLabs.message(trace, text).text;
+        if (texts[i] && text && name !== text)
+          texts[i].textContent = texts[i].textContent.replace(`“${text}”`, () => `“${name}”`);
         return texts[i] ? texts[i].textContent : '';
       });
     }
 
     /** @param {HTMLElement} figure @param {Trace} trace */
     mount(figure, trace) {
-      const items = all(figure, '.trace-events > li'), broken = figure.querySelector('.trace-violation');
+      const items = all(figure, '.trace-events > li'),
+        broken = figure.querySelector('.trace-violation');
       const verdict = broken && broken.querySelector('strong');
       if (verdict) verdict.textContent = TraceRun.named(verdict.textContent);
-      const said = this.named(trace, items.map((li) => all(li, '.trace-text')[0]));
+      const said = this.named(
+        trace,
+        items.map((li) => all(li, '.trace-text')[0]),
+      );
       const root = document.createElement('div');
       root.className = 'tp';
       figure.prepend(root);
@@ -105,7 +116,9 @@
       events.before(list);
       list.append(events, broken ?? '');
       all(figure, '.trace-title')[0].hidden = true;
-      figure.addEventListener('trace-event', (event) => items.forEach((li, i) => li.classList.toggle('tp-now', i === /** @type {CustomEvent} */ (event).detail)));
+      figure.addEventListener('trace-event', (event) =>
+        items.forEach((li, i) => li.classList.toggle('tp-now', i === /** @type {CustomEvent} */ (event).detail)),
+      );
       const player = new TracePlayback(root, trace, { said, broken: broken ? broken.textContent : '' }, `tp${++made}`);
       list.addEventListener('click', (event) => {
         const item = /** @type {Element} */ (event.target).closest('li');
@@ -122,14 +135,20 @@
       bar.setAttribute('role', 'tablist');
       bar.setAttribute('aria-label', 'Two runs');
       const base = `tp-tab${++made}`;
-      bar.innerHTML = figures.map((_, i) => `<button type="button" role="tab" id="${base}-${i}" aria-controls="${base}-p${i}">${traces[i].violation ? '✕' : '✓'} ${esc(names[i] || traces[i].title)}</button>`).join('');
+      bar.innerHTML = figures
+        .map(
+          (_, i) =>
+            `<button type="button" role="tab" id="${base}-${i}" aria-controls="${base}-p${i}">${traces[i].violation ? '✕' : '✓'} ${esc(names[i] || traces[i].title)}</button>`,
+        )
+        .join('');
       const buttons = all(bar, 'button');
-      const choose = (/** @type {number} */ at) => buttons.forEach((button, i) => {
-        button.setAttribute('aria-selected', String(i === at));
-        button.tabIndex = i === at ? 0 : -1;
-        figures[i].hidden = i !== at;
-        if (i !== at) this.players[i].stop();
-      });
+      const choose = (/** @type {number} */ at) =>
+        buttons.forEach((button, i) => {
+          button.setAttribute('aria-selected', String(i === at));
+          button.tabIndex = i === at ? 0 : -1;
+          figures[i].hidden = i !== at;
+          if (i !== at) this.players[i].stop();
+        });
       figures.forEach((figure, i) => {
         figure.id = `${base}-p${i}`;
         figure.setAttribute('role', 'tabpanel');
@@ -140,7 +159,8 @@
       bar.addEventListener('keydown', (event) => {
         const step = { ArrowRight: 1, ArrowLeft: -1 }[event.key];
         if (!step) return;
-        const at = (buttons.findIndex((button) => button === document.activeElement) + step + buttons.length) % buttons.length;
+        const at =
+          (buttons.findIndex((button) => button === document.activeElement) + step + buttons.length) % buttons.length;
         choose(at);
         buttons[at].focus();
       });

@@ -33,7 +33,11 @@ const TraceRun = (() => {
     if (v === true) return 'yes';
     if (v === false) return 'no';
     if (typeof v !== 'object') return String(v);
-    const parts = Array.isArray(v) ? v.map(item).join('; ') : Object.entries(v).map(([k, x]) => part(k, x)).join(' · ');
+    const parts = Array.isArray(v)
+      ? v.map(item).join('; ')
+      : Object.entries(v)
+          .map(([k, x]) => part(k, x))
+          .join(' · ');
     return parts || 'none';
   };
   /** One of a list; a pair is an entry of a map. @type {(v: unknown) => string} */
@@ -81,11 +85,21 @@ const TraceRun = (() => {
       /** @type {Map<number | undefined, TraceMessage>} */
       const byId = new Map();
       this.events.forEach((e, i) => {
-        const sent = e.k === 'send' ? e : e.k === 'dup' && sends.get(e.of), known = byId.get(e.id);
-        if (known && (e.k === 'recv' || e.k === 'drop')) Object.assign(known, { t1: e.t, i1: i }, e.k === 'drop' && { kind: 'lost' });
+        const sent = e.k === 'send' ? e : e.k === 'dup' && sends.get(e.of),
+          known = byId.get(e.id);
+        if (known && (e.k === 'recv' || e.k === 'drop'))
+          Object.assign(known, { t1: e.t, i1: i }, e.k === 'drop' && { kind: 'lost' });
         if (!sent) return;
         const called = TraceLabs.message(this.trace, sent.m ?? '');
-        const message = { from: sent.n, to: sent.to ?? sent.n, ...called, kind: sent.c ?? 'gossip', copy: e !== sent, t0: e.t, i0: i };
+        const message = {
+          from: sent.n,
+          to: sent.to ?? sent.n,
+          ...called,
+          kind: sent.c ?? 'gossip',
+          copy: e !== sent,
+          t0: e.t,
+          i0: i,
+        };
         this.messages.push(message);
         sends.set(e.id, sent);
         byId.set(e.id, message);
@@ -153,7 +167,8 @@ const TraceRun = (() => {
       const fields = new Map();
       this.events.slice(0, i + 1).forEach((e, j) => {
         if (e.n !== node) return;
-        for (const [name, v] of Object.entries(e.s ?? {})) fields.set(name, { v, now: j === i, was: j === i ? fields.get(name)?.v : undefined });
+        for (const [name, v] of Object.entries(e.s ?? {}))
+          fields.set(name, { v, now: j === i, was: j === i ? fields.get(name)?.v : undefined });
       });
       return fields;
     }

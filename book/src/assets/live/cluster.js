@@ -41,10 +41,13 @@ export class Cluster {
   constructor(drawing, onPick, options) {
     this.drawing = drawing;
     this.options = options;
-    this.root = element(html`<div class="cl"><div class="cl-stage" tabindex="0" role="group" aria-label="Nodes and messages">
+    this.root =
+      element(html`<div class="cl"><div class="cl-stage" tabindex="0" role="group" aria-label="Nodes and messages">
 <div class="cl-links" aria-hidden="true"></div><div class="cl-nodes"></div><div class="cl-messages"></div></div><div class="cl-cards"></div></div>`);
     this.stage = find(this.root, '.cl-stage');
-    this.traffic = new Traffic(find(this.root, '.cl-messages'), drawing.message ?? firstWords, (message) => drawing.cargo?.(message, this.frame));
+    this.traffic = new Traffic(find(this.root, '.cl-messages'), drawing.message ?? firstWords, (message) =>
+      drawing.cargo?.(message, this.frame),
+    );
     /** The pairs of nodes that have exchanged a message. @type {Set<string>} */
     this.used = new Set();
     /** @type {Snapshot} */
@@ -87,7 +90,8 @@ export class Cluster {
   move(time, still = false) {
     this.traffic.move(time, this.layout, still);
     for (const one of this.running) {
-      const set = Number(one.dataset.set), due = Number(one.dataset.due);
+      const set = Number(one.dataset.set),
+        due = Number(one.dataset.due);
       one.style.setProperty('--left', clamp((due - time) / (due - set || 1), 0, 1).toFixed(3));
     }
   }
@@ -103,7 +107,8 @@ export class Cluster {
   }
 
   arrange() {
-    const layout = layOut(this.frame.nodes, this.drawing, this.width || 720), { kind, width, height, radius, card } = layout;
+    const layout = layOut(this.frame.nodes, this.drawing, this.width || 720),
+      { kind, width, height, radius, card } = layout;
     this.layout = layout;
     const style = `--width:${width}px;--height:${Math.round(height)}px;--radius:${radius}px;--card:${card}px`;
     if (this.root.getAttribute('style') === style) return;
@@ -119,21 +124,37 @@ export class Cluster {
   /** The nodes to which `node` has a link. @param {Node} node */
   neighbours(node) {
     const { links } = this.drawing;
-    return this.frame.nodes.filter((other) => other !== node && (!links || this.isCut(node.id, other.id)
-      || [[node, other], [other, node]].some(([a, b]) => links.includes(`${a.role} ${b.role}`) || this.used.has(`${a.id} ${b.id}`))));
+    return this.frame.nodes.filter(
+      (other) =>
+        other !== node &&
+        (!links ||
+          this.isCut(node.id, other.id) ||
+          [
+            [node, other],
+            [other, node],
+          ].some(([a, b]) => links.includes(`${a.role} ${b.role}`) || this.used.has(`${a.id} ${b.id}`))),
+    );
   }
 
   links() {
     const { nodes, messages } = this.frame;
     for (const { from, to } of messages) this.used.add(`${from} ${to}`);
-    return html`${nodes.flatMap((a) => this.neighbours(a).filter((b) => a.id < b.id).map((b) => {
-      // With an even number of nodes, links cross in their middles.
-      const way = new Way(this.layout, a.id, b.id), { x, y } = way.at(nodes.length % 2 ? 0.5 : 0.42), cut = this.isCut(a.id, b.id);
-      const busy = messages.some(({ from, to, state }) => state === 'flying' && Math.min(from, to) === a.id && Math.max(from, to) === b.id);
-      return html`<g class="cl-link${cut && ' cl-cut'}${busy && ' cl-busy'}${this.options.fixedLinks && ' cl-fixed'}" data-link="${a.id} ${b.id}"><path class="cl-reach" d="${way.path}"/>
+    return html`${nodes.flatMap((a) =>
+      this.neighbours(a)
+        .filter((b) => a.id < b.id)
+        .map((b) => {
+          // With an even number of nodes, links cross in their middles.
+          const way = new Way(this.layout, a.id, b.id),
+            { x, y } = way.at(nodes.length % 2 ? 0.5 : 0.42),
+            cut = this.isCut(a.id, b.id);
+          const busy = messages.some(
+            ({ from, to, state }) => state === 'flying' && Math.min(from, to) === a.id && Math.max(from, to) === b.id,
+          );
+          return html`<g class="cl-link${cut && ' cl-cut'}${busy && ' cl-busy'}${this.options.fixedLinks && ' cl-fixed'}" data-link="${a.id} ${b.id}"><path class="cl-reach" d="${way.path}"/>
 <path class="cl-wire" d="${way.path}"/><g class="cl-scissors" transform="translate(${x.toFixed(1)} ${y.toFixed(1)})"><circle r="10"/>
 <svg x="-7" y="-7" width="14" height="14">${icon('cut')}</svg></g></g>`;
-    }))}`;
+        }),
+    )}`;
   }
 
   /** The classes that a node's disc and card share. @param {Node} node @param {Look} look */
@@ -144,11 +165,16 @@ export class Cluster {
 
   /** @param {Node} node @param {Look} look */
   disc(node, look) {
-    const place = this.layout.places.get(node.id), stopped = STOPPED[node.state];
-    const ring = node.state !== 'down' && look.ring, badge = stopped?.[1] ?? look.badge;
+    const place = this.layout.places.get(node.id),
+      stopped = STOPPED[node.state];
+    const ring = node.state !== 'down' && look.ring,
+      badge = stopped?.[1] ?? look.badge;
     return html`<div class="cl-node cl-${place?.side} ${this.classes(node, look)}" style="left:${place?.x.toFixed(1)}px;top:${place?.y.toFixed(1)}px">
-<svg class="cl-ring" viewBox="0 0 64 64" aria-hidden="true">${ring && html`<circle cx="32" cy="32" r="30"/>
-<circle cx="32" cy="32" r="30" pathLength="1" data-set="${ring.set}" data-due="${ring.due}"/>`}</svg>
+<svg class="cl-ring" viewBox="0 0 64 64" aria-hidden="true">${
+      ring &&
+      html`<circle cx="32" cy="32" r="30"/>
+<circle cx="32" cy="32" r="30" pathLength="1" data-set="${ring.set}" data-due="${ring.due}"/>`
+    }</svg>
 <button type="button" class="cl-disc" data-node="${node.id}" aria-haspopup="dialog"
  aria-label="${[node.name, look.unit && `${look.unit} ${look.text}`, look.note, stopped?.[0] ?? look.status].filter(Boolean).join(', ')}">${look.text ?? icon(look.icon ?? 'server')}</button>
 <span class="cl-name" aria-hidden="true">${node.name}${look.note && html` <small>${look.note}</small>`}</span>${badge && html`<span class="cl-badge" data-key="${badge}">${icon(badge)}</span>`}</div>`;
@@ -157,21 +183,33 @@ export class Cluster {
   /** @param {Look[]} looks */
   cards(looks) {
     const cards = this.frame.nodes.map((node, i) => {
-      const look = looks[i], place = this.layout.places.get(node.id);
-      const timers = this.options.timers && node.timers.map((timer, index) =>
-        html`<button type="button" class="cl-timer" data-node="${node.id}" data-timer="${index}" aria-label="Timer of ${node.name}: ${timer.text}">${icon('fire')}${timer.text}</button>`);
-      return { side: place?.side, markup: html`<div class="cl-card ${this.classes(node, look)}" data-card="${node.id}"
+      const look = looks[i],
+        place = this.layout.places.get(node.id);
+      const timers =
+        this.options.timers &&
+        node.timers.map(
+          (timer, index) =>
+            html`<button type="button" class="cl-timer" data-node="${node.id}" data-timer="${index}" aria-label="Timer of ${node.name}: ${timer.text}">${icon('fire')}${timer.text}</button>`,
+        );
+      return {
+        side: place?.side,
+        markup: html`<div class="cl-card ${this.classes(node, look)}" data-card="${node.id}"
  style="--y:${place?.y.toFixed(1)}px;--tall:${place?.height}px"><p class="cl-head"><b>${node.name}</b> <span>${STOPPED[node.state]?.[0] ?? look.status}</span></p>
-<div class="cl-body">${look.body}</div>${timers && html`<div class="cl-timers">${timers}</div>`}</div>` };
+<div class="cl-body">${look.body}</div>${timers && html`<div class="cl-timers">${timers}</div>`}</div>`,
+      };
     });
-    if (!this.drawing.card) return html`${cards.map((card) => card.markup)}${this.drawing.legend?.(this.frame, this.options.facts)}`;
-    return html`${['left', 'right'].map((side) =>
-      html`<div class="cl-column cl-${side}">${cards.filter((card) => card.side === side).map((card) => card.markup)}</div>`)}`;
+    if (!this.drawing.card)
+      return html`${cards.map((card) => card.markup)}${this.drawing.legend?.(this.frame, this.options.facts)}`;
+    return html`${['left', 'right'].map(
+      (side) =>
+        html`<div class="cl-column cl-${side}">${cards.filter((card) => card.side === side).map((card) => card.markup)}</div>`,
+    )}`;
   }
 
   /** @param {MouseEvent} event @returns {Pick | undefined} */
   picked(event) {
-    const { node, card, timer, message, link } = clicked(event, '[data-node], [data-card], [data-message], [data-link]')?.dataset ?? {};
+    const { node, card, timer, message, link } =
+      clicked(event, '[data-node], [data-card], [data-message], [data-link]')?.dataset ?? {};
     const dot = message && this.traffic.dots.get(message);
     if (dot) return { kind: 'message', message: dot.message };
     if (timer) return { kind: 'timer', node: this.node(Number(node)), index: Number(timer) };
@@ -183,7 +221,8 @@ export class Cluster {
 
   /** The centre of the button that was pressed, or else the pointer. @param {MouseEvent} event */
   pointOf(event) {
-    const root = this.root.getBoundingClientRect(), box = clicked(event, 'button')?.getBoundingClientRect();
+    const root = this.root.getBoundingClientRect(),
+      box = clicked(event, 'button')?.getBoundingClientRect();
     const [x, y] = box ? [box.left + box.width / 2, box.top + box.height / 2] : [event.clientX, event.clientY];
     return { x: x - root.left, y: y - root.top };
   }

@@ -25,7 +25,12 @@ export class Controls {
 <select aria-label="Speed">${RATES.map((rate) => html`<option value="${rate}"${rate === 1 && ' selected'}>${rate}×</option>`)}</select></div>`);
     this.slider = /** @type {HTMLInputElement} */ (find(this.root, 'input'));
     /** @type {Record<string, () => unknown>} */
-    const commands = { again: startAgain, back: () => playback.back(), play: () => this.toggle(), step: () => playback.step() };
+    const commands = {
+      again: startAgain,
+      back: () => playback.back(),
+      play: () => this.toggle(),
+      step: () => playback.step(),
+    };
     this.root.addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
     this.slider.addEventListener('input', () => playback.seek(Number(this.slider.value)));
     const speed = /** @type {HTMLSelectElement} */ (find(this.root, 'select'));
@@ -34,7 +39,8 @@ export class Controls {
 
   /** At the end of a run, Play shows it again. */
   async toggle() {
-    const { playback } = this, play = !playback.playing;
+    const { playback } = this,
+      play = !playback.playing;
     if (play && playback.ended) await playback.seek(playback.first);
     playback.play(play);
   }
@@ -56,12 +62,18 @@ export class Controls {
   }
 
   show() {
-    const { frame, first, playing, pending } = this.playback, { slider } = this;
+    const { frame, first, playing, pending } = this.playback,
+      { slider } = this;
     this.reach = Math.min(frame.end, Math.max(this.reach, frame.now));
     const part = (/** @type {number} */ time) => ((time - first) / (this.reach - first || 1)).toFixed(3);
     patch(find(this.root, '.lv-main'), playing ? html`${icon('pause')}Pause` : html`${icon('play')}Play`);
-    patch(find(this.root, '.lv-marks'), html`${frame.run.moves.map(timeOf).filter((time) => time >= first && time <= this.reach)
-      .map((time) => html`<i style="--at:${part(time)}"></i>`)}`);
+    patch(
+      find(this.root, '.lv-marks'),
+      html`${frame.run.moves
+        .map(timeOf)
+        .filter((time) => time >= first && time <= this.reach)
+        .map((time) => html`<i style="--at:${part(time)}"></i>`)}`,
+    );
     find(this.root, '.lv-clock').textContent = clock(frame.now);
     // The thumb stays under the reader's finger until its frame has come.
     if (pending) return;

@@ -20,7 +20,9 @@ const engines = new Map();
  * @type {(lab: string, entry: Entry) => Engine}
  */
 export const engineOf = (lab, entry) => {
-  const engine = engines.get(lab) ?? (entry.server ? server(entry.server) : new Module(new URL(entry.module ?? '', import.meta.url)));
+  const engine =
+    engines.get(lab) ??
+    (entry.server ? server(entry.server) : new Module(new URL(entry.module ?? '', import.meta.url)));
   engines.set(lab, engine);
   return engine;
 };
@@ -31,9 +33,10 @@ const failure = (kind, message) => ({ error: { kind, message } });
 /** @type {(path: string) => Engine} */
 const server = (path) => ({
   interval: 66,
-  ask: (question) => fetch(path, { method: 'POST', body: JSON.stringify(question) })
-    .then((response) => response.json())
-    .catch(() => failure('unavailable', 'The server does not answer. Start it again with “cargo lab”.')),
+  ask: (question) =>
+    fetch(path, { method: 'POST', body: JSON.stringify(question) })
+      .then((response) => response.json())
+      .catch(() => failure('unavailable', 'The server does not answer. Start it again with “cargo lab”.')),
 });
 
 class Module {
@@ -70,7 +73,11 @@ class Module {
       worker.onmessage = ({ data }) => {
         clearTimeout(timer);
         if (data !== 'begun') resolve(data);
-        else timer = window.setTimeout(() => giveUp(failure('stuck', 'A node is in an endless loop, so the run cannot continue.')), PATIENCE);
+        else
+          timer = window.setTimeout(
+            () => giveUp(failure('stuck', 'A node is in an endless loop, so the run cannot continue.')),
+            PATIENCE,
+          );
       };
       worker.postMessage({ address: this.address.href, question });
     });

@@ -20,7 +20,8 @@ const written = (value) => {
  * A template tag. Lists are joined; `null`, `undefined` and `false` are left out.
  * @type {(parts: TemplateStringsArray, ...values: unknown[]) => Markup}
  */
-export const html = (parts, ...values) => new Markup(parts.reduce((all, part, i) => all + written(values[i - 1]) + part));
+export const html = (parts, ...values) =>
+  new Markup(parts.reduce((all, part, i) => all + written(values[i - 1]) + part));
 
 /** @type {(markup: Markup) => DocumentFragment} */
 const parsed = (markup) => {
@@ -57,7 +58,8 @@ const identity = (node) => `${node.nodeName} ${node instanceof Element ? node.ge
 
 /** @type {(old: Node, wanted: Node) => void} */
 const patchChildren = (old, wanted) => {
-  const children = [...wanted.childNodes], kept = new Set(children.map(identity));
+  const children = [...wanted.childNodes],
+    kept = new Set(children.map(identity));
   for (const child of [...old.childNodes]) if (!kept.has(identity(child))) child.remove();
   children.forEach((child, i) => {
     const there = old.childNodes[i];
@@ -84,9 +86,11 @@ export const clamp = (value, low, high) => Math.max(low, Math.min(high, value));
  */
 export const styleSheet = (name) => {
   const href = new URL(name, import.meta.url).href;
-  const loaded = sheets.get(href) ?? new Promise((onload, onerror) => {
-    document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }));
-  });
+  const loaded =
+    sheets.get(href) ??
+    new Promise((onload, onerror) => {
+      document.head.append(Object.assign(document.createElement('link'), { rel: 'stylesheet', href, onload, onerror }));
+    });
   sheets.set(href, loaded);
   return loaded;
 };

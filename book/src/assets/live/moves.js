@@ -20,18 +20,30 @@ export const shortName = (invariant) => invariant.replace(/^[A-Z]+-I\d+\w? (?=\S
 
 /** @type {Record<string, string>} */
 const WORDS = {
-  crash: 'Crash A', restart: 'Restart A', wipe: 'Erase the disk of A', pause: 'Pause A', resume: 'Resume A',
-  stall: 'Stall the disk of A', unstall: 'Let the disk of A continue', isolate: 'Isolate A', rejoin: 'Reconnect A',
-  cut: 'Cut the link between A and B', heal: 'Heal the link between A and B', fire: 'Fire a timer of A',
-  drop: 'Drop a message from A to B', copy: 'Duplicate a message from A to B',
-  hold: 'Hold a message from A to B', release: 'Release a message from A to B',
+  crash: 'Crash A',
+  restart: 'Restart A',
+  wipe: 'Erase the disk of A',
+  pause: 'Pause A',
+  resume: 'Resume A',
+  stall: 'Stall the disk of A',
+  unstall: 'Let the disk of A continue',
+  isolate: 'Isolate A',
+  rejoin: 'Reconnect A',
+  cut: 'Cut the link between A and B',
+  heal: 'Heal the link between A and B',
+  fire: 'Fire a timer of A',
+  drop: 'Drop a message from A to B',
+  copy: 'Duplicate a message from A to B',
+  hold: 'Hold a message from A to B',
+  release: 'Release a message from A to B',
 };
 
 /** `labels` names the requests by their actions. @type {(move: string, nodes: Node[], labels?: Map<string, string>) => string} */
 export const inWords = (move, nodes, labels) => {
   const [, kind, a, ...rest] = move.split(' ');
   const node = (/** @type {string} */ id) => nodes.find((one) => one.id === Number(id));
-  if (kind !== 'ask') return (WORDS[kind] ?? move).replace(/\b[AB]\b/g, (which) => node(which === 'A' ? a : rest[0])?.name ?? '?');
+  if (kind !== 'ask')
+    return (WORDS[kind] ?? move).replace(/\b[AB]\b/g, (which) => node(which === 'A' ? a : rest[0])?.name ?? '?');
   return `${node(a)?.name}: ${labels?.get(move.slice(move.indexOf(' ') + 1)) ?? rest.join(' ')}`;
 };
 
@@ -46,10 +58,22 @@ const nodeMenu = (node, cluster) => {
     const action = linkAction(node, other, cluster.isCut(node.id, other.id));
     return { action, label: other.name, spoken: inWords(`0 ${action}`, cluster.frame.nodes) };
   });
-  const timers = of('fire').map(({ action }) => ({ action, label: `Fire now: ${node.timers[Number(action.split(' ')[2] ?? 0)]?.text}` }));
+  const timers = of('fire').map(({ action }) => ({
+    action,
+    label: `Fire now: ${node.timers[Number(action.split(' ')[2] ?? 0)]?.text}`,
+  }));
   const faults = node.offers.filter((offer) => !['ask', 'fire'].includes(kindOf(offer)));
   const note = node.offers.length || links.length ? undefined : 'You have no move at this node.';
-  return { title: node.name, note, groups: [{ offers: of('ask') }, { offers: faults }, { offers: timers }, { name: 'Cut or heal a link', small: true, offers: links }] };
+  return {
+    title: node.name,
+    note,
+    groups: [
+      { offers: of('ask') },
+      { offers: faults },
+      { offers: timers },
+      { name: 'Cut or heal a link', small: true, offers: links },
+    ],
+  };
 };
 
 /**
@@ -58,7 +82,8 @@ const nodeMenu = (node, cluster) => {
  */
 export const menuOf = (pick, cluster) => {
   if (pick.kind === 'message') {
-    const { id, from, to, text } = pick.message, offers = cluster.frame.messages.find((one) => one.id === id)?.offers ?? [];
+    const { id, from, to, text } = pick.message,
+      offers = cluster.frame.messages.find((one) => one.id === id)?.offers ?? [];
     return { title: `${cluster.node(from).name} → ${cluster.node(to).name}`, note: text, groups: [{ offers }] };
   }
   if (pick.kind !== 'link') return nodeMenu(cluster.node(pick.node.id), cluster);

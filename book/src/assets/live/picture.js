@@ -36,7 +36,11 @@ const FRAME = html`<div class="lv" role="group"><div class="lv-head"><p class="l
 <div class="lv-below"></div><div class="lv-events"><ol aria-label="Earlier events"></ol><p aria-live="polite" aria-atomic="true"></p></div></div></div>`;
 
 /** A checker's message for a reader: without the nodes' addresses, and with its quoted names as code. @param {string} message */
-const sentence = (message) => html`${message.replace(/ \(n\d+\)/g, '').split('`').map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}.`;
+const sentence = (message) =>
+  html`${message
+    .replace(/ \(n\d+\)/g, '')
+    .split('`')
+    .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}.`;
 
 export class Picture {
   /** The label of each action that was on offer. A list of moves needs it when the offer is gone. @type {Map<string, string>} */
@@ -49,9 +53,13 @@ export class Picture {
    *   `address` makes the address of a shared run.
    */
   static async of(given) {
-    const { facts, only } = given.setting.scene, fixedLinks = only.length > 0 && !only.includes('cut');
+    const { facts, only } = given.setting.scene,
+      fixedLinks = only.length > 0 && !only.includes('cut');
     /** @type {Picture} */
-    const picture = new Picture(given, await Cluster.of(given.lab, (pick, at) => picture.pick(pick, at), { facts, fixedLinks }));
+    const picture = new Picture(
+      given,
+      await Cluster.of(given.lab, (pick, at) => picture.pick(pick, at), { facts, fixedLinks }),
+    );
     return picture;
   }
 
@@ -84,7 +92,9 @@ export class Picture {
   listen() {
     const { playback } = this;
     this.part('live').addEventListener('keydown', (event) => this.controls.key(event));
-    this.part('views').addEventListener('click', (event) => this.view(clicked(event, 'button')?.dataset.view === 'diagram'));
+    this.part('views').addEventListener('click', (event) =>
+      this.view(clicked(event, 'button')?.dataset.view === 'diagram'),
+    );
     this.part('invariants').addEventListener('click', (event) => {
       const name = clicked(event, 'button')?.dataset.name ?? '';
       this.explained = name === this.explained ? '' : name;
@@ -104,9 +114,11 @@ export class Picture {
 
   /** @param {Pick} pick @param {Point} at */
   async pick(pick, at) {
-    const { playback } = this, open = Symbol('menu');
+    const { playback } = this,
+      open = Symbol('menu');
     await playback.hold(open);
-    const menu = menuOf(pick, this.cluster), ended = { ...menu, note: 'The run has ended. Go back in time to make a move.', groups: [] };
+    const menu = menuOf(pick, this.cluster),
+      ended = { ...menu, note: 'The run has ended. Go back in time to make a move.', groups: [] };
     const action = await choose(this.part('stage'), at, playback.ended ? ended : menu);
     if (action) playback.act(action);
     playback.release(open);
@@ -120,21 +132,34 @@ export class Picture {
     this.root.classList.toggle('lv-running', running);
     this.root.classList.toggle('lv-broken', Boolean(frame.broken));
     Object.assign(this.root.dataset, { now: frame.now, playing, busy: pending > 0 });
-    patch(this.part('invariants'), html`${frame.invariants.map(({ name, words, broken }) => html`<li><button type="button"
+    patch(
+      this.part('invariants'),
+      html`${frame.invariants.map(
+        ({ name, words, broken }) => html`<li><button type="button"
  class="${broken ? 'lv-fails' : 'lv-holds'}" data-name="${name}" title="${words}" aria-expanded="${String(name === this.explained)}"
- aria-label="${shortName(name)} ${broken ? 'is broken' : 'holds'}">${icon(broken ? 'cross' : 'check')}${shortName(name)}</button></li>`)}`);
+ aria-label="${shortName(name)} ${broken ? 'is broken' : 'holds'}">${icon(broken ? 'cross' : 'check')}${shortName(name)}</button></li>`,
+      )}`,
+    );
     patch(this.part('meaning'), html`${frame.invariants.find(({ name }) => name === this.explained)?.words}`);
-    patch(this.part('verdict'), html`${frame.broken && html`<p><b>${shortName(frame.broken.invariant)} is broken:</b> ${sentence(frame.broken.message)}</p>`}${
-      problem && html`<p><b>${problem.kind === 'panic' && 'A node has panicked: '}</b>${problem.message}</p>`}`);
+    patch(
+      this.part('verdict'),
+      html`${frame.broken && html`<p><b>${shortName(frame.broken.invariant)} is broken:</b> ${sentence(frame.broken.message)}</p>`}${
+        problem && html`<p><b>${problem.kind === 'panic' && 'A node has panicked: '}</b>${problem.message}</p>`
+      }`,
+    );
     this.tell(frame, playing);
     this.setting.show(this);
   }
 
   /** Heartbeats and the disk are left out, except in a single step. A screen reader is silent while the run plays. @param {Frame} frame @param {boolean} playing */
   tell(frame, playing) {
-    const cause = frame.events.findLast((event) => event.text === frame.broken?.event), newest = cause ?? frame.events.at(-1);
-    const said = find(this.part('events'), 'p'), events = frame.events.filter((event) => event.index <= (newest?.index ?? 0))
-      .filter((event) => (!event.dull && !['write', 'sync'].includes(event.kind)) || (event === newest && !playing)).slice(-3);
+    const cause = frame.events.findLast((event) => event.text === frame.broken?.event),
+      newest = cause ?? frame.events.at(-1);
+    const said = find(this.part('events'), 'p'),
+      events = frame.events
+        .filter((event) => event.index <= (newest?.index ?? 0))
+        .filter((event) => (!event.dull && !['write', 'sync'].includes(event.kind)) || (event === newest && !playing))
+        .slice(-3);
     if (!events.length && playing) return;
     const lines = events.map((event) => html`<time>${clock(event.t)}</time> <span>${event.text}</span>`);
     said.ariaLive = playing ? 'off' : 'polite';
@@ -144,7 +169,9 @@ export class Picture {
 
   /** Names moves over the cluster, for a moment. @param {string[]} moves */
   announce(moves) {
-    const said = element(html`<div>${moves.map((move) => html`<p>${icon(kindOfMove(move))}${this.inWords(move)}</p>`)}</div>`);
+    const said = element(
+      html`<div>${moves.map((move) => html`<p>${icon(kindOfMove(move))}${this.inWords(move)}</p>`)}</div>`,
+    );
     this.part('moves').replaceChildren(said);
     setTimeout(() => said.remove(), 1000 + 1200 * moves.length);
   }
@@ -165,24 +192,43 @@ export class Picture {
     const field = html`<input type="text" readonly aria-label="Link to this run" value="${address}">`;
     this.playback.play(false);
     // A browser may refuse the clipboard. The reader can then copy the text of the field.
-    const copied = await navigator.clipboard?.writeText(address).then(() => true, () => false);
-    this.note(html`<p>${copied ? 'The link to this moment is copied.' : 'This link opens the run at this moment.'} ${field}</p>`);
+    const copied = await navigator.clipboard?.writeText(address).then(
+      () => true,
+      () => false,
+    );
+    this.note(
+      html`<p>${copied ? 'The link to this moment is copied.' : 'This link opens the run at this moment.'} ${field}</p>`,
+    );
     /** @type {HTMLInputElement} */ (find(this.part('note'), 'input')).select();
   }
 
   /** Shows the run up to now in the recorded player, or returns to the cluster. @param {boolean} asDiagram */
   async view(asDiagram) {
-    const { playback } = this, panel = this.part('diagram');
+    const { playback } = this,
+      panel = this.part('diagram');
     [...this.part('views').children].forEach((button, i) => (button.ariaPressed = String(asDiagram === (i === 1))));
     panel.hidden = !asDiagram;
     this.part('live').hidden = asDiagram;
     panel.replaceChildren();
     if (!asDiagram) return playback.release('diagram');
     playback.hold('diagram');
-    const { diagram, error } = await playback.engine.ask({ ask: 'trace', run: playback.frame.run, at: playback.frame.now });
+    const { diagram, error } = await playback.engine.ask({
+      ask: 'trace',
+      run: playback.frame.run,
+      at: playback.frame.now,
+    });
     if (panel.hidden) return undefined;
-    const shown = element(diagram ? html`<trace-player>${new Markup(diagram.figure)}</trace-player>` : html`<p>${error?.message}</p>`);
-    shown.querySelector('.trace')?.prepend(Object.assign(document.createElement('script'), { type: 'application/json', text: JSON.stringify(diagram?.trace) }));
+    const shown = element(
+      diagram ? html`<trace-player>${new Markup(diagram.figure)}</trace-player>` : html`<p>${error?.message}</p>`,
+    );
+    shown
+      .querySelector('.trace')
+      ?.prepend(
+        Object.assign(document.createElement('script'), {
+          type: 'application/json',
+          text: JSON.stringify(diagram?.trace),
+        }),
+      );
     return panel.replaceChildren(shown);
   }
 }

@@ -4,7 +4,8 @@
 import { timeOf } from './moves.js';
 
 /** Milliseconds for which a replay rests at a move, and at an event if the reader wants less motion. */
-const AT_MOVE = 1100, AT_EVENT = 1200;
+const AT_MOVE = 1100,
+  AT_EVENT = 1200;
 const lessMotion = matchMedia('(prefers-reduced-motion: reduce)');
 
 /**
@@ -163,14 +164,22 @@ export class Playback {
   }
 
   #tick() {
-    const now = performance.now(), passed = Math.min(now - this.#lastTick, 100), speed = (this.pace * this.rate) / 1000;
+    const now = performance.now(),
+      passed = Math.min(now - this.#lastTick, 100),
+      speed = (this.pace * this.rate) / 1000;
     this.#lastTick = now;
     this.#animation = requestAnimationFrame(() => this.#tick());
     if (now < this.#restUntil) return;
     if (!lessMotion.matches) {
       const nextMove = this.frame.run.moves.map(timeOf).find((time) => time > this.frame.now) ?? Infinity;
       // A slow engine slows the run down, so that no message is skipped.
-      this.time = Math.min(this.time + passed * speed, this.frame.now + 250 * speed, nextMove, this.last, this.frame.end);
+      this.time = Math.min(
+        this.time + passed * speed,
+        this.frame.now + 250 * speed,
+        nextMove,
+        this.last,
+        this.frame.end,
+      );
       this.listener.ticked();
     }
     if (this.#asking || now < this.#askAfter) return;
@@ -179,7 +188,8 @@ export class Playback {
   }
 
   async #advance() {
-    const epoch = this.#epoch, before = this.frame.now;
+    const epoch = this.#epoch,
+      before = this.frame.now;
     this.#asking = true;
     const answer = await (lessMotion.matches ? this.#ask('step') : this.#ask('frame', this.time));
     this.#asking = false;

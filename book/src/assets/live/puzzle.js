@@ -32,7 +32,8 @@ export class PuzzleSetting {
 
   /** @param {Picture} picture */
   attach(picture) {
-    const { puzzle } = this, { playback } = picture;
+    const { puzzle } = this,
+      { playback } = picture;
     /** @type {Record<string, () => unknown>} */
     const commands = {
       hint: () => {
@@ -51,7 +52,9 @@ export class PuzzleSetting {
       again: () => this.startAgain(picture),
     };
     for (const slot of ['above', 'below']) {
-      picture.part(slot).addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
+      picture
+        .part(slot)
+        .addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
     }
   }
 
@@ -85,33 +88,60 @@ export class PuzzleSetting {
 
   /** @param {Picture} picture */
   show(picture) {
-    const { puzzle } = this, { frame } = picture.playback, fixed = !frame.run.bug, [state, outcome] = this.outcome(picture);
+    const { puzzle } = this,
+      { frame } = picture.playback,
+      fixed = !frame.run.bug,
+      [state, outcome] = this.outcome(picture);
     picture.root.dataset.puzzle = state;
-    patch(picture.part('above'), html`<div class="lv-goal"><div><p><b>Goal:</b> ${puzzle.goal}</p>
+    patch(
+      picture.part('above'),
+      html`<div class="lv-goal"><div><p><b>Goal:</b> ${puzzle.goal}</p>
 <p class="lv-code">${puzzle.bug && (fixed ? 'The bug is now switched off.' : `Bug ${puzzle.bug} is switched on: ${this.bug}`)}</p></div>
 <div class="lv-buttons"><button type="button" data-do="hint" aria-expanded="${String(this.hinted)}">${icon('hint')}Hint</button>${button('show', 'eye', 'Show me')}</div>
-<p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p></div>`);
-    const moves = this.ownMoves(frame.run).map((move) => html`<li class="${timeOf(move) > frame.now && 'lv-later'}">${icon(kindOfMove(move))}
-<span>${picture.inWords(move)}${frame.skipped.includes(move) && html` <em>(not possible in this run)</em>`}</span> <time>${clock(timeOf(move))}</time></li>`);
-    patch(picture.part('below'), html`<div class="lv-outcome lv-${state}"><div role="status">${outcome}</div>${moves.length > 0 && html`<ol aria-label="Moves">${moves}</ol>`}</div>`);
+<p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p></div>`,
+    );
+    const moves = this.ownMoves(frame.run).map(
+      (move) => html`<li class="${timeOf(move) > frame.now && 'lv-later'}">${icon(kindOfMove(move))}
+<span>${picture.inWords(move)}${frame.skipped.includes(move) && html` <em>(not possible in this run)</em>`}</span> <time>${clock(timeOf(move))}</time></li>`,
+    );
+    patch(
+      picture.part('below'),
+      html`<div class="lv-outcome lv-${state}"><div role="status">${outcome}</div>${moves.length > 0 && html`<ol aria-label="Moves">${moves}</ol>`}</div>`,
+    );
   }
 
   /** The state of the puzzle, and what the reader is told in it. @param {Picture} picture @returns {[string, unknown]} */
   outcome({ playback }) {
-    const { puzzle } = this, { frame } = playback, { broken, run } = frame, name = shortName(puzzle.invariant);
-    const shown = this.shown !== '' && this.shown === run.moves.join(), again = button('again', 'again', 'Start again');
+    const { puzzle } = this,
+      { frame } = playback,
+      { broken, run } = frame,
+      name = shortName(puzzle.invariant);
+    const shown = this.shown !== '' && this.shown === run.moves.join(),
+      again = button('again', 'again', 'Start again');
     if (!run.bug && !broken) {
-      if (frame.now < this.until) return ['fixing', html`<p><b>The same moves without the bug.</b> ${puzzle.lesson}</p>`];
+      if (frame.now < this.until)
+        return ['fixing', html`<p><b>The same moves without the bug.</b> ${puzzle.lesson}</p>`];
       return ['fixed', html`<p><b>Without the bug, ${name} holds.</b> ${puzzle.lesson}</p>${again}`];
     }
     if (broken?.invariant === puzzle.invariant && run.bug) {
       const words = shown ? html`<b>These moves break ${name}.</b>` : html`<b>Solved.</b> You have broken ${name}.`;
-      return [shown ? 'shown' : 'solved', html`<p>${words}</p>${button('fix', 'play', 'Same moves without the bug', true)}`];
+      return [
+        shown ? 'shown' : 'solved',
+        html`<p>${words}</p>${button('fix', 'play', 'Same moves without the bug', true)}`,
+      ];
     }
     if (playback.ended) return ['missed', html`<p>The run has ended, but ${name} still holds.</p>${again}`];
     if (shown) return ['showing', html`<p>Watch one solution.</p>`];
-    if (frame.now > puzzle.until) return ['open', html`<p>${name} still holds. Try another move, or start again.</p>${again}`];
-    if (this.ownMoves(run).length) return ['open', html`<p>${playback.playing ? 'Watch' : 'Press Play to see'} what follows, or make another move.</p>`];
-    return ['open', html`<p>Your move: click a node, a message or a link. Play and the step buttons let time pass.</p>`];
+    if (frame.now > puzzle.until)
+      return ['open', html`<p>${name} still holds. Try another move, or start again.</p>${again}`];
+    if (this.ownMoves(run).length)
+      return [
+        'open',
+        html`<p>${playback.playing ? 'Watch' : 'Press Play to see'} what follows, or make another move.</p>`,
+      ];
+    return [
+      'open',
+      html`<p>Your move: click a node, a message or a link. Play and the step buttons let time pass.</p>`,
+    ];
   }
 }

@@ -10,9 +10,14 @@ import { inWords, kindOf } from './moves.js';
  * @type {(picture: Picture) => Offer[]}
  */
 const suggestions = ({ playback, cluster, labels }) => {
-  const { nodes } = playback.frame, running = nodes.filter((node) => node.state === 'up');
+  const { nodes } = playback.frame,
+    running = nodes.filter((node) => node.state === 'up');
   const main = running.filter((node) => cluster.lookOf(node).solid);
-  const ranked = (/** @type {string} */ side) => [...main, ...running.filter((node) => cluster.layout.places.get(node.id)?.side === side), ...running];
+  const ranked = (/** @type {string} */ side) => [
+    ...main,
+    ...running.filter((node) => cluster.layout.places.get(node.id)?.side === side),
+    ...running,
+  ];
   const first = (/** @type {Frame['nodes']} */ among, /** @type {string[]} */ ...kinds) =>
     among.flatMap((node) => node.offers).find((offer) => kinds.includes(kindOf(offer)));
   const cutOff = nodes.filter((node) => cluster.neighbours(node).every((other) => cluster.isCut(node.id, other.id)));
@@ -22,10 +27,12 @@ const suggestions = ({ playback, cluster, labels }) => {
     first(cutOff, 'rejoin') ?? first(ranked('right'), 'isolate'),
   ];
   const all = nodes.flatMap((node) => node.offers);
-  return offers.filter((offer) => offer !== undefined).map(({ action, label }) => {
-    const clear = action.startsWith('ask') && all.filter((offer) => offer.label === label).length === 1;
-    return { action, label: clear ? label : inWords(`0 ${action}`, nodes, labels) };
-  });
+  return offers
+    .filter((offer) => offer !== undefined)
+    .map(({ action, label }) => {
+      const clear = action.startsWith('ask') && all.filter((offer) => offer.label === label).length === 1;
+      return { action, label: clear ? label : inWords(`0 ${action}`, nodes, labels) };
+    });
 };
 
 /** @type {(about: About, scene: Scene) => Setting} */
@@ -38,12 +45,18 @@ export const sandbox = (about, scene) => ({
   reach: 30 * scene.pace,
 
   attach(picture) {
-    const { playback } = picture, below = picture.part('below');
-    patch(picture.part('above'), html`<div class="lv-help"><p>Click a node, a message or a link to disturb it.</p>
-<select aria-label="The code that runs"><option value="">Bug: none</option>${about.bugs.map(({ id, title }) => html`<option value="${id}">Bug ${id}: ${title}</option>`)}</select></div>`);
+    const { playback } = picture,
+      below = picture.part('below');
+    patch(
+      picture.part('above'),
+      html`<div class="lv-help"><p>Click a node, a message or a link to disturb it.</p>
+<select aria-label="The code that runs"><option value="">Bug: none</option>${about.bugs.map(({ id, title }) => html`<option value="${id}">Bug ${id}: ${title}</option>`)}</select></div>`,
+    );
     patch(below, html`<div class="lv-try" role="group" aria-label="Suggested moves"></div>`);
     const bug = /** @type {HTMLSelectElement} */ (find(picture.part('above'), 'select'));
-    bug.addEventListener('change', () => playback.load({ ...playback.frame.run, bug: bug.value || null }, playback.frame.now));
+    bug.addEventListener('change', () =>
+      playback.load({ ...playback.frame.run, bug: bug.value || null }, playback.frame.now),
+    );
     below.addEventListener('click', (event) => {
       const action = clicked(event, '[data-action]')?.dataset.action;
       if (action) playback.act(action);
@@ -52,9 +65,15 @@ export const sandbox = (about, scene) => ({
 
   show(picture) {
     const { frame, pending } = picture.playback;
-    patch(picture.part('try'), html`${suggestions(picture).map((offer) =>
-      html`<button type="button" data-action="${offer.action}">${icon(kindOf(offer))}${offer.label}</button>`)}`);
-    const bug = /** @type {HTMLSelectElement} */ (find(picture.part('above'), 'select')), id = frame.run.bug ?? '';
+    patch(
+      picture.part('try'),
+      html`${suggestions(picture).map(
+        (offer) =>
+          html`<button type="button" data-action="${offer.action}">${icon(kindOf(offer))}${offer.label}</button>`,
+      )}`,
+    );
+    const bug = /** @type {HTMLSelectElement} */ (find(picture.part('above'), 'select')),
+      id = frame.run.bug ?? '';
     if (!pending && bug.value !== id) bug.value = id;
     bug.classList.toggle('lv-bug', id !== '');
   },

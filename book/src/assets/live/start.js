@@ -10,9 +10,11 @@ import { sandbox } from './sandbox.js';
 
 /** @type {(host: Element, about: About) => Promise<Setting>} */
 const settingOf = async (host, about) => {
-  const id = host.getAttribute('puzzle'), puzzle = about.puzzles.find((one) => one.id === id);
+  const id = host.getAttribute('puzzle'),
+    puzzle = about.puzzles.find((one) => one.id === id);
   if (id && !puzzle) throw new Error(`This lab has no puzzle “${id}”.`);
-  const name = puzzle?.scene ?? host.getAttribute('scene'), scene = about.scenes.find((one) => !name || one.name === name);
+  const name = puzzle?.scene ?? host.getAttribute('scene'),
+    scene = about.scenes.find((one) => !name || one.name === name);
   if (!scene) throw new Error(`This lab has no scene “${name}”.`);
   if (about.lab === 'toys') return (await import('./toys/settings.js')).toySetting(about, scene, puzzle);
   return puzzle ? new PuzzleSetting(about, scene, puzzle) : sandbox(about, scene);
@@ -30,14 +32,20 @@ const demand = async (engine, question) => {
  * @type {(picture: Picture, link: string) => Promise<void>}
  */
 const openLink = async (picture, link) => {
-  const { playback, setting } = picture, { frame, error } = await playback.engine.ask({ ask: 'open', link });
-  const fits = frame && (setting.scenes ?? [setting.scene]).some(({ name }) => name === frame.run.scene)
-    && frame.now >= setting.start && setting.run.moves.every((move, i) => move === frame.run.moves[i]);
+  const { playback, setting } = picture,
+    { frame, error } = await playback.engine.ask({ ask: 'open', link });
+  const fits =
+    frame &&
+    (setting.scenes ?? [setting.scene]).some(({ name }) => name === frame.run.scene) &&
+    frame.now >= setting.start &&
+    setting.run.moves.every((move, i) => move === frame.run.moves[i]);
   playback.play(false);
   if (fits) await playback.load(frame.run, frame.now);
-  picture.note(fits
-    ? html`<p>This is a shared run. Rewind it to see how it began, or continue it.</p>`
-    : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${error?.message ?? 'It belongs to another picture.'}</p>`);
+  picture.note(
+    fits
+      ? html`<p>This is a shared run. Rewind it to see how it began, or continue it.</p>`
+      : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${error?.message ?? 'It belongs to another picture.'}</p>`,
+  );
 };
 
 /**
@@ -47,15 +55,22 @@ const openLink = async (picture, link) => {
  * @param {(link: string) => string} address Makes the address of a shared run.
  */
 export const start = async (host, entry, address) => {
-  const lab = host.getAttribute('lab') ?? '', engine = engineOf(lab, entry);
+  const lab = host.getAttribute('lab') ?? '',
+    engine = engineOf(lab, entry);
   const [{ about }] = await Promise.all([demand(engine, { ask: 'about' }), styleSheet('picture.css')]);
   const setting = await settingOf(host, /** @type {About} */ (about));
   const { moves, at } = setting.opening ?? { moves: setting.run.moves, at: setting.start };
-  const frame = /** @type {Frame} */ ((await demand(engine, { ask: 'frame', run: { ...setting.run, moves }, at })).frame);
-  const picture = await Picture.of({ lab, engine, setting, frame, address }), { playback } = picture;
+  const frame = /** @type {Frame} */ (
+    (await demand(engine, { ask: 'frame', run: { ...setting.run, moves }, at })).frame
+  );
+  const picture = await Picture.of({ lab, engine, setting, frame, address }),
+    { playback } = picture;
   host.append(picture.root);
-  const wait = (/** @type {string} */ reason, /** @type {boolean} */ now) => (now ? playback.hold(reason) : playback.release(reason));
+  const wait = (/** @type {string} */ reason, /** @type {boolean} */ now) =>
+    now ? playback.hold(reason) : playback.release(reason);
   new IntersectionObserver((seen) => wait('out of sight', !seen.at(-1)?.isIntersecting)).observe(host);
-  playback.play(!host.hasAttribute('puzzle') && !setting.opening && !matchMedia('(prefers-reduced-motion: reduce)').matches);
+  playback.play(
+    !host.hasAttribute('puzzle') && !setting.opening && !matchMedia('(prefers-reduced-motion: reduce)').matches,
+  );
   return { open: (/** @type {string} */ link) => openLink(picture, link) };
 };

@@ -18,7 +18,8 @@ const instantiate = async (address) => {
 };
 
 /** @type {(module: Exports) => any} */
-const answerOf = (module) => JSON.parse(new TextDecoder().decode(new Uint8Array(module.memory.buffer, module.answer(), module.length())));
+const answerOf = (module) =>
+  JSON.parse(new TextDecoder().decode(new Uint8Array(module.memory.buffer, module.answer(), module.length())));
 
 /**
  * After a panic, the module has left its message. After another trap, such as a stack overflow, it has not.
@@ -37,7 +38,8 @@ const lastWords = (module, trap) => {
 /** @type {(module: Exports, question: object) => object} */
 const ask = (module, question) => {
   try {
-    const bytes = new TextEncoder().encode(JSON.stringify(question)), start = module.allocate(bytes.length);
+    const bytes = new TextEncoder().encode(JSON.stringify(question)),
+      start = module.allocate(bytes.length);
     new Uint8Array(module.memory.buffer, start, bytes.length).set(bytes);
     module.ask();
     return answerOf(module);

@@ -13,8 +13,12 @@ const value = (version) => chip(`v${version}`, version, 'cl-filled');
 const cache = ({ view: { copies = {}, answers } }, frame) => {
   const rows = frame.nodes.find((one) => one.role === 'database')?.view?.rows ?? {};
   const lines = Object.entries(copies).map(([key, text]) => {
-    const version = versionOf(text), stale = version < versionOf(rows[key]) || text.endsWith('stale');
-    return line(key, html`${stale && html`<em class="cl-warning">${text.endsWith('stale') ? 'marked stale' : 'stale'}</em>`}${value(version)}`);
+    const version = versionOf(text),
+      stale = version < versionOf(rows[key]) || text.endsWith('stale');
+    return line(
+      key,
+      html`${stale && html`<em class="cl-warning">${text.endsWith('stale') ? 'marked stale' : 'stale'}</em>`}${value(version)}`,
+    );
   });
   return { icon: 'cache', hue: 5, status: answers === false ? 'behind' : undefined, body: some(lines, 3, 'empty') };
 };
@@ -34,8 +38,18 @@ const ROLES = {
   client: frontend,
   database({ view: { rows = {} } }, frame) {
     // The view leaves out a row that was never written.
-    const keys = new Set([...Object.keys(rows), ...frame.nodes.flatMap((one) => Object.keys(one.view?.copies ?? {}))].sort());
-    return { icon: 'database', hue: 5, body: some([...keys].map((key) => line(key, value(versionOf(rows[key])))), 3, 'every row is v0') };
+    const keys = new Set(
+      [...Object.keys(rows), ...frame.nodes.flatMap((one) => Object.keys(one.view?.copies ?? {}))].sort(),
+    );
+    return {
+      icon: 'database',
+      hue: 5,
+      body: some(
+        [...keys].map((key) => line(key, value(versionOf(rows[key])))),
+        3,
+        'every row is v0',
+      ),
+    };
   },
 };
 
@@ -48,5 +62,9 @@ export default {
     const version = text.match(/\bv(\d+)/);
     return version ? { text: version[0], hue: Number(version[1]) } : undefined;
   },
-  message: ({ text }) => text.replace(/^the row is /, '').replace(/ · .*|[,;] .*/, '').slice(0, 22),
+  message: ({ text }) =>
+    text
+      .replace(/^the row is /, '')
+      .replace(/ · .*|[,;] .*/, '')
+      .slice(0, 22),
 };

@@ -6,7 +6,8 @@ import { calls, chip, hueOfName, line, nothing, plain, timer } from './parts.js'
 const RADIUS = 50;
 
 /** @type {(position: number, radius: number) => string[]} */
-const pointAt = (position, radius) => [Math.sin(2 * Math.PI * position), -Math.cos(2 * Math.PI * position)].map((one) => (one * radius).toFixed(1));
+const pointAt = (position, radius) =>
+  [Math.sin(2 * Math.PI * position), -Math.cos(2 * Math.PI * position)].map((one) => (one * radius).toFixed(1));
 
 /**
  * The points of the backends that the balancer uses, in the order of the ring.
@@ -14,7 +15,8 @@ const pointAt = (position, radius) => [Math.sin(2 * Math.PI * position), -Math.c
  */
 const pointsOf = (balancer, facts) => {
   const { members = [], ejected = [] } = balancer?.view ?? {};
-  return (facts?.points ?? []).filter((/** @type {any} */ { member }) => members.includes(member) && !ejected.includes(member))
+  return (facts?.points ?? [])
+    .filter((/** @type {any} */ { member }) => members.includes(member) && !ejected.includes(member))
     .sort((/** @type {any} */ a, /** @type {any} */ b) => a.at - b.at);
 };
 
@@ -24,15 +26,24 @@ const ownerOf = (points, at) => (points.find((point) => point.at >= at) ?? point
 /** @type {(node: Node, frame: Snapshot, facts: any) => Look} */
 const balancer = (node, frame, facts) => {
   // The explorer does not know the points of the learner's ring.
-  if (!facts) return { icon: 'fork', hue: 1, body: html`${['members', 'ejected'].map((name) => line(name, node.view[name]?.join(', ') || 'none'))}${calls(node, frame, 2)}` };
-  const points = pointsOf(node, facts), keys = facts?.keys ?? [], { ejected = [] } = node.view;
+  if (!facts)
+    return {
+      icon: 'fork',
+      hue: 1,
+      body: html`${['members', 'ejected'].map((name) => line(name, node.view[name]?.join(', ') || 'none'))}${calls(node, frame, 2)}`,
+    };
+  const points = pointsOf(node, facts),
+    keys = facts?.keys ?? [],
+    { ejected = [] } = node.view;
   const arcs = points.map(({ at, member }, i) => {
-    const from = points.at(i - 1)?.at ?? 0, long = (at - from + 1) % 1 > 0.5;
+    const from = points.at(i - 1)?.at ?? 0,
+      long = (at - from + 1) % 1 > 0.5;
     return html`<path class="cl-hue${hueOfName(member)}" d="M${pointAt(from, RADIUS).join(' ')}A${RADIUS} ${RADIUS} 0 ${+long} 1 ${pointAt(at, RADIUS).join(' ')}"/>`;
   });
   const asked = frame.calls.findLast((call) => call.node === node.id && call.answer === null && !call.gone);
   const dots = keys.map((/** @type {any} */ { at, label }) => {
-    const owner = ownerOf(points, at), [x, y] = pointAt(at, RADIUS + 13);
+    const owner = ownerOf(points, at),
+      [x, y] = pointAt(at, RADIUS + 13);
     return html`<circle class="${owner ? `cl-hue${hueOfName(owner)}` : 'cl-grey'}" cx="${x}" cy="${y}" r="${asked?.text.endsWith(label) ? 6.5 : 3.5}"><title>${label}</title></circle>`;
   });
   const backends = new Set(points.map((point) => point.member)).size;
@@ -47,7 +58,9 @@ const balancer = (node, frame, facts) => {
 
 /** @type {(known: Record<string, any>) => import('../html.js').Markup} */
 const health = (known) => {
-  const chips = Object.entries(known).map(([name, { status }]) => (status === 'Passing' ? chip(name, hueOfName(name)) : chip(name, undefined, 'cl-struck')));
+  const chips = Object.entries(known).map(([name, { status }]) =>
+    status === 'Passing' ? chip(name, hueOfName(name)) : chip(name, undefined, 'cl-struck'),
+  );
   return chips.length ? html`<div class="cl-chips">${chips}</div>` : nothing('no instances');
 };
 
@@ -55,15 +68,30 @@ const health = (known) => {
 const ROLES = {
   balancer,
   backend(node, frame, facts) {
-    const points = pointsOf(frame.nodes.find((one) => one.role === 'balancer'), facts), hue = hueOfName(node.name);
+    const points = pointsOf(
+        frame.nodes.find((one) => one.role === 'balancer'),
+        facts,
+      ),
+      hue = hueOfName(node.name);
     const keys = (facts?.keys ?? []).filter((/** @type {any} */ { at }) => ownerOf(points, at) === node.name);
     const { answering, registered, done = 0 } = node.view;
-    if (!facts) return { icon: 'server', hue, ring: timer(node, /heartbeat/), body: nothing(registered && node.state === 'up' ? 'sends heartbeats' : 'sends nothing') };
+    if (!facts)
+      return {
+        icon: 'server',
+        hue,
+        ring: timer(node, /heartbeat/),
+        body: nothing(registered && node.state === 'up' ? 'sends heartbeats' : 'sends nothing'),
+      };
     return {
       icon: 'server',
       hue,
-      status: { Silent: 'hangs', Refusing: 'refuses' }[String(answering)] ?? (registered ? `${done} served` : 'not registered'),
-      body: line(`${keys.length} keys`, html`<span class="cl-dots">${keys.map((/** @type {any} */ { label }) => html`<i data-key="${label}" title="${label}"></i>`)}</span>`),
+      status:
+        { Silent: 'hangs', Refusing: 'refuses' }[String(answering)] ??
+        (registered ? `${done} served` : 'not registered'),
+      body: line(
+        `${keys.length} keys`,
+        html`<span class="cl-dots">${keys.map((/** @type {any} */ { label }) => html`<i data-key="${label}" title="${label}"></i>`)}</span>`,
+      ),
     };
   },
   registry: ({ view: { services = {}, indexes = {}, held } }, frame) => ({
@@ -73,13 +101,24 @@ const ROLES = {
     body: html`${health(Object.assign({}, ...Object.values(services)))}${held > 0 && nothing('a query waits')}`,
   }),
   watcher: ({ view: { list = {}, index } }) => ({ icon: 'eye', hue: 1, status: `index ${index}`, body: health(list) }),
-  agent: ({ view: { services = [] } }) => ({ icon: 'server', hue: 1, body: html`<div class="cl-chips">${services.map((/** @type {string} */ name) => chip(name, hueOfName(name)))}</div>` }),
+  agent: ({ view: { services = [] } }) => ({
+    icon: 'server',
+    hue: 1,
+    body: html`<div class="cl-chips">${services.map((/** @type {string} */ name) => chip(name, hueOfName(name)))}</div>`,
+  }),
 };
 
 /** @type {Drawing} */
 export default {
   node: (node, frame, facts) => (ROLES[node.role] ?? plain)(node, frame, facts),
-  card: ({ role }) => ({ side: ['backend', 'agent'].includes(role) ? 'right' : 'left', height: role === 'balancer' ? 246 : role === 'backend' ? 72 : 82 }),
+  card: ({ role }) => ({
+    side: ['backend', 'agent'].includes(role) ? 'right' : 'left',
+    height: role === 'balancer' ? 246 : role === 'backend' ? 72 : 82,
+  }),
   links: ['balancer backend', 'balancer registry', 'backend registry', 'agent registry', 'watcher registry'],
-  message: ({ text }) => text.replace(/^instances of .*/, 'query').replace(/^\w+-\d.*/, 'list').replace(/ of .*| · .*|: .*/, ''),
+  message: ({ text }) =>
+    text
+      .replace(/^instances of .*/, 'query')
+      .replace(/^\w+-\d.*/, 'list')
+      .replace(/ of .*| · .*|: .*/, ''),
 };

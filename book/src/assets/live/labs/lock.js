@@ -15,7 +15,8 @@ const hueOf = (owner) => hueOfName(owner[0]);
  * @type {(node: Node, frame: Snapshot, until: number | null, facts: any) => {set: number, due: number}}
  */
 const lease = (node, frame, until, facts) => {
-  const ttl = facts?.ttl ?? TTL, due = frame.now + (until === null ? ttl : until - node.clock);
+  const ttl = facts?.ttl ?? TTL,
+    due = frame.now + (until === null ? ttl : until - node.clock);
   return { set: due - ttl, due };
 };
 
@@ -26,7 +27,8 @@ const withToken = (token) => (token ? ` · token ${token}` : '');
 const ROLES = {
   ...STORY,
   session(node, frame, facts) {
-    const hue = hueOfName(node.name), [held] = node.state === 'down' ? [] : node.view.held ?? [];
+    const hue = hueOfName(node.name),
+      [held] = node.state === 'down' ? [] : (node.view.held ?? []);
     const time = held && lease(node, frame, held.valid_until, facts);
     return {
       icon: 'client',
@@ -39,25 +41,47 @@ const ROLES = {
     };
   },
   server(node, frame, facts) {
-    const { leases = [], waiting = [], leads } = node.view, [first] = leases;
-    const bars = leases.map((/** @type {any} */ one) => bar(`${one.name} → ${one.owner[0]}${withToken(one.token)}`, hueOf(one.owner), lease(node, frame, one.until, facts)));
+    const { leases = [], waiting = [], leads } = node.view,
+      [first] = leases;
+    const bars = leases.map((/** @type {any} */ one) =>
+      bar(
+        `${one.name} → ${one.owner[0]}${withToken(one.token)}`,
+        hueOf(one.owner),
+        lease(node, frame, one.until, facts),
+      ),
+    );
     return {
       icon: first ? 'lock' : 'unlocked',
       hue: first && hueOf(first.owner),
       status: leads === false ? 'standby' : first ? 'locked' : 'free',
       ring: first && lease(node, frame, first.until, facts),
       body: html`${first ? bars.slice(0, 2) : html`<div class="cl-bar"><span>no lease</span><i></i></div>`}${
-        waiting.length > 0 && html`<div class="cl-chips">waiting: ${waiting.map((/** @type {any} */ one) => chip(one.owner[0], hueOf(one.owner)))}</div>`}`,
+        waiting.length > 0 &&
+        html`<div class="cl-chips">waiting: ${waiting.map((/** @type {any} */ one) => chip(one.owner[0], hueOf(one.owner)))}</div>`
+      }`,
     };
   },
   storage: ({ view: { cells = [] } }) => ({
     icon: 'database',
     hue: cells[0] && hueOf(cells[0].owner),
-    body: some(cells.flatMap((/** @type {any} */ cell) => [line(cell.name, chip(cell.value, hueOf(cell.owner))), line('newest token', html`<b>${cell.token}</b>`)]), 2, 'nothing is written'),
+    body: some(
+      cells.flatMap((/** @type {any} */ cell) => [
+        line(cell.name, chip(cell.value, hueOf(cell.owner))),
+        line('newest token', html`<b>${cell.token}</b>`),
+      ]),
+      2,
+      'nothing is written',
+    ),
   }),
   register: ({ view: { records = [] } }) => ({
     icon: 'database',
-    body: some(records.map((/** @type {any} */ one) => line(`${one.name}, version ${one.version}`, one.owner ? chip(one.owner[0], hueOf(one.owner)) : nothing('free'))), 2, 'no records'),
+    body: some(
+      records.map((/** @type {any} */ one) =>
+        line(`${one.name}, version ${one.version}`, one.owner ? chip(one.owner[0], hueOf(one.owner)) : nothing('free')),
+      ),
+      2,
+      'no records',
+    ),
   }),
 };
 
@@ -65,6 +89,17 @@ const ROLES = {
 export default {
   node: (node, frame, facts) => (ROLES[node.role === 'client' ? 'session' : node.role] ?? plain)(node, frame, facts),
   card: ({ role }) => ({ side: ['session', 'client', 'machine'].includes(role) ? 'left' : 'right', height: 96 }),
-  links: ['session server', 'session storage', 'session register', 'client server', 'machine server', 'machine invoices', 'machine customer'],
-  message: ({ text }) => text.replace(/^(set|acquire|renew|release|update|stale|conflict|write)\b.*?( · token \d+)?$/, '$1$2').replace(/^if it.*/, 'swap'),
+  links: [
+    'session server',
+    'session storage',
+    'session register',
+    'client server',
+    'machine server',
+    'machine invoices',
+    'machine customer',
+  ],
+  message: ({ text }) =>
+    text
+      .replace(/^(set|acquire|renew|release|update|stale|conflict|write)\b.*?( · token \d+)?$/, '$1$2')
+      .replace(/^if it.*/, 'swap'),
 };

@@ -14,7 +14,8 @@ const WINDOW = 10;
 export const timer = (node, pattern) => node.timers.find((one) => pattern.test(one.text));
 
 /** The colour of a name that ends with a letter or a digit. `client B` and `web-2` get the second. @type {(name: string) => number} */
-export const hueOfName = (name) => (/(^|\W)\w$/.test(name) ? [5, 3, 0, 2, 4, 1][(name.charCodeAt(name.length - 1) % 16) % 6] : 1);
+export const hueOfName = (name) =>
+  /(^|\W)\w$/.test(name) ? [5, 3, 0, 2, 4, 1][(name.charCodeAt(name.length - 1) % 16) % 6] : 1;
 
 /** @type {(text: unknown, hue?: number, kind?: string) => Markup} */
 export const chip = (text, hue, kind = '') =>
@@ -43,11 +44,17 @@ export const bar = (text, hue, { set, due }) =>
  * The newest requests of a node's callers, each with its answer.
  * @type {(node: Node, frame: Snapshot, most?: number) => Markup}
  */
-export const calls = (node, frame, most = 1) => html`${frame.calls.filter((call) => call.node === node.id).slice(-most).map((call) => {
-  const [state, name] = call.answer !== null ? ['answered', 'check'] : call.gone ? ['gone', 'cross'] : ['open', 'fire'];
-  return html`<div class="cl-call cl-${state}" data-key="${call.id}">${state !== 'answered' && icon(name)}<span>${call.text.replace(' · key', '')}${
-    call.answer !== null && html` → <b>${call.answer.replace(/^(the row is|answered by) | · [\d.]+$/, '')}</b>`}${call.gone && ': no answer'}</span></div>`;
-})}`;
+export const calls = (node, frame, most = 1) =>
+  html`${frame.calls
+    .filter((call) => call.node === node.id)
+    .slice(-most)
+    .map((call) => {
+      const [state, name] =
+        call.answer !== null ? ['answered', 'check'] : call.gone ? ['gone', 'cross'] : ['open', 'fire'];
+      return html`<div class="cl-call cl-${state}" data-key="${call.id}">${state !== 'answered' && icon(name)}<span>${call.text.replace(' · key', '')}${
+        call.answer !== null && html` → <b>${call.answer.replace(/^(the row is|answered by) | · [\d.]+$/, '')}</b>`
+      }${call.gone && ': no answer'}</span></div>`;
+    })}`;
 
 /** The newest request to any node, below the rows of a table. @type {(frame: Snapshot) => Markup} */
 export const newestCall = (frame) => {
@@ -68,7 +75,8 @@ export const windowStart = (first, lastPositions) => Math.max(first, Math.max(fi
  */
 export const logRow = (entryAt, { start, uncommitted, spoken }) => {
   const cells = Array.from({ length: WINDOW }, (_, i) => {
-    const position = start + i, entry = entryAt(position);
+    const position = start + i,
+      entry = entryAt(position);
     if (!entry) return html`<i data-key="${position}"></i>`;
     if (entry === 'compacted') return html`<i data-key="${position} compacted" class="cl-compacted"></i>`;
     return html`<i data-key="${position} ${entry.term}" class="cl-entry cl-hue${entry.term % 6}${position < uncommitted && ' cl-committed'}" title="${entry.text}">${entry.face ?? entry.term}</i>`;
@@ -80,8 +88,13 @@ export const logRow = (entryAt, { start, uncommitted, spoken }) => {
  * The positions below the rows of logs, and what the cells mean.
  * @type {(start: number, words: {position: string, mark: string, more: string}) => Markup}
  */
-export const logLegend = (start, words) => html`<div class="cl-axis" aria-hidden="true"><span>${words.position}</span><div class="cl-log">${
-  Array.from({ length: WINDOW }, (_, i) => html`<span>${start + i}</span>`)}</div></div>
+export const logLegend = (
+  start,
+  words,
+) => html`<div class="cl-axis" aria-hidden="true"><span>${words.position}</span><div class="cl-log">${Array.from(
+  { length: WINDOW },
+  (_, i) => html`<span>${start + i}</span>`,
+)}</div></div>
 <p class="cl-key"><span><i class="cl-entry cl-hue1 cl-committed"></i>committed</span><span><i class="cl-entry cl-hue1"></i>not yet</span>
 <span><b></b>${words.mark}</span><span>${words.more}</span></p>`;
 
@@ -91,5 +104,8 @@ const inText = (value) => (typeof value === 'object' ? JSON.stringify(value).rep
 /** A node for which its lab has no drawing shows the first fields of its view. @type {(node: Node) => Look} */
 export const plain = ({ view, role }) => {
   const fields = typeof view === 'object' ? Object.entries(view) : [['state', view]];
-  return { icon: role === 'client' ? 'client' : 'server', body: html`${fields.slice(0, 3).map(([name, value]) => line(name.replace(/_/g, ' '), inText(value)))}` };
+  return {
+    icon: role === 'client' ? 'client' : 'server',
+    body: html`${fields.slice(0, 3).map(([name, value]) => line(name.replace(/_/g, ' '), inText(value)))}`,
+  };
 };

@@ -18,18 +18,29 @@ const start = (frame) => windowStart(1, frame.nodes.map(lastIndex));
 
 /** @type {(node: Node, frame: Snapshot) => import('../html.js').Markup} */
 const log = (node, frame) => {
-  const { log: entries = [], snapshot_index: snapshot = 0, commit_index: commit = 0, current_term: term } = raftOf(node);
+  const {
+    log: entries = [],
+    snapshot_index: snapshot = 0,
+    commit_index: commit = 0,
+    current_term: term,
+  } = raftOf(node);
   const entryAt = (/** @type {number} */ index) => {
     const text = entries[index - snapshot - 1];
     return index <= snapshot ? 'compacted' : text && { term: parseInt(text.slice(1), 10), text };
   };
-  return logRow(entryAt, { start: start(frame), uncommitted: commit + 1, spoken: `term ${term}, last index ${lastIndex(node)}, commit index ${commit}` });
+  return logRow(entryAt, {
+    start: start(frame),
+    uncommitted: commit + 1,
+    spoken: `term ${term}, last index ${lastIndex(node)}, commit index ${commit}`,
+  });
 };
 
 /** @type {Drawing} */
 export default {
   node(node, frame) {
-    const { role, current_term: term, voted_for: vote, leader_id: leader } = raftOf(node), leads = role === 'Leader', { store } = node.view;
+    const { role, current_term: term, voted_for: vote, leader_id: leader } = raftOf(node),
+      leads = role === 'Leader',
+      { store } = node.view;
     const chosen = role === 'Follower' && leader === null && frame.nodes.find((one) => one.id === vote);
     if (!role) return { icon: 'client', body: calls(node, frame) };
     return {
@@ -41,7 +52,14 @@ export default {
       status: ROLES[role],
       ring: leads ? undefined : timer(node, /election/),
       note: chosen ? `voted ${chosen.name}` : undefined,
-      body: html`${log(node, frame)}${store && nothing(Object.entries(store).map(([key, value]) => `${key} = “${value.trim()}”`).join(', ') || 'empty store')}`,
+      body: html`${log(node, frame)}${
+        store &&
+        nothing(
+          Object.entries(store)
+            .map(([key, value]) => `${key} = “${value.trim()}”`)
+            .join(', ') || 'empty store',
+        )
+      }`,
     };
   },
   legend: (frame) => html`${logLegend(start(frame), LEGEND)}${newestCall(frame)}`,
@@ -49,5 +67,6 @@ export default {
     const term = text.match(/^AppendEntries .*?\(term (\d+)\).* after /)?.[1];
     return term ? { text: term, hue: Number(term) } : undefined;
   },
-  message: ({ text }) => text.match(/^(pre-vote \w+|vote \w+|\w+)/)?.[0].replace(/^(match|durable)$/, 'appended') ?? text,
+  message: ({ text }) =>
+    text.match(/^(pre-vote \w+|vote \w+|\w+)/)?.[0].replace(/^(match|durable)$/, 'appended') ?? text,
 };

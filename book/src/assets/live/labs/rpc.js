@@ -4,11 +4,12 @@ import { html } from '../html.js';
 import { calls, hueOfName, nothing, timer } from './parts.js';
 
 /** What a call adds in a scene that does not say it, and how many executions are drawn. */
-const AMOUNT = 100, MOST_SHEETS = 16;
+const AMOUNT = 100,
+  MOST_SHEETS = 16;
 
 /** @type {(node: Node, frame: Snapshot, facts: any) => Look} */
 const server = ({ view }, _, facts) => {
-  const total = typeof view === 'number' ? view : view.counter ?? 0;
+  const total = typeof view === 'number' ? view : (view.counter ?? 0);
   const executions = Math.ceil(total / (facts?.amount ?? AMOUNT));
   const sheets = Array.from({ length: Math.min(executions, MOST_SHEETS) }, (__, i) => html`<i data-key="${i}"></i>`);
   return {
@@ -20,8 +21,15 @@ const server = ({ view }, _, facts) => {
 
 /** @type {(node: Node, frame: Snapshot) => Look} */
 const client = (node, frame) => {
-  const ring = timer(node, /retry/i), asked = frame.calls.some((call) => call.node === node.id);
-  return { icon: 'client', hue: hueOfName(node.name), ring, status: ring && 'waits', body: asked ? calls(node, frame, 4) : nothing('no call yet') };
+  const ring = timer(node, /retry/i),
+    asked = frame.calls.some((call) => call.node === node.id);
+  return {
+    icon: 'client',
+    hue: hueOfName(node.name),
+    ring,
+    status: ring && 'waits',
+    body: asked ? calls(node, frame, 4) : nothing('no call yet'),
+  };
 };
 
 /** @type {Drawing} */

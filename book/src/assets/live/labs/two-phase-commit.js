@@ -12,16 +12,28 @@ const transaction = (gid, kind) => chip(`${gid.epoch}.${gid.seq}`, gid.seq, kind
 /** @type {(node: Node, frame: Snapshot) => Look} */
 const coordinator = (node, frame) => {
   const { undecided, committed } = node.view.Coordinator;
-  const letter = (/** @type {number} */ id) => frame.nodes.find((one) => one.id === id)?.name.split(' ').at(-1);
-  const votes = (/** @type {any} */ one) => one.participants.map((/** @type {number} */ id) => {
-    const vote = new Map(one.votes).get(id);
-    return html`<span class="cl-vote${vote && ` cl-vote-${vote}`}">${letter(id)} ${vote ? { No: 'no', Yes: 'yes' }[String(vote)] ?? 'read' : '?'}</span>`;
-  });
+  const letter = (/** @type {number} */ id) =>
+    frame.nodes
+      .find((one) => one.id === id)
+      ?.name.split(' ')
+      .at(-1);
+  const votes = (/** @type {any} */ one) =>
+    one.participants.map((/** @type {number} */ id) => {
+      const vote = new Map(one.votes).get(id);
+      return html`<span class="cl-vote${vote && ` cl-vote-${vote}`}">${letter(id)} ${vote ? ({ No: 'no', Yes: 'yes' }[String(vote)] ?? 'read') : '?'}</span>`;
+    });
   const rows = [
-    ...committed.map((/** @type {any} */ one) => line(transaction(one.gid, 'cl-filled'), html`<b>commit</b> → ${one.unacknowledged.map(letter).join(', ')}`)),
+    ...committed.map((/** @type {any} */ one) =>
+      line(transaction(one.gid, 'cl-filled'), html`<b>commit</b> → ${one.unacknowledged.map(letter).join(', ')}`),
+    ),
     ...undecided.map((/** @type {any} */ one) => line(transaction(one.gid), html`${nothing('votes')}${votes(one)}`)),
   ];
-  return { icon: 'flag', hue: 3, solid: true, body: html`<div class="cl-open-rows">${some(rows, 2, 'no open transaction')}</div>${calls(node, frame, 3)}` };
+  return {
+    icon: 'flag',
+    hue: 3,
+    solid: true,
+    body: html`<div class="cl-open-rows">${some(rows, 2, 'no open transaction')}</div>${calls(node, frame, 3)}`,
+  };
 };
 
 /** @type {(view: any) => Look} */
@@ -29,10 +41,18 @@ const bank = ({ accounts = [], branches = [] }) => {
   const prepared = branches.some((/** @type {any} */ one) => one.prepared);
   const rows = accounts.map((/** @type {any} */ { account, balance }) => {
     const holder = branches.find((/** @type {any} */ one) => [...one.writes, ...one.reads].includes(account));
-    const lock = holder && html`<span class="cl-lock" role="img" aria-label="locked by">${icon('lock')}</span>${transaction(holder.gid, holder.prepared ? 'cl-filled' : '')}`;
+    const lock =
+      holder &&
+      html`<span class="cl-lock" role="img" aria-label="locked by">${icon('lock')}</span>${transaction(holder.gid, holder.prepared ? 'cl-filled' : '')}`;
     return line(html`${account} ${lock}`, html`<b class="cl-amount" data-key="${balance}">${balance ?? 'closed'}</b>`);
   });
-  return { icon: 'bank', hue: prepared ? 0 : 2, badge: branches.length ? 'lock' : undefined, status: prepared ? 'prepared' : undefined, body: some(rows, 3, 'no accounts') };
+  return {
+    icon: 'bank',
+    hue: prepared ? 0 : 2,
+    badge: branches.length ? 'lock' : undefined,
+    status: prepared ? 'prepared' : undefined,
+    body: some(rows, 3, 'no accounts'),
+  };
 };
 
 /** @type {(view: any) => Look} */
@@ -49,10 +69,17 @@ export default {
     if (Coordinator) return coordinator(node, frame);
     if (Participant) return bank(Participant);
     if (Database) return database(Database);
-    if (Driver) return { icon: 'heal', body: html`<div class="cl-chips">${Driver.transactions.map((/** @type {Gid} */ gid) => transaction(gid))}</div>` };
+    if (Driver)
+      return {
+        icon: 'heal',
+        body: html`<div class="cl-chips">${Driver.transactions.map((/** @type {Gid} */ gid) => transaction(gid))}</div>`,
+      };
     return node.role === 'client' ? { icon: 'client', hue: 1, body: calls(node, frame, 3) } : plain(node);
   },
-  card: ({ role }) => ({ side: ['client', 'coordinator'].includes(role) ? 'left' : 'right', height: role === 'coordinator' ? 156 : 96 }),
+  card: ({ role }) => ({
+    side: ['client', 'coordinator'].includes(role) ? 'left' : 'right',
+    height: role === 'coordinator' ? 156 : 96,
+  }),
   links: ['coordinator participant', 'coordinator driver'],
   message: ({ text }) => text.replace(/ · .*| '.*/, ''),
 };

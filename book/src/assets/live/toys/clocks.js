@@ -6,11 +6,19 @@ import { clicked, html } from '../html.js';
 /** @typedef {Stamp & {name: string, lane: number, received: Stamp | null}} Stamped */
 
 /** The pixels from one Lamport time to the next, and half the height of an event. */
-const ROW = 54, HALF = 15;
+const ROW = 54,
+  HALF = 15;
 
 /** @type {(frame: Frame) => Stamped[]} */
-const eventsOf = (frame) => frame.nodes.flatMap((node, lane) => /** @type {[Stamp, Stamp | null][]} */ (node.view.events)
-  .map(([stamp, received], i) => ({ ...stamp, received, lane, name: `${node.name}${i + 1}` })));
+const eventsOf = (frame) =>
+  frame.nodes.flatMap((node, lane) =>
+    /** @type {[Stamp, Stamp | null][]} */ (node.view.events).map(([stamp, received], i) => ({
+      ...stamp,
+      received,
+      lane,
+      name: `${node.name}${i + 1}`,
+    })),
+  );
 
 /** @type {(a: Stamped, b: Stamped) => boolean} */
 const isBefore = (a, b) => a !== b && a.vector.every((count, i) => count <= b.vector[i]);
@@ -22,9 +30,11 @@ const verdict = (selected) => {
   const [a, b] = [...selected].sort((x, y) => x.lamport - y.lamport);
   if (!a) return 'Select two events. Each shows its name, its Lamport time and its vector.';
   if (!b) return `The events with a thick border happened before ${a.name}. Select a second event.`;
-  if (isBefore(a, b)) return html`<b>${a.name} happened before ${b.name}.</b> No entry of ${vector(a)} is greater than that of ${vector(b)}.`;
+  if (isBefore(a, b))
+    return html`<b>${a.name} happened before ${b.name}.</b> No entry of ${vector(a)} is greater than that of ${vector(b)}.`;
   return html`<b>${a.name} and ${b.name} are concurrent.</b> ${vector(a)} and ${vector(b)} are each ahead in some entry.${
-    a.lamport < b.lamport && ` The Lamport times, ${a.lamport} and ${b.lamport}, do not show this.`}`;
+    a.lamport < b.lamport && ` The Lamport times, ${a.lamport} and ${b.lamport}, do not show this.`
+  }`;
 };
 
 /** @type {(lane: number) => string} */
@@ -35,7 +45,10 @@ const down = ({ lamport }) => (lamport - 0.5) * ROW;
 /** @type {(to: Stamped, events: Stamped[]) => unknown} */
 const arrow = (to, events) => {
   const from = events.find((one) => to.received && vector(one) === vector(to.received));
-  return from && html`<line class="lv-arrow" x1="${across(from.lane)}" y1="${down(from) + HALF}" x2="${across(to.lane)}" y2="${down(to) - HALF - 4}" marker-end="url(#lv-tip)"/>`;
+  return (
+    from &&
+    html`<line class="lv-arrow" x1="${across(from.lane)}" y1="${down(from) + HALF}" x2="${across(to.lane)}" y2="${down(to) - HALF - 4}" marker-end="url(#lv-tip)"/>`
+  );
 };
 
 /** @type {() => import('./settings.js').Panel} */
@@ -51,12 +64,15 @@ export const clocks = () => {
       if (name) names = names.length === 1 && names[0] !== name ? [...names, name] : [name];
     },
     draw(frame) {
-      const events = eventsOf(frame), selected = events.filter((one) => names.includes(one.name));
+      const events = eventsOf(frame),
+        selected = events.filter((one) => names.includes(one.name));
       return html`<div class="lv-order" style="height:${ROW * Math.max(1, ...events.map((one) => one.lamport))}px"><svg aria-hidden="true">
 <marker id="lv-tip" markerWidth="6" markerHeight="6" refX="5" refY="3" orient="auto"><path d="M0 0L6 3L0 6z"/></marker>
 ${frame.nodes.map((_, lane) => html`<line x1="${across(lane)}" x2="${across(lane)}" y2="100%"/>`)}${events.map((one) => arrow(one, events))}</svg>
-${events.map((one) => html`<button type="button" data-event="${one.name}" aria-pressed="${String(selected.includes(one))}"
- class="${selected.length === 1 && isBefore(one, selected[0]) && 'lv-cause'}" style="left:${across(one.lane)};top:${down(one)}px">${one.name} <span>${one.lamport} ${vector(one)}</span></button>`)}
+${events.map(
+  (one) => html`<button type="button" data-event="${one.name}" aria-pressed="${String(selected.includes(one))}"
+ class="${selected.length === 1 && isBefore(one, selected[0]) && 'lv-cause'}" style="left:${across(one.lane)};top:${down(one)}px">${one.name} <span>${one.lamport} ${vector(one)}</span></button>`,
+)}
 </div><p role="status">${verdict(selected)}</p>`;
     },
   };

@@ -11,7 +11,8 @@ const draw = (frame) => {
   /** @type {{arrivals: number[], suspicions: number[]}} */
   const { arrivals, suspicions } = frame.nodes[1].view;
   const move = frame.run.moves.find((one) => kindOfMove(one) === 'crash' && timeOf(one) <= frame.now);
-  const now = frame.now / 1000, crash = move ? timeOf(move) / 1000 : Infinity;
+  const now = frame.now / 1000,
+    crash = move ? timeOf(move) / 1000 : Infinity;
   const part = (/** @type {number} */ time) => `${((100 * time) / Math.max(SPAN, now)).toFixed(2)}%`;
   const spells = suspicions.map((from) => ({ from, to: arrivals.find((time) => time >= from) }));
   const lasting = spells.find(({ to }) => to === undefined);

@@ -46,14 +46,23 @@ class ToyPuzzle extends PuzzleSetting {
 
   /** @param {Picture} picture @returns {[string, unknown]} */
   outcome({ playback }) {
-    const { puzzle } = this, { broken, run, now } = playback.frame, name = shortName(puzzle.invariant);
-    const shown = this.shown === run.moves.join(), again = button('again', 'again', 'Start again');
+    const { puzzle } = this,
+      { broken, run, now } = playback.frame,
+      name = shortName(puzzle.invariant);
+    const shown = this.shown === run.moves.join(),
+      again = button('again', 'again', 'Start again');
     if (broken?.invariant === puzzle.invariant) {
-      return [shown ? 'shown' : 'solved', html`<p><b>${shown ? `These moves break ${name}.` : 'Solved.'}</b> ${puzzle.lesson}</p>${again}`];
+      return [
+        shown ? 'shown' : 'solved',
+        html`<p><b>${shown ? `These moves break ${name}.` : 'Solved.'}</b> ${puzzle.lesson}</p>${again}`,
+      ];
     }
-    if (playback.ended || now >= puzzle.until) return ['holds', html`<p><b>${name} still holds.</b> Play on, or try other moves.</p>${again}`];
+    if (playback.ended || now >= puzzle.until)
+      return ['holds', html`<p><b>${name} still holds.</b> Play on, or try other moves.</p>${again}`];
     if (shown) return ['showing', html`<p>Watch what these moves do.</p>`];
-    const targets = this.scene.only.some((kind) => ['ask', 'crash', 'pause'].includes(kind)) ? 'a node or a message' : 'a message';
+    const targets = this.scene.only.some((kind) => ['ask', 'crash', 'pause'].includes(kind))
+      ? 'a node or a message'
+      : 'a message';
     return ['open', html`<p>Your move: click ${targets}. Play and the step buttons let time pass.</p>`];
   }
 }
@@ -94,5 +103,7 @@ const freePlay = (scene, knobs, panel) => ({
 /** @type {(about: About, scene: Scene, puzzle: Puzzle | undefined) => Promise<Setting>} */
 export const toySetting = async (about, scene, puzzle) => {
   await styleSheet(new URL('toys.css', import.meta.url).href);
-  return puzzle ? new ToyPuzzle(about, scene, puzzle) : freePlay(scene, new Knobs(about, scene), PANELS[scene.facts.toy]());
+  return puzzle
+    ? new ToyPuzzle(about, scene, puzzle)
+    : freePlay(scene, new Knobs(about, scene), PANELS[scene.facts.toy]());
 };

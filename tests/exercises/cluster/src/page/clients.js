@@ -19,14 +19,29 @@ class Client {
     this.card = card;
     this.index = index;
     this.inputs = card.fields.map(([, value]) => create('input', { value, maxlength: '80', autocomplete: 'off' }));
-    this.node = create('select', {}, ...card.nodes.map((it) => create('option', { value: String(it) }, about.nodes[it])));
+    this.node = create(
+      'select',
+      {},
+      ...card.nodes.map((it) => create('option', { value: String(it) }, about.nodes[it])),
+    );
     this.node.selectedIndex = index % card.nodes.length;
     this.lines = create('ul', { tabindex: '0', 'aria-label': `Answers to ${card.name}` });
     this.status = create('span', { class: 'note warning', role: 'status' });
-    const fields = create('div', { class: 'fields' }, ...this.inputs.map((it, at) => create('label', {}, card.fields[at][0], it)),
+    const fields = create(
+      'div',
+      { class: 'fields' },
+      ...this.inputs.map((it, at) => create('label', {}, card.fields[at][0], it)),
       card.nodes.length > 1 ? create('label', {}, 'First try at', this.node) : '',
-      ...card.buttons.map((it, at) => create('button', { class: at ? '' : 'primary' }, it)));
-    const form = create('form', { class: 'client', 'aria-label': card.name }, create('h3', {}, card.name), this.status, this.lines, fields);
+      ...card.buttons.map((it, at) => create('button', { class: at ? '' : 'primary' }, it)),
+    );
+    const form = create(
+      'form',
+      { class: 'client', 'aria-label': card.name },
+      create('h3', {}, card.name),
+      this.status,
+      this.lines,
+      fields,
+    );
     form.addEventListener('submit', (event) => {
       event.preventDefault();
       this.order(event.submitter?.textContent ?? card.buttons[0]);
@@ -39,14 +54,23 @@ class Client {
 
   /** @param {string} button */
   async order(button) {
-    const result = await call('order', { client: this.index, node: Number(this.node.value), button, fields: this.inputs.map((it) => it.value) });
+    const result = await call('order', {
+      client: this.index,
+      node: Number(this.node.value),
+      button,
+      fields: this.inputs.map((it) => it.value),
+    });
     this.refusal = result.error ?? '';
   }
 
   /** @param {Seat} seat */
   draw(seat) {
-    const { lines } = this, follows = lines.scrollTop + lines.clientHeight + 5 >= lines.scrollHeight;
-    setChildren(lines, seat.lines.map((it) => create('li', {}, it)));
+    const { lines } = this,
+      follows = lines.scrollTop + lines.clientHeight + 5 >= lines.scrollHeight;
+    setChildren(
+      lines,
+      seat.lines.map((it) => create('li', {}, it)),
+    );
     if (follows) lines.scrollTop = lines.scrollHeight;
     setText(this.status, this.refusal || seat.status);
     if (!this.card.polls || seat.is_busy || Date.now() - this.polled < POLL) return;

@@ -23,7 +23,9 @@ let title = '';
 
 /** @param {HTMLElement} button @param {string} path @param {(wasPressed: boolean) => object} body */
 function sends(button, path, body = () => ({})) {
-  button.addEventListener('click', async () => setText(find('#acted'), (await call(path, body(button.ariaPressed === 'true'))).error ?? ''));
+  button.addEventListener('click', async () =>
+    setText(find('#acted'), (await call(path, body(button.ariaPressed === 'true'))).error ?? ''),
+  );
   return button;
 }
 
@@ -32,8 +34,12 @@ function drawLinks({ about, links }) {
   const list = find('#links');
   for (const [index, [ends, state]] of links.entries()) {
     const name = ends.map((it) => about.nodes[it]).join(' – ');
-    const toggle = (/** @type {string} */ value) => sends(create('button', { type: 'button', value, 'aria-label': `${value} ${name}` }, value),
-      'link', (wasPressed) => ({ ends, state: wasPressed ? 'good' : value }));
+    const toggle = (/** @type {string} */ value) =>
+      sends(
+        create('button', { type: 'button', value, 'aria-label': `${value} ${name}` }, value),
+        'link',
+        (wasPressed) => ({ ends, state: wasPressed ? 'good' : value }),
+      );
     const row = list.children[index] ?? list.appendChild(create('li', {}, name, toggle('slow'), toggle('cut')));
     for (const button of row.querySelectorAll('button')) button.ariaPressed = String(button.value === state);
   }
@@ -41,15 +47,26 @@ function drawLinks({ about, links }) {
 
 /** @param {State['findings']} findings */
 function drawPromises({ rows, answers, is_settled: isSettled }) {
-  setChildren(find('#promises'), rows.map((it) => promiseRow({ ...it, sentence: `${it.name}: ${it.sentence}` }, it.status)));
-  const rest = isSettled ? 'The system is at rest, so the end is checked too.' : 'The end is checked after some seconds without an order or a fault.';
-  setText(find('#audit'), `Answers checked: ${answers}. ${rows.some((it) => it.verdict === 'broken') ? 'The checks have stopped at the wrong answer.' : rest}`);
+  setChildren(
+    find('#promises'),
+    rows.map((it) => promiseRow({ ...it, sentence: `${it.name}: ${it.sentence}` }, it.status)),
+  );
+  const rest = isSettled
+    ? 'The system is at rest, so the end is checked too.'
+    : 'The end is checked after some seconds without an order or a fault.';
+  setText(
+    find('#audit'),
+    `Answers checked: ${answers}. ${rows.some((it) => it.verdict === 'broken') ? 'The checks have stopped at the wrong answer.' : rest}`,
+  );
 }
 
 async function refresh() {
   /** @type {State | { error: string }} */
   const state = await call('state');
-  setChildren(find('#alerts'), ('error' in state ? [state.error] : state.alerts).map((text) => create('p', {}, text)));
+  setChildren(
+    find('#alerts'),
+    ('error' in state ? [state.error] : state.alerts).map((text) => create('p', {}, text)),
+  );
   if ('error' in state) return;
   // Another challenge has taken this port.
   if ((title ||= state.about.title) !== state.about.title) return location.reload();
@@ -61,8 +78,19 @@ async function refresh() {
   drawPromises(state.findings);
   find('#load').ariaPressed = String(state.has_load);
   setOff(find('#measure'), state.is_measuring);
-  setChildren(find('#figures'), state.figures.filter(([, all]) => all.length).map(([name, all]) => create('div', {}, create('h3', {}, name),
-    ...all.map(([unit, figure]) => create('p', {}, create('b', {}, figure.toFixed(figure < 100 ? 1 : 0)), unit)))));
+  setChildren(
+    find('#figures'),
+    state.figures
+      .filter(([, all]) => all.length)
+      .map(([name, all]) =>
+        create(
+          'div',
+          {},
+          create('h3', {}, name),
+          ...all.map(([unit, figure]) => create('p', {}, create('b', {}, figure.toFixed(figure < 100 ? 1 : 0)), unit)),
+        ),
+      ),
+  );
 }
 
 sends(find('#load'), 'load', (wasPressed) => ({ is_on: !wasPressed }));

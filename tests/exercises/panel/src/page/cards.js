@@ -13,9 +13,17 @@ const cards = new Map();
 
 /** @param {string} name @param {Place} place */
 function addCard(name, { list, job }) {
-  const buttons = ['Kill', 'Pause', 'Restart'].map((text) => create('button', { type: 'button', value: text.toLowerCase() }, text));
-  const card = create('li', { class: 'process', 'data-name': name },
-    create('h3', {}, name), create('span', { class: 'state' }), create('p', { class: 'job' }, job), create('div', { class: 'actions' }, ...buttons));
+  const buttons = ['Kill', 'Pause', 'Restart'].map((text) =>
+    create('button', { type: 'button', value: text.toLowerCase() }, text),
+  );
+  const card = create(
+    'li',
+    { class: 'process', 'data-name': name },
+    create('h3', {}, name),
+    create('span', { class: 'state' }),
+    create('p', { class: 'job' }, job),
+    create('div', { class: 'actions' }, ...buttons),
+  );
   for (const button of buttons) button.addEventListener('click', () => act(name, button));
   find(list).append(card);
   cards.set(name, card);
@@ -44,7 +52,8 @@ export function drawProcesses(processes, placeOf) {
     pause.value = process.state === 'paused' ? 'resume' : 'pause';
     setText(pause, process.state === 'paused' ? 'Resume' : 'Pause');
     for (const button of [kill, pause]) setOff(button, !process.pid);
-    for (const button of [kill, pause, restart]) button.setAttribute('aria-label', `${button.textContent} ${process.name}`);
+    for (const button of [kill, pause, restart])
+      button.setAttribute('aria-label', `${button.textContent} ${process.name}`);
   }
 }
 
@@ -55,5 +64,11 @@ export async function refreshOutput() {
 }
 
 /** @param {{ sentence: string, verdict: string, reasons: string[] }} promise @param {string} status */
-export const promiseRow = ({ sentence, verdict, reasons }, status) => create('li', { 'data-verdict': verdict },
-  create('b', {}, sentence), create('span', {}, status), ...reasons.map((reason) => create('p', {}, reason)));
+export const promiseRow = ({ sentence, verdict, reasons }, status) =>
+  create(
+    'li',
+    { 'data-verdict': verdict },
+    create('b', {}, sentence),
+    create('span', {}, status),
+    ...reasons.map((reason) => create('p', {}, reason)),
+  );

@@ -39,7 +39,9 @@ export function setText(element, text) {
  * @param {Element[]} children
  */
 export function setChildren(element, children) {
-  const same = children.length === element.children.length && children.every((child, at) => child.isEqualNode(element.children[at]));
+  const same =
+    children.length === element.children.length &&
+    children.every((child, at) => child.isEqualNode(element.children[at]));
   if (!same) element.replaceChildren(...children);
 }
 

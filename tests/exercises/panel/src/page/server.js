@@ -22,6 +22,8 @@ export async function call(path, body) {
 export async function repeat(refresh, pause) {
   for (;;) {
     if (!document.hidden) await refresh();
-    await new Promise((resume) => { setTimeout(resume, pause); });
+    await new Promise((resume) => {
+      setTimeout(resume, pause);
+    });
   }
 }

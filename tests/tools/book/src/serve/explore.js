@@ -13,9 +13,15 @@ import { offersOf } from './explore/snapshot.js';
 
 const FATES = [
   ['', 'to its end'],
-  [' | cut 0', 'crash before its first effect leaves'], [' | cut 1', 'crash after 1 effect'], [' | cut 2', 'crash after 2 effects'], [' | cut 3', 'crash after 3 effects'],
-  [' | stall 0', 'pause before its first effect leaves'], [' | stall 1', 'pause after 1 effect'], [' | stall 2', 'pause after 2 effects'],
-  [' | slow 0', 'its first sync is slow'], [' | badsync 0', 'its first sync fails'],
+  [' | cut 0', 'crash before its first effect leaves'],
+  [' | cut 1', 'crash after 1 effect'],
+  [' | cut 2', 'crash after 2 effects'],
+  [' | cut 3', 'crash after 3 effects'],
+  [' | stall 0', 'pause before its first effect leaves'],
+  [' | stall 1', 'pause after 1 effect'],
+  [' | stall 2', 'pause after 2 effects'],
+  [' | slow 0', 'its first sync is slow'],
+  [' | badsync 0', 'its first sync fails'],
 ];
 
 const PAGE = html`<div class="le-row"><label>Scene <select class="le-scenes"></select></label>
@@ -39,7 +45,9 @@ const PAGE = html`<div class="le-row"><label>Scene <select class="le-scenes"></s
 const post = async (lab, question) => {
   let text;
   try {
-    text = await (await fetch(`/.lab/explore/${lab}`, { method: 'POST', body: JSON.stringify({ newest: 1, ...question }) })).text();
+    text = await (
+      await fetch(`/.lab/explore/${lab}`, { method: 'POST', body: JSON.stringify({ newest: 1, ...question }) })
+    ).text();
     return JSON.parse(text);
   } catch (error) {
     return { error: text ?? `The server does not answer (${error}). Is \`cargo lab explore\` still running?` };
@@ -90,8 +98,11 @@ class LabExplore extends HTMLElement {
 
   // The address says where to begin: a run to take up, or a scene and its steps.
   read() {
-    const asked = new URLSearchParams(location.hash.slice(1)), from = asked.get('from');
-    return from ? this.ask({ from }, 'replaceState') : this.ask({ scene: asked.get('scene') ?? '', path: asked.getAll('step') });
+    const asked = new URLSearchParams(location.hash.slice(1)),
+      from = asked.get('from');
+    return from
+      ? this.ask({ from }, 'replaceState')
+      : this.ask({ scene: asked.get('scene') ?? '', path: asked.getAll('step') });
   }
 
   address() {
@@ -102,10 +113,12 @@ class LabExplore extends HTMLElement {
   async ask(question, record) {
     this.asked = question;
     this.ariaBusy = 'true';
-    const [answer, picture] = await Promise.all([post(this.lab, question), this.picture]), { frame } = answer;
+    const [answer, picture] = await Promise.all([post(this.lab, question), this.picture]),
+      { frame } = answer;
     if (this.asked !== question) return;
     // A path from which the code did not return stays, so that the learner can step back from it.
-    const { scene = '', path } = frame ?? question, hadFocus = this.contains(document.activeElement);
+    const { scene = '', path } = frame ?? question,
+      hadFocus = this.contains(document.activeElement);
     if (path) this.at = { scene, path };
     if (record && path && location.hash !== this.address()) history[record](null, '', this.address());
     this.frame = frame;
@@ -113,22 +126,32 @@ class LabExplore extends HTMLElement {
     this.show(answer);
     this.ariaBusy = null;
     // The step may have removed the timer or the button that had the focus.
-    if (hadFocus && !(this.contains(document.activeElement) && document.activeElement?.checkVisibility())) (frame ? picture?.cluster.stage : this.piece('says'))?.focus({ preventScroll: true });
+    if (hadFocus && !(this.contains(document.activeElement) && document.activeElement?.checkVisibility()))
+      (frame ? picture?.cluster.stage : this.piece('says'))?.focus({ preventScroll: true });
   }
 
   /** @param {Answer} answer */
   show(answer) {
-    const { frame, scenes } = answer, { path } = this.at;
-    if (scenes) patch(this.piece('scenes'), html`${scenes.map(({ name, title }) => html`<option value="${name}">${name}: ${title}</option>`)}`);
+    const { frame, scenes } = answer,
+      { path } = this.at;
+    if (scenes)
+      patch(
+        this.piece('scenes'),
+        html`${scenes.map(({ name, title }) => html`<option value="${name}">${name}: ${title}</option>`)}`,
+      );
     if (frame) this.select('scenes').value = frame.scene;
-    patch(this.piece('time'), html`${this.waits().map(({ word }, i) => html`<button type="button" data-wait="${i}">${icon('fire')}${word}</button>`)}`);
+    patch(
+      this.piece('time'),
+      html`${this.waits().map(({ word }, i) => html`<button type="button" data-wait="${i}">${icon('fire')}${word}</button>`)}`,
+    );
     this.piece('says').textContent = report.status(answer, path.length);
     patch(this.piece('invariants'), report.invariants(frame));
     patch(this.piece('alert'), report.alert(answer));
     patch(this.piece('notes'), report.notes(answer, this.lab));
     patch(this.piece('states'), html`${frame?.nodes.map(report.state)}`);
     patch(this.piece('path'), report.path(path, frame));
-    for (const name of ['back', 'first', 'save']) find(this, `.le-row [data-do=${name}]`).ariaDisabled = String(!path.length);
+    for (const name of ['back', 'first', 'save'])
+      find(this, `.le-row [data-do=${name}]`).ariaDisabled = String(!path.length);
     if (frame) this.showRun(frame);
     Object.assign(this.dataset, { hash: frame?.hash ?? '', steps: path.length });
   }
@@ -136,7 +159,9 @@ class LabExplore extends HTMLElement {
   /** The run so far, in the book's own player. @param {Frame} frame */
   showRun({ trace, figure }) {
     const player = element(html`<trace-player>${new Markup(figure)}</trace-player>`);
-    player.firstElementChild?.prepend(Object.assign(document.createElement('script'), { type: 'application/json', text: JSON.stringify(trace) }));
+    player.firstElementChild?.prepend(
+      Object.assign(document.createElement('script'), { type: 'application/json', text: JSON.stringify(trace) }),
+    );
     this.piece('run').replaceChildren(trace.events.length ? player : '');
     if (player.isConnected) /** @type {HTMLElement & {draw(): void}} */ (player).draw();
   }
@@ -168,7 +193,8 @@ class LabExplore extends HTMLElement {
 
   /** @param {Frame} frame The state in which the deed was offered. @param {Deed} deed */
   take({ scene, path }, deed) {
-    const fate = this.select('fate'), steps = [...deed.steps];
+    const fate = this.select('fate'),
+      steps = [...deed.steps];
     if (deed.handler) steps[steps.length - 1] += fate.value;
     fate.value = '';
     this.ask({ scene, path: [...path, ...steps], newest: steps.length }, 'pushState');
@@ -181,7 +207,10 @@ class LabExplore extends HTMLElement {
 
   async copyLink() {
     history.replaceState(null, '', this.address());
-    const copied = await navigator.clipboard?.writeText(location.href).then(() => true, () => false);
+    const copied = await navigator.clipboard?.writeText(location.href).then(
+      () => true,
+      () => false,
+    );
     this.piece('says').textContent = copied
       ? 'The link is copied: it leads to this state, on your own code.'
       : 'The address of this page is the link: copy it from the address bar.';

@@ -10,7 +10,18 @@
   /** @typedef {{lab: string, points: number, max: number, stages: Stage[]}} Lab */
   /** @typedef {{lab: string, stage: number}} Place */
   /** @type {Record<string, string>} */
-  const WORDS = { passed: 'ok', failed: 'FAILED', todo: 'to do', panicked: 'PANICKED', early_exit: 'EARLY EXIT', crashed: 'CRASHED', timeout: 'TIMEOUT', resource: 'RESOURCE', not_built: 'not built', unknown: 'UNKNOWN' };
+  const WORDS = {
+    passed: 'ok',
+    failed: 'FAILED',
+    todo: 'to do',
+    panicked: 'PANICKED',
+    early_exit: 'EARLY EXIT',
+    crashed: 'CRASHED',
+    timeout: 'TIMEOUT',
+    resource: 'RESOURCE',
+    not_built: 'not built',
+    unknown: 'UNKNOWN',
+  };
   const { esc } = TraceRun;
   /** @type {(root: ParentNode, selector: string) => HTMLElement} */
   const find = (root, selector) => /** @type {HTMLElement} */ (root.querySelector(selector));
@@ -22,7 +33,10 @@
   let strip;
   /** The percentage of the points that is left after the next hint. @type {number | null} */
   let left = null;
-  let used = 0, done = false, free = false, asking = false;
+  let used = 0,
+    done = false,
+    free = false,
+    asking = false;
   // The last thing that the server had said when it made this page.
   const known = document.currentScript?.dataset.known;
 
@@ -44,9 +58,12 @@
     if (lobby) return summary((all.labs || []).find((o) => o.lab === lobby));
     if (!here) return;
     const lab = (all.labs || []).find((o) => o.lab === here.lab);
-    const stage = lab && (lab.stages || []).find((s) => s.stage === here.stage || String(s.stage).split(/\D/)[0] === String(here.stage));
+    const stage =
+      lab &&
+      (lab.stages || []).find((s) => s.stage === here.stage || String(s.stage).split(/\D/)[0] === String(here.stage));
     if (!stage) return;
-    const box = panel(here), tests = stage.tests || [];
+    const box = panel(here),
+      tests = stage.tests || [];
     const button = find(box, 'button');
     if (used !== (stage.hints_used || 0)) {
       // Taken elsewhere, a hint has changed the price of the next one.
@@ -56,7 +73,10 @@
     }
     /** @type {Record<string, string>} */
     const kinds = { passed: 'passed', todo: 'to do', not_built: 'not built' };
-    const parts = ['passed', 'failed', 'to do', 'not built'].map((word) => [tests.filter((t) => (kinds[t.verdict] || 'failed') === word).length, word]);
+    const parts = ['passed', 'failed', 'to do', 'not built'].map((word) => [
+      tests.filter((t) => (kinds[t.verdict] || 'failed') === word).length,
+      word,
+    ]);
     const green = tests.length > 0 && parts[0][0] === tests.length;
     box.classList.toggle('ls-green', green);
     // The learner's own tests add points; the graded ones alone open the stage's hints.
@@ -66,7 +86,10 @@
     free = Boolean(all.free_hints);
     if (!button.dataset.sure) button.textContent = label();
     if (!tests.length) return; // Of a stage that was never tested, only the hints are known.
-    const said = `${green ? '✓ ' : ''}${stage.title || `Stage ${here.stage}`}: ${parts.filter(([n]) => n).map(([n, word]) => `${n} ${word}`).join(', ')} · ${stage.points} of ${stage.max} points`;
+    const said = `${green ? '✓ ' : ''}${stage.title || `Stage ${here.stage}`}: ${parts
+      .filter(([n]) => n)
+      .map(([n, word]) => `${n} ${word}`)
+      .join(', ')} · ${stage.points} of ${stage.max} points`;
     const status = find(box, '[role=status]');
     if (status.textContent !== said) status.textContent = said;
     find(box, '.ls-tests').innerHTML = `<ul>${tests.map(row).join('')}</ul>`;
@@ -74,17 +97,27 @@
 
   /** Each link of the front page's map is a whole lab or one challenge. @param {Place[]} finished @param {Place} [current] */
   function markMap(finished, current) {
-    const links = (/** @type {string} */ within) => /** @type {HTMLAnchorElement[]} */ ([...document.querySelectorAll(`${within} a`)]);
+    const links = (/** @type {string} */ within) =>
+      /** @type {HTMLAnchorElement[]} */ ([...document.querySelectorAll(`${within} a`)]);
     for (const link of links('.course-map')) {
-      const [, lab, page] = link.pathname.split('/'), stage = parseInt(page, 10), stop = link.closest('p, li');
+      const [, lab, page] = link.pathname.split('/'),
+        stage = parseInt(page, 10),
+        stop = link.closest('p, li');
       const belongs = (/** @type {Place} */ place) => place.lab === lab && (!stage || place.stage === stage);
       // The results name only the stages that were tested. The sidebar has them all.
-      const total = stage ? 1 : links('#mdbook-sidebar').filter((one) => new RegExp(`^/${lab}/\\d+-`).test(one.pathname)).length;
-      const count = finished.filter(belongs).length, words = [];
+      const total = stage
+        ? 1
+        : links('#mdbook-sidebar').filter((one) => new RegExp(`^/${lab}/\\d+-`).test(one.pathname)).length;
+      const count = finished.filter(belongs).length,
+        words = [];
       if (count) words.push(count === total ? '✓ done' : `${count} of ${total} stages`);
       if (current && belongs(current)) words.push('you are here');
       stop?.querySelector('small')?.remove();
-      if (words.length) stop?.insertAdjacentHTML('beforeend', `<small style="--done: ${(100 * count) / total}%">${words.join('<br>')}</small>`);
+      if (words.length)
+        stop?.insertAdjacentHTML(
+          'beforeend',
+          `<small style="--done: ${(100 * count) / total}%">${words.join('<br>')}</small>`,
+        );
     }
   }
 
@@ -97,7 +130,10 @@
       box.className = 'lab-strip';
       main.append(box);
     }
-    const rows = lab.stages.map((s) => `<li class="ls-${s.points >= s.max ? 'passed' : 'todo'}"><b class="ls-word">${s.points} of ${s.max}</b><code>${esc(s.stage)}. ${esc(s.title || '')}</code></li>`);
+    const rows = lab.stages.map(
+      (s) =>
+        `<li class="ls-${s.points >= s.max ? 'passed' : 'todo'}"><b class="ls-word">${s.points} of ${s.max}</b><code>${esc(s.stage)}. ${esc(s.title || '')}</code></li>`,
+    );
     box.innerHTML = `<summary><span role="status">Your tests: ${lab.points} of ${lab.max} points</span></summary><ul>${rows.join('')}</ul>`;
   }
 
@@ -110,7 +146,10 @@
   /** @param {Test} t */
   function row(t) {
     const kind = t.verdict === 'passed' || t.verdict === 'todo' ? t.verdict : 'failed';
-    const more = [TraceRun.named(messageOf(t)), t.replay].filter((text) => text && kind !== 'passed').map((text) => `<span>${esc(text)}</span>`).join('');
+    const more = [TraceRun.named(messageOf(t)), t.replay]
+      .filter((text) => text && kind !== 'passed')
+      .map((text) => `<span>${esc(text)}</span>`)
+      .join('');
     return `<li class="ls-${kind}"><b class="ls-word">${WORDS[t.verdict] || esc(t.verdict)}</b>${t.title ? `<div>${esc(t.title)}</div>` : `<code>${esc(t.name)}</code>`}${more}</li>`;
   }
 
@@ -120,7 +159,8 @@
   async function ask(event) {
     // The second click of a double click accepts no price.
     if (asking || event.detail > 1) return;
-    const button = find(strip, '.ls-hint button'), says = find(strip, '.ls-hint [aria-live]');
+    const button = find(strip, '.ls-hint button'),
+      says = find(strip, '.ls-hint [aria-live]');
     if (!free && !done && used >= 1 && !button.dataset.sure) {
       button.dataset.sure = 'yes';
       button.textContent = `Show it: ${left === null ? (used === 1 ? 90 : 70) : left} % of the stage’s points are left then`;
@@ -135,7 +175,11 @@
       const text = await answer.text();
       /** @type {{error?: string, hints?: string[], text?: string, hints_used?: number, next_percent_left?: number | null}} */
       let hint = { error: text };
-      try { hint = JSON.parse(text); } catch { /* a plain message */ }
+      try {
+        hint = JSON.parse(text);
+      } catch {
+        /* a plain message */
+      }
       const hints = hint.hints && !hint.error ? hint.hints : [hint.error || hint.text || text];
       says.innerHTML = hints.map((one) => `<p>${esc(one)}</p>`).join('');
       if (hint.error) return;
@@ -187,7 +231,8 @@
   }
   // A run of a lab that has scenes can be taken up on one's own node.
   for (const figure of document.querySelectorAll('trace-player [data-trace]')) {
-    const name = figure.getAttribute('data-trace') ?? '', lab = name.split('/')[0];
+    const name = figure.getAttribute('data-trace') ?? '',
+      lab = name.split('/')[0];
     if (!SCENES.includes(lab) || location.pathname.startsWith('/explore-')) continue;
     const more = document.createElement('p');
     more.className = 'trace-explore';

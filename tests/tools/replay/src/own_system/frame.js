@@ -6,7 +6,9 @@ document.documentElement.classList.toggle('navy', matchMedia('(prefers-color-sch
 const stamp = async () => (await fetch('/stamp')).text();
 
 for (let known = await stamp(); ;) {
-  await new Promise((resume) => { setTimeout(resume, 500); });
+  await new Promise((resume) => {
+    setTimeout(resume, 500);
+  });
   const now = await stamp();
   if (now !== known) dispatchEvent(new Event('lab-saved'));
   known = now;

@@ -9,8 +9,17 @@ import { chart, verdict } from './replay/verdict.js';
 /** @typedef {{without?: number | null, from?: number | null, choices?: number[], save?: string}} Change */
 
 /** The most steps on the page, and the most that one click unfolds. */
-const MOST = 1500, UNFOLD = 50;
-const LEGEND = { op: 'call', ret: 'answer', timer: 'timer', write: 'write', sync: 'synced', crash: 'crash', up: 'start' };
+const MOST = 1500,
+  UNFOLD = 50;
+const LEGEND = {
+  op: 'call',
+  ret: 'answer',
+  timer: 'timer',
+  write: 'write',
+  sync: 'synced',
+  crash: 'crash',
+  up: 'start',
+};
 
 const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status"></div>
 <div class="rp-run">
@@ -89,13 +98,20 @@ class LabReplay extends HTMLElement {
   /** A new run opens where it leaves the earlier one, or else at the verdict's last answer. */
   async load(isNew = false) {
     if (isNew) [this.unfolded, this.number] = [[], 0];
-    const nth = ++this.loads, wish = { only: this.field('only').value, whole: this.field('whole').checked, unfolded: this.unfolded, most: MOST };
+    const nth = ++this.loads,
+      wish = {
+        only: this.field('only').value,
+        whole: this.field('whole').checked,
+        unfolded: this.unfolded,
+        most: MOST,
+      };
     /** @type {import('./replay/types.js').Story} */
     const story = await ask({ for: 'story', ...wish });
     if (nth !== this.loads) return;
     if (!this.story) this.say('');
     this.story = story;
-    const { replay } = story.head, lanes = lanesOf(story);
+    const { replay } = story.head,
+      lanes = lanesOf(story);
     this.style.setProperty('--lanes', String(lanes.length));
     find(this, 'form').hidden = !replay?.can_keep || Boolean(replay.from);
     patch(this.box('top'), verdict(story));
@@ -111,7 +127,8 @@ class LabReplay extends HTMLElement {
   async select(number, block = 'nearest') {
     if (!this.story) return;
     this.number = number;
-    const step = this.steps.find((it) => it.number === number), hasFocus = this.box('scroll').contains(document.activeElement);
+    const step = this.steps.find((it) => it.number === number),
+      hasFocus = this.box('scroll').contains(document.activeElement);
     if (number && !step) return this.unfold(number, number);
     patch(this.box('steps'), steps(this.story, step, this.field('details').checked));
     this.drawDiagram();
@@ -138,7 +155,8 @@ class LabReplay extends HTMLElement {
   /** @param {string} at */
   showLine(at) {
     if (!this.selected) return;
-    const replay = this.story?.head.replay, source = this.box('source');
+    const replay = this.story?.head.replay,
+      source = this.box('source');
     patch(this.box('step'), stepPanel(this.selected, at, Boolean(replay?.can_take_over && !replay.from)));
     patch(source, sourcePanel(this.selected, at));
     source.scrollTop = (find(source, '.rp-here')?.offsetTop ?? 0) - source.clientHeight * 0.65;
@@ -146,9 +164,18 @@ class LabReplay extends HTMLElement {
 
   drawDiagram() {
     if (!this.story) return;
-    const rows = /** @type {HTMLElement[]} */ ([...this.querySelectorAll('.rp-row')]), box = this.box('diagram');
-    const size = { width: box.clientWidth, height: this.box('steps').clientHeight, ys: rows.map((it) => it.offsetTop + 13) };
-    box.innerHTML = diagram(this.story, this.steps.find((it) => it.number === this.number), size).text;
+    const rows = /** @type {HTMLElement[]} */ ([...this.querySelectorAll('.rp-row')]),
+      box = this.box('diagram');
+    const size = {
+      width: box.clientWidth,
+      height: this.box('steps').clientHeight,
+      ys: rows.map((it) => it.offsetTop + 13),
+    };
+    box.innerHTML = diagram(
+      this.story,
+      this.steps.find((it) => it.number === this.number),
+      size,
+    ).text;
   }
 
   /** @param {object} question @returns {Promise<Ran>} */
@@ -182,12 +209,16 @@ class LabReplay extends HTMLElement {
     if (nth !== this.saves) return;
     const ran = await this.rerun({}, 'You have saved a file. The same faults run on your new code …');
     if (nth !== this.saves || !ran.has_run) return;
-    if (ran.code !== 0) return this.say(`With your new code, the test still fails${this.story?.parting ? '' : ', and no step differs'}.`);
+    if (ran.code !== 0)
+      return this.say(`With your new code, the test still fails${this.story?.parting ? '' : ', and no step differs'}.`);
     const whole = this.story?.head.replay?.stage ? 'stage' : 'test suite';
     this.say(`This run passes now. Testing the whole ${whole} …`);
     const stage = await this.runner({ for: 'stage' });
     if (stage.code === 0) this.say(`This run passes now, and so does the ${whole}.`);
-    else if (stage.code === 1) this.say(html`This run passes now, but the ${whole} does not. <button type="button" data-do="newest">Show its failure</button>`);
+    else if (stage.code === 1)
+      this.say(
+        html`This run passes now, but the ${whole} does not. <button type="button" data-do="newest">Show its failure</button>`,
+      );
     else this.say(stage.said);
   }
 
@@ -199,7 +230,9 @@ class LabReplay extends HTMLElement {
 
   /** @param {MouseEvent} event */
   async onClick(event) {
-    const data = clicked(event, 'button, [data-step]')?.dataset ?? {}, replay = this.story?.head.replay, choices = replay?.choices ?? [];
+    const data = clicked(event, 'button, [data-step]')?.dataset ?? {},
+      replay = this.story?.head.replay,
+      choices = replay?.choices ?? [];
     if (data.step) await this.select(Number(data.step));
     else if (data.from) await this.unfold(Number(data.from), Number(data.to));
     else if (data.at) this.showLine(data.at);
@@ -216,11 +249,20 @@ class LabReplay extends HTMLElement {
     // mdBook turns the page at ← and →.
     if (event.key.startsWith('Arrow')) event.stopPropagation();
     if (!this.story || !clicked(event, '.rp-scroll')) return;
-    const numbers = this.steps.map((it) => it.number), { length, diagram: { arrows } } = this.story;
-    const next = (/** @type {number} */ by) => (event.shiftKey ? clamp(this.number + by, 1, length) : numbers[numbers.indexOf(this.number) + by]);
+    const numbers = this.steps.map((it) => it.number),
+      {
+        length,
+        diagram: { arrows },
+      } = this.story;
+    const next = (/** @type {number} */ by) =>
+      event.shiftKey ? clamp(this.number + by, 1, length) : numbers[numbers.indexOf(this.number) + by];
     const number = {
-      ArrowUp: next(-1), ArrowDown: next(1), Home: numbers[0], End: numbers.at(-1),
-      ArrowLeft: arrows.find((it) => it.received === this.number)?.sent, ArrowRight: arrows.find((it) => it.sent === this.number && it.received)?.received,
+      ArrowUp: next(-1),
+      ArrowDown: next(1),
+      Home: numbers[0],
+      End: numbers.at(-1),
+      ArrowLeft: arrows.find((it) => it.received === this.number)?.sent,
+      ArrowRight: arrows.find((it) => it.sent === this.number && it.received)?.received,
     }[event.key];
     if (!number) return;
     event.preventDefault();

@@ -10,7 +10,10 @@ import { drawShows, refreshSeats } from './seats.js';
 async function refreshState() {
   const state = await api.state();
   const alerts = 'error' in state ? [state.error] : state.panics;
-  setChildren(find('#alerts'), alerts.map((text) => create('p', {}, text)));
+  setChildren(
+    find('#alerts'),
+    alerts.map((text) => create('p', {}, text)),
+  );
   if ('error' in state) return;
   setText(find('#about'), state.about);
   drawShows(state.shows);

@@ -16,5 +16,8 @@ const JOBS = {
 /** @param {import('./api.js').Process} process */
 export function placeOf({ name, mine }) {
   const [program, job] = JOBS[name] ?? ['shop', 'takes any request'];
-  return { list: name === 'balance' ? '#front' : name in JOBS ? '#services' : '#shops', job: `${mine ? 'your ' : ''}${program} · ${job}` };
+  return {
+    list: name === 'balance' ? '#front' : name in JOBS ? '#services' : '#shops',
+    job: `${mine ? 'your ' : ''}${program} · ${job}`,
+  };
 }

@@ -8,7 +8,10 @@ const sale = find('#sale');
 
 /** @param {api.Verdict} promise */
 function row({ sentence, verdict, checked, counts, breaches, reasons }) {
-  const count = verdict === 'unchecked' ? 'not checked yet' : `${breaches ? `${breaches} ` : ''}${verdict} · ${counts} checked: ${checked}`;
+  const count =
+    verdict === 'unchecked'
+      ? 'not checked yet'
+      : `${breaches ? `${breaches} ` : ''}${verdict} · ${counts} checked: ${checked}`;
   return promiseRow({ sentence, verdict, reasons }, count);
 }
 
@@ -17,12 +20,23 @@ export function drawPromises({ findings, tally, selling }) {
   setOff(sale, selling);
   setText(sale, selling ? 'The sale is on …' : 'Start a flash sale');
   const counts = { confirmed: tally.done, failed: tally.failed, open: tally.open, '“busy”': tally.busy };
-  setChildren(find('#tally'), Object.entries(counts).map(([name, count]) => create('div', {}, create('dt', {}, name), create('dd', {}, String(count)))));
+  setChildren(
+    find('#tally'),
+    Object.entries(counts).map(([name, count]) =>
+      create('div', {}, create('dt', {}, name), create('dd', {}, String(count))),
+    ),
+  );
   setChildren(find('#promises'), findings.promises.map(row));
   const note = find('#audit');
   note.classList.toggle('warning', findings.error !== null);
   if (findings.error) setText(note, `The counts are not current: ${findings.error}.`);
-  else setText(note, findings.settled ? 'The shop is at rest, so “in the end” is checked too.' : '“In the end” is checked when the shop has had six seconds without an order and without a fault.');
+  else
+    setText(
+      note,
+      findings.settled
+        ? 'The shop is at rest, so “in the end” is checked too.'
+        : '“In the end” is checked when the shop has had six seconds without an order and without a fault.',
+    );
 }
 
 sale.addEventListener('click', () => {

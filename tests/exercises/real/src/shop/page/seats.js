@@ -70,7 +70,10 @@ export async function refreshSeats() {
     return;
   }
   listed = list.seats;
-  setText(note, `${listed.filter((seat) => seat.state === 'sold').length} of ${show.seats} seats are sold, says ${list.shop}.`);
+  setText(
+    note,
+    `${listed.filter((seat) => seat.state === 'sold').length} of ${show.seats} seats are sold, says ${list.shop}.`,
+  );
   drawSeats();
 }
 

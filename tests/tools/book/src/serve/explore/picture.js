@@ -35,7 +35,9 @@ const lookIfFits = (draw, node) => {
   const view = new Proxy(node.view, { get: (fields, name) => (read.push(name), fields[name]) });
   const look = attempt(() => draw({ ...node, view }));
   const isKnown = !Object.keys(node.view).length || !read.length || read.some((name) => name in node.view);
-  return look && isKnown && !/\b(undefined|NaN)\b|\[object /.test(html`${[look.text, look.status, look.body]}`.text) ? look : undefined;
+  return look && isKnown && !/\b(undefined|NaN)\b|\[object /.test(html`${[look.text, look.status, look.body]}`.text)
+    ? look
+    : undefined;
 };
 
 /** `drawing` for any view, with room for the timers. @type {(drawing: Drawing) => Drawing} */
@@ -73,13 +75,15 @@ const nodeGroups = (node, frame, cluster) => {
 
 /** @type {(pick: Pick, frame: Frame, cluster: Cluster) => Menu} */
 const menuOf = (pick, frame, cluster) => {
-  if (pick.kind === 'link') return { title: `${pick.a.name} – ${pick.b.name}`, groups: [{ deeds: [linkDeed(cluster, pick.a, pick.b)] }] };
+  if (pick.kind === 'link')
+    return { title: `${pick.a.name} – ${pick.b.name}`, groups: [{ deeds: [linkDeed(cluster, pick.a, pick.b)] }] };
   if (pick.kind === 'node') return { title: pick.node.name, groups: nodeGroups(pick.node, frame, cluster) };
   if (pick.kind === 'timer') {
     const timer = offersOf(frame, 'timer', pick.node.id)[pick.index];
     return { title: `Timer of ${pick.node.name}`, note: timerText(timer), groups: [{ deeds: timer.deeds }] };
   }
-  const { from, to, text } = pick.message, { count = 1, remark, deeds = [] } = offerOfMessage(frame, pick.message) ?? {};
+  const { from, to, text } = pick.message,
+    { count = 1, remark, deeds = [] } = offerOfMessage(frame, pick.message) ?? {};
   const note = [text, count > 1 && `one of ${count} equal messages`, remark].filter(Boolean).join('; ');
   return { title: `${cluster.node(from).name} → ${cluster.node(to).name}`, note, groups: [{ deeds }] };
 };
@@ -88,7 +92,11 @@ export class Picture {
   /** @param {string} lab @param {HTMLElement} root @param {(frame: Frame, deed: Deed) => void} take */
   static async of(lab, root, take) {
     /** @type {Picture} */
-    const picture = new Picture(await Cluster.of(lab, (pick, at) => picture.pick(pick, at), { timers: true, adapt: forLearner }), root, take);
+    const picture = new Picture(
+      await Cluster.of(lab, (pick, at) => picture.pick(pick, at), { timers: true, adapt: forLearner }),
+      root,
+      take,
+    );
     return picture;
   }
 
@@ -115,7 +123,8 @@ export class Picture {
   async pick(pick, at) {
     const { frame } = this;
     if (!frame || this.root.closest('[aria-busy]')) return;
-    const menu = menuOf(pick, frame, this.cluster), deeds = menu.groups.flatMap((group) => group.deeds);
+    const menu = menuOf(pick, frame, this.cluster),
+      deeds = menu.groups.flatMap((group) => group.deeds);
     const groups = menu.groups.map((group) => ({
       ...group,
       offers: group.deeds.map((deed) => {

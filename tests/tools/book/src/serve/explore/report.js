@@ -14,8 +14,11 @@ const counted = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 /** The sentence that a screen reader says after a step. @type {(answer: Answer, steps: number) => string} */
 export const status = ({ frame, saved }, steps) => {
   if (!frame) return `After ${counted(steps, 'step')}: no state to show.`;
-  const last = frame.said[steps - 1], messages = offersOf(frame, 'message').reduce((sum, offer) => sum + offer.count, 0);
-  const next = frame.broken ? '' : ` Pending: ${counted(messages, 'message')}, ${counted(offersOf(frame, 'timer').length, 'timer')}.`;
+  const last = frame.said[steps - 1],
+    messages = offersOf(frame, 'message').reduce((sum, offer) => sum + offer.count, 0);
+  const next = frame.broken
+    ? ''
+    : ` Pending: ${counted(messages, 'message')}, ${counted(offersOf(frame, 'timer').length, 'timer')}.`;
   return `${brief(frame.now)}, ${counted(steps, 'step')}. ${last ? `Now: ${last}.` : 'All nodes have started.'}${next}${saved?.name ? ` Saved as ${saved.name}.` : ''}`;
 };
 
@@ -26,38 +29,51 @@ export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
   if (broken?.place) return html`<b>Your code panicked</b> at ${broken.place}: ${broken.message}`;
   if (broken) return html`<b>${named(broken.invariant)} is broken:</b> ${broken.message}`;
   if (ended) return html`<b>Your code did not return from the last step (${ended.verdict}):</b> ${ended.message}`;
-  if (notBuilt) return html`<b>Your code does not compile.</b> Fix it, then run again.<pre tabindex="0">${notBuilt}</pre>`;
+  if (notBuilt)
+    return html`<b>Your code does not compile.</b> Fix it, then run again.<pre tabindex="0">${notBuilt}</pre>`;
   return error ? html`<b>That did not work:</b> ${error}` : html``;
 };
 
 /** @type {(answer: Answer, lab: string) => Markup} */
-export const notes = ({ frame, saved, left_out: left = [], output }, lab) => html`${[
-  frame?.parted && html`The path ends after ${counted(frame.parted.after, 'step')}. The next one, <code>${frame.parted.step}</code>, cannot be taken: ${frame.parted.why}`,
-  saved?.error && html`Not saved: ${saved.error}`,
-  saved?.name && html`Saved as <b>${saved.name}</b> in <code>${saved.file}</code>. <code>cargo lab test ${lab}</code> repeats it from now on, and <code>${saved.command}</code> prints it.`,
-  left.length > 0 && html`These parts of the run are left out, because this page cannot repeat them or your code behaves differently:
+export const notes = ({ frame, saved, left_out: left = [], output }, lab) =>
+  html`${[
+    frame?.parted &&
+      html`The path ends after ${counted(frame.parted.after, 'step')}. The next one, <code>${frame.parted.step}</code>, cannot be taken: ${frame.parted.why}`,
+    saved?.error && html`Not saved: ${saved.error}`,
+    saved?.name &&
+      html`Saved as <b>${saved.name}</b> in <code>${saved.file}</code>. <code>cargo lab test ${lab}</code> repeats it from now on, and <code>${saved.command}</code> prints it.`,
+    left.length > 0 &&
+      html`These parts of the run are left out, because this page cannot repeat them or your code behaves differently:
 <ul>${left.slice(0, 12).map((text) => html`<li>${text}</li>`)}${left.length > 12 && html`<li>and ${left.length - 12} more</li>`}</ul>`,
-  output && html`Your code printed:<pre tabindex="0">${output}</pre>`,
-].filter(Boolean).map((note) => html`<div>${note}</div>`)}`;
+    output && html`Your code printed:<pre tabindex="0">${output}</pre>`,
+  ]
+    .filter(Boolean)
+    .map((note) => html`<div>${note}</div>`)}`;
 
 /** @type {(frame?: Frame) => Markup} */
-export const invariants = (frame) => html`${frame?.watched.map(named).map((name) => {
-  const isBroken = name === named(frame.broken?.invariant ?? '');
-  return html`<li class="${isBroken && 'le-fails'}">${icon(isBroken ? 'cross' : 'check')}${name}${isBroken && ': broken'}</li>`;
-})}`;
+export const invariants = (frame) =>
+  html`${frame?.watched.map(named).map((name) => {
+    const isBroken = name === named(frame.broken?.invariant ?? '');
+    return html`<li class="${isBroken && 'le-fails'}">${icon(isBroken ? 'cross' : 'check')}${name}${isBroken && ': broken'}</li>`;
+  })}`;
 
 /** @type {(view: unknown) => Record<string, unknown>} */
 const fieldsOf = (view) => (typeof view === 'object' ? { ...view } : { view });
 
 /** All of a node's view. A change is shown in words, and not only in colour. @type {(node: NodeSeen) => Markup} */
 export const state = (node) => {
-  const before = fieldsOf(node.before), rows = Object.entries(fieldsOf(node.view)).map(([name, field]) => {
-    const now = value(field), was = name in before ? value(before[name]) : now;
-    return html`<div class="${was !== now && 'le-changed'}"><dt>${words(name)}</dt><dd>${now}${was !== now && html` <small>changed, was ${was}</small>`}</dd></div>`;
-  });
+  const before = fieldsOf(node.before),
+    rows = Object.entries(fieldsOf(node.view)).map(([name, field]) => {
+      const now = value(field),
+        was = name in before ? value(before[name]) : now;
+      return html`<div class="${was !== now && 'le-changed'}"><dt>${words(name)}</dt><dd>${now}${was !== now && html` <small>changed, was ${was}</small>`}</dd></div>`;
+    });
   return html`<li class="le-card"><h2>${node.name}${node.state !== 'up' && html` <b>${node.state}</b>`}</h2>${rows.length ? html`<dl>${rows}</dl>` : html`<p>shows nothing</p>`}</li>`;
 };
 
 /** @type {(steps: string[], frame?: Frame) => Markup} */
-export const path = (steps, frame) => html`${steps.map((step, i) =>
-  html`<li><span>${frame?.said[i] ?? step}</span> <button type="button" data-to="${i + 1}" aria-label="Back to here: after step ${i + 1}">Back to here</button></li>`)}`;
+export const path = (steps, frame) =>
+  html`${steps.map(
+    (step, i) =>
+      html`<li><span>${frame?.said[i] ?? step}</span> <button type="button" data-to="${i + 1}" aria-label="Back to here: after step ${i + 1}">Back to here</button></li>`,
+  )}`;

@@ -24,13 +24,15 @@
 const COPIES = 3;
 
 /** @type {(frame: Frame, topic: string, node?: number) => Offer[]} */
-export const offersOf = (frame, topic, node) => frame.offers.filter((offer) => offer.topic === topic && (node === undefined || offer.node === node));
+export const offersOf = (frame, topic, node) =>
+  frame.offers.filter((offer) => offer.topic === topic && (node === undefined || offer.node === node));
 
 /** The step that drops a message names the message. @type {(offer: Offer, copy: number) => string} */
 const idOf = (offer, copy) => `${copy} ${offer.deeds.at(-1)?.steps[0]}`;
 
 /** @type {(frame: Frame, message: Message) => Offer | undefined} */
-export const offerOfMessage = (frame, { id }) => offersOf(frame, 'message').find((offer) => idOf(offer, parseInt(String(id), 10)) === id);
+export const offerOfMessage = (frame, { id }) =>
+  offersOf(frame, 'message').find((offer) => idOf(offer, parseInt(String(id), 10)) === id);
 
 /** @type {(timer: Offer) => string} */
 export const timerText = ({ text, due }) => {
@@ -50,12 +52,25 @@ const cutsOf = (trace) => {
 };
 
 /** @type {(trace: Trace) => Call[]} */
-const callsOf = ({ events }) => events.flatMap((asked, i) => {
-  if (asked.k !== 'op') return [];
-  const later = events.slice(i).filter((e) => e.n === asked.n), answer = later.findLast((e) => e.k === 'ret' && e.id === asked.id);
-  const gone = later.some((e) => e.k === 'crash' || (e.k === 'note' && e.m === `the client of operation ${asked.id} goes away`));
-  return { id: i, node: asked.n, text: asked.m ?? '', by_reader: true, asked: asked.t, answer: answer ? answer.m ?? '' : null, answered: answer?.t ?? null, gone: gone && !answer };
-});
+const callsOf = ({ events }) =>
+  events.flatMap((asked, i) => {
+    if (asked.k !== 'op') return [];
+    const later = events.slice(i).filter((e) => e.n === asked.n),
+      answer = later.findLast((e) => e.k === 'ret' && e.id === asked.id);
+    const gone = later.some(
+      (e) => e.k === 'crash' || (e.k === 'note' && e.m === `the client of operation ${asked.id} goes away`),
+    );
+    return {
+      id: i,
+      node: asked.n,
+      text: asked.m ?? '',
+      by_reader: true,
+      asked: asked.t,
+      answer: answer ? (answer.m ?? '') : null,
+      answered: answer?.t ?? null,
+      gone: gone && !answer,
+    };
+  });
 
 /** A message has no time of arrival here: it stands on its link until the reader chooses it. @type {(frame: Frame) => Snapshot} */
 export const snapshotOf = (frame) => {
@@ -69,21 +84,27 @@ export const snapshotOf = (frame) => {
     clock: now,
     bands: trace.events.findLast((e) => e.n === id && e.b)?.b ?? [],
     // The ring of a timer is full until the timer is due.
-    timers: offersOf(frame, 'timer', id).map((timer) => ({ text: timerText(timer), set: now + Math.min(0, (timer.due ?? 1) - 1), due: now + (timer.due ?? 1) })),
+    timers: offersOf(frame, 'timer', id).map((timer) => ({
+      text: timerText(timer),
+      set: now + Math.min(0, (timer.due ?? 1) - 1),
+      due: now + (timer.due ?? 1),
+    })),
     offers: [],
   }));
-  const messages = offersOf(frame, 'message').flatMap((offer) => Array.from({ length: Math.min(offer.count, COPIES) }, (_, copy) => ({
-    id: idOf(offer, copy),
-    from: offer.from ?? offer.node,
-    to: offer.node,
-    text: offer.text,
-    class: offer.class ?? 'gossip',
-    dull: false,
-    state: offer.remark ? 'waiting' : 'flying',
-    sent: now,
-    arrives: now,
-    stopped: null,
-    offers: [],
-  })));
+  const messages = offersOf(frame, 'message').flatMap((offer) =>
+    Array.from({ length: Math.min(offer.count, COPIES) }, (_, copy) => ({
+      id: idOf(offer, copy),
+      from: offer.from ?? offer.node,
+      to: offer.node,
+      text: offer.text,
+      class: offer.class ?? 'gossip',
+      dull: false,
+      state: offer.remark ? 'waiting' : 'flying',
+      sent: now,
+      arrives: now,
+      stopped: null,
+      offers: [],
+    })),
+  );
   return { now, nodes, messages, cuts: cutsOf(trace), calls: callsOf(trace), broken: trace.violation };
 };

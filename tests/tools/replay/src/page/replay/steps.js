@@ -8,25 +8,40 @@ import { precedes } from './diagram.js';
 
 /** A sentence, with its message, operation, answer or timer in bold. @param {string} text */
 export const sentence = (text) => {
-  const forms = [/^(answers )(.*)( to .*, who asked .*)$/s, /^(sends )(.*)( to .*)$/s, /^(.*? receives )(.*)( from .*)$/s, /^(.*? asks [^:]*: )(.*)( \(call#.*)$/s, /^(.*?the timer )(.*)( (?:fires|to).*)$/s];
+  const forms = [
+    /^(answers )(.*)( to .*, who asked .*)$/s,
+    /^(sends )(.*)( to .*)$/s,
+    /^(.*? receives )(.*)( from .*)$/s,
+    /^(.*? asks [^:]*: )(.*)( \(call#.*)$/s,
+    /^(.*?the timer )(.*)( (?:fires|to).*)$/s,
+  ];
   const [, before, value, after] = forms.map((form) => text.match(form)).find(Boolean) ?? [];
   return value ? html`${before}<b>${value}</b>${after}` : html`${text}`;
 };
 
 /** @param {Story} story @param {number} number */
-const parting = ({ parting: it }, number) => it?.number === number && html`<div class="rp-parting">${it.other
-  ? html`The two runs part here. In the earlier one: ${[it.other.head, ...it.other.lines].map((line) => line.text).join('; ')}`
-  : 'The earlier run failed here.'}</div>`;
+const parting = ({ parting: it }, number) =>
+  it?.number === number &&
+  html`<div class="rp-parting">${
+    it.other
+      ? html`The two runs part here. In the earlier one: ${[it.other.head, ...it.other.lines].map((line) => line.text).join('; ')}`
+      : 'The earlier run failed here.'
+  }</div>`;
 
 /** @param {Story} story @param {Step | undefined} selected @param {boolean} isDetailed Without it, a step shows only what is unusual, and its answers. */
-export const steps = (story, selected, isDetailed) => html`${story.rows.map((row) => {
-  if (row.row === 'fold') return html`<button type="button" class="rp-row rp-fold" tabindex="-1" data-from="${row.from}" data-to="${row.to}">⋮ ${row.text}</button>`;
-  const isSelected = row.number === selected?.number, isBare = row.head.text.endsWith(' continues');
-  const lines = row.lines.filter((it) => isDetailed || isBare || it.is_unusual || ['ret', 'print', 'note'].includes(it.kind));
-  return html`${parting(story, row.number)}<button type="button" data-step="${row.number}" tabindex="${isSelected ? 0 : -1}" aria-current="${String(isSelected)}"
+export const steps = (story, selected, isDetailed) =>
+  html`${story.rows.map((row) => {
+    if (row.row === 'fold')
+      return html`<button type="button" class="rp-row rp-fold" tabindex="-1" data-from="${row.from}" data-to="${row.to}">⋮ ${row.text}</button>`;
+    const isSelected = row.number === selected?.number,
+      isBare = row.head.text.endsWith(' continues');
+    const lines = row.lines.filter(
+      (it) => isDetailed || isBare || it.is_unusual || ['ret', 'print', 'note'].includes(it.kind),
+    );
+    return html`${parting(story, row.number)}<button type="button" data-step="${row.number}" tabindex="${isSelected ? 0 : -1}" aria-current="${String(isSelected)}"
     class="rp-row ${row.node === null && 'rp-links'} ${story.verdict?.steps.includes(row.number) && 'rp-named'} ${precedes(story, selected, row.node, row.number) && 'rp-past'}">
     <span class="rp-when">#${row.number} <i>${TraceRun.brief(row.t)}</i></span>
     <span class="${row.head.is_unusual && 'rp-unusual'}">${sentence(row.head.text.replace(/ \(sent in #\d+\)|(?<=^[^:(]* starts) as .*/, ''))}</span>
     ${(isDetailed ? row.changes : row.changes.slice(0, 1)).map((it) => html`<span class="rp-below rp-change">${it}${!isDetailed && row.changes.length > 1 && ` (and ${row.changes.length - 1} more)`}</span>`)}
     ${lines.map((it) => html`<span class="rp-below ${it.is_unusual && 'rp-unusual'}">${sentence(it.text)}</span>`)}</button>`;
-})}${parting(story, story.length + 1)}${story.verdict && html`<div class="rp-end">✕ ${story.verdict.invariant} is broken at ${TraceRun.brief(story.verdict.t)}</div>`}`;
+  })}${parting(story, story.length + 1)}${story.verdict && html`<div class="rp-end">✕ ${story.verdict.invariant} is broken at ${TraceRun.brief(story.verdict.t)}</div>`}`;

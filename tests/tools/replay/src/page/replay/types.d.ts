@@ -1,18 +1,58 @@
 // What `page.rs` answers. The crate `lab-debugger` says what each field means.
 
-export interface Line { kind: string; text: string; whole: string; at: string; is_unusual: boolean }
-export interface Step { row: 'step'; number: number; t: number; node: number | null; head: Line; changes: string[]; lines: Line[]; clock: number[] }
-export interface Fold { row: 'fold'; from: number; to: number; text: string }
-export interface Offer { subject: string; deed: string }
-export interface Arrow { nodes: [number, number]; sent: number; received: number | null; kind: string; is_unusual: boolean }
-export interface Chart { period_ms: number; series: { group: string; name: string; values: number[] }[] }
+export interface Line {
+  kind: string;
+  text: string;
+  whole: string;
+  at: string;
+  is_unusual: boolean;
+}
+export interface Step {
+  row: 'step';
+  number: number;
+  t: number;
+  node: number | null;
+  head: Line;
+  changes: string[];
+  lines: Line[];
+  clock: number[];
+}
+export interface Fold {
+  row: 'fold';
+  from: number;
+  to: number;
+  text: string;
+}
+export interface Offer {
+  subject: string;
+  deed: string;
+}
+export interface Arrow {
+  nodes: [number, number];
+  sent: number;
+  received: number | null;
+  kind: string;
+  is_unusual: boolean;
+}
+export interface Chart {
+  period_ms: number;
+  series: { group: string; name: string; values: number[] }[];
+}
 
 export interface Story {
   head: Trace & {
     faults?: { t: number; text: string }[];
     chosen?: Offer[];
     offers?: Offer[];
-    replay?: { stage: number | null; questions: string[]; without: number | null; from: number | null; choices: number[]; can_take_over: boolean; can_keep: boolean };
+    replay?: {
+      stage: number | null;
+      questions: string[];
+      without: number | null;
+      from: number | null;
+      choices: number[];
+      can_take_over: boolean;
+      can_keep: boolean;
+    };
   };
   diagram: { arrows: Arrow[]; stops: { node: number; kind: string; from: number; to: number | null }[] };
   verdict: { t: number; invariant: string; message: string; steps: number[] } | null;
@@ -30,5 +70,13 @@ export interface NodeState {
   timers: string[];
 }
 
-export interface Selected { step: Step; nodes: NodeState[]; sources: Record<string, string> }
-export interface Ran { code: number | null; said: string; has_run: boolean }
+export interface Selected {
+  step: Step;
+  nodes: NodeState[];
+  sources: Record<string, string>;
+}
+export interface Ran {
+  code: number | null;
+  said: string;
+  has_run: boolean;
+}

@@ -6,20 +6,32 @@ import { html } from '/assets/live/html.js';
 
 /** @param {Story} story */
 export const verdict = ({ head, verdict: broken }) => {
-  const { replay, faults = [] } = head, isChanged = Boolean(replay?.without ?? replay?.from);
-  const changes = [replay?.without && `without fault ${replay.without}`, replay?.from && `by hand after step ${replay.from}`];
+  const { replay, faults = [] } = head,
+    isChanged = Boolean(replay?.without ?? replay?.from);
+  const changes = [
+    replay?.without && `without fault ${replay.without}`,
+    replay?.from && `by hand after step ${replay.from}`,
+  ];
   return html`<div class="rp-verdict ${broken ? 'rp-broken' : 'rp-holds'}" tabindex="0">
     <p class="rp-title">${[head.lab, head.title, ...changes].filter(Boolean).join(' · ')}
       ${isChanged && html`<button type="button" data-do="back">Back to the failure</button>`}</p>
     <p class="rp-message">${broken ? html`<b>${broken.invariant}</b> ${broken.message} ${broken.steps.slice(-6).map((it) => html`<button type="button" data-step="${it}">step ${it}</button> `)}` : html`<b>${head.offers ? 'No promise is broken so far' : 'This run passes'}</b>`}</p>
     ${Boolean(replay?.questions.length) && html`<p class="rp-questions">Ask yourself: ${replay?.questions.join(' ')}</p>`}</div>
-    ${faults.length > 0 && html`<ol class="rp-faults" aria-label="The faults of this run" tabindex="0">${faults.map((fault, i) => html`<li>
+    ${
+      faults.length > 0 &&
+      html`<ol class="rp-faults" aria-label="The faults of this run" tabindex="0">${faults.map(
+        (fault, i) => html`<li>
       ${replay && broken && !isChanged && head.seed !== null && html`<button type="button" data-without="${i + 1}" aria-label="Switch off fault ${i + 1}">Switch off</button>`}
-      <b>Fault ${i + 1}</b>, at ${TraceRun.brief(fault.t)}: ${fault.text}</li>`)}</ol>`}`;
+      <b>Fault ${i + 1}</b>, at ${TraceRun.brief(fault.t)}: ${fault.text}</li>`,
+      )}</ol>`
+    }`;
 };
 
 /** A table whose cells are bars. The rows of one group have one scale. @param {import('./types.js').Chart} chart */
-export const chart = ({ period_ms: period, series }) => html`<table><thead><tr><th scope="col">from</th>${series[0].values.map((_, i) => html`<th scope="col">${i * period} ms</th>`)}</tr></thead>
+export const chart = ({
+  period_ms: period,
+  series,
+}) => html`<table><thead><tr><th scope="col">from</th>${series[0].values.map((_, i) => html`<th scope="col">${i * period} ms</th>`)}</tr></thead>
   <tbody>${series.map((row) => {
     const most = Math.max(1, ...series.filter((it) => it.group === row.group).flatMap((it) => it.values));
     return html`<tr class="tp-hue${[...new Set(series.map((it) => it.group))].indexOf(row.group) % 4}"><th scope="row">${row.group}: <b>${row.name}</b></th>
