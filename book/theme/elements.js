@@ -45,10 +45,13 @@
         this.bars
           ? `<rect class="lc-barre" x="8" y="1" width="18" height="12" fill-opacity="${1 - i * 0.3}"/>`
           : `<path d="M1 7h32"/>${this.dot(i, 17, 7)}`;
-      const key = (/** @type {Series} */ s, /** @type {number} */ i) =>
-        `<li><svg viewBox="0 0 34 14" height="14" aria-hidden="true"><g class="lc-s lc-s${i % 4}">${sample(i)}</g></svg>${esc(s.name)}</li>`;
+      const key = (/** @type {Series} */ s, /** @type {number} */ i) => {
+        const symbol = `<g class="lc-s lc-s${i % 4}">${sample(i)}</g>`;
+        return `<li><svg viewBox="0 0 34 14" height="14" aria-hidden="true">${symbol}</svg>${esc(s.name)}</li>`;
+      };
       const legend = this.series.length > 1 ? `<ul class="lc-legend">${this.series.map(key).join('')}</ul>` : '';
-      box.innerHTML = `<p class="lc-title">${esc(title)}</p>${legend}<div class="lc-plot"></div><details><summary>The numbers</summary></details>`;
+      const details = '<details><summary>The numbers</summary></details>';
+      box.innerHTML = `<p class="lc-title">${esc(title)}</p>${legend}<div class="lc-plot"></div>${details}`;
       this.append(box);
       const [plot, numbers] = box.querySelectorAll('.lc-plot, details');
       numbers.append(table);
@@ -116,10 +119,10 @@
             })
             .join('');
       const grid = y.ticks
-        .map(
-          (t) =>
-            `<path class="lc-grid" d="M${left} ${y.f(t)}H${width - 8}"/><text x="${left - 6}" y="${y.f(t) + 4}" text-anchor="end">${t}</text>`,
-        )
+        .map((t) => {
+          const label = `<text x="${left - 6}" y="${y.f(t) + 4}" text-anchor="end">${t}</text>`;
+          return `<path class="lc-grid" d="M${left} ${y.f(t)}H${width - 8}"/>${label}`;
+        })
         .join('');
       const marks = this.series
         .map((s, i) => (this.bars ? this.rects(s, i, x, y, slot) : this.line(s, i, x, y)))
@@ -128,8 +131,11 @@
         .map((s) => `${s.name}: ${this.labels.map((l, i) => `${l} ${s.values[i]}`).join(', ')}`)
         .join('. ');
       const id = `lc${++made}`;
-      return `<svg role="img" aria-labelledby="${id}t ${id}d" viewBox="0 0 ${width} ${h}"><title id="${id}t">${esc(title)}</title><desc id="${id}d">${esc(told)}</desc>
-${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks}<text x="${(left + width) / 2}" y="${h - 8}" text-anchor="middle">${esc(xName)}</text><text x="2" y="12">${esc(this.getAttribute('y') || '')}</text>${marks}</svg>`;
+      const description = `<title id="${id}t">${esc(title)}</title><desc id="${id}d">${esc(told)}</desc>`;
+      const xTitle = `<text x="${(left + width) / 2}" y="${h - 8}" text-anchor="middle">${esc(xName)}</text>`;
+      const yTitle = `<text x="2" y="12">${esc(this.getAttribute('y') || '')}</text>`;
+      return `<svg role="img" aria-labelledby="${id}t ${id}d" viewBox="0 0 ${width} ${h}">${description}
+${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks}${xTitle}${yTitle}${marks}</svg>`;
     }
 
     /** @param {Series} s @param {number} i @param {Axis} x @param {Axis} y */
@@ -138,7 +144,8 @@ ${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks
         .map((v, j) => [x.f(this.xs[j]), y.f(v)])
         .filter((p) => p.every(Number.isFinite))
         .map((p) => p.map((c) => +c.toFixed(1)));
-      return `<g class="lc-s lc-s${i % 4}"><path d="M${points.map((p) => p.join(' ')).join('L')}"/>${points.map(([px, py]) => this.dot(i, px, py)).join('')}</g>`;
+      const dots = points.map(([px, py]) => this.dot(i, px, py)).join('');
+      return `<g class="lc-s lc-s${i % 4}"><path d="M${points.map((p) => p.join(' ')).join('L')}"/>${dots}</g>`;
     }
 
     /** Series differ in shape as well as in colour. @param {number} i @param {number} x @param {number} y */
@@ -173,7 +180,9 @@ ${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks
           if (!Number.isFinite(v)) return '';
           const px = x.f(j) + (i - this.series.length / 2) * w,
             py = y.f(v);
-          return `<rect class="lc-barre" x="${px + 1}" y="${Math.min(py, base)}" width="${w - 2}" height="${Math.abs(base - py)}" fill-opacity="${1 - i * 0.3}"/><text x="${px + w / 2}" y="${py - 5}" text-anchor="middle" stroke="none">${esc(v)}</text>`;
+          const label = `<text x="${px + w / 2}" y="${py - 5}" text-anchor="middle" stroke="none">${esc(v)}</text>`;
+          return `<rect class="lc-barre" x="${px + 1}" y="${Math.min(py, base)}" width="${w - 2}"
+ height="${Math.abs(base - py)}" fill-opacity="${1 - i * 0.3}"/>${label}`;
         })
         .join('')}</g>`;
     }

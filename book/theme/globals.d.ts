@@ -23,7 +23,10 @@ interface TraceEvent {
   b?: { l: string; u: number | null }[];
 }
 
-/** Something that begins at the time `t0` with the event `i0`. If it ends in the run, it ends at `t1` with the event `i1`. */
+/**
+ * Something that begins at the time `t0` with the event `i0`. If it ends in the run, it ends at `t1` with the event
+ * `i1`.
+ */
 interface TraceSpan {
   t0: number;
   i0: number;

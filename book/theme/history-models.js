@@ -1,4 +1,5 @@
-// Which consistency models allow a history. Each checker searches for an order, which is quick for the few operations of a figure.
+// Which consistency models allow a history. Each checker searches for an order, which is quick for the few operations
+// of a figure.
 /* exported HistoryModels */
 'use strict';
 /** @typedef {{write: boolean, key: string, value: number}} HistoryAccess */
@@ -66,7 +67,10 @@ const HistoryModels = (() => {
   const outsideReads = ({ accesses }) =>
     accesses.filter((read, i) => !read.write && !accesses.slice(0, i).some((w) => w.write && w.key === read.key));
 
-  /** The values after these accesses, or null if a read is wrong. @param {Map<string, number>} before @param {HistoryAccess[]} accesses */
+  /**
+   * The values after these accesses, or null if a read is wrong.
+   * @param {Map<string, number>} before @param {HistoryAccess[]} accesses
+   */
   function apply(before, accesses) {
     const values = new Map(before);
     for (const { write, key, value } of accesses) {
@@ -79,7 +83,10 @@ const HistoryModels = (() => {
   /**
    * An order that respects `before`, and in which each read returns the latest write.
    * @template {{accesses: HistoryAccess[]}} T
-   * @param {T[]} steps @param {(a: T, b: T) => boolean} before @param {Map<string, number>} values @returns {T[] | null}
+   * @param {T[]} steps
+   * @param {(a: T, b: T) => boolean} before
+   * @param {Map<string, number>} values
+   * @returns {T[] | null}
    */
   function order(steps, before, values = new Map()) {
     for (const first of steps.filter((b) => !steps.some((a) => before(a, b)))) {
@@ -96,7 +103,10 @@ const HistoryModels = (() => {
     return steps.length ? null : [];
   }
 
-  /** The transitive closure of `before`, or null if it has a cycle. @param {HistoryOp[]} ops @param {Before} before @returns {Before | null} */
+  /**
+   * The transitive closure of `before`, or null if it has a cycle.
+   * @param {HistoryOp[]} ops @param {Before} before @returns {Before | null}
+   */
   function closure(ops, before) {
     const later = ops.map((a) => {
       const reached = new Set(ops.filter((b) => before(a, b)));
@@ -107,8 +117,9 @@ const HistoryModels = (() => {
   }
 
   /**
-   * Whether each client can put its reads and all writes into an order of its own. Of happens-before, that order respects
-   * the writes to one key, and the pairs that `keeps` selects. With all pairs, this is the causal memory of Ahamad and others.
+   * Whether each client can put its reads and all writes into an order of its own. Of happens-before, that order
+   * respects the writes to one key, and the pairs that `keeps` selects. With all pairs, this is the causal memory of
+   * Ahamad and others.
    * @param {HistoryOp[]} ops @param {Before} keeps
    */
   function eachClient(ops, keeps) {
@@ -125,7 +136,10 @@ const HistoryModels = (() => {
     );
   }
 
-  /** A transaction reads when it begins, and writes when it commits. In between, it locks the keys that it writes. @param {HistoryOp[]} ops */
+  /**
+   * A transaction reads when it begins, and writes when it commits. In between, it locks the keys that it writes.
+   * @param {HistoryOp[]} ops
+   */
   function snapshot(ops) {
     const steps = ops.flatMap((op) => {
       /** @type {(write: boolean, value: number) => HistoryAccess[]} */
@@ -141,7 +155,10 @@ const HistoryModels = (() => {
     return !!order(steps, (a, b) => a.op === b.op && a.begins && !b.begins);
   }
 
-  /** A transaction reads its own writes, and otherwise any value that an earlier transaction has committed. @param {HistoryOp[]} ops */
+  /**
+   * A transaction reads its own writes, and otherwise any value that an earlier transaction has committed.
+   * @param {HistoryOp[]} ops
+   */
   function readCommitted(ops) {
     const committed = ops.map((op) =>
       apply(
@@ -175,7 +192,10 @@ const HistoryModels = (() => {
     'read committed': readCommitted,
   };
 
-  /** Whether all claims of a list such as `causal, not sequential` are true. @param {HistoryOp[]} ops @param {string} claims */
+  /**
+   * Whether all claims of a list such as `causal, not sequential` are true.
+   * @param {HistoryOp[]} ops @param {string} claims
+   */
   function holds(ops, claims) {
     const checkers = { ...(ops.every((op) => op.accesses.length === 1) ? SINGLE : {}), ...TRANSACTIONS };
     return claims.split(', ').every((claim) => {
@@ -186,7 +206,10 @@ const HistoryModels = (() => {
     });
   }
 
-  /** Reads that the model forbids together, but allows without any one of them. @param {HistoryOp[]} ops @param {string} model */
+  /**
+   * Reads that the model forbids together, but allows without any one of them.
+   * @param {HistoryOp[]} ops @param {string} model
+   */
   function culprits(ops, model) {
     let kept = ops;
     for (const read of ops.filter((op) => !isWrite(op))) {

@@ -1,4 +1,5 @@
-// <lab-history> draws the history in its listing. With `goals`, the reader moves the operations, and the checkers judge each move.
+// <lab-history> draws the history in its listing. With `goals`, the reader moves the operations, and the checkers judge
+// each move.
 /* global HistoryModels */
 'use strict';
 (() => {
@@ -11,8 +12,10 @@
   /** @param {Element} parent @param {string} tag @param {string} className */
   const add = (parent, tag, className, textContent = '') =>
     parent.appendChild(Object.assign(document.createElement(tag), { className, textContent }));
-  const sentence = (/** @type {HistoryOp} */ op) =>
-    `${op.client} ${op.accesses.map((one) => `${one.write ? 'writes' : 'reads'} ${one.key} = ${one.value}`).join(', ')}`;
+  const sentence = (/** @type {HistoryOp} */ op) => {
+    const accesses = op.accesses.map((one) => `${one.write ? 'writes' : 'reads'} ${one.key} = ${one.value}`);
+    return `${op.client} ${accesses.join(', ')}`;
+  };
 
   class Picture {
     /** @param {Element} box @param {HistoryOp[]} ops @param {string} tag The element of a bar. */
@@ -64,7 +67,12 @@
     /** The operation that a click on an empty place moves. @type {HistoryOp | null} */
     selected = null;
 
-    /** @param {Element} box @param {HistoryOp[]} ops @param {string[]} claims One for each item of `list`. @param {Element} list */
+    /**
+     * @param {Element} box
+     * @param {HistoryOp[]} ops
+     * @param {string[]} claims One for each item of `list`.
+     * @param {Element} list
+     */
     constructor(box, ops, claims, list) {
       add(
         box,
@@ -131,7 +139,10 @@
 
     /**
      * Moves an operation to the nearest free place of a row, if there is one.
-     * @param {HistoryOp} op @param {number} column @param {number} row @param {number} direction With -1 or 1, only places on that side count.
+     * @param {HistoryOp} op
+     * @param {number} column
+     * @param {number} row
+     * @param {number} direction With -1 or 1, only places on that side count.
      */
     move(op, column, row, direction = 0) {
       const { ops, clients, first, columns } = this.picture,
@@ -173,9 +184,8 @@
         this.verdicts[i].classList.toggle('lh-broken', broken.includes(model));
         announce(this.verdicts[i], `${model}: ${broken.includes(model) ? 'no' : 'yes'}`);
       });
-      const numbers = order
-        ? `The numbers show one order that explains every read${weakest ? ', but it contradicts' : ' and agrees with'} real time.`
-        : '';
+      const relation = weakest ? ', but it contradicts' : ' and agrees with';
+      const numbers = order ? `The numbers show one order that explains every read${relation} real time.` : '';
       announce(
         this.reason,
         weakest ? `“${weakest}” fails because ${blamed.map(sentence).join(' and ')}. ${numbers}` : numbers,
@@ -189,7 +199,10 @@
     }
   }
 
-  /** A screen reader repeats a live text whenever it is set, so set only a new one. @param {Element} element @param {string} text */
+  /**
+   * A screen reader repeats a live text whenever it is set, so set only a new one.
+   * @param {Element} element @param {string} text
+   */
   function announce(element, text) {
     if (element.textContent !== text) element.textContent = text;
   }

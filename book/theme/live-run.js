@@ -1,4 +1,5 @@
-// <live-run lab="lock" puzzle="ID">: a lab's simulator in the page. What the element contains is shown where it cannot run.
+// <live-run lab="lock" puzzle="ID">: a lab's simulator in the page. What the element contains is shown where it cannot
+// run.
 //
 // Every page loads this script, so it only decides when to load the picture itself, which is in `src/assets/live`.
 // A shared run has the address `#run/NAME/LINK`. NAME is the puzzle's id, or else the lab.

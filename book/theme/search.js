@@ -1,5 +1,5 @@
-// mdBook's search index leaves out frequent English words ("after", "who"), so that a search for one finds nothing. Where the
-// index has no answer, this looks for the words in the text.
+// mdBook's search index leaves out frequent English words ("after", "who"), so that a search for one finds nothing.
+// Where the index has no answer, this looks for the words in the text.
 'use strict';
 (() => {
   const index = window.elasticlunr && window.elasticlunr.Index.prototype;

@@ -4,7 +4,8 @@
 'use strict';
 const TraceLabels = (() => {
   const { esc, short } = TraceRun;
-  // Pixels: a line of text, its part above the baseline, and the distance of a text from its own arrow and from other arrows.
+  // Pixels: a line of text, its part above the baseline, and the distance of a text from its own arrow and from other
+  // arrows.
   const LINE = 14,
     ASCENT = 11,
     NEAR = 4,
@@ -25,7 +26,10 @@ const TraceLabels = (() => {
     return widths.get(text) ?? 0;
   };
 
-  /** The least and the greatest x of a line between two heights. @type {(line: TraceBox, top: number, bottom: number) => number[]} */
+  /**
+   * The least and the greatest x of a line between two heights.
+   * @type {(line: TraceBox, top: number, bottom: number) => number[]}
+   */
   const reach = ([x0, y0, x1, y1], top, bottom) => {
     const low = Math.max(top, Math.min(y0, y1)),
       high = Math.min(bottom, Math.max(y0, y1));
@@ -34,7 +38,10 @@ const TraceLabels = (() => {
     return [Math.min(a, b), Math.max(a, b)];
   };
 
-  /** `text` in one line, and in two lines of nearly equal width if it has a blank. @type {(text: string) => string[][]} */
+  /**
+   * `text` in one line, and in two lines of nearly equal width if it has a blank.
+   * @type {(text: string) => string[][]}
+   */
   const shapes = (text) => {
     const splits = [...text.matchAll(text.includes(' · ') ? / · /g : / /g)].map((at) => [
       text.slice(0, at.index),
@@ -98,7 +105,8 @@ const TraceLabels = (() => {
     /**
      * Writes `lines` with their top left corner at the first free spot. Returns whether there was one.
      * @param {string[]} lines @param {number[][]} spots
-     * @param {{i: number, cls: string, own?: TraceBox, from?: number}} label It shows from the event `i` and the pixel `from` on.
+     * @param {{i: number, cls: string, own?: TraceBox, from?: number}} label It shows from the event `i` and the pixel
+     *   `from` on.
      */
     put(lines, spots, { i, cls, own, from = 0 }) {
       const width = Math.max(...lines.map(widthOf));
@@ -113,13 +121,17 @@ const TraceLabels = (() => {
         const x = isLeftOfArrow ? right - widthOf(text) + 1 : left + 1,
           y = top + ASCENT + row * LINE;
         this.svg.push(
-          `<text data-i="${i}" data-x="${from.toFixed(0)}" class="tp-label ${cls}${row ? ' tp-second' : ''}" x="${x.toFixed(1)}" y="${y.toFixed(1)}">${esc(text)}</text>`,
+          `<text data-i="${i}" data-x="${from.toFixed(0)}" class="tp-label ${cls}${row ? ' tp-second' : ''}"
+ x="${x.toFixed(1)}" y="${y.toFixed(1)}">${esc(text)}</text>`,
         );
       });
       return true;
     }
 
-    /** Writes `text` beside one of `arrows`, as near to its middle as possible. @param {string} text @param {{i: number, cls: string, own: TraceBox}[]} arrows */
+    /**
+     * Writes `text` beside one of `arrows`, as near to its middle as possible.
+     * @param {string} text @param {{i: number, cls: string, own: TraceBox}[]} arrows
+     */
     beside(text, arrows) {
       return shapes(text).some((lines) =>
         arrows.some((arrow) => {
@@ -139,8 +151,8 @@ const TraceLabels = (() => {
     }
 
     /**
-     * Writes `text` into a long field, and again after each `again` pixels, because its beginning scrolls away. If there is
-     * no room for all of the text, writes its beginning and returns false.
+     * Writes `text` into a long field, and again after each `again` pixels, because its beginning scrolls away. If
+     * there is no room for all of the text, writes its beginning and returns false.
      * @param {string} text @param {TraceBox} field @param {number} again @param {{i: number, cls: string}} label
      */
     along(text, [left, top, right, bottom], again, label) {

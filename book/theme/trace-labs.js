@@ -46,7 +46,10 @@ const TraceLabs = (() => {
       : { text, name: '' };
   };
 
-  /** The names of a node's fields, those that matter first, and how many are always shown. @param {Trace} trace @param {number} node */
+  /**
+   * The names of a node's fields, those that matter first, and how many are always shown.
+   * @param {Trace} trace @param {number} node
+   */
   const order = (trace, node) => {
     const changes = new Map();
     for (const e of trace.events)

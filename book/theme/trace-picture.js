@@ -18,8 +18,11 @@ const TracePicture = (() => {
     timer: '<circle class="tp-ring" r="8"/><path class="tp-hand" d="M0 -5V0L3.5 2.5"/>',
     clock: '<circle class="tp-ring" r="8"/><path class="tp-hand" d="M-5 1q2.5 -5 5 0t5 0"/>',
     write:
-      '<rect class="tp-ring" x="-6" y="-6" width="12" height="12" rx="1.5"/><path class="tp-hand" d="M-3 -1.5h6M-3 2h4"/>',
-    sync: '<rect class="tp-solid" x="-6" y="-6" width="12" height="12" rx="1.5"/><path class="tp-tick" d="M-3 0l2 2.5L3.2 -2.5"/>',
+      '<rect class="tp-ring" x="-6" y="-6" width="12" height="12" rx="1.5"/>' +
+      '<path class="tp-hand" d="M-3 -1.5h6M-3 2h4"/>',
+    sync:
+      '<rect class="tp-solid" x="-6" y="-6" width="12" height="12" rx="1.5"/>' +
+      '<path class="tp-tick" d="M-3 0l2 2.5L3.2 -2.5"/>',
     note: '<path class="tp-ring" d="M0 -8L8 0L0 8L-8 0z"/><path class="tp-hand" d="M0 -3.5v4M0 3v.6"/>',
     crash: '<path class="tp-bolt" d="M-6 -6l12 12m0 -12l-12 12"/>',
     up: '<circle class="tp-ring" r="7"/><path class="tp-hand" d="M0 4V-3.5M-3 -.5L0 -3.5L3 -.5"/>',
@@ -49,7 +52,10 @@ const TracePicture = (() => {
 
   return class Picture {
     static MARKS = MARKS;
-    /** Draws `run` at least `width` pixels wide, and wider if its labels need that. @param {TraceRunData} run @param {number} width @param {string} id */
+    /**
+     * Draws `run` at least `width` pixels wide, and wider if its labels need that.
+     * @param {TraceRunData} run @param {number} width @param {string} id
+     */
     static of(run, width, id) {
       let picture = new Picture(run, new TraceScale(run, width), id);
       for (let round = 0; round < ROUNDS && picture.wishes.length; round++)
@@ -134,7 +140,8 @@ const TracePicture = (() => {
       const field = (/** @type {number} */ top, /** @type {number} */ tall, /** @type {string} */ text) => {
         this.add(
           c.i0,
-          `<rect class="tp-cut" x="${x0}" y="${top}" width="${x1 - x0}" height="${tall}" rx="4" fill="url(#${this.id}c)"/>`,
+          `<rect class="tp-cut" x="${x0}" y="${top}" width="${x1 - x0}" height="${tall}" rx="4"
+ fill="url(#${this.id}c)"/>`,
         );
         return { span: c, text, box: /** @type {TraceBox} */ ([x0, top, x1, top + tall]), cls: 'tp-cutlabel' };
       };
@@ -182,7 +189,10 @@ const TracePicture = (() => {
       });
     }
 
-    /** A message that does not arrive ends a little after half of its way. @param {TraceMessage} m @returns {TraceBox} */
+    /**
+     * A message that does not arrive ends a little after half of its way.
+     * @param {TraceMessage} m @returns {TraceBox}
+     */
     lineOf(m) {
       const { run, s } = this,
         down = this.y(m.to) < this.y(m.from) ? -1 : 1,
@@ -311,7 +321,10 @@ const TracePicture = (() => {
       this.labels.avoid([left, height - 22, left + w, height]);
       this.labels.avoidLine([x, 0, x, height]);
       const rings = ys.map((y) => `<circle class="tp-hit" cx="${x}" cy="${y}" r="14"/>`).join('');
-      return `<g class="tp-flag" data-i="${run.broken}"><path d="M${x} ${TOP - 12}V${height - 20}"/>${rings}<rect x="${left}" y="${height - 22}" width="${w}" height="20" rx="10"/><text x="${left + 10}" y="${height - 8}">✕ ${esc(text)}</text></g>`;
+      const pole = `<path d="M${x} ${TOP - 12}V${height - 20}"/>`;
+      const banner = `<rect x="${left}" y="${height - 22}" width="${w}" height="20" rx="10"/>`;
+      const label = `<text x="${left + 10}" y="${height - 8}">✕ ${esc(text)}</text>`;
+      return `<g class="tp-flag" data-i="${run.broken}">${pole}${rings}${banner}${label}</g>`;
     }
 
     axis() {
@@ -322,7 +335,8 @@ const TracePicture = (() => {
           x = clamp(s.x(t), half, s.width - half);
         if (x - half < free) return '';
         free = x + half + (s.linear ? 6 : 26);
-        return `<path class="tp-grid" d="M${s.x(t)} ${TOP - 12}V${this.height - 8}"/><text class="tp-tick-text" x="${x}" y="${TOP - 20}">${brief(t)}</text>`;
+        const label = `<text class="tp-tick-text" x="${x}" y="${TOP - 20}">${brief(t)}</text>`;
+        return `<path class="tp-grid" d="M${s.x(t)} ${TOP - 12}V${this.height - 8}"/>${label}`;
       });
       return [
         ...ticks,
@@ -336,24 +350,28 @@ const TracePicture = (() => {
         scene = this.scene.join(''),
         marks = this.markScene.join('');
       const lanes = run.nodes
-        .map(
-          (n) =>
-            `<path class="tp-lane" d="M4 ${this.y(n.id)}H${s.width - 6}"/><text class="tp-printed" x="4" y="${this.y(n.id) - 14}">${esc(n.name)}</text>`,
-        )
+        .map((n) => {
+          const label = `<text class="tp-printed" x="4" y="${this.y(n.id) - 14}">${esc(n.name)}</text>`;
+          return `<path class="tp-lane" d="M4 ${this.y(n.id)}H${s.width - 6}"/>${label}`;
+        })
         .join('');
       const hatches = Object.entries({
         p: 'M-2 10L10 -2',
         d: 'M-2 10L10 -2M-2 -2L10 10',
         c: 'M-2 2L2 -2M-2 10L10 -2M6 10L10 6',
-      }).map(
-        ([key, d]) =>
-          `<pattern id="${id}${key}" width="8" height="8" patternUnits="userSpaceOnUse"><rect class="tp-hatch-${key}-bg" width="8" height="8"/><path class="tp-hatch-${key}" d="${d}"/></pattern>`,
-      );
-      return `<svg role="img" aria-label="${esc(title)}" viewBox="0 0 ${s.width} ${height}" width="${s.width}" height="${height}">
+      }).map(([key, d]) => {
+        const tile = `<rect class="tp-hatch-${key}-bg" width="8" height="8"/><path class="tp-hatch-${key}" d="${d}"/>`;
+        return `<pattern id="${id}${key}" width="8" height="8" patternUnits="userSpaceOnUse">${tile}</pattern>`;
+      });
+      const done = `<g class="tp-done" clip-path="url(#${id}k)">${scene}</g><g class="tp-done">${marks}</g>`;
+      const cursorLabel = `<rect x="-34" y="${TOP - 34}" width="68" height="20" rx="10"/><text y="${TOP - 20}"></text>`;
+      const labels = `<g class="tp-labels">${this.labels.svg.join('')}</g>`;
+      return `<svg role="img" aria-label="${esc(title)}"
+ viewBox="0 0 ${s.width} ${height}" width="${s.width}" height="${height}">
 <defs>${hatches.join('')}<clipPath id="${id}k"><rect x="-20" y="0" width="0" height="${height}"/></clipPath></defs>
-<g>${this.axis()}${lanes}</g><g class="tp-ghost">${scene}${marks}</g><g class="tp-done" clip-path="url(#${id}k)">${scene}</g><g class="tp-done">${marks}</g>
-<g class="tp-cursor"><path d="M0 ${TOP - 12}V${height - 8}"/><rect x="-34" y="${TOP - 34}" width="68" height="20" rx="10"/><text y="${TOP - 20}"></text></g>
-<g class="tp-current"></g><circle class="tp-focus" r="13"/><g class="tp-labels">${this.labels.svg.join('')}</g>${this.flag}<g class="tp-flying"></g></svg>`;
+<g>${this.axis()}${lanes}</g><g class="tp-ghost">${scene}${marks}</g>${done}
+<g class="tp-cursor"><path d="M0 ${TOP - 12}V${height - 8}"/>${cursorLabel}</g>
+<g class="tp-current"></g><circle class="tp-focus" r="13"/>${labels}${this.flag}<g class="tp-flying"></g></svg>`;
     }
   };
 })();

@@ -32,7 +32,9 @@ const TracePlayback = (() => {
     rate = 1;
     /** All fields of the nodes are shown. */
     all = false;
-    /** The cursor's pixel, the event that the caption tells, and the time and the request of the last animation frame. */
+    /**
+     * The cursor's pixel, the event that the caption tells, and the time and the request of the last animation frame.
+     */
     x = 0;
     told = -1;
     clock = 0;
@@ -42,7 +44,12 @@ const TracePlayback = (() => {
     /** @type {{el: Element, x: number}[]} */
     ticks = [];
 
-    /** @param {HTMLElement} root @param {Trace} trace @param {{said: string[], broken: string}} texts @param {string} id */
+    /**
+     * @param {HTMLElement} root
+     * @param {Trace} trace
+     * @param {{said: string[], broken: string}} texts
+     * @param {string} id
+     */
     constructor(root, trace, texts, id) {
       this.root = root;
       this.trace = trace;
@@ -86,28 +93,40 @@ const TracePlayback = (() => {
             lost: 'M24 3l8 8m0-8l-8 8',
           }[c] || 'M30 7l-9-4v8z';
         const fill = c === 'request' || c === 'gossip' || c === 'copy' ? 'tp-fill' : 'tp-bar';
-        return `<li class="tp-${c === 'copy' ? 'request' : c}"><svg viewBox="0 0 34 14" width="34" height="14" aria-hidden="true"><path class="tp-line${c === 'copy' ? ' tp-copy' : ''}" d="M1 7h${c === 'lost' ? 26 : 24}"/><path class="${fill}" d="${head}"/></svg>${CLASSES[c]}</li>`;
+        const shaft = `<path class="tp-line${c === 'copy' ? ' tp-copy' : ''}" d="M1 7h${c === 'lost' ? 26 : 24}"/>`;
+        const tip = `<path class="${fill}" d="${head}"/>`;
+        const arrow = `<svg viewBox="0 0 34 14" width="34" height="14" aria-hidden="true">${shaft}${tip}</svg>`;
+        return `<li class="tp-${c === 'copy' ? 'request' : c}">${arrow}${CLASSES[c]}</li>`;
       };
+      const faults = () => (trace.kept.length ? `, faults: ${esc(trace.kept.join(', '))}` : '');
       const seed =
-        trace.seed === null || trace.seed === undefined
-          ? ''
-          : `<p class="tp-seed">seed ${trace.seed}${trace.kept.length ? `, faults: ${esc(trace.kept.join(', '))}` : ''}</p>`;
-      this.root.innerHTML = `<div class="tp-head"><p class="tp-title">${esc(trace.title)}</p>${seed}<ul class="tp-legend" aria-label="Kinds of messages">${Object.keys(
-        CLASSES,
-      )
+        trace.seed === null || trace.seed === undefined ? '' : `<p class="tp-seed">seed ${trace.seed}${faults()}</p>`;
+      const keys = Object.keys(CLASSES)
         .filter((c) => kinds.has(c))
         .map(key)
-        .join('')}</ul></div>
-<div class="tp-stage"><div class="tp-scroll" tabindex="0" role="group" aria-label="Diagram: arrow keys step, space plays"></div><div class="tp-names" aria-hidden="true"></div></div>
+        .join('');
+      const legend = `<ul class="tp-legend" aria-label="Kinds of messages">${keys}</ul>`;
+      const rates = [0.5, 1, 2, 4]
+        .map((r) => `<option value="${r}"${r === 1 ? ' selected' : ''}>${r}×</option>`)
+        .join('');
+      const caption = '<div aria-live="polite" aria-atomic="true"><p class="tp-when"></p><p class="tp-said"></p></div>';
+      const more = this.folds()
+        ? `<p class="tp-more"><button type="button" data-do="unfold" aria-expanded="false"
+ aria-controls="${this.id}n">Show all fields</button></p>`
+        : '';
+      const scaleNote = '<p class="tp-scale-note" hidden>Time is not to scale: long waits are shortened (//).</p>';
+      this.root.innerHTML = `<div class="tp-head"><p class="tp-title">${esc(trace.title)}</p>${seed}${legend}</div>
+<div class="tp-stage"><div class="tp-scroll" tabindex="0" role="group"
+ aria-label="Diagram: arrow keys step, space plays"></div><div class="tp-names" aria-hidden="true"></div></div>
 <div class="tp-controls" role="group" aria-label="Playback">
 <button type="button" data-do="first" aria-label="First event" title="First event (Home)">${ICONS.first}</button>
 <button type="button" data-do="back" aria-label="One event back" title="One event back (←)">${ICONS.back}</button>
 <button type="button" data-do="play" class="tp-play">${ICONS.play}<span>Play</span></button>
 <button type="button" data-do="next" aria-label="One event on" title="One event on (→)">${ICONS.next}</button>
 <input type="range" min="0" max="${this.last}" step="1" aria-label="Event">
-<select aria-label="Speed">${[0.5, 1, 2, 4].map((r) => `<option value="${r}"${r === 1 ? ' selected' : ''}>${r}×</option>`).join('')}</select></div>
-<div class="tp-caption"><div aria-live="polite" aria-atomic="true"><p class="tp-when"></p><p class="tp-said"></p></div><p class="tp-broken" hidden></p></div>
-<div class="tp-nodes" id="${this.id}n"></div>${this.folds() ? `<p class="tp-more"><button type="button" data-do="unfold" aria-expanded="false" aria-controls="${this.id}n">Show all fields</button></p>` : ''}<p class="tp-scale-note" hidden>Time is not to scale: long waits are shortened (//).</p>`;
+<select aria-label="Speed">${rates}</select></div>
+<div class="tp-caption">${caption}<p class="tp-broken" hidden></p></div>
+<div class="tp-nodes" id="${this.id}n"></div>${more}${scaleNote}`;
     }
 
     listen() {
@@ -178,7 +197,10 @@ const TracePlayback = (() => {
       this.follow(true);
     }
 
-    /** Shows the run up to event `i`. @param {number} i @param {number} [x] The cursor's pixel, if it is after the event. */
+    /**
+     * Shows the run up to event `i`.
+     * @param {number} i @param {number} [x] The cursor's pixel, if it is after the event.
+     */
     show(i, x) {
       const e = this.run.events[i],
         { s, arrows, marks, ofEvent } = this.picture,
@@ -260,7 +282,9 @@ const TracePlayback = (() => {
           const more = folded.length
             ? `<p class="tp-folded">${folded.length} more${now.length ? `, changed: ${esc(now.join(', '))}` : ''}</p>`
             : '';
-          return `<div class="tp-node${n.id === e.n ? ' tp-here' : ''}"><p>${esc(n.name)}${is.has(n.id) ? ` <b class="tp-is">${is.get(n.id)}</b>` : ''}</p>${rows ? `<dl>${rows}</dl>` : ''}${more}</div>`;
+          const heading = `<p>${esc(n.name)}${is.has(n.id) ? ` <b class="tp-is">${is.get(n.id)}</b>` : ''}</p>`;
+          const fields = `${rows ? `<dl>${rows}</dl>` : ''}${more}`;
+          return `<div class="tp-node${n.id === e.n ? ' tp-here' : ''}">${heading}${fields}</div>`;
         })
         .join('');
     }

@@ -20,7 +20,10 @@
   // The picture measures its texts, so their font comes first.
   const font = document.fonts.load('600 12px "Open Sans"').catch(() => {});
 
-  /** The run that stands in the page; null if it cannot be read, undefined if there is none. @type {(figure: HTMLElement) => Trace | null | undefined} */
+  /**
+   * The run that stands in the page; null if it cannot be read, undefined if there is none.
+   * @type {(figure: HTMLElement) => Trace | null | undefined}
+   */
   const inline = (figure) => {
     const script = figure.querySelector('script[type="application/json"]');
     try {
@@ -30,7 +33,10 @@
     }
   };
 
-  /** A page of the stock build asks its own host for the run, and from a file shows the list. @type {(figure: HTMLElement) => Promise<Trace | null>} */
+  /**
+   * A page of the stock build asks its own host for the run, and from a file shows the list.
+   * @type {(figure: HTMLElement) => Promise<Trace | null>}
+   */
   const fetched = async (figure) => {
     if (!location.protocol.startsWith('http')) return null;
     const root = typeof path_to_root === 'string' ? path_to_root : '';
@@ -83,7 +89,10 @@
       this.dataset.ready = 'yes';
     }
 
-    /** The list's sentences, with the protocol's names for messages there too. @param {Trace} trace @param {HTMLElement[]} texts */
+    /**
+     * The list's sentences, with the protocol's names for messages there too.
+     * @param {Trace} trace @param {HTMLElement[]} texts
+     */
     named(trace, texts) {
       const sent = new Map();
       return trace.events.map((e, i) => {
@@ -136,10 +145,10 @@
       bar.setAttribute('aria-label', 'Two runs');
       const base = `tp-tab${++made}`;
       bar.innerHTML = figures
-        .map(
-          (_, i) =>
-            `<button type="button" role="tab" id="${base}-${i}" aria-controls="${base}-p${i}">${traces[i].violation ? '✕' : '✓'} ${esc(names[i] || traces[i].title)}</button>`,
-        )
+        .map((_, i) => {
+          const label = `${traces[i].violation ? '✕' : '✓'} ${esc(names[i] || traces[i].title)}`;
+          return `<button type="button" role="tab" id="${base}-${i}" aria-controls="${base}-p${i}">${label}</button>`;
+        })
         .join('');
       const buttons = all(bar, 'button');
       const choose = (/** @type {number} */ at) =>

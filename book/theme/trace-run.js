@@ -25,7 +25,8 @@ const TraceRun = (() => {
     if (typeof v === 'string') return v;
     if (Array.isArray(v) && v.length > 1) return `${words(name)} [${value(v)}]`;
     if (v && typeof v === 'object' && !Array.isArray(v) && Object.keys(v).length) return `${words(name)} (${value(v)})`;
-    return `${words(name)} ${Number.isInteger(v) && name.endsWith('until') ? clock(Number(v)) + ' on its clock' : value(v)}`;
+    const text = Number.isInteger(v) && name.endsWith('until') ? clock(Number(v)) + ' on its clock' : value(v);
+    return `${words(name)} ${text}`;
   };
   /** @type {(v: unknown) => string} */
   const value = (v) => {
@@ -43,7 +44,10 @@ const TraceRun = (() => {
   /** One of a list; a pair is an entry of a map. @type {(v: unknown) => string} */
   const item = (v) => (Array.isArray(v) && v.length === 2 ? v.map(value).join(': ') : value(v));
 
-  /** Ends the span that is open under `key`. @type {<K>(open: Map<K, TraceSpan>, key: K, t1: number, i1: number) => void} */
+  /**
+   * Ends the span that is open under `key`.
+   * @type {<K>(open: Map<K, TraceSpan>, key: K, t1: number, i1: number) => void}
+   */
   const finish = (open, key, t1, i1) => {
     Object.assign(open.get(key) ?? {}, { t1, i1 });
     open.delete(key);
@@ -80,7 +84,10 @@ const TraceRun = (() => {
     }
 
     collectMessages() {
-      /** The `send` event of each message; for a copy, that of the original. @type {Map<number | undefined, TraceEvent>} */
+      /**
+       * The `send` event of each message; for a copy, that of the original.
+       * @type {Map<number | undefined, TraceEvent>}
+       */
       const sends = new Map();
       /** @type {Map<number | undefined, TraceMessage>} */
       const byId = new Map();
@@ -161,7 +168,10 @@ const TraceRun = (() => {
       return Math.min(span.t1 ?? Infinity, span.until ?? Infinity, this.end);
     }
 
-    /** The fields of a node after event `i`, and those that the event changed. @param {number} node @param {number} i */
+    /**
+     * The fields of a node after event `i`, and those that the event changed.
+     * @param {number} node @param {number} i
+     */
     state(node, i) {
       /** @type {Map<string, {v: unknown, now: boolean, was?: unknown}>} */
       const fields = new Map();

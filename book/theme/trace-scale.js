@@ -1,5 +1,5 @@
-// The time axis of a run: microseconds to pixels. It is to scale if that can be read. Otherwise long waits are shortened,
-// and the gaps between events are widened where a label needs room.
+// The time axis of a run: microseconds to pixels. It is to scale if that can be read. Otherwise long waits are
+// shortened, and the gaps between events are widened where a label needs room.
 /* global TraceRun */
 /* exported TraceScale */
 'use strict';
@@ -36,7 +36,11 @@ const TraceScale = (() => {
   };
 
   return class Scale {
-    /** @param {TraceRunData} run @param {number} width The least width. @param {number[]} extra Further pixels for each gap. */
+    /**
+     * @param {TraceRunData} run
+     * @param {number} width The least width.
+     * @param {number[]} extra Further pixels for each gap.
+     */
     constructor(run, width, extra = []) {
       const times = new Set([run.start, run.end, ...run.events.map((e) => e.t), ...run.bands.map((b) => run.ends(b))]);
       this.run = run;
@@ -66,7 +70,10 @@ const TraceScale = (() => {
       this.breaks = ratios.flatMap((ratio, i) => (ratio > 5 * usual ? [(this.xs[i] + this.xs[i + 1]) / 2] : []));
     }
 
-    /** A scale with more pixels between the times of each wish. @param {{t0: number, t1: number, pixels: number}[]} wishes */
+    /**
+     * A scale with more pixels between the times of each wish.
+     * @param {{t0: number, t1: number, pixels: number}[]} wishes
+     */
     widened(wishes) {
       const more = this.ts.slice(1).map(() => 0);
       for (const { t0, t1, pixels } of wishes) {

@@ -41,9 +41,10 @@ export class Cluster {
   constructor(drawing, onPick, options) {
     this.drawing = drawing;
     this.options = options;
+    const links = html`<div class="cl-links" aria-hidden="true"></div>`;
     this.root =
       element(html`<div class="cl"><div class="cl-stage" tabindex="0" role="group" aria-label="Nodes and messages">
-<div class="cl-links" aria-hidden="true"></div><div class="cl-nodes"></div><div class="cl-messages"></div></div><div class="cl-cards"></div></div>`);
+${links}<div class="cl-nodes"></div><div class="cl-messages"></div></div><div class="cl-cards"></div></div>`);
     this.stage = find(this.root, '.cl-stage');
     this.traffic = new Traffic(find(this.root, '.cl-messages'), drawing.message ?? firstWords, (message) =>
       drawing.cargo?.(message, this.frame),
@@ -150,8 +151,10 @@ export class Cluster {
           const busy = messages.some(
             ({ from, to, state }) => state === 'flying' && Math.min(from, to) === a.id && Math.max(from, to) === b.id,
           );
-          return html`<g class="cl-link${cut && ' cl-cut'}${busy && ' cl-busy'}${this.options.fixedLinks && ' cl-fixed'}" data-link="${a.id} ${b.id}"><path class="cl-reach" d="${way.path}"/>
-<path class="cl-wire" d="${way.path}"/><g class="cl-scissors" transform="translate(${x.toFixed(1)} ${y.toFixed(1)})"><circle r="10"/>
+          const classes = html`${cut && ' cl-cut'}${busy && ' cl-busy'}${this.options.fixedLinks && ' cl-fixed'}`;
+          return html`<g class="cl-link${classes}" data-link="${a.id} ${b.id}"><path class="cl-reach" d="${way.path}"/>
+<path class="cl-wire" d="${way.path}"/><g class="cl-scissors"
+ transform="translate(${x.toFixed(1)} ${y.toFixed(1)})"><circle r="10"/>
 <svg x="-7" y="-7" width="14" height="14">${icon('cut')}</svg></g></g>`;
         }),
     )}`;
@@ -160,7 +163,8 @@ export class Cluster {
   /** The classes that a node's disc and card share. @param {Node} node @param {Look} look */
   classes(node, look) {
     const hue = look.hue === undefined || node.state === 'down' ? '' : ` cl-hue${look.hue % 6}`;
-    return `cl-${node.state}${hue}${look.solid ? ' cl-solid' : ''}${this.frame.broken?.nodes.includes(node.id) ? ' cl-blamed' : ''}`;
+    const blamed = this.frame.broken?.nodes.includes(node.id) ? ' cl-blamed' : '';
+    return `cl-${node.state}${hue}${look.solid ? ' cl-solid' : ''}${blamed}`;
   }
 
   /** @param {Node} node @param {Look} look */
@@ -169,15 +173,21 @@ export class Cluster {
       stopped = STOPPED[node.state];
     const ring = node.state !== 'down' && look.ring,
       badge = stopped?.[1] ?? look.badge;
-    return html`<div class="cl-node cl-${place?.side} ${this.classes(node, look)}" style="left:${place?.x.toFixed(1)}px;top:${place?.y.toFixed(1)}px">
+    const spoken = [node.name, look.unit && `${look.unit} ${look.text}`, look.note, stopped?.[0] ?? look.status]
+      .filter(Boolean)
+      .join(', ');
+    const badgeIcon = badge && html`<span class="cl-badge" data-key="${badge}">${icon(badge)}</span>`;
+    const note = look.note && html` <small>${look.note}</small>`;
+    return html`<div class="cl-node cl-${place?.side} ${this.classes(node, look)}"
+ style="left:${place?.x.toFixed(1)}px;top:${place?.y.toFixed(1)}px">
 <svg class="cl-ring" viewBox="0 0 64 64" aria-hidden="true">${
       ring &&
       html`<circle cx="32" cy="32" r="30"/>
 <circle cx="32" cy="32" r="30" pathLength="1" data-set="${ring.set}" data-due="${ring.due}"/>`
     }</svg>
 <button type="button" class="cl-disc" data-node="${node.id}" aria-haspopup="dialog"
- aria-label="${[node.name, look.unit && `${look.unit} ${look.text}`, look.note, stopped?.[0] ?? look.status].filter(Boolean).join(', ')}">${look.text ?? icon(look.icon ?? 'server')}</button>
-<span class="cl-name" aria-hidden="true">${node.name}${look.note && html` <small>${look.note}</small>`}</span>${badge && html`<span class="cl-badge" data-key="${badge}">${icon(badge)}</span>`}</div>`;
+ aria-label="${spoken}">${look.text ?? icon(look.icon ?? 'server')}</button>
+<span class="cl-name" aria-hidden="true">${node.name}${note}</span>${badgeIcon}</div>`;
   }
 
   /** @param {Look[]} looks */
@@ -189,21 +199,23 @@ export class Cluster {
         this.options.timers &&
         node.timers.map(
           (timer, index) =>
-            html`<button type="button" class="cl-timer" data-node="${node.id}" data-timer="${index}" aria-label="Timer of ${node.name}: ${timer.text}">${icon('fire')}${timer.text}</button>`,
+            html`<button type="button" class="cl-timer" data-node="${node.id}" data-timer="${index}"
+ aria-label="Timer of ${node.name}: ${timer.text}">${icon('fire')}${timer.text}</button>`,
         );
+      const head = html`<b>${node.name}</b> <span>${STOPPED[node.state]?.[0] ?? look.status}</span>`;
       return {
         side: place?.side,
         markup: html`<div class="cl-card ${this.classes(node, look)}" data-card="${node.id}"
- style="--y:${place?.y.toFixed(1)}px;--tall:${place?.height}px"><p class="cl-head"><b>${node.name}</b> <span>${STOPPED[node.state]?.[0] ?? look.status}</span></p>
+ style="--y:${place?.y.toFixed(1)}px;--tall:${place?.height}px"><p class="cl-head">${head}</p>
 <div class="cl-body">${look.body}</div>${timers && html`<div class="cl-timers">${timers}</div>`}</div>`,
       };
     });
     if (!this.drawing.card)
       return html`${cards.map((card) => card.markup)}${this.drawing.legend?.(this.frame, this.options.facts)}`;
-    return html`${['left', 'right'].map(
-      (side) =>
-        html`<div class="cl-column cl-${side}">${cards.filter((card) => card.side === side).map((card) => card.markup)}</div>`,
-    )}`;
+    return html`${['left', 'right'].map((side) => {
+      const column = cards.filter((card) => card.side === side).map((card) => card.markup);
+      return html`<div class="cl-column cl-${side}">${column}</div>`;
+    })}`;
   }
 
   /** @param {MouseEvent} event @returns {Pick | undefined} */

@@ -52,5 +52,7 @@ const PATHS = {
 };
 
 /** @param {string} name */
-export const icon = (name) =>
-  html`<svg class="cl-icon" data-key="${name}" viewBox="0 0 24 24" aria-hidden="true"><path d="${PATHS[name] ?? CIRCLE}"/></svg>`;
+export const icon = (name) => {
+  const path = html`<path d="${PATHS[name] ?? CIRCLE}"/>`;
+  return html`<svg class="cl-icon" data-key="${name}" viewBox="0 0 24 24" aria-hidden="true">${path}</svg>`;
+};

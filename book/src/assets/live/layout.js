@@ -6,7 +6,8 @@ const WIDE = 620;
 
 /**
  * @typedef {Point & {side: string, height: number}} Place `side` is where the node's name or card is.
- * @typedef {{kind: string, width: number, height: number, radius: number, card: number, places: Map<number, Place>}} Layout
+ * @typedef {{kind: string, width: number, height: number, radius: number, card: number,
+ *   places: Map<number, Place>}} Layout
  *   `kind` is `table` or `sides`, with ` narrow` behind it on a small screen. `card` is the width of a card at a side.
  */
 

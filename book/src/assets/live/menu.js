@@ -7,12 +7,14 @@ import { icon } from './icons.js';
  * @typedef {object} Menu
  * @property {string} title
  * @property {string} [note]
- * @property {{name?: string, small?: boolean, offers: (Offer & {spoken?: string})[]}[]} groups The first word of an action
- *   chooses its icon. The offers of a `small` group stand side by side; `spoken` is their full name for a screen reader.
+ * @property {{name?: string, small?: boolean, offers: (Offer & {spoken?: string})[]}[]} groups The first word of an
+ *   action chooses its icon. The offers of a `small` group stand side by side; `spoken` is their full name for a screen
+ *   reader.
  */
 
 /**
- * Opens `menu` beside the point `at` of `parent`. Resolves with the chosen action, or with nothing if the reader leaves.
+ * Opens `menu` beside the point `at` of `parent`. Resolves with the chosen action, or with nothing if the reader
+ * leaves.
  * @type {(parent: HTMLElement, at: Point, menu: Menu) => Promise<string | undefined>}
  */
 export const choose = (parent, at, menu) =>
@@ -23,11 +25,12 @@ export const choose = (parent, at, menu) =>
         (group) => html`<div class="cl-group${group.small && ' cl-small'}">
 ${group.name && html`<p>${group.name}</p>`}${group.offers.map(
           ({ action, label, spoken }) =>
-            html`<button type="button" data-action="${action}" aria-label="${spoken ?? label}">${icon(action.split(' ')[0])}${label}</button>`,
+            html`<button type="button" data-action="${action}"
+ aria-label="${spoken ?? label}">${icon(action.split(' ')[0])}${label}</button>`,
         )}</div>`,
       );
-    const root =
-      element(html`<div class="cl-menu" role="dialog" tabindex="-1" aria-label="${menu.title}"><p class="cl-menu-title">${menu.title}</p>
+    const title = html`<p class="cl-menu-title">${menu.title}</p>`;
+    const root = element(html`<div class="cl-menu" role="dialog" tabindex="-1" aria-label="${menu.title}">${title}
 ${menu.note && html`<p class="cl-menu-note">${menu.note}</p>`}${groups}</div>`);
     const opener = /** @type {HTMLElement | null} */ (document.activeElement),
       buttons = [...root.querySelectorAll('button')];

@@ -38,7 +38,10 @@ const WORDS = {
   release: 'Release a message from A to B',
 };
 
-/** `labels` names the requests by their actions. @type {(move: string, nodes: Node[], labels?: Map<string, string>) => string} */
+/**
+ * `labels` names the requests by their actions.
+ * @type {(move: string, nodes: Node[], labels?: Map<string, string>) => string}
+ */
 export const inWords = (move, nodes, labels) => {
   const [, kind, a, ...rest] = move.split(' ');
   const node = (/** @type {string} */ id) => nodes.find((one) => one.id === Number(id));

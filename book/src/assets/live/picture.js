@@ -27,15 +27,22 @@ import { Playback } from './playback.js';
 
 /** Milliseconds for which the run waits when the reader points at a message. */
 const AT_POINTER = 900;
+const CLUSTER_BUTTON = html`<button type="button" data-view="cluster" aria-pressed="true">Cluster</button>`;
+const DIAGRAM_BUTTON = html`<button type="button" data-view="diagram" aria-pressed="false">Time diagram</button>`;
+const CHECKS = html`<ul class="lv-invariants" aria-label="Invariants"></ul><p class="lv-meaning" role="status"></p>`;
+const EVENTS = html`<ol aria-label="Earlier events"></ol><p aria-live="polite" aria-atomic="true"></p>`;
 const FRAME = html`<div class="lv" role="group"><div class="lv-head"><p class="lv-title"></p><div class="lv-tools">
-<div class="lv-views" role="group" aria-label="View"><button type="button" data-view="cluster" aria-pressed="true">Cluster</button><button type="button" data-view="diagram" aria-pressed="false">Time diagram</button></div>
+<div class="lv-views" role="group" aria-label="View">${CLUSTER_BUTTON}${DIAGRAM_BUTTON}</div>
 <button type="button" class="lv-share">${icon('link')}Share</button></div></div>
 <div class="lv-note" role="status"></div><div class="lv-above"></div><div class="lv-diagram" hidden></div>
 <div class="lv-live"><div class="lv-stage"><div class="lv-moves" aria-hidden="true"></div></div>
-<div class="lv-checks"><ul class="lv-invariants" aria-label="Invariants"></ul><p class="lv-meaning" role="status"></p></div><div class="lv-verdict" role="alert"></div>
-<div class="lv-below"></div><div class="lv-events"><ol aria-label="Earlier events"></ol><p aria-live="polite" aria-atomic="true"></p></div></div></div>`;
+<div class="lv-checks">${CHECKS}</div><div class="lv-verdict" role="alert"></div>
+<div class="lv-below"></div><div class="lv-events">${EVENTS}</div></div></div>`;
 
-/** A checker's message for a reader: without the nodes' addresses, and with its quoted names as code. @param {string} message */
+/**
+ * A checker's message for a reader: without the nodes' addresses, and with its quoted names as code.
+ * @param {string} message
+ */
 const sentence = (message) =>
   html`${message
     .replace(/ \(n\d+\)/g, '')
@@ -43,7 +50,10 @@ const sentence = (message) =>
     .map((part, i) => (i % 2 ? html`<code>${part}</code>` : part))}.`;
 
 export class Picture {
-  /** The label of each action that was on offer. A list of moves needs it when the offer is gone. @type {Map<string, string>} */
+  /**
+   * The label of each action that was on offer. A list of moves needs it when the offer is gone.
+   * @type {Map<string, string>}
+   */
   labels = new Map();
   /** The invariant whose meaning is shown. */
   explained = '';
@@ -134,24 +144,29 @@ export class Picture {
     Object.assign(this.root.dataset, { now: frame.now, playing, busy: pending > 0 });
     patch(
       this.part('invariants'),
-      html`${frame.invariants.map(
-        ({ name, words, broken }) => html`<li><button type="button"
- class="${broken ? 'lv-fails' : 'lv-holds'}" data-name="${name}" title="${words}" aria-expanded="${String(name === this.explained)}"
- aria-label="${shortName(name)} ${broken ? 'is broken' : 'holds'}">${icon(broken ? 'cross' : 'check')}${shortName(name)}</button></li>`,
-      )}`,
+      html`${frame.invariants.map(({ name, words, broken }) => {
+        const mark = icon(broken ? 'cross' : 'check');
+        return html`<li><button type="button"
+ class="${broken ? 'lv-fails' : 'lv-holds'}" data-name="${name}" title="${words}"
+ aria-expanded="${String(name === this.explained)}"
+ aria-label="${shortName(name)} ${broken ? 'is broken' : 'holds'}">${mark}${shortName(name)}</button></li>`;
+      })}`,
     );
     patch(this.part('meaning'), html`${frame.invariants.find(({ name }) => name === this.explained)?.words}`);
-    patch(
-      this.part('verdict'),
-      html`${frame.broken && html`<p><b>${shortName(frame.broken.invariant)} is broken:</b> ${sentence(frame.broken.message)}</p>`}${
-        problem && html`<p><b>${problem.kind === 'panic' && 'A node has panicked: '}</b>${problem.message}</p>`
-      }`,
-    );
+    const violation =
+      frame.broken &&
+      html`<p><b>${shortName(frame.broken.invariant)} is broken:</b> ${sentence(frame.broken.message)}</p>`;
+    const failure =
+      problem && html`<p><b>${problem.kind === 'panic' && 'A node has panicked: '}</b>${problem.message}</p>`;
+    patch(this.part('verdict'), html`${violation}${failure}`);
     this.tell(frame, playing);
     this.setting.show(this);
   }
 
-  /** Heartbeats and the disk are left out, except in a single step. A screen reader is silent while the run plays. @param {Frame} frame @param {boolean} playing */
+  /**
+   * Heartbeats and the disk are left out, except in a single step. A screen reader is silent while the run plays.
+   * @param {Frame} frame @param {boolean} playing
+   */
   tell(frame, playing) {
     const cause = frame.events.findLast((event) => event.text === frame.broken?.event),
       newest = cause ?? frame.events.at(-1);
@@ -196,9 +211,8 @@ export class Picture {
       () => true,
       () => false,
     );
-    this.note(
-      html`<p>${copied ? 'The link to this moment is copied.' : 'This link opens the run at this moment.'} ${field}</p>`,
-    );
+    const text = copied ? 'The link to this moment is copied.' : 'This link opens the run at this moment.';
+    this.note(html`<p>${text} ${field}</p>`);
     /** @type {HTMLInputElement} */ (find(this.part('note'), 'input')).select();
   }
 
@@ -221,14 +235,12 @@ export class Picture {
     const shown = element(
       diagram ? html`<trace-player>${new Markup(diagram.figure)}</trace-player>` : html`<p>${error?.message}</p>`,
     );
-    shown
-      .querySelector('.trace')
-      ?.prepend(
-        Object.assign(document.createElement('script'), {
-          type: 'application/json',
-          text: JSON.stringify(diagram?.trace),
-        }),
-      );
+    shown.querySelector('.trace')?.prepend(
+      Object.assign(document.createElement('script'), {
+        type: 'application/json',
+        text: JSON.stringify(diagram?.trace),
+      }),
+    );
     return panel.replaceChildren(shown);
   }
 }

@@ -63,7 +63,10 @@ export class Playback {
     this.#catchUp();
   }
 
-  /** Stops the time until `release(reason)`. Resolves when `frame` is that of the time on the screen. @param {unknown} reason */
+  /**
+   * Stops the time until `release(reason)`. Resolves when `frame` is that of the time on the screen.
+   * @param {unknown} reason
+   */
   hold(reason) {
     if (!this.#holds.has(reason)) {
       this.#holds.add(reason);
@@ -127,7 +130,10 @@ export class Playback {
     });
   }
 
-  /** Commands run one after the other, each on the frame that the one before has left. @param {() => Promise<Answer>} work */
+  /**
+   * Commands run one after the other, each on the frame that the one before has left.
+   * @param {() => Promise<Answer>} work
+   */
   #command(work) {
     this.pending += 1;
     this.#interrupt();

@@ -93,24 +93,32 @@ export class PuzzleSetting {
       fixed = !frame.run.bug,
       [state, outcome] = this.outcome(picture);
     picture.root.dataset.puzzle = state;
+    const bugStatus =
+      puzzle.bug && (fixed ? 'The bug is now switched off.' : `Bug ${puzzle.bug} is switched on: ${this.bug}`);
     patch(
       picture.part('above'),
       html`<div class="lv-goal"><div><p><b>Goal:</b> ${puzzle.goal}</p>
-<p class="lv-code">${puzzle.bug && (fixed ? 'The bug is now switched off.' : `Bug ${puzzle.bug} is switched on: ${this.bug}`)}</p></div>
-<div class="lv-buttons"><button type="button" data-do="hint" aria-expanded="${String(this.hinted)}">${icon('hint')}Hint</button>${button('show', 'eye', 'Show me')}</div>
+<p class="lv-code">${bugStatus}</p></div>
+<div class="lv-buttons"><button type="button" data-do="hint"
+ aria-expanded="${String(this.hinted)}">${icon('hint')}Hint</button>${button('show', 'eye', 'Show me')}</div>
 <p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p></div>`,
     );
-    const moves = this.ownMoves(frame.run).map(
-      (move) => html`<li class="${timeOf(move) > frame.now && 'lv-later'}">${icon(kindOfMove(move))}
-<span>${picture.inWords(move)}${frame.skipped.includes(move) && html` <em>(not possible in this run)</em>`}</span> <time>${clock(timeOf(move))}</time></li>`,
-    );
+    const moves = this.ownMoves(frame.run).map((move) => {
+      const skipped = frame.skipped.includes(move) && html` <em>(not possible in this run)</em>`;
+      return html`<li class="${timeOf(move) > frame.now && 'lv-later'}">${icon(kindOfMove(move))}
+<span>${picture.inWords(move)}${skipped}</span> <time>${clock(timeOf(move))}</time></li>`;
+    });
+    const list = moves.length > 0 && html`<ol aria-label="Moves">${moves}</ol>`;
     patch(
       picture.part('below'),
-      html`<div class="lv-outcome lv-${state}"><div role="status">${outcome}</div>${moves.length > 0 && html`<ol aria-label="Moves">${moves}</ol>`}</div>`,
+      html`<div class="lv-outcome lv-${state}"><div role="status">${outcome}</div>${list}</div>`,
     );
   }
 
-  /** The state of the puzzle, and what the reader is told in it. @param {Picture} picture @returns {[string, unknown]} */
+  /**
+   * The state of the puzzle, and what the reader is told in it.
+   * @param {Picture} picture @returns {[string, unknown]}
+   */
   outcome({ playback }) {
     const { puzzle } = this,
       { frame } = playback,

@@ -47,10 +47,11 @@ export const sandbox = (about, scene) => ({
   attach(picture) {
     const { playback } = picture,
       below = picture.part('below');
+    const bugOptions = about.bugs.map(({ id, title }) => html`<option value="${id}">Bug ${id}: ${title}</option>`);
     patch(
       picture.part('above'),
       html`<div class="lv-help"><p>Click a node, a message or a link to disturb it.</p>
-<select aria-label="The code that runs"><option value="">Bug: none</option>${about.bugs.map(({ id, title }) => html`<option value="${id}">Bug ${id}: ${title}</option>`)}</select></div>`,
+<select aria-label="The code that runs"><option value="">Bug: none</option>${bugOptions}</select></div>`,
     );
     patch(below, html`<div class="lv-try" role="group" aria-label="Suggested moves"></div>`);
     const bug = /** @type {HTMLSelectElement} */ (find(picture.part('above'), 'select'));

@@ -41,10 +41,11 @@ const openLink = async (picture, link) => {
     setting.run.moves.every((move, i) => move === frame.run.moves[i]);
   playback.play(false);
   if (fits) await playback.load(frame.run, frame.now);
+  const reason = error?.message ?? 'It belongs to another picture.';
   picture.note(
     fits
       ? html`<p>This is a shared run. Rewind it to see how it began, or continue it.</p>`
-      : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${error?.message ?? 'It belongs to another picture.'}</p>`,
+      : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${reason}</p>`,
   );
 };
 

@@ -13,8 +13,8 @@ const SHAPE = html`<svg viewBox="-12 -12 24 24" aria-hidden="true"><path class="
 <circle r="8"/><path class="cl-arrow" d="M-1.8 -3.5L2 0L-1.8 3.5"/><path class="cl-stop" d="M0 -4V4"/></svg>`;
 
 /**
- * @typedef {Point & {message: Message, way: Way, button: HTMLElement, shape: HTMLElement, label: HTMLElement, name: string,
- *   part: number, angle: number, corner: number}} Dot
+ * @typedef {Point & {message: Message, way: Way, button: HTMLElement, shape: HTMLElement, label: HTMLElement,
+ *   name: string, part: number, angle: number, corner: number}} Dot
  * @typedef {[number, number, number, number]} Box Left, top, right, bottom.
  */
 
@@ -27,7 +27,11 @@ const around = (p, reach) => [p.x - reach, p.y - reach, p.x + reach, p.y + reach
 const isMinor = (message) => message.dull || message.from === message.to;
 
 export class Traffic {
-  /** @param {HTMLElement} root @param {(message: Message) => string} nameOf @param {(message: Message) => Cargo | undefined} cargoOf */
+  /**
+   * @param {HTMLElement} root
+   * @param {(message: Message) => string} nameOf
+   * @param {(message: Message) => Cargo | undefined} cargoOf
+   */
   constructor(root, nameOf, cargoOf) {
     this.cargoOf = cargoOf;
     this.root = root;
@@ -49,10 +53,12 @@ export class Traffic {
       const name = this.nameOf(message),
         cargo = this.cargoOf(message),
         { button, label } = dot;
-      const kind = `cl-message cl-${message.class} cl-${message.state}${isMinor(message) ? ' cl-dull' : ''}${cargo ? ` cl-laden cl-hue${cargo.hue % 6}` : ''}`;
+      const laden = cargo ? ` cl-laden cl-hue${cargo.hue % 6}` : '';
+      const kind = `cl-message cl-${message.class} cl-${message.state}${isMinor(message) ? ' cl-dull' : ''}${laden}`;
       if (button.className !== kind || old?.message.text !== message.text || old.message.to !== message.to) {
         button.className = kind;
-        button.ariaLabel = `${name} from ${nodeName(message.from)} to ${nodeName(message.to)}${STATES[message.state] ?? ''}`;
+        const route = `from ${nodeName(message.from)} to ${nodeName(message.to)}`;
+        button.ariaLabel = `${name} ${route}${STATES[message.state] ?? ''}`;
         button.toggleAttribute('disabled', message.state === 'lost');
         label.textContent = name;
         find(button, 'b').dataset.text = cargo?.text ?? '';
@@ -69,9 +75,8 @@ export class Traffic {
 
   /** @param {string} id */
   add(id) {
-    const button = element(
-      html`<button type="button" data-message="${id}">${SHAPE}<b aria-hidden="true"></b><span aria-hidden="true"></span></button>`,
-    );
+    const content = html`${SHAPE}<b aria-hidden="true"></b><span aria-hidden="true"></span>`;
+    const button = element(html`<button type="button" data-message="${id}">${content}</button>`);
     this.root.append(button);
     return {
       button,

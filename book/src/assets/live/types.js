@@ -51,13 +51,16 @@
  * @property {{set: number, due: number}} [ring] The time that runs out around the disc.
  * @property {import('./html.js').Markup} [body] The content of its card.
  */
-/** @typedef {{text: string, hue: number}} Cargo The entry or value that a message carries. The message then looks like it. */
+/**
+ * @typedef {{text: string, hue: number}} Cargo
+ *   The entry or value that a message carries. The message then looks like it.
+ */
 /**
  * What a lab supplies: the default export of `labs/LAB.js`.
  * @typedef {object} Drawing
  * @property {(node: Node, frame: Snapshot, facts: any) => Look} node
- * @property {(node: Node) => {side: 'left' | 'right', height: number}} [card] Where a node's card stands, and its height
- *   in pixels. Without this, the nodes stand in a circle and their cards are the rows of one table.
+ * @property {(node: Node) => {side: 'left' | 'right', height: number}} [card] Where a node's card stands, and its
+ *   height in pixels. Without this, the nodes stand in a circle and their cards are the rows of one table.
  * @property {(frame: Snapshot, facts: any) => import('./html.js').Markup} [legend] What stands below the rows.
  * @property {string[]} [links] The pairs of roles that exchange messages: `client server`. Without this, all pairs do.
  * @property {(message: Message) => string} [message] A message's short name.
@@ -65,8 +68,8 @@
  */
 /**
  * What the reader has clicked.
- * @typedef {{kind: 'node', node: Node} | {kind: 'timer', node: Node, index: number} | {kind: 'message', message: Message}
- *   | {kind: 'link', a: Node, b: Node, cut: boolean}} Pick
+ * @typedef {{kind: 'node', node: Node} | {kind: 'timer', node: Node, index: number}
+ *   | {kind: 'message', message: Message} | {kind: 'link', a: Node, b: Node, cut: boolean}} Pick
  */
 /** @typedef {{x: number, y: number}} Point */
 

@@ -1,6 +1,9 @@
 // Runs a lab's WebAssembly module beside the page. `tests/live/src/protocol.rs` describes the module's exports.
 
-/** @typedef {{memory: WebAssembly.Memory, allocate(length: number): number, ask(): void, answer(): number, length(): number}} Exports */
+/**
+ * @typedef {{memory: WebAssembly.Memory, allocate(length: number): number, ask(): void, answer(): number,
+ *   length(): number}} Exports
+ */
 
 /** @type {WebAssembly.Module | undefined} */
 let compiled;

@@ -15,10 +15,8 @@ const cache = ({ view: { copies = {}, answers } }, frame) => {
   const lines = Object.entries(copies).map(([key, text]) => {
     const version = versionOf(text),
       stale = version < versionOf(rows[key]) || text.endsWith('stale');
-    return line(
-      key,
-      html`${stale && html`<em class="cl-warning">${text.endsWith('stale') ? 'marked stale' : 'stale'}</em>`}${value(version)}`,
-    );
+    const warning = stale && html`<em class="cl-warning">${text.endsWith('stale') ? 'marked stale' : 'stale'}</em>`;
+    return line(key, html`${warning}${value(version)}`);
   });
   return { icon: 'cache', hue: 5, status: answers === false ? 'behind' : undefined, body: some(lines, 3, 'empty') };
 };

@@ -20,39 +20,44 @@ const pointsOf = (balancer, facts) => {
     .sort((/** @type {any} */ a, /** @type {any} */ b) => a.at - b.at);
 };
 
-/** A key belongs to the next point clockwise. @type {(points: ReturnType<typeof pointsOf>, at: number) => string | undefined} */
+/**
+ * A key belongs to the next point clockwise.
+ * @type {(points: ReturnType<typeof pointsOf>, at: number) => string | undefined}
+ */
 const ownerOf = (points, at) => (points.find((point) => point.at >= at) ?? points[0])?.member;
 
 /** @type {(node: Node, frame: Snapshot, facts: any) => Look} */
 const balancer = (node, frame, facts) => {
   // The explorer does not know the points of the learner's ring.
-  if (!facts)
-    return {
-      icon: 'fork',
-      hue: 1,
-      body: html`${['members', 'ejected'].map((name) => line(name, node.view[name]?.join(', ') || 'none'))}${calls(node, frame, 2)}`,
-    };
+  if (!facts) {
+    const lists = ['members', 'ejected'].map((name) => line(name, node.view[name]?.join(', ') || 'none'));
+    return { icon: 'fork', hue: 1, body: html`${lists}${calls(node, frame, 2)}` };
+  }
   const points = pointsOf(node, facts),
     keys = facts?.keys ?? [],
     { ejected = [] } = node.view;
   const arcs = points.map(({ at, member }, i) => {
     const from = points.at(i - 1)?.at ?? 0,
       long = (at - from + 1) % 1 > 0.5;
-    return html`<path class="cl-hue${hueOfName(member)}" d="M${pointAt(from, RADIUS).join(' ')}A${RADIUS} ${RADIUS} 0 ${+long} 1 ${pointAt(at, RADIUS).join(' ')}"/>`;
+    return html`<path class="cl-hue${hueOfName(member)}"
+ d="M${pointAt(from, RADIUS).join(' ')}A${RADIUS} ${RADIUS} 0 ${+long} 1 ${pointAt(at, RADIUS).join(' ')}"/>`;
   });
   const asked = frame.calls.findLast((call) => call.node === node.id && call.answer === null && !call.gone);
   const dots = keys.map((/** @type {any} */ { at, label }) => {
     const owner = ownerOf(points, at),
       [x, y] = pointAt(at, RADIUS + 13);
-    return html`<circle class="${owner ? `cl-hue${hueOfName(owner)}` : 'cl-grey'}" cx="${x}" cy="${y}" r="${asked?.text.endsWith(label) ? 6.5 : 3.5}"><title>${label}</title></circle>`;
+    return html`<circle class="${owner ? `cl-hue${hueOfName(owner)}` : 'cl-grey'}" cx="${x}" cy="${y}"
+ r="${asked?.text.endsWith(label) ? 6.5 : 3.5}"><title>${label}</title></circle>`;
   });
   const backends = new Set(points.map((point) => point.member)).size;
+  const count = html`<text y="1">${backends}</text><text y="15">${backends === 1 ? 'backend' : 'backends'}</text>`;
   return {
     icon: 'fork',
     hue: 1,
     status: ejected.length ? `ejected ${ejected.join(', ')}` : undefined,
-    body: html`<svg class="cl-hash" viewBox="-70 -70 140 140" role="img" aria-label="A ring with ${backends} backends and ${keys.length} keys"><circle r="${RADIUS}"/>
-<g>${arcs}</g><g>${dots}</g><text y="1">${backends}</text><text y="15">${backends === 1 ? 'backend' : 'backends'}</text></svg>${calls(node, frame, 2)}`,
+    body: html`<svg class="cl-hash" viewBox="-70 -70 140 140" role="img"
+ aria-label="A ring with ${backends} backends and ${keys.length} keys"><circle r="${RADIUS}"/>
+<g>${arcs}</g><g>${dots}</g>${count}</svg>${calls(node, frame, 2)}`,
   };
 };
 
@@ -82,16 +87,14 @@ const ROLES = {
         ring: timer(node, /heartbeat/),
         body: nothing(registered && node.state === 'up' ? 'sends heartbeats' : 'sends nothing'),
       };
+    const dots = keys.map((/** @type {any} */ { label }) => html`<i data-key="${label}" title="${label}"></i>`);
     return {
       icon: 'server',
       hue,
       status:
         { Silent: 'hangs', Refusing: 'refuses' }[String(answering)] ??
         (registered ? `${done} served` : 'not registered'),
-      body: line(
-        `${keys.length} keys`,
-        html`<span class="cl-dots">${keys.map((/** @type {any} */ { label }) => html`<i data-key="${label}" title="${label}"></i>`)}</span>`,
-      ),
+      body: line(`${keys.length} keys`, html`<span class="cl-dots">${dots}</span>`),
     };
   },
   registry: ({ view: { services = {}, indexes = {}, held } }, frame) => ({
@@ -101,11 +104,10 @@ const ROLES = {
     body: html`${health(Object.assign({}, ...Object.values(services)))}${held > 0 && nothing('a query waits')}`,
   }),
   watcher: ({ view: { list = {}, index } }) => ({ icon: 'eye', hue: 1, status: `index ${index}`, body: health(list) }),
-  agent: ({ view: { services = [] } }) => ({
-    icon: 'server',
-    hue: 1,
-    body: html`<div class="cl-chips">${services.map((/** @type {string} */ name) => chip(name, hueOfName(name)))}</div>`,
-  }),
+  agent: ({ view: { services = [] } }) => {
+    const chips = services.map((/** @type {string} */ name) => chip(name, hueOfName(name)));
+    return { icon: 'server', hue: 1, body: html`<div class="cl-chips">${chips}</div>` };
+  },
 };
 
 /** @type {Drawing} */

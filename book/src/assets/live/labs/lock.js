@@ -30,6 +30,9 @@ const ROLES = {
     const hue = hueOfName(node.name),
       [held] = node.state === 'down' ? [] : (node.view.held ?? []);
     const time = held && lease(node, frame, held.valid_until, facts);
+    const leaseBar = held
+      ? bar(`${held.name}${withToken(held.token)}`, hue, time)
+      : html`<div class="cl-bar"><span>no lease</span><i></i></div>`;
     return {
       icon: 'client',
       hue,
@@ -37,7 +40,7 @@ const ROLES = {
       badge: held && 'key',
       status: held && 'holds the lock',
       ring: time,
-      body: html`${held ? bar(`${held.name}${withToken(held.token)}`, hue, time) : html`<div class="cl-bar"><span>no lease</span><i></i></div>`}${calls(node, frame)}`,
+      body: html`${leaseBar}${calls(node, frame)}`,
     };
   },
   server(node, frame, facts) {
@@ -50,14 +53,14 @@ const ROLES = {
         lease(node, frame, one.until, facts),
       ),
     );
+    const waiter = (/** @type {any} */ one) => chip(one.owner[0], hueOf(one.owner));
     return {
       icon: first ? 'lock' : 'unlocked',
       hue: first && hueOf(first.owner),
       status: leads === false ? 'standby' : first ? 'locked' : 'free',
       ring: first && lease(node, frame, first.until, facts),
       body: html`${first ? bars.slice(0, 2) : html`<div class="cl-bar"><span>no lease</span><i></i></div>`}${
-        waiting.length > 0 &&
-        html`<div class="cl-chips">waiting: ${waiting.map((/** @type {any} */ one) => chip(one.owner[0], hueOf(one.owner)))}</div>`
+        waiting.length > 0 && html`<div class="cl-chips">waiting: ${waiting.map(waiter)}</div>`
       }`,
     };
   },

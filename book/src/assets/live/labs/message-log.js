@@ -3,7 +3,10 @@
 import { html } from '../html.js';
 import { chip, hueOfName, logLegend, logRow, newestCall, nothing, plain, windowStart } from './parts.js';
 
-/** Without a controller there is only one epoch, so a cell shows the end of its record. @type {(frame: Snapshot) => boolean} */
+/**
+ * Without a controller there is only one epoch, so a cell shows the end of its record.
+ * @type {(frame: Snapshot) => boolean}
+ */
 const isReplicated = (frame) => frame.nodes.some(({ role }) => role === 'controller');
 
 /** @type {(frame: Snapshot) => number} */
@@ -60,22 +63,30 @@ const nameOf = ({ topic, partition }) => `${topic}-${partition}`;
 /** @type {Record<string, Drawing['node'] | undefined>} */
 const ROLES = {
   broker,
-  controller: ({ view: { isr = [] } }, frame) => ({
-    icon: 'flag',
-    hue: 5,
-    body: html`<div class="cl-chips">brokers in sync: ${frame.nodes.filter((one) => isr.includes(one.id)).map((one) => chip(one.name.replace('broker ', '')))}${!isr.length && 'none'}</div>`,
-  }),
+  controller: ({ view: { isr = [] } }, frame) => {
+    const chips = frame.nodes.filter((one) => isr.includes(one.id)).map((one) => chip(one.name.replace('broker ', '')));
+    return {
+      icon: 'flag',
+      hue: 5,
+      body: html`<div class="cl-chips">brokers in sync: ${chips}${!isr.length && 'none'}</div>`,
+    };
+  },
   producer: ({ view: { waiting = 0, in_flight: sent = 0 } }) => ({
     icon: 'ask',
     hue: 1,
     body: nothing(`${sent} in flight, ${waiting} waiting`),
   }),
-  coordinator: ({ view: { generation, offsets = [] } }) => ({
-    icon: 'list',
-    hue: 5,
-    status: `generation ${generation}`,
-    body: html`<div class="cl-chips">${offsets.map((/** @type {any[]} */ [partition, offset]) => chip(`${nameOf(partition)} at ${offset}`, partition.partition))}</div>`,
-  }),
+  coordinator: ({ view: { generation, offsets = [] } }) => {
+    const chips = offsets.map((/** @type {any[]} */ [partition, offset]) =>
+      chip(`${nameOf(partition)} at ${offset}`, partition.partition),
+    );
+    return {
+      icon: 'list',
+      hue: 5,
+      status: `generation ${generation}`,
+      body: html`<div class="cl-chips">${chips}</div>`,
+    };
+  },
   member: ({ name, view: { generation, assigned = [] } }) => ({
     icon: 'eye',
     hue: hueOfName(name),

@@ -13,13 +13,18 @@ const WINDOW = 10;
  */
 export const timer = (node, pattern) => node.timers.find((one) => pattern.test(one.text));
 
-/** The colour of a name that ends with a letter or a digit. `client B` and `web-2` get the second. @type {(name: string) => number} */
+/**
+ * The colour of a name that ends with a letter or a digit. `client B` and `web-2` get the second.
+ * @type {(name: string) => number}
+ */
 export const hueOfName = (name) =>
   /(^|\W)\w$/.test(name) ? [5, 3, 0, 2, 4, 1][(name.charCodeAt(name.length - 1) % 16) % 6] : 1;
 
 /** @type {(text: unknown, hue?: number, kind?: string) => Markup} */
-export const chip = (text, hue, kind = '') =>
-  html`<span class="cl-chip ${hue === undefined ? 'cl-grey' : `cl-hue${hue % 6}`} ${kind}" data-key="${text}">${text}</span>`;
+export const chip = (text, hue, kind = '') => {
+  const colour = hue === undefined ? 'cl-grey' : `cl-hue${hue % 6}`;
+  return html`<span class="cl-chip ${colour} ${kind}" data-key="${text}">${text}</span>`;
+};
 
 /** @type {(left: unknown, right: unknown) => Markup} */
 export const line = (left, right) => html`<div class="cl-line"><span>${left}</span><span>${right}</span></div>`;
@@ -36,7 +41,10 @@ export const some = (rows, most, empty) => {
   return html`${rows.slice(1 - most)}${nothing(`and ${rows.length - most + 1} more`)}`;
 };
 
-/** A bar that is full at `set` and empty at `due`. @type {(text: string, hue: number, time: {set: number, due: number}) => Markup} */
+/**
+ * A bar that is full at `set` and empty at `due`.
+ * @type {(text: string, hue: number, time: {set: number, due: number}) => Markup}
+ */
 export const bar = (text, hue, { set, due }) =>
   html`<div class="cl-bar cl-hue${hue % 6}"><span>${text}</span><i data-set="${set}" data-due="${due}"></i></div>`;
 
@@ -51,9 +59,11 @@ export const calls = (node, frame, most = 1) =>
     .map((call) => {
       const [state, name] =
         call.answer !== null ? ['answered', 'check'] : call.gone ? ['gone', 'cross'] : ['open', 'fire'];
-      return html`<div class="cl-call cl-${state}" data-key="${call.id}">${state !== 'answered' && icon(name)}<span>${call.text.replace(' · key', '')}${
-        call.answer !== null && html` → <b>${call.answer.replace(/^(the row is|answered by) | · [\d.]+$/, '')}</b>`
-      }${call.gone && ': no answer'}</span></div>`;
+      const answer =
+        call.answer !== null && html` → <b>${call.answer.replace(/^(the row is|answered by) | · [\d.]+$/, '')}</b>`;
+      const text = html`<span>${call.text.replace(' · key', '')}${answer}${call.gone && ': no answer'}</span>`;
+      const mark = state !== 'answered' && icon(name);
+      return html`<div class="cl-call cl-${state}" data-key="${call.id}">${mark}${text}</div>`;
     })}`;
 
 /** The newest request to any node, below the rows of a table. @type {(frame: Snapshot) => Markup} */
@@ -69,9 +79,11 @@ export const newestCall = (frame) => {
 export const windowStart = (first, lastPositions) => Math.max(first, Math.max(first, ...lastPositions) - WINDOW + 2);
 
 /**
- * A log from position `start` on. An entry is filled once it is committed, and has the colour of its term. It shows its `face`, or else its term.
+ * A log from position `start` on. An entry is filled once it is committed, and has the colour of its term. It shows its
+ * `face`, or else its term.
  * @param {(position: number) => {term: number, text: string, face?: string} | 'compacted' | undefined} entryAt
- * @param {{start: number, uncommitted: number, spoken: string}} log `uncommitted` is the first position that is not committed.
+ * @param {{start: number, uncommitted: number, spoken: string}} log `uncommitted` is the first position that is not
+ *   committed.
  */
 export const logRow = (entryAt, { start, uncommitted, spoken }) => {
   const cells = Array.from({ length: WINDOW }, (_, i) => {
@@ -79,24 +91,26 @@ export const logRow = (entryAt, { start, uncommitted, spoken }) => {
       entry = entryAt(position);
     if (!entry) return html`<i data-key="${position}"></i>`;
     if (entry === 'compacted') return html`<i data-key="${position} compacted" class="cl-compacted"></i>`;
-    return html`<i data-key="${position} ${entry.term}" class="cl-entry cl-hue${entry.term % 6}${position < uncommitted && ' cl-committed'}" title="${entry.text}">${entry.face ?? entry.term}</i>`;
+    const classes = html`cl-entry cl-hue${entry.term % 6}${position < uncommitted && ' cl-committed'}`;
+    return html`<i data-key="${position} ${entry.term}" class="${classes}"
+ title="${entry.text}">${entry.face ?? entry.term}</i>`;
   });
-  return html`<div class="cl-log" role="img" aria-label="${spoken}" style="--mark:${Math.max(0, uncommitted - start)}"><b></b>${cells}</div>`;
+  return html`<div class="cl-log" role="img" aria-label="${spoken}"
+ style="--mark:${Math.max(0, uncommitted - start)}"><b></b>${cells}</div>`;
 };
 
 /**
  * The positions below the rows of logs, and what the cells mean.
  * @type {(start: number, words: {position: string, mark: string, more: string}) => Markup}
  */
-export const logLegend = (
-  start,
-  words,
-) => html`<div class="cl-axis" aria-hidden="true"><span>${words.position}</span><div class="cl-log">${Array.from(
-  { length: WINDOW },
-  (_, i) => html`<span>${start + i}</span>`,
-)}</div></div>
-<p class="cl-key"><span><i class="cl-entry cl-hue1 cl-committed"></i>committed</span><span><i class="cl-entry cl-hue1"></i>not yet</span>
+export const logLegend = (start, words) => {
+  const positions = Array.from({ length: WINDOW }, (_, i) => html`<span>${start + i}</span>`);
+  const committed = html`<span><i class="cl-entry cl-hue1 cl-committed"></i>committed</span>`;
+  const axis = html`<span>${words.position}</span><div class="cl-log">${positions}</div>`;
+  return html`<div class="cl-axis" aria-hidden="true">${axis}</div>
+<p class="cl-key">${committed}<span><i class="cl-entry cl-hue1"></i>not yet</span>
 <span><b></b>${words.mark}</span><span>${words.more}</span></p>`;
+};
 
 /** @type {(value: unknown) => string} */
 const inText = (value) => (typeof value === 'object' ? JSON.stringify(value).replace(/"/g, '') : String(value));

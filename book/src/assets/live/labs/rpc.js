@@ -12,10 +12,12 @@ const server = ({ view }, _, facts) => {
   const total = typeof view === 'number' ? view : (view.counter ?? 0);
   const executions = Math.ceil(total / (facts?.amount ?? AMOUNT));
   const sheets = Array.from({ length: Math.min(executions, MOST_SHEETS) }, (__, i) => html`<i data-key="${i}"></i>`);
+  const caption = facts?.counts ?? `after ${executions} ${executions === 1 ? 'execution' : 'executions'}`;
+  const figure = html`<div class="cl-figure"><b data-key="${total}">${total}</b> ${caption}</div>`;
   return {
     icon: 'server',
     hue: 2,
-    body: html`<div class="cl-figure"><b data-key="${total}">${total}</b> ${facts?.counts ?? `after ${executions} ${executions === 1 ? 'execution' : 'executions'}`}</div><div class="cl-sheets">${sheets}</div>`,
+    body: html`${figure}<div class="cl-sheets">${sheets}</div>`,
   };
 };
 

@@ -20,7 +20,8 @@ const coordinator = (node, frame) => {
   const votes = (/** @type {any} */ one) =>
     one.participants.map((/** @type {number} */ id) => {
       const vote = new Map(one.votes).get(id);
-      return html`<span class="cl-vote${vote && ` cl-vote-${vote}`}">${letter(id)} ${vote ? ({ No: 'no', Yes: 'yes' }[String(vote)] ?? 'read') : '?'}</span>`;
+      const word = vote ? ({ No: 'no', Yes: 'yes' }[String(vote)] ?? 'read') : '?';
+      return html`<span class="cl-vote${vote && ` cl-vote-${vote}`}">${letter(id)} ${word}</span>`;
     });
   const rows = [
     ...committed.map((/** @type {any} */ one) =>
@@ -41,9 +42,8 @@ const bank = ({ accounts = [], branches = [] }) => {
   const prepared = branches.some((/** @type {any} */ one) => one.prepared);
   const rows = accounts.map((/** @type {any} */ { account, balance }) => {
     const holder = branches.find((/** @type {any} */ one) => [...one.writes, ...one.reads].includes(account));
-    const lock =
-      holder &&
-      html`<span class="cl-lock" role="img" aria-label="locked by">${icon('lock')}</span>${transaction(holder.gid, holder.prepared ? 'cl-filled' : '')}`;
+    const padlock = html`<span class="cl-lock" role="img" aria-label="locked by">${icon('lock')}</span>`;
+    const lock = holder && html`${padlock}${transaction(holder.gid, holder.prepared ? 'cl-filled' : '')}`;
     return line(html`${account} ${lock}`, html`<b class="cl-amount" data-key="${balance}">${balance ?? 'closed'}</b>`);
   });
   return {
@@ -69,11 +69,10 @@ export default {
     if (Coordinator) return coordinator(node, frame);
     if (Participant) return bank(Participant);
     if (Database) return database(Database);
-    if (Driver)
-      return {
-        icon: 'heal',
-        body: html`<div class="cl-chips">${Driver.transactions.map((/** @type {Gid} */ gid) => transaction(gid))}</div>`,
-      };
+    if (Driver) {
+      const chips = Driver.transactions.map((/** @type {Gid} */ gid) => transaction(gid));
+      return { icon: 'heal', body: html`<div class="cl-chips">${chips}</div>` };
+    }
     return node.role === 'client' ? { icon: 'client', hue: 1, body: calls(node, frame, 3) } : plain(node);
   },
   card: ({ role }) => ({

@@ -30,9 +30,12 @@ const verdict = (selected) => {
   const [a, b] = [...selected].sort((x, y) => x.lamport - y.lamport);
   if (!a) return 'Select two events. Each shows its name, its Lamport time and its vector.';
   if (!b) return `The events with a thick border happened before ${a.name}. Select a second event.`;
-  if (isBefore(a, b))
-    return html`<b>${a.name} happened before ${b.name}.</b> No entry of ${vector(a)} is greater than that of ${vector(b)}.`;
-  return html`<b>${a.name} and ${b.name} are concurrent.</b> ${vector(a)} and ${vector(b)} are each ahead in some entry.${
+  if (isBefore(a, b)) {
+    const reason = html`No entry of ${vector(a)} is greater than that of ${vector(b)}.`;
+    return html`<b>${a.name} happened before ${b.name}.</b> ${reason}`;
+  }
+  const reason = html`${vector(a)} and ${vector(b)} are each ahead in some entry.`;
+  return html`<b>${a.name} and ${b.name} are concurrent.</b> ${reason}${
     a.lamport < b.lamport && ` The Lamport times, ${a.lamport} and ${b.lamport}, do not show this.`
   }`;
 };
@@ -47,7 +50,8 @@ const arrow = (to, events) => {
   const from = events.find((one) => to.received && vector(one) === vector(to.received));
   return (
     from &&
-    html`<line class="lv-arrow" x1="${across(from.lane)}" y1="${down(from) + HALF}" x2="${across(to.lane)}" y2="${down(to) - HALF - 4}" marker-end="url(#lv-tip)"/>`
+    html`<line class="lv-arrow" x1="${across(from.lane)}" y1="${down(from) + HALF}"
+ x2="${across(to.lane)}" y2="${down(to) - HALF - 4}" marker-end="url(#lv-tip)"/>`
   );
 };
 
@@ -66,12 +70,15 @@ export const clocks = () => {
     draw(frame) {
       const events = eventsOf(frame),
         selected = events.filter((one) => names.includes(one.name));
-      return html`<div class="lv-order" style="height:${ROW * Math.max(1, ...events.map((one) => one.lamport))}px"><svg aria-hidden="true">
+      const height = ROW * Math.max(1, ...events.map((one) => one.lamport));
+      const lanes = frame.nodes.map((_, lane) => html`<line x1="${across(lane)}" x2="${across(lane)}" y2="100%"/>`);
+      return html`<div class="lv-order" style="height:${height}px"><svg aria-hidden="true">
 <marker id="lv-tip" markerWidth="6" markerHeight="6" refX="5" refY="3" orient="auto"><path d="M0 0L6 3L0 6z"/></marker>
-${frame.nodes.map((_, lane) => html`<line x1="${across(lane)}" x2="${across(lane)}" y2="100%"/>`)}${events.map((one) => arrow(one, events))}</svg>
+${lanes}${events.map((one) => arrow(one, events))}</svg>
 ${events.map(
   (one) => html`<button type="button" data-event="${one.name}" aria-pressed="${String(selected.includes(one))}"
- class="${selected.length === 1 && isBefore(one, selected[0]) && 'lv-cause'}" style="left:${across(one.lane)};top:${down(one)}px">${one.name} <span>${one.lamport} ${vector(one)}</span></button>`,
+ class="${selected.length === 1 && isBefore(one, selected[0]) && 'lv-cause'}"
+ style="left:${across(one.lane)};top:${down(one)}px">${one.name} <span>${one.lamport} ${vector(one)}</span></button>`,
 )}
 </div><p role="status">${verdict(selected)}</p>`;
     },

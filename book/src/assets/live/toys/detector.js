@@ -17,18 +17,30 @@ const draw = (frame) => {
   const spells = suspicions.map((from) => ({ from, to: arrivals.find((time) => time >= from) }));
   const lasting = spells.find(({ to }) => to === undefined);
   const detection = lasting ? `${Math.max(0, Math.round(lasting.from - crash))} ms` : 'not yet';
+  const bars = spells.map(
+    ({ from, to = now }) =>
+      html`<rect class="${from < crash && 'lv-wrong'}"
+ x="${part(from)}" y="20" width="${part(to - from)}" height="24"/>`,
+  );
+  const crashMark =
+    move &&
+    html`<line x1="${part(crash)}" x2="${part(crash)}" y1="15" y2="58"/><text x="${part(crash)}" y="11">crash</text>`;
+  const legend =
+    'A dot is a heartbeat that arrived. A bar is a suspicion: red if the server was alive, green after its crash.';
   return html`<svg class="lv-record" role="img" aria-label="The heartbeats and the suspicions over time">
-${spells.map(({ from, to = now }) => html`<rect class="${from < crash && 'lv-wrong'}" x="${part(from)}" y="20" width="${part(to - from)}" height="24"/>`)}
+${bars}
 ${arrivals.map((time) => html`<circle cx="${part(time)}" cy="52" r="2.5"/>`)}
-${move && html`<line x1="${part(crash)}" x2="${part(crash)}" y1="15" y2="58"/><text x="${part(crash)}" y="11">crash</text>`}</svg>
-<p class="lv-code">A dot is a heartbeat that arrived. A bar is a suspicion: red if the server was alive, green after its crash.</p>
+${crashMark}</svg>
+<p class="lv-code">${legend}</p>
 <p class="lv-scores"><span>False suspicions: <b>${suspicions.filter((time) => time < crash).length}</b></span>
 <span>Detection time: <b>${move ? detection : 'no crash'}</b></span></p>`;
 };
 
 /** @type {() => import('./settings.js').Panel} */
 export const detector = () => ({
-  task: 'In this run, the server crashed after 4.7 seconds. Find the shortest timeout that never suspects it too early.',
+  task:
+    'In this run, the server crashed after 4.7 seconds. ' +
+    'Find the shortest timeout that never suspects it too early.',
   moves: ['4700 crash 1'],
   at: SPAN * 1000,
   draw,

@@ -1,4 +1,5 @@
-// The sliders above a toy. Each combination of their positions is a scene, and moving one replays the moves in that scene.
+// The sliders above a toy. Each combination of their positions is a scene, and moving one replays the moves in that
+// scene.
 /** @import {About, Scene} from '../types.js' */
 /** @import {Picture} from '../picture.js' */
 import { element, find, html } from '../html.js';
@@ -17,13 +18,17 @@ export class Knobs {
     this.root = element(
       html`<div class="lv-knobs">${knobsOf(scene).map(
         ({ label }, i) =>
-          html`<label>${label}<input type="range" aria-label="${label}" min="0" max="${this.values[i].length - 1}"><b></b></label>`,
+          html`<label>${label}<input type="range" aria-label="${label}"
+ min="0" max="${this.values[i].length - 1}"><b></b></label>`,
       )}</div>`,
     );
     this.sliders = [...this.root.querySelectorAll('input')];
   }
 
-  /** The scene in which knob `i` has this value, and the other knobs have moved least. @param {number} i @param {number} value */
+  /**
+   * The scene in which knob `i` has this value, and the other knobs have moved least.
+   * @param {number} i @param {number} value
+   */
   nearest(i, value) {
     const distance = (/** @type {Scene} */ one) =>
       knobsOf(one).reduce((sum, knob, k) => sum + Math.abs(knob.value - knobsOf(this.scene)[k].value), 0);

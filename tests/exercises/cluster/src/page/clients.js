@@ -2,7 +2,10 @@
 import { create, find, setChildren, setText } from '/panel/dom.js';
 import { call } from '/panel/server.js';
 
-/** @typedef {{ name: string, nodes: number[], fields: [string, string][], buttons: string[], polls: string | null }} Card */
+/**
+ * @typedef {{ name: string, nodes: number[], fields: [string, string][], buttons: string[],
+ *   polls: string | null }} Card
+ */
 /** @typedef {{ title: string, advice: string, nodes: Record<number, string>, cards: Card[] }} About */
 /** @typedef {{ lines: string[], status: string, is_busy: boolean }} Seat */
 

@@ -54,10 +54,8 @@ function drawPromises({ rows, answers, is_settled: isSettled }) {
   const rest = isSettled
     ? 'The system is at rest, so the end is checked too.'
     : 'The end is checked after some seconds without an order or a fault.';
-  setText(
-    find('#audit'),
-    `Answers checked: ${answers}. ${rows.some((it) => it.verdict === 'broken') ? 'The checks have stopped at the wrong answer.' : rest}`,
-  );
+  const progress = rows.some((it) => it.verdict === 'broken') ? 'The checks have stopped at the wrong answer.' : rest;
+  setText(find('#audit'), `Answers checked: ${answers}. ${progress}`);
 }
 
 async function refresh() {

@@ -1,4 +1,5 @@
-// Asks the page's server. A failure is a result with `error`; the page's body says what to tell if the server has stopped.
+// Asks the page's server. A failure is a result with `error`; the page's body says what to tell if the server has
+// stopped.
 
 /**
  * @param {string} path

@@ -24,19 +24,24 @@ const FATES = [
   [' | badsync 0', 'its first sync fails'],
 ];
 
+const LAST_FAILURE_BUTTON = html`<button type="button" data-do="last">Start from the last failure</button>`;
+const BACK_BUTTON = html`<button type="button" data-do="back" aria-keyshortcuts="u">${icon('back')}Step back</button>`;
+const FATE_OPTIONS = FATES.map(([key, word]) => html`<option value="${key}">${word}</option>`);
+const LINK_BUTTON = html`<button type="button" data-do="link">Copy the link</button>`;
+const KEYS_HINT = html`Keys, while the focus is in here: <kbd>u</kbd> steps back, <kbd>r</kbd> runs the path again.`;
 const PAGE = html`<div class="le-row"><label>Scene <select class="le-scenes"></select></label>
-<button type="button" data-do="scene">Start</button><button type="button" data-do="last">Start from the last failure</button></div>
+<button type="button" data-do="scene">Start</button>${LAST_FAILURE_BUTTON}</div>
 <div class="le-figure"><div class="le-row" role="group" aria-label="Steps">
-<button type="button" data-do="back" aria-keyshortcuts="u">${icon('back')}Step back</button><span class="le-time"></span>
-<label>The next handler runs <select class="le-fate">${FATES.map(([key, word]) => html`<option value="${key}">${word}</option>`)}</select></label></div>
+${BACK_BUTTON}<span class="le-time"></span>
+<label>The next handler runs <select class="le-fate">${FATE_OPTIONS}</select></label></div>
 <div class="le-picture" hidden></div>
 <p class="le-says" role="status" tabindex="-1">Your code is being built …</p>
 <ul class="le-invariants" aria-label="Invariants"></ul><div class="le-alert" role="alert"></div></div>
 <div class="le-notes"></div>
 <div class="le-row" role="group" aria-label="The path"><button type="button" data-do="first">To the start</button>
 <button type="button" data-do="again" aria-keyshortcuts="r">Run again with the code as it is now</button>
-<button type="button" data-do="save">Save as a regression</button><button type="button" data-do="link">Copy the link</button></div>
-<p class="le-hint">Keys, while the focus is in here: <kbd>u</kbd> steps back, <kbd>r</kbd> runs the path again. After a save of your file the next step uses the new code.</p>
+<button type="button" data-do="save">Save as a regression</button>${LINK_BUTTON}</div>
+<p class="le-hint">${KEYS_HINT} After a save of your file the next step uses the new code.</p>
 <details open><summary>The state of each node</summary><ul class="le-states"></ul></details>
 <details open><summary>The path so far</summary><ol class="le-path"></ol></details>
 <div class="le-run"></div>`;
@@ -109,7 +114,10 @@ class LabExplore extends HTMLElement {
     return `#${new URLSearchParams([['scene', this.at.scene], ...this.at.path.map((step) => ['step', step])])}`;
   }
 
-  /** @param {Question} question @param {'pushState' | 'replaceState'} [record] How the new path enters the browser's history. */
+  /**
+   * @param {Question} question
+   * @param {'pushState' | 'replaceState'} [record] How the new path enters the browser's history.
+   */
   async ask(question, record) {
     this.asked = question;
     this.ariaBusy = 'true';
@@ -140,10 +148,10 @@ class LabExplore extends HTMLElement {
         html`${scenes.map(({ name, title }) => html`<option value="${name}">${name}: ${title}</option>`)}`,
       );
     if (frame) this.select('scenes').value = frame.scene;
-    patch(
-      this.piece('time'),
-      html`${this.waits().map(({ word }, i) => html`<button type="button" data-wait="${i}">${icon('fire')}${word}</button>`)}`,
+    const waitButtons = this.waits().map(
+      ({ word }, i) => html`<button type="button" data-wait="${i}">${icon('fire')}${word}</button>`,
     );
+    patch(this.piece('time'), html`${waitButtons}`);
     this.piece('says').textContent = report.status(answer, path.length);
     patch(this.piece('invariants'), report.invariants(frame));
     patch(this.piece('alert'), report.alert(answer));

@@ -5,8 +5,13 @@
   // The server writes the labs that have scenes into the first empty brackets of this file.
   /** @type {Array<string>} */
   const SCENES = [];
-  /** @typedef {{name: string, title?: string, invariant: string, verdict: string, message: string | null, replay: string | null}} Test */
-  /** @typedef {{stage: number, title?: string, points: number, max: number, hints_used?: number, tests?: Test[]}} Stage */
+  /**
+   * @typedef {{name: string, title?: string, invariant: string, verdict: string, message: string | null,
+   *   replay: string | null}} Test
+   */
+  /**
+   * @typedef {{stage: number, title?: string, points: number, max: number, hints_used?: number, tests?: Test[]}} Stage
+   */
   /** @typedef {{lab: string, points: number, max: number, stages: Stage[]}} Lab */
   /** @typedef {{lab: string, stage: number}} Place */
   /** @type {Record<string, string>} */
@@ -45,7 +50,10 @@
     if (strip) return strip;
     strip = document.createElement('details');
     strip.className = 'lab-strip';
-    strip.innerHTML = `<summary><span role="status">Your tests: not run yet. Save the file, or run <code>cargo lab test ${here.lab} ${here.stage}</code>.</span></summary><div class="ls-tests"></div><div class="ls-hint"><button type="button">Next hint</button><div aria-live="polite"></div></div>`;
+    const command = `cargo lab test ${here.lab} ${here.stage}`;
+    const status = `Your tests: not run yet. Save the file, or run <code>${command}</code>.`;
+    const hint = '<div class="ls-hint"><button type="button">Next hint</button><div aria-live="polite"></div></div>';
+    strip.innerHTML = `<summary><span role="status">${status}</span></summary><div class="ls-tests"></div>${hint}`;
     strip.addEventListener('keydown', (event) => event.key.startsWith('Arrow') && event.stopPropagation());
     find(strip, 'button').addEventListener('click', ask);
     main.append(strip);
@@ -95,7 +103,10 @@
     find(box, '.ls-tests').innerHTML = `<ul>${tests.map(row).join('')}</ul>`;
   }
 
-  /** Each link of the front page's map is a whole lab or one challenge. @param {Place[]} finished @param {Place} [current] */
+  /**
+   * Each link of the front page's map is a whole lab or one challenge.
+   * @param {Place[]} finished @param {Place} [current]
+   */
   function markMap(finished, current) {
     const links = (/** @type {string} */ within) =>
       /** @type {HTMLAnchorElement[]} */ ([...document.querySelectorAll(`${within} a`)]);
@@ -130,11 +141,13 @@
       box.className = 'lab-strip';
       main.append(box);
     }
-    const rows = lab.stages.map(
-      (s) =>
-        `<li class="ls-${s.points >= s.max ? 'passed' : 'todo'}"><b class="ls-word">${s.points} of ${s.max}</b><code>${esc(s.stage)}. ${esc(s.title || '')}</code></li>`,
-    );
-    box.innerHTML = `<summary><span role="status">Your tests: ${lab.points} of ${lab.max} points</span></summary><ul>${rows.join('')}</ul>`;
+    const rows = lab.stages.map((s) => {
+      const score = `<b class="ls-word">${s.points} of ${s.max}</b>`;
+      const title = `<code>${esc(s.stage)}. ${esc(s.title || '')}</code>`;
+      return `<li class="ls-${s.points >= s.max ? 'passed' : 'todo'}">${score}${title}</li>`;
+    });
+    const status = `Your tests: ${lab.points} of ${lab.max} points`;
+    box.innerHTML = `<summary><span role="status">${status}</span></summary><ul>${rows.join('')}</ul>`;
   }
 
   /** A failure begins with an invariant: the one that its message states, or else the test's own. @param {Test} t */
@@ -150,7 +163,8 @@
       .filter((text) => text && kind !== 'passed')
       .map((text) => `<span>${esc(text)}</span>`)
       .join('');
-    return `<li class="ls-${kind}"><b class="ls-word">${WORDS[t.verdict] || esc(t.verdict)}</b>${t.title ? `<div>${esc(t.title)}</div>` : `<code>${esc(t.name)}</code>`}${more}</li>`;
+    const title = t.title ? `<div>${esc(t.title)}</div>` : `<code>${esc(t.name)}</code>`;
+    return `<li class="ls-${kind}"><b class="ls-word">${WORDS[t.verdict] || esc(t.verdict)}</b>${title}${more}</li>`;
   }
 
   const label = () => (!done ? 'Next hint' : free ? 'All hints' : 'All hints (free now)');
@@ -163,7 +177,8 @@
       says = find(strip, '.ls-hint [aria-live]');
     if (!free && !done && used >= 1 && !button.dataset.sure) {
       button.dataset.sure = 'yes';
-      button.textContent = `Show it: ${left === null ? (used === 1 ? 90 : 70) : left} % of the stage’s points are left then`;
+      const percent = left === null ? (used === 1 ? 90 : 70) : left;
+      button.textContent = `Show it: ${percent} % of the stage’s points are left then`;
       return;
     }
     delete button.dataset.sure;
@@ -173,7 +188,10 @@
     try {
       const answer = await fetch('/.lab/hint', { method: 'POST', body: JSON.stringify(here) });
       const text = await answer.text();
-      /** @type {{error?: string, hints?: string[], text?: string, hints_used?: number, next_percent_left?: number | null}} */
+      /**
+       * @type {{error?: string, hints?: string[], text?: string, hints_used?: number,
+       *   next_percent_left?: number | null}}
+       */
       let hint = { error: text };
       try {
         hint = JSON.parse(text);
@@ -201,7 +219,8 @@
     box = document.createElement('div');
     box.className = 'lab-strip lab-problem';
     box.setAttribute('role', 'alert');
-    box.innerHTML = `<p class="ls-head">The book's last build had a problem; this page may be from an earlier one.</p><p></p>`;
+    const heading = "The book's last build had a problem; this page may be from an earlier one.";
+    box.innerHTML = `<p class="ls-head">${heading}</p><p></p>`;
     find(box, 'p + p').textContent = text;
     main.prepend(box);
   }
@@ -236,7 +255,8 @@
     if (!SCENES.includes(lab) || location.pathname.startsWith('/explore-')) continue;
     const more = document.createElement('p');
     more.className = 'trace-explore';
-    more.innerHTML = `<a href="/explore-${esc(lab)}.html#from=${esc(name)}">Explore this run by hand, on your own code</a>`;
+    const address = `/explore-${esc(lab)}.html#from=${esc(name)}`;
+    more.innerHTML = `<a href="${address}">Explore this run by hand, on your own code</a>`;
     figure.append(more);
   }
   if (here) panel(here);

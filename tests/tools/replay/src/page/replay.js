@@ -1,4 +1,5 @@
-// <lab-replay>: a failed run as a time diagram, steps, state and source, with one selection. `page.rs` answers its questions.
+// <lab-replay>: a failed run as a time diagram, steps, state and source, with one selection. `page.rs` answers its
+// questions.
 import { clamp, clicked, find, html, patch } from '/assets/live/html.js';
 import { diagram, lanesOf, mark } from './replay/diagram.js';
 import { offerPanel, sourcePanel, statePanel, stepPanel } from './replay/panels.js';
@@ -21,17 +22,29 @@ const LEGEND = {
   up: 'start',
 };
 
+const DETAILS_CHECKBOX = html`<label><input type="checkbox" name="details"> Every effect</label>`;
+const STORY = html`<div class="rp-story"><div class="rp-steps"></div><div class="rp-diagram"></div></div>`;
+const LEGEND_MARKS = Object.entries(LEGEND).map(
+  ([kind, word]) => html`<span><svg viewBox="-9 -9 18 18" aria-hidden="true">${mark(kind)}</svg>${word}</span>`,
+);
+const PAST_MARK = html`<svg viewBox="-9 -9 18 18" aria-hidden="true"><path class="rp-past-lane" d="M0 -9V9"/></svg>`;
+const SIDE_PANELS = ['offers', 'step', 'source', 'state'].map(
+  (name) => html`<section class="rp-${name}" tabindex="0" aria-label="${name}"></section>`,
+);
 const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status"></div>
 <div class="rp-run">
-  <div class="rp-tools"><input type="search" name="only" aria-label="Only the steps that name this" placeholder="Only steps that name …">
-    <label><input type="checkbox" name="whole"> Every step</label><label><input type="checkbox" name="details"> Every effect</label>
-    <form hidden><input name="save" aria-label="Name of the test" placeholder="name_of_a_test" required><button>Keep as a test</button></form></div>
+  <div class="rp-tools"><input type="search" name="only" aria-label="Only the steps that name this"
+      placeholder="Only steps that name …">
+    <label><input type="checkbox" name="whole"> Every step</label>${DETAILS_CHECKBOX}
+    <form hidden><input name="save" aria-label="Name of the test"
+      placeholder="name_of_a_test" required><button>Keep as a test</button></form></div>
   <div class="rp-chart" tabindex="0" role="group" aria-label="The run over time"></div>
-  <div class="rp-scroll" tabindex="0" role="group" aria-label="The steps. The arrow keys select one."><div class="rp-lanes"></div><div class="rp-story"><div class="rp-steps"></div><div class="rp-diagram"></div></div></div>
-  <p class="rp-legend">${Object.entries(LEGEND).map(([kind, word]) => html`<span><svg viewBox="-9 -9 18 18" aria-hidden="true">${mark(kind)}</svg>${word}</span>`)}
-    <span><svg viewBox="-9 -9 18 18" aria-hidden="true"><path class="rp-past-lane" d="M0 -9V9"/></svg>happened before</span><span>↑ ↓ select, ← the sender</span><a href="/debugging.html">Help</a></p>
+  <div class="rp-scroll" tabindex="0" role="group"
+      aria-label="The steps. The arrow keys select one."><div class="rp-lanes"></div>${STORY}</div>
+  <p class="rp-legend">${LEGEND_MARKS}
+    <span>${PAST_MARK}happened before</span><span>↑ ↓ select, ← the sender</span><a href="/debugging.html">Help</a></p>
 </div>
-<div class="rp-side">${['offers', 'step', 'source', 'state'].map((name) => html`<section class="rp-${name}" tabindex="0" aria-label="${name}"></section>`)}</div>`;
+<div class="rp-side">${SIDE_PANELS}</div>`;
 
 /** @template T @param {object} question @returns {Promise<T>} */
 const ask = async (question) => {
@@ -215,11 +228,10 @@ class LabReplay extends HTMLElement {
     this.say(`This run passes now. Testing the whole ${whole} …`);
     const stage = await this.runner({ for: 'stage' });
     if (stage.code === 0) this.say(`This run passes now, and so does the ${whole}.`);
-    else if (stage.code === 1)
-      this.say(
-        html`This run passes now, but the ${whole} does not. <button type="button" data-do="newest">Show its failure</button>`,
-      );
-    else this.say(stage.said);
+    else if (stage.code === 1) {
+      const button = html`<button type="button" data-do="newest">Show its failure</button>`;
+      this.say(html`This run passes now, but the ${whole} does not. ${button}`);
+    } else this.say(stage.said);
   }
 
   async showNewest() {

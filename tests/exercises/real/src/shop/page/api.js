@@ -4,11 +4,20 @@ import { call } from '/panel/server.js';
 /** @typedef {{ name: string, seats: number, price: number }} Show */
 /** @typedef {'starting' | 'running' | 'paused' | 'killed' | 'exited'} ProcessState */
 /** @typedef {{ name: string, port: number, state: ProcessState, pid: number | null, mine: boolean }} Process */
-/** @typedef {{ sentence: string, verdict: 'unchecked' | 'kept' | 'overdue' | 'broken', checked: number, counts: string, breaches: number, reasons: string[] }} Verdict */
+/**
+ * @typedef {{ sentence: string, verdict: 'unchecked' | 'kept' | 'overdue' | 'broken', checked: number, counts: string,
+ *   breaches: number, reasons: string[] }} Verdict
+ */
 /** @typedef {{ promises: Verdict[], settled: boolean, error: string | null }} Findings */
 /** @typedef {{ done: number, failed: number, open: number, busy: number }} Tally */
-/** @typedef {{ about: string, shows: Show[], processes: Process[], panics: string[], findings: Findings, tally: Tally, selling: boolean }} State */
-/** @typedef {{ state: 'free' | 'held' | 'sold', buyer: string | null }} Seat `buyer` is a name that was typed on this page. */
+/**
+ * @typedef {{ about: string, shows: Show[], processes: Process[], panics: string[], findings: Findings, tally: Tally,
+ *   selling: boolean }} State
+ */
+/**
+ * @typedef {{ state: 'free' | 'held' | 'sold', buyer: string | null }} Seat
+ *   `buyer` is a name that was typed on this page.
+ */
 /** @typedef {{ error: string }} Failure */
 
 /** @returns {Promise<State | Failure>} */

@@ -7,7 +7,10 @@ import { plain } from '/assets/live/labs/parts.js';
 import { choose } from '/assets/live/menu.js';
 import { offerOfMessage, offersOf, snapshotOf, timerText } from './snapshot.js';
 
-/** @typedef {{title: string, note?: string, groups: {name?: string, small?: boolean, deeds: (Deed & {spoken?: string})[]}[]}} Menu */
+/**
+ * @typedef {{title: string, note?: string,
+ *   groups: {name?: string, small?: boolean, deeds: (Deed & {spoken?: string})[]}[]}} Menu
+ */
 
 /** The icon of a step whose first word names no icon. @type {Record<string, string | undefined>} */
 const ICONS = { deliver: 'release', lose: 'drop', cancel: 'drop', amnesia: 'wipe', finish: 'unstall', part: 'cut' };
@@ -49,7 +52,10 @@ const forLearner = ({ node: draw, card, legend, cargo, ...rest }) => ({
   cargo: (message, frame) => attempt(() => cargo?.(message, frame)),
 });
 
-/** Cuts the link in both directions, or repairs the directions that are cut. @type {(cluster: Cluster, a: Node, b: Node) => Deed} */
+/**
+ * Cuts the link in both directions, or repairs the directions that are cut.
+ * @type {(cluster: Cluster, a: Node, b: Node) => Deed}
+ */
 const linkDeed = (cluster, a, b) => {
   const cuts = cluster.frame.cuts.filter((cut) => cut.includes(a.id) && cut.includes(b.id));
   return cuts.length

@@ -19,7 +19,9 @@ export const status = ({ frame, saved }, steps) => {
   const next = frame.broken
     ? ''
     : ` Pending: ${counted(messages, 'message')}, ${counted(offersOf(frame, 'timer').length, 'timer')}.`;
-  return `${brief(frame.now)}, ${counted(steps, 'step')}. ${last ? `Now: ${last}.` : 'All nodes have started.'}${next}${saved?.name ? ` Saved as ${saved.name}.` : ''}`;
+  const latest = last ? `Now: ${last}.` : 'All nodes have started.';
+  const savedAs = saved?.name ? ` Saved as ${saved.name}.` : '';
+  return `${brief(frame.now)}, ${counted(steps, 'step')}. ${latest}${next}${savedAs}`;
 };
 
 /** @type {(answer: Answer) => Markup} */
@@ -35,26 +37,33 @@ export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
 };
 
 /** @type {(answer: Answer, lab: string) => Markup} */
-export const notes = ({ frame, saved, left_out: left = [], output }, lab) =>
-  html`${[
-    frame?.parted &&
-      html`The path ends after ${counted(frame.parted.after, 'step')}. The next one, <code>${frame.parted.step}</code>, cannot be taken: ${frame.parted.why}`,
+export const notes = ({ frame, saved, left_out: left = [], output }, lab) => {
+  const more = left.length > 12 && html`<li>and ${left.length - 12} more</li>`;
+  return html`${[
+    frame?.parted && [
+      html`The path ends after ${counted(frame.parted.after, 'step')}. `,
+      html`The next one, <code>${frame.parted.step}</code>, cannot be taken: ${frame.parted.why}`,
+    ],
     saved?.error && html`Not saved: ${saved.error}`,
-    saved?.name &&
-      html`Saved as <b>${saved.name}</b> in <code>${saved.file}</code>. <code>cargo lab test ${lab}</code> repeats it from now on, and <code>${saved.command}</code> prints it.`,
+    saved?.name && [
+      html`Saved as <b>${saved.name}</b> in <code>${saved.file}</code>. `,
+      html`<code>cargo lab test ${lab}</code> repeats it from now on, and <code>${saved.command}</code> prints it.`,
+    ],
     left.length > 0 &&
       html`These parts of the run are left out, because this page cannot repeat them or your code behaves differently:
-<ul>${left.slice(0, 12).map((text) => html`<li>${text}</li>`)}${left.length > 12 && html`<li>and ${left.length - 12} more</li>`}</ul>`,
+<ul>${left.slice(0, 12).map((text) => html`<li>${text}</li>`)}${more}</ul>`,
     output && html`Your code printed:<pre tabindex="0">${output}</pre>`,
   ]
     .filter(Boolean)
     .map((note) => html`<div>${note}</div>`)}`;
+};
 
 /** @type {(frame?: Frame) => Markup} */
 export const invariants = (frame) =>
   html`${frame?.watched.map(named).map((name) => {
     const isBroken = name === named(frame.broken?.invariant ?? '');
-    return html`<li class="${isBroken && 'le-fails'}">${icon(isBroken ? 'cross' : 'check')}${name}${isBroken && ': broken'}</li>`;
+    const mark = icon(isBroken ? 'cross' : 'check');
+    return html`<li class="${isBroken && 'le-fails'}">${mark}${name}${isBroken && ': broken'}</li>`;
   })}`;
 
 /** @type {(view: unknown) => Record<string, unknown>} */
@@ -66,14 +75,18 @@ export const state = (node) => {
     rows = Object.entries(fieldsOf(node.view)).map(([name, field]) => {
       const now = value(field),
         was = name in before ? value(before[name]) : now;
-      return html`<div class="${was !== now && 'le-changed'}"><dt>${words(name)}</dt><dd>${now}${was !== now && html` <small>changed, was ${was}</small>`}</dd></div>`;
+      const change = was !== now && html` <small>changed, was ${was}</small>`;
+      return html`<div class="${was !== now && 'le-changed'}"><dt>${words(name)}</dt><dd>${now}${change}</dd></div>`;
     });
-  return html`<li class="le-card"><h2>${node.name}${node.state !== 'up' && html` <b>${node.state}</b>`}</h2>${rows.length ? html`<dl>${rows}</dl>` : html`<p>shows nothing</p>`}</li>`;
+  const fields = rows.length ? html`<dl>${rows}</dl>` : html`<p>shows nothing</p>`;
+  const badge = node.state !== 'up' && html` <b>${node.state}</b>`;
+  return html`<li class="le-card"><h2>${node.name}${badge}</h2>${fields}</li>`;
 };
 
 /** @type {(steps: string[], frame?: Frame) => Markup} */
 export const path = (steps, frame) =>
   html`${steps.map(
     (step, i) =>
-      html`<li><span>${frame?.said[i] ?? step}</span> <button type="button" data-to="${i + 1}" aria-label="Back to here: after step ${i + 1}">Back to here</button></li>`,
+      html`<li><span>${frame?.said[i] ?? step}</span> <button type="button" data-to="${i + 1}"
+ aria-label="Back to here: after step ${i + 1}">Back to here</button></li>`,
   )}`;

@@ -10,8 +10,8 @@
  */
 /** @typedef {{id: number, name: string, state: string, view: unknown, before: unknown}} NodeSeen */
 /**
- * @typedef {{scene: string, path: string[], said: string[], now: number, hash: string, nodes: NodeSeen[], offers: Offer[],
- *   broken: {invariant: string, message: string, todo: string | null, place: string | null} | null,
+ * @typedef {{scene: string, path: string[], said: string[], now: number, hash: string, nodes: NodeSeen[],
+ *   offers: Offer[], broken: {invariant: string, message: string, todo: string | null, place: string | null} | null,
  *   parted: {after: number, step: string, why: string} | null, watched: string[], trace: Trace, figure: string}} Frame
  */
 /**
@@ -72,7 +72,10 @@ const callsOf = ({ events }) =>
     };
   });
 
-/** A message has no time of arrival here: it stands on its link until the reader chooses it. @type {(frame: Frame) => Snapshot} */
+/**
+ * A message has no time of arrival here: it stands on its link until the reader chooses it.
+ * @type {(frame: Frame) => Snapshot}
+ */
 export const snapshotOf = (frame) => {
   const { now, trace } = frame;
   const nodes = frame.nodes.map(({ id, name, state, view }) => ({

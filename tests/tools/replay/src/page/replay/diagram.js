@@ -1,5 +1,5 @@
-// The time diagram beside the steps. Time runs down, and each step stands beside its own sentence, so no label is cut. The marks
-// and the colours are those of the book's player.
+// The time diagram beside the steps. Time runs down, and each step stands beside its own sentence, so no label is cut.
+// The marks and the colours are those of the book's player.
 /* global TraceLabels, TracePicture */
 import { Markup, html } from '/assets/live/html.js';
 
@@ -15,13 +15,19 @@ export const lanesOf = (story) => {
   return story.head.nodes.filter((node) => used.has(node.id));
 };
 
-/** Whether the step `number` of `node` has happened before `step`, or is that step. @type {(story: Story, step: Step | undefined, node: number | null, number: number) => boolean} */
+/**
+ * Whether the step `number` of `node` has happened before `step`, or is that step.
+ * @type {(story: Story, step: Step | undefined, node: number | null, number: number) => boolean}
+ */
 export const precedes = (story, step, node, number) =>
   number <= (step?.clock[story.head.nodes.findIndex((it) => it.id === node)] ?? 0);
 
 /** @param {string} kind */
-export const mark = (kind) =>
-  html`<g class="tp-mark tp-${kind}mark" transform="${['op', 'ret'].includes(kind) ? 'translate(0 16)' : ''}">${new Markup(TracePicture.MARKS[kind] ?? '<circle class="tp-solid" r="3.5"/>')}</g>`;
+export const mark = (kind) => {
+  const transform = ['op', 'ret'].includes(kind) ? 'translate(0 16)' : '';
+  const shape = new Markup(TracePicture.MARKS[kind] ?? '<circle class="tp-solid" r="3.5"/>');
+  return html`<g class="tp-mark tp-${kind}mark" transform="${transform}">${shape}</g>`;
+};
 
 /**
  * @param {Story} story @param {Step | undefined} selected
@@ -77,19 +83,25 @@ export const diagram = (story, selected, { width, height, ys }) => {
       [-8, -18, 2].flatMap((down) => [0, -wide / 2, wide / 2].map((right) => [middle[0] + right, middle[1] + down])),
       { i: sent, cls: colour },
     );
+    const tip = received
+      ? html`<path class="tp-fill" d="M${x1} ${y1}L${back(0.45)}L${back(-0.45)}z"/>`
+      : html`<path class="tp-bar" d="M${x1 - 4} ${y1 - 4}l8 8m0 -8l-8 8"/>`;
     return html`<g class="${colour} ${isOwn ? 'tp-current' : !isPast && 'rp-apart'}" data-step="${received ?? sent}">
       <path class="tp-line" d="M${x0} ${y0}${from === to ? `Q${x0 - 36} ${(y0 + y1) / 2} ` : 'L'}${x1} ${y1}"/>
-      ${received ? html`<path class="tp-fill" d="M${x1} ${y1}L${back(0.45)}L${back(-0.45)}z"/>` : html`<path class="tp-bar" d="M${x1 - 4} ${y1 - 4}l8 8m0 -8l-8 8"/>`}</g>`;
+      ${tip}</g>`;
   });
   const stops = story.diagram.stops
     .filter((it) => x(it.node) > 0)
     .map(
       (it) =>
-        html`<rect class="rp-${it.kind}" x="${x(it.node) - 7}" y="${y(it.from)}" width="14" height="${(it.to ? y(it.to) : height) - y(it.from)}" rx="7"/>`,
+        html`<rect class="rp-${it.kind}" x="${x(it.node) - 7}" y="${y(it.from)}"
+      width="14" height="${(it.to ? y(it.to) : height) - y(it.from)}" rx="7"/>`,
     );
   const lines = lanes.map((node) => {
     const last = selected?.clock[story.head.nodes.indexOf(node)];
-    return html`<path class="tp-lane" d="M${x(node.id)} 0V${height}"/>${last ? html`<path class="rp-past-lane" d="M${x(node.id)} 0V${y(last)}"/>` : null}`;
+    const past = last ? html`<path class="rp-past-lane" d="M${x(node.id)} 0V${y(last)}"/>` : null;
+    return html`<path class="tp-lane" d="M${x(node.id)} 0V${height}"/>${past}`;
   });
-  return html`<svg width="${width}" height="${height}" aria-hidden="true">${lines}${stops}${arrows}${marks}${new Markup(labels.svg.join(''))}</svg>`;
+  const layers = [lines, stops, arrows, marks, new Markup(labels.svg.join(''))];
+  return html`<svg width="${width}" height="${height}" aria-hidden="true">${layers}</svg>`;
 };
