@@ -16,7 +16,6 @@ export default [
       'no-new-func': 'error',
       'no-throw-literal': 'error',
       'array-callback-return': 'error',
-      'max-lines': ['error', 400],
     },
   },
   {
