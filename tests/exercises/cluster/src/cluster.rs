@@ -201,7 +201,7 @@ impl Cluster {
         let all_run = self
             .processes
             .values()
-            .all(|it| matches!(it.borrow().state, State::Running | State::Retired));
+            .all(|it| matches!(it.borrow().state(), State::Running | State::Retired));
         (all_run && self.links.values().all(|it| it.get() == Link::Good))
             .then(|| self.last_fault.get())
     }

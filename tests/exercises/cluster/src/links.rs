@@ -103,7 +103,7 @@ async fn deliver(
 ) {
     let mut connection = None;
     while let Some((sent, frame)) = frames.recv().await {
-        while cluster.process(to).state == State::Paused && sent.elapsed() < OLDEST {
+        while cluster.process(to).state() == State::Paused && sent.elapsed() < OLDEST {
             sleep(ms(5)).await;
         }
         let ports = cluster

@@ -95,7 +95,7 @@ fn answer(
             let (node, _) = nodes
                 .find(|it| *it.1 == name)
                 .ok_or("There is no such process.")?;
-            if cluster.process(*node).state == State::Retired {
+            if cluster.process(*node).state() == State::Retired {
                 return Err(format!("{name} has left, and stays off forever.").into());
             }
             cluster.act(*node, action)?;
@@ -111,7 +111,7 @@ fn answer(
 fn state(cluster: &Cluster, (options, whose): (&Options, &str)) -> Value {
     let processes = cluster.about.nodes.iter().map(|(node, name)| {
         let (it, is_given) = (cluster.process(*node), cluster.about.given.contains(node));
-        json!({ "name": name, "state": it.state, "pid": it.pid(), "port": it.ports.map(|it| it.clients), "is_given": is_given })
+        json!({ "name": name, "state": it.state(), "pid": it.pid(), "port": it.ports.map(|it| it.clients), "is_given": is_given })
     });
     let seats = cluster.seats.iter().map(|it| json!({ "lines": it.lines, "status": it.status, "is_busy": it.turn.try_lock().is_err() }));
     let mut alerts = Vec::from_iter(cluster.exits.borrow().values().cloned());

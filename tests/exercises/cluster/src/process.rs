@@ -1,13 +1,14 @@
 //! [`Process`]: one node, as its supervisor sees it.
 
 use crate::host::{Plan, Ports};
-use rustix::process::{Pid, Signal, kill_process};
-use serde::{Deserialize, Serialize};
+use panel::supervised::Supervised;
+pub use panel::supervised::{Action, State};
+use rustix::process::Signal;
 use std::collections::VecDeque;
 use std::io::{self, BufRead, BufReader, Read};
-use std::os::unix::process::{CommandExt, ExitStatusExt};
+use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
-use std::process::{Child, Command, ExitStatus, Stdio};
+use std::process::{Command, ExitStatus, Stdio};
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
@@ -15,34 +16,12 @@ use std::thread::{self, JoinHandle};
 /// So many of a process's last bytes of output are kept.
 const OUTPUT: usize = 4096;
 
-#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum State {
-    Running,
-    Paused,
-    Killed,
-    Exited,
-    Retired,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Action {
-    Kill,
-    Pause,
-    Resume,
-    Restart,
-    #[serde(skip)]
-    Retire,
-}
-
 pub struct Process {
     program: PathBuf,
     plan: Plan,
-    pub state: State,
     /// `None` while it is down.
     pub ports: Option<Ports>,
-    child: Option<Child>,
+    child: Supervised,
     output: Arc<Mutex<VecDeque<u8>>>,
     reader: Option<JoinHandle<io::Result<()>>>,
 }
@@ -52,9 +31,8 @@ impl Process {
         let mut process = Process {
             program,
             plan,
-            state: State::Killed,
             ports: None,
-            child: None,
+            child: Supervised::default(),
             output: Arc::default(),
             reader: None,
         };
@@ -66,16 +44,16 @@ impl Process {
         static STARTS: AtomicU64 = AtomicU64::new(0);
         self.plan.start = STARTS.fetch_add(1, Ordering::Relaxed);
         let (reader, writer) = io::pipe()?;
-        // In a group of its own, it gets no Ctrl-C. If the supervisor dies, the system wakes and ends a paused group.
-        let child = Command::new(&self.program)
-            .args(["--node", &serde_json::to_string(&self.plan)?])
-            .env("RUST_BACKTRACE", "0")
-            .stdin(Stdio::piped())
-            .stdout(writer.try_clone()?)
-            .stderr(writer)
-            .process_group(0)
-            .spawn()?;
-        (self.child, self.state) = (Some(child), State::Running);
+        // If the supervisor dies, the system wakes and ends a paused group.
+        self.child.start(
+            Command::new(&self.program)
+                .args(["--node", &serde_json::to_string(&self.plan)?])
+                .env("RUST_BACKTRACE", "0")
+                .stdin(Stdio::piped())
+                .stdout(writer.try_clone()?)
+                .stderr(writer),
+        )?;
+        self.child.state = State::Running;
         let (mut reader, mut line, output) =
             (BufReader::new(reader), String::new(), self.output.clone());
         reader.read_line(&mut line)?;
@@ -98,30 +76,22 @@ impl Process {
 
     /// A retired process stays off.
     pub fn act(&mut self, action: Action) -> io::Result<()> {
-        match action {
-            _ if self.state == State::Retired => Ok(()),
-            Action::Kill => self.end(State::Killed),
-            Action::Retire => self.end(State::Retired),
-            Action::Restart => self.end(State::Killed).and_then(|()| self.spawn()),
-            Action::Pause => self.signal(Signal::STOP, State::Paused),
-            Action::Resume => self.signal(Signal::CONT, State::Running),
+        if self.state() == State::Retired {
+            return Ok(());
         }
-    }
-
-    fn signal(&mut self, signal: Signal, state: State) -> io::Result<()> {
-        if let Some(child) = &self.child {
-            kill_process(Pid::from_child(child), signal)?;
-            self.state = state;
+        self.child.signal(action)?;
+        if self.pid().is_none() {
+            self.clean_up()?;
+        }
+        if action == Action::Restart {
+            self.spawn()?;
         }
         Ok(())
     }
 
-    fn end(&mut self, state: State) -> io::Result<()> {
-        (self.state, self.ports) = (state, None);
-        if let Some(mut child) = self.child.take() {
-            child.kill()?;
-            child.wait()?;
-        }
+    /// Forgets the ports of a process that has ended, and reads the rest of its output.
+    fn clean_up(&mut self) -> io::Result<()> {
+        self.ports = None;
         self.reader
             .take()
             .map_or(Ok(()), |it| it.join().expect("the reader does not panic"))
@@ -129,17 +99,25 @@ impl Process {
 
     /// How the process has ended, if it has done so by itself since the last call.
     pub fn reap(&mut self) -> io::Result<Option<ExitStatus>> {
-        let status = self.child.as_mut().map_or(Ok(None), Child::try_wait)?;
-        match status.map(|it| it.signal().and_then(Signal::from_named_raw)) {
-            None => Ok(None),
+        let Some(status) = self.child.reap()? else {
+            return Ok(None);
+        };
+        self.clean_up()?;
+        if let Some(Signal::KILL | Signal::TERM) = status.signal().and_then(Signal::from_named_raw)
+        {
             // The user or the system has killed it, which is a fault like any other.
-            Some(Some(Signal::KILL | Signal::TERM)) => self.end(State::Killed).map(|()| None),
-            Some(_) => self.end(State::Exited).map(|()| status),
+            self.child.state = State::Killed;
+            return Ok(None);
         }
+        Ok(Some(status))
+    }
+
+    pub fn state(&self) -> State {
+        self.child.state
     }
 
     pub fn pid(&self) -> Option<u32> {
-        self.child.as_ref().map(Child::id)
+        self.child.pid()
     }
 
     pub fn output(&self) -> String {
@@ -152,7 +130,7 @@ impl Process {
 
 impl Drop for Process {
     fn drop(&mut self) {
-        if let Err(why) = self.end(State::Killed) {
+        if let Err(why) = self.act(Action::Kill) {
             eprintln!("cannot stop the process of node {}: {why}", self.plan.me.0);
         }
     }

@@ -1,8 +1,10 @@
-//! A page that controls processes on this machine: its port, its guard, and the scripts and styles that all such pages share.
+//! A page that controls processes on this machine: its port, its guard, its processes, and the scripts and styles that all such pages share.
 
 #[path = "../../../tools/lab/src/browser.rs"]
 mod browser;
 mod guard;
+#[cfg(unix)]
+pub mod supervised;
 
 pub use guard::local_only;
 

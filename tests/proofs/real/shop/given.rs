@@ -13,7 +13,8 @@ use services::{Account, Bank, Instance, Mode, Services};
 use std::process::Command;
 use std::time::Duration;
 
-const GET_CLIENTS: &str = "install the systems' own clients: `apt-get install etcd-client redis-tools kcat`";
+const GET_CLIENTS: &str =
+    "install the systems' own clients: `apt-get install etcd-client redis-tools kcat`";
 const LONG: Duration = Duration::from_secs(3600);
 
 pub fn given() -> Checked {

@@ -6,8 +6,10 @@
 use crate::locked::locked;
 use crate::outcome::{Outcome, ensure, fail};
 use crate::servers::Folder;
+use panel::supervised::Supervised;
+pub use panel::supervised::{Action, State};
 use rustix::process::{Pid, Signal, kill_process_group};
-use serde::{Deserialize, Serialize};
+use serde::Serialize;
 use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -23,33 +25,6 @@ const PATIENCE: Duration = Duration::from_secs(180);
 /// How many bytes from the end of a process's output are shown.
 const TAIL: u64 = 2000;
 
-/// What can be done to a process.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Deserialize)]
-#[serde(rename_all = "lowercase")]
-pub enum Action {
-    /// `kill -9`. The process's files stay.
-    Kill,
-    /// `SIGSTOP`. The process's connections stay open.
-    Pause,
-    /// `SIGCONT`.
-    Resume,
-    /// Kills the process if it runs, starts it again at the same port, and waits until it listens.
-    Restart,
-}
-
-/// The state of a process.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize)]
-#[serde(rename_all = "lowercase")]
-pub enum State {
-    /// It does not listen yet.
-    Starting,
-    Running,
-    Paused,
-    Killed,
-    /// It has ended by itself.
-    Exited,
-}
-
 /// A process at one moment.
 #[derive(Clone, Debug, Serialize)]
 pub struct Status {
@@ -61,9 +36,10 @@ pub struct Status {
 }
 
 struct Process {
-    status: Status,
+    name: String,
+    port: u16,
     command: Command,
-    child: Option<Child>,
+    child: Supervised,
 }
 
 /// Processes on loopback ports. They are killed when this is dropped.
@@ -99,50 +75,48 @@ impl Supervisor {
             .create(true)
             .append(true)
             .open(self.log(name))?;
-        command.process_group(0).stdin(Stdio::null());
+        command.stdin(Stdio::null());
         command.stdout(log.try_clone()?).stderr(log);
-        let status = Status {
+        self.lock().push(Process {
             name: name.into(),
             port,
-            state: State::Killed,
-            pid: None,
-        };
-        self.lock().push(Process {
-            status,
             command,
-            child: None,
+            child: Supervised::default(),
         });
         self.act(name, Action::Restart)
     }
 
     /// Applies `action` to a process. Fails for an unknown name, a pause or resume of a process that is down, or a failed restart.
+    /// A restart uses the same port, and waits until the process listens.
     pub fn act(&self, name: &str, action: Action) -> Result<(), Outcome> {
         let mut processes = self.lock();
-        let Some(process) = processes.iter_mut().find(|one| one.status.name == name) else {
+        let Some(process) = processes.iter_mut().find(|one| one.name == name) else {
             return fail(format!("there is no process `{name}`"));
         };
-        match action {
-            Action::Kill => self.kill(process),
-            Action::Pause => signal(process, Signal::STOP, State::Paused)?,
-            Action::Resume => signal(process, Signal::CONT, State::Running)?,
-            Action::Restart => {
-                self.kill(process);
-                let child = match process.command.spawn() {
-                    Ok(child) => process.child.insert(child),
-                    Err(why) => return fail(format!("{name} does not start: {why}")),
-                };
-                self.tell_keeper('+', child.id());
-                (process.status.state, process.status.pid) = (State::Starting, Some(child.id()));
-                drop(processes);
-                self.wait_for(name)?;
+        if matches!(action, Action::Pause | Action::Resume) && process.child.pid().is_none() {
+            return fail(format!("{name} is down: restart it"));
+        }
+        self.change(process, |child| child.signal(action))?;
+        if action == Action::Restart {
+            match process.child.start(&mut process.command) {
+                Ok(pid) => self.tell_keeper('+', pid),
+                Err(why) => return fail(format!("{name} does not start: {why}")),
             }
+            drop(processes);
+            self.wait_for(name)?;
         }
         Ok(())
     }
 
     /// All processes, in the order of their first start.
     pub fn processes(&self) -> Vec<Status> {
-        self.lock().iter().map(|one| one.status.clone()).collect()
+        let status = |process: &Process| Status {
+            name: process.name.clone(),
+            port: process.port,
+            state: process.child.state,
+            pid: process.child.pid(),
+        };
+        self.lock().iter().map(status).collect()
     }
 
     /// The last lines that a process has printed, in all its runs.
@@ -173,23 +147,21 @@ impl Supervisor {
     fn lock(&self) -> MutexGuard<'_, Vec<Process>> {
         let mut processes = locked(&self.processes);
         for process in processes.iter_mut() {
-            let ended = |child: &mut Child| matches!(child.try_wait(), Ok(Some(_)));
-            if let Some(child) = process.child.take_if(ended) {
-                self.tell_keeper('-', child.id());
-                (process.status.state, process.status.pid) = (State::Exited, None);
+            if let Err(why) = self.change(process, Supervised::reap) {
+                eprintln!("cannot tell whether {} runs: {why}", process.name);
             }
         }
         processes
     }
 
-    fn kill(&self, process: &mut Process) {
-        if let Some(mut child) = process.child.take() {
-            // The process may have ended a moment ago.
-            let _ = kill_process_group(Pid::from_child(&child), Signal::KILL);
-            self.tell_keeper('-', child.id());
-            let _ = child.wait();
-            (process.status.state, process.status.pid) = (State::Killed, None);
+    /// Applies `change`, and tells the keeper if the process is gone afterwards.
+    fn change<T>(&self, process: &mut Process, change: impl FnOnce(&mut Supervised) -> T) -> T {
+        let before = process.child.pid();
+        let result = change(&mut process.child);
+        if let (Some(pid), None) = (before, process.child.pid()) {
+            self.tell_keeper('-', pid);
         }
+        result
     }
 
     fn tell_keeper(&self, sign: char, pid: u32) {
@@ -203,15 +175,18 @@ impl Supervisor {
     fn wait_for(&self, name: &str) -> Result<(), Outcome> {
         let started = Instant::now();
         loop {
-            for Process { status, .. } in self.lock().iter_mut() {
-                match status.state {
-                    _ if status.name != name => {}
-                    State::Starting if TcpStream::connect(("127.0.0.1", status.port)).is_err() => {}
-                    State::Starting => status.state = State::Running,
+            for process in self.lock().iter_mut() {
+                match process.child.state {
+                    _ if process.name != name => {}
+                    State::Starting if TcpStream::connect(("127.0.0.1", process.port)).is_err() => {
+                    }
+                    State::Starting => process.child.state = State::Running,
                     State::Exited => {
                         return fail(format!("{name} ended at its start:\n{}", self.output(name)));
                     }
-                    State::Running | State::Paused | State::Killed => return Ok(()),
+                    State::Running | State::Paused | State::Killed | State::Retired => {
+                        return Ok(());
+                    }
                 }
             }
             ensure(started.elapsed() < PATIENCE, || {
@@ -222,19 +197,12 @@ impl Supervisor {
     }
 }
 
-fn signal(process: &mut Process, signal: Signal, then: State) -> Result<(), Outcome> {
-    let Some(child) = &process.child else {
-        return fail(format!("{} is down: restart it", process.status.name));
-    };
-    kill_process_group(Pid::from_child(child), signal)?;
-    process.status.state = then;
-    Ok(())
-}
-
 impl Drop for Supervisor {
     fn drop(&mut self) {
         for process in self.lock().iter_mut().rev() {
-            self.kill(process);
+            if let Err(why) = self.change(process, |child| child.signal(Action::Kill)) {
+                eprintln!("cannot stop {}: {why}", process.name);
+            }
         }
         // This closes the pipe first.
         let _ = self.keeper.wait();
