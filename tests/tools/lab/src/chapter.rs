@@ -102,7 +102,9 @@ impl Task {
 
 fn heading(line: &str) -> Option<&str> {
     let rest = line.strip_prefix("##")?.trim_start_matches('#');
-    rest.strip_prefix(' ').map(str::trim)
+    // An id such as `{#old-title}` keeps the heading's address in the book.
+    let text = rest.split_once(" {#").map_or(rest, |(text, _)| text);
+    text.strip_prefix(' ').map(str::trim)
 }
 
 fn add_prose(blocks: &mut Vec<Block>, line: &str) {
@@ -140,7 +142,7 @@ mod tests {
     const TEXT: &str = "### Task 1.1: add\n\nRead **the [page](a.md)**, and\nwrite `a[0] * b`.\n\n\
         ```rust\n## let sum = first + second + third;\n```\n\n1. One\n   item.\n2. Two.\n\n\
         <details><summary>Answer</summary>\n\nSecret.\n\n\
-        ### Task 1.10: other\n\n## Recap\n\n- **Rule:** add\n  them.\n";
+        ### Task 1.10: other {#old}\n\n## Recap\n\n- **Rule:** add\n  them.\n";
 
     #[test]
     fn a_task_is_plain_text_without_its_folded_answer() {

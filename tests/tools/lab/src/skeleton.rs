@@ -178,6 +178,7 @@ pub fn is_learners(text: &str) -> impl Fn(usize) -> bool {
 /// `text` with the bodies of the chosen tasks taken out.
 pub fn empty(text: &str, tasks: &[Task], chosen: impl Fn(&Task) -> bool) -> String {
     let mut skeleton = String::with_capacity(text.len());
+    let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
     let mut done = 0;
     for task in tasks.iter().filter(|task| chosen(task)) {
         // Another task has emptied the same function.
@@ -185,7 +186,7 @@ pub fn empty(text: &str, tasks: &[Task], chosen: impl Fn(&Task) -> bool) -> Stri
             continue;
         }
         skeleton.push_str(&text[done..task.body.0]);
-        skeleton.push_str(&task.empty_body());
+        skeleton.push_str(&task.empty_body().replace('\n', line_end));
         done = task.body.1;
     }
     skeleton.push_str(&text[done..]);
@@ -219,6 +220,15 @@ pub fn lay(package: &Path, sources: &Sources) -> Result<(), Error> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_skeleton_keeps_the_line_ends_of_its_file() {
+        let text = "/// **Task 1.1**: one.\nfn one() -> u8 {\n    1\n}\n";
+        let skeleton = |text: &str| derive_file(text).unwrap().unwrap();
+        let with_crlf = |text: &str| text.replace('\n', "\r\n");
+        assert!(skeleton(text).contains("todo!"));
+        assert_eq!(skeleton(&with_crlf(text)), with_crlf(&skeleton(text)));
+    }
 
     const REFERENCE: &str = r#"
 /// **Task 1.1** (§5.2): grants.

@@ -2,7 +2,7 @@
 
 use crate::{args, real, shop};
 use lab::error::Error;
-use lab_core::build::build_folder::{self, PROFILE};
+use lab_core::build::build_folder;
 use lab_core::build::cargo;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::design_costs::REFERENCE;
@@ -62,7 +62,7 @@ fn build(workbook: &Workbook, lab: &Lab, solution: bool) -> Result<Command, Erro
     }
     workbook.require_lib(LAB)?;
     let folder = build_folder::of(&workbook.root);
-    let program = folder.join(PROFILE).join(format!("cluster-{feature}"));
+    let program = build_folder::programs(&folder).join(format!("cluster-{feature}"));
     if !program.is_file() {
         eprintln!(
             "note: the first start compiles the network code and the page's server, which takes about a minute"

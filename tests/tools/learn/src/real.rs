@@ -3,7 +3,7 @@
 use crate::{args, doctor, shop};
 use lab::error::Error;
 use lab::style;
-use lab_core::build::build_folder::{self, PROFILE};
+use lab_core::build::build_folder;
 use lab_core::build::cargo;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
@@ -36,8 +36,8 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     }
     doctor::missing_systems(lab);
     let folder = build_folder::of(&workbook.root);
-    let program = format!("{PROFILE}/real{}", std::env::consts::EXE_SUFFIX);
-    if !folder.join(program).is_file() {
+    let program = format!("real{}", std::env::consts::EXE_SUFFIX);
+    if !build_folder::programs(&folder).join(program).is_file() {
         eprintln!("note: the exercise is compiled first, which takes a minute");
     }
     // With the lab's feature only: else the clients of all labs would be compiled.

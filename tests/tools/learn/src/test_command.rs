@@ -104,7 +104,6 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.words.is_empty() && !chosen && results.iter().all(StageResult::is_green) {
         say("  This stage is done. `cargo lab next` goes to the next one.\n");
     }
-    style::put(&screen::limits());
     Ok(results.iter().all(StageResult::is_green) && paths_hold)
 }
 
