@@ -4,11 +4,10 @@
 
 #![cfg(unix)]
 
-mod laptop;
 mod terminal;
 
+use crate::support::laptop::Laptop;
 use lab_core::workbook::Workbook;
-use laptop::Laptop;
 use terminal::Terminal;
 
 const CLIENT: &str = "labs/rpc/src/client.rs";

@@ -4,6 +4,7 @@
 
 pub mod class;
 pub mod formats;
+pub mod laptop;
 #[cfg(unix)]
 pub mod seat;
 

@@ -1,0 +1,153 @@
+//! rust-analyzer in the top folder of the real workbook, with the settings of `.vscode/settings.json`.
+
+#![cfg(unix)]
+
+use crate::support::laptop::Laptop;
+use crate::support::seat::PATIENCE;
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::fs;
+use std::io::{BufRead, BufReader, Write};
+use std::path::Path;
+use std::process::{Child, Command, Stdio};
+use std::sync::mpsc::{self, Receiver};
+
+/// The client's side of the Language Server Protocol.
+struct Editor {
+    server: Child,
+    messages: Receiver<Value>,
+}
+
+impl Editor {
+    /// Opens the top folder, and waits until rust-analyzer has loaded it.
+    fn open(laptop: &Laptop, build_folder: &Path) -> Editor {
+        let mut server = Command::new("rust-analyzer")
+            .current_dir(&laptop.root)
+            .env("CARGO_TARGET_DIR", build_folder)
+            .env("CARGO_BUILD_BUILD_DIR", build_folder)
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped())
+            .spawn()
+            .unwrap();
+        let mut output = BufReader::new(server.stdout.take().unwrap());
+        let (send, messages) = mpsc::channel();
+        std::thread::spawn(move || {
+            std::iter::from_fn(|| read_message(&mut output)).try_for_each(|it| send.send(it))
+        });
+        let mut editor = Editor { server, messages };
+        let start = json!({
+            "rootUri": uri(&laptop.root),
+            "capabilities": { "experimental": { "serverStatusNotification": true } },
+            "initializationOptions": options(&laptop.read(".vscode/settings.json")),
+        });
+        editor.request("initialize", start);
+        editor.notify("initialized", json!({}));
+        let status = editor.wait_for(|message| message["params"]["quiescent"] == true);
+        assert_eq!(status["params"]["health"], "ok", "{status}");
+        editor
+    }
+
+    fn request(&mut self, method: &str, params: Value) -> Value {
+        self.send(json!({ "jsonrpc": "2.0", "id": method, "method": method, "params": params }));
+        self.wait_for(|message| message["id"] == method)
+    }
+
+    fn notify(&mut self, method: &str, params: Value) {
+        self.send(json!({ "jsonrpc": "2.0", "method": method, "params": params }));
+    }
+
+    fn send(&mut self, message: Value) {
+        let text = message.to_string();
+        let input = self.server.stdin.as_mut().unwrap();
+        write!(input, "Content-Length: {}\r\n\r\n{text}", text.len()).unwrap();
+    }
+
+    fn wait_for(&self, is_wanted: impl Fn(&Value) -> bool) -> Value {
+        let mut messages = std::iter::from_fn(|| self.messages.recv_timeout(PATIENCE).ok());
+        messages.find(is_wanted).expect("rust-analyzer answers")
+    }
+}
+
+impl Drop for Editor {
+    fn drop(&mut self) {
+        self.server.kill().unwrap();
+        self.server.wait().unwrap();
+    }
+}
+
+fn read_message(output: &mut impl BufRead) -> Option<Value> {
+    let mut head = output.lines().map(Result::unwrap);
+    let length = head
+        .next()?
+        .strip_prefix("Content-Length: ")?
+        .parse()
+        .unwrap();
+    head.find(String::is_empty)?;
+    let mut body = vec![0; length];
+    output.read_exact(&mut body).ok()?;
+    Some(serde_json::from_slice(&body).unwrap())
+}
+
+fn uri(path: &Path) -> String {
+    format!("file://{}", path.display()).replace(' ', "%20")
+}
+
+/// The settings as VS Code passes them on: `rust-analyzer.check.workspace` becomes `check: { workspace }`.
+fn options(settings: &str) -> Value {
+    let lines = settings.lines().filter(|it| !it.trim().starts_with("//"));
+    let flat: Value = serde_json::from_str(&lines.collect::<String>()).unwrap();
+    let mut nested = json!({});
+    for (key, value) in flat.as_object().unwrap() {
+        *key.split('.')
+            .fold(&mut nested, |table, part| &mut table[part]) = value.clone();
+    }
+    nested["rust-analyzer"].take()
+}
+
+/// The names of the crates that cargo has checked or built in this folder.
+fn compiled_crates(build_folder: &Path) -> BTreeSet<String> {
+    fs::read_dir(build_folder.join("debug/deps"))
+        .unwrap()
+        .map(|entry| entry.unwrap().file_name().into_string().unwrap())
+        .filter_map(|file| Some(file.strip_suffix(".d")?.rsplit_once('-')?.0.to_string()))
+        .collect()
+}
+
+#[test]
+#[ignore = "needs rust-analyzer"]
+fn the_editor_checks_one_lab_and_offers_no_solution() {
+    const CLIENT: &str = "labs/rpc/src/client.rs";
+    let laptop = Laptop::with_settings(&[]);
+    let with_typo = laptop
+        .read(CLIENT)
+        .replace("self.waiting =", "self.wating =");
+    laptop.save(CLIENT, &with_typo);
+    let build_folder = laptop.root.join("target/editor");
+    if build_folder.exists() {
+        fs::remove_dir_all(&build_folder).unwrap();
+    }
+    let mut editor = Editor::open(&laptop, &build_folder);
+
+    let symbols = editor.request("workspace/symbol", json!({ "query": "Client" }));
+    let symbols = symbols.to_string();
+    assert!(symbols.contains(CLIENT), "{symbols}");
+    for spoiler in ["/solutions/", "/tests/proofs/"] {
+        assert!(!symbols.contains(spoiler), "{symbols}");
+    }
+
+    let file = uri(&laptop.root.join(CLIENT));
+    editor.notify(
+        "textDocument/didSave",
+        json!({ "textDocument": { "uri": file } }),
+    );
+    editor.wait_for(|message| {
+        let report = &message["params"];
+        report["uri"] == file && report["diagnostics"].to_string().contains("`wating`")
+    });
+    let crates = compiled_crates(&build_folder);
+    println!("{} crates were compiled", crates.len());
+    assert!(
+        crates.contains("tokio_macros") && crates.len() < 50,
+        "{crates:?}"
+    );
+}
