@@ -23,7 +23,7 @@ fn exit_codes_and_advice() {
         ("goto", 2, "`cargo lab goto lock 3`"),
         ("hint toy", 2, "`cargo lab hint lock 3`"),
         ("explore toy", 2, "has no scenes to explore"),
-        ("list toy", 2, "takes no `toy`"),
+        ("list toy nasty", 2, "takes no `nasty`"),
         ("grade --format yaml", 2, "take text, json or junit"),
         (
             "grade --seed-key nowhere",

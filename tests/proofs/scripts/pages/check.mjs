@@ -67,7 +67,7 @@ function piecesOf(page) {
       found.spans.push({ line, text });
       if (COMMAND.test(text)) found.commands.push({ line, text: NAME_ONLY.test(text) ? `${text} --help` : text });
     } else if (!LANGUAGES.test(language)) {
-      const text = filled(block).replace(/^(.*?) +# in (labs\/\S+)$/gm, 'within $2 $1');
+      const text = filled(block);
       found.commands.push({ line, text });
       found.spans.push({ line, text });
     } else if (language === 'text') {

@@ -1,32 +1,49 @@
 //! Which labs a check runs on, and which of their wrong solutions, variants, stages or files.
 
 use lab::error::Error;
+use lab_core::names;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 
 /// The labs and ids on a command line, as in `cargo lab check further raft V17 V20`. Where none is named, all are chosen.
 pub struct Chosen<'a> {
     pub labs: Vec<&'a Lab>,
-    ids: Vec<&'a str>,
+    ids: Vec<String>,
 }
 
 impl<'a> Chosen<'a> {
-    pub fn of(workbook: &'a Workbook, words: &'a [String]) -> Result<Self, Error> {
+    pub fn of(workbook: &'a Workbook, words: &[String]) -> Result<Self, Error> {
         let labs = match words.first() {
-            Some(name) => vec![workbook.lab(name)?],
+            Some(name) => vec![names::find(workbook, name)?.whole_lab()],
             None => workbook.labs.iter().collect(),
         };
-        let ids = words.iter().skip(1).map(String::as_str).collect();
+        let ids = words.iter().skip(1).cloned().collect();
         Ok(Chosen { labs, ids })
     }
 
+    /// For words that name a lab and its stages. The ids are the stages' numbers.
+    pub fn of_stages(workbook: &'a Workbook, words: &[String]) -> Result<Self, Error> {
+        let Some((first, rest)) = words.split_first() else {
+            return Chosen::of(workbook, words);
+        };
+        let named = names::find(workbook, first)?;
+        let mut stages = Vec::from_iter(named.stage);
+        for word in rest {
+            stages.push(names::stage(named.lab, word)?);
+        }
+        Ok(Chosen {
+            labs: vec![named.lab],
+            ids: stages.iter().map(|it| it.number().to_string()).collect(),
+        })
+    }
+
     pub fn takes(&self, id: &str) -> bool {
-        self.ids.is_empty() || self.ids.contains(&id)
+        self.ids.is_empty() || self.ids.iter().any(|chosen| chosen == id)
     }
 
     /// Refuses ids that were not found, because a check of nothing would pass.
     pub fn all_found(&self, found: &[&str]) -> Result<(), Error> {
-        let unknown = self.ids.iter().filter(|id| !found.contains(id));
+        let unknown = self.ids.iter().filter(|id| !found.contains(&id.as_str()));
         let unknown: Vec<String> = unknown.map(|id| format!("`{id}`")).collect();
         match unknown.is_empty() {
             true => Ok(()),

@@ -26,6 +26,7 @@ use lab::error::Error;
 use lab::style;
 use lab::{markers, skeleton};
 use lab_core::build::cargo::{Built, Package};
+use lab_core::names::{self, Named};
 use lab_core::run::testing::{self, Settings};
 use lab_core::source::backup;
 use lab_core::source::learner_sources;
@@ -63,7 +64,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Links => links::check(workbook),
         Check::Generated { write } => generated::check_all(workbook, write),
         Check::Release { write } => release::check(workbook, write),
-        Check::Stages { words } => stages::check(workbook, &Chosen::of(workbook, &words)?),
+        Check::Stages { words } => stages::check(workbook, &Chosen::of_stages(workbook, &words)?),
         Check::Mutants { words } => mutants::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Further { words, seeds } => {
             further::check(workbook, &Chosen::of(workbook, &words)?, seeds)
@@ -83,7 +84,7 @@ fn check_labs(workbook: &Workbook, args: &Labs) -> Result<bool, Error> {
     let only = args
         .lab
         .as_ref()
-        .map(|name| workbook.lab(name))
+        .map(|name| names::find(workbook, name).map(Named::whole_lab))
         .transpose()?;
     let mut good = true;
     for lab in &workbook.labs {

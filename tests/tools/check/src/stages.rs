@@ -17,12 +17,6 @@ use std::sync::atomic::AtomicBool;
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let mut good = true;
     for lab in &chosen.labs {
-        let numbers: Vec<String> = lab
-            .stages
-            .iter()
-            .map(|one| one.number().to_string())
-            .collect();
-        chosen.all_found(&numbers.iter().map(String::as_str).collect::<Vec<&str>>())?;
         let takes = |stage: &&Stage| chosen.takes(&stage.number().to_string());
         let stages: Vec<&Stage> = lab.stages.iter().filter(takes).collect();
         let scratch = Scratch::of(workbook, &lab.name)?;

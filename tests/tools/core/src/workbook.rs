@@ -86,6 +86,7 @@ impl Workbook {
         })
     }
 
+    /// The lab with exactly this name. [`crate::names`] finds what a user has typed.
     pub fn lab(&self, name: &str) -> Result<&Lab, Error> {
         if let Some(lab) = self.labs.iter().find(|lab| lab.name == name) {
             return Ok(lab);

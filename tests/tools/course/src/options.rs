@@ -4,6 +4,8 @@ use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
 use lab::error::Error;
 use lab::{notes, style};
+use lab_core::names;
+use lab_core::workbook::Workbook;
 use lab_core::workbook::stage_set::StageSet;
 use lexopt::Arg::{Long, Short, Value};
 use lexopt::ValueExt;
@@ -173,6 +175,9 @@ impl Command {
         let usage =
             |error: lexopt::Error| Error::Usage(format!("{error}; `{advice}` lists the options"));
         read.map_err(usage)?;
+        if matches!(name.as_str(), "grade" | "handout") && !line.wants_help {
+            line.use_exact_names(&Workbook::open()?)?;
+        }
         let command = match (name.as_str(), line.wants_help) {
             ("" | "help", _) => return Ok(Command::Help(HELP)),
             ("grade", true) => return Ok(Command::Help(GRADE_HELP)),
@@ -222,6 +227,21 @@ impl Line {
                 Value(word) if self.name.is_empty() => self.name = word.string()?,
                 Value(word) => self.words.push(word),
                 other => return Err(other.unexpected()),
+            }
+        }
+        Ok(())
+    }
+
+    /// Rewrites the labs behind the folder, and `--stages`. For example, `Vouchers` becomes `challenges --stages 3`.
+    fn use_exact_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
+        let option = self.take("stages");
+        let option = option.as_ref().map(|text| text.to_string_lossy());
+        for word in self.words.iter_mut().skip(1) {
+            let named = names::find(workbook, &word.to_string_lossy())?;
+            *word = named.lab.name.clone().into();
+            if let Some(stages) = named.stages(option.as_deref())? {
+                self.options
+                    .push(("stages".into(), stages.to_string().into()));
             }
         }
         Ok(())
@@ -324,7 +344,9 @@ impl Line {
         })?;
         let stages = self.parsed("stages", str::parse)?;
         if stages.is_some() && self.words.len() > 2 {
-            return Err("--stages needs one lab: write a handout for each assignment".into());
+            return Err(
+                "a stage or --stages needs one lab: write a handout for each assignment".into(),
+            );
         }
         let labs = self.words.drain(1..).map(ValueExt::string);
         Ok(Handout {

@@ -5,6 +5,7 @@
 
 use crate::commands::{self, COMMANDS, COMMON, Command, WITH_VALUE};
 use crate::error::Error;
+use crate::spelling::suggestion;
 use crate::{notes, style};
 use std::cell::Cell;
 use std::ffi::{OsStr, OsString};
@@ -12,7 +13,7 @@ use std::path::{Component, Path, PathBuf};
 use std::str::FromStr;
 
 /// A command with its words and options, not yet checked against the workbook.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct CommandLine {
     pub command: &'static Command,
     pub words: Vec<String>,
@@ -21,7 +22,7 @@ pub struct CommandLine {
     options: Vec<GivenOption>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 struct GivenOption {
     name: String,
     /// Empty for a flag.
@@ -32,7 +33,7 @@ struct GivenOption {
 impl CommandLine {
     /// Options may stand anywhere, as `--name value` or `--name=value`. This also applies `--plain`.
     pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<CommandLine, Error> {
-        let mut arguments = arguments.into_iter();
+        let mut arguments = without_comment(arguments);
         let (mut words, mut options) = (Vec::new(), Vec::new());
         let mut options_ended = false;
         while let Some(argument) = arguments.next() {
@@ -55,7 +56,8 @@ impl CommandLine {
         };
         let command = commands::find(&name).ok_or_else(|| {
             Error::Usage(format!(
-                "there is no command `{name}`; `cargo lab --help` lists them"
+                "there is no command `{name}`; `cargo lab --help` lists them{}",
+                suggestion(&name, COMMANDS.iter().map(|command| command.name))
             ))
         })?;
         let rest = arguments.collect();
@@ -133,6 +135,13 @@ impl CommandLine {
     }
 }
 
+/// The arguments before a lone `#`. Interactive zsh and cmd pass a pasted comment on to the program.
+pub fn without_comment(
+    arguments: impl IntoIterator<Item = OsString>,
+) -> impl Iterator<Item = OsString> {
+    arguments.into_iter().take_while(|argument| argument != "#")
+}
+
 /// Where a path from the command line leads: the absolute path without links and `..`. The path need not exist.
 pub fn resolved(path: &Path) -> Result<PathBuf, Error> {
     let absolute = std::path::absolute(path).map_err(Error::file("find", path))?;
@@ -186,12 +195,14 @@ fn option(
         Some((name, value)) => (name, Some(OsString::from(value))),
         None => (long, None),
     };
-    let mut known = COMMANDS
+    let known = COMMANDS
         .iter()
         .flat_map(|command| command.options)
         .chain(&COMMON);
-    if !known.any(|(other, _)| *other == name) {
-        return Err(invalid(&format!("there is no option --{name}")));
+    if !known.clone().any(|(other, _)| *other == name) {
+        let unknown = invalid(&format!("there is no option --{name}"));
+        let similar = suggestion(name, known.map(|(other, _)| format!("--{other}")));
+        return Err(Error::Usage(format!("{unknown}{similar}")));
     }
     let takes_value = WITH_VALUE.iter().any(|(other, _)| *other == name);
     let value = match attached {

@@ -103,7 +103,7 @@ pub static COMMANDS: &[Command] = &[
     },
     Command {
         name: "list",
-        words: "",
+        words: "[LAB]",
         program: Program::Learn,
         summary: "show the labs, their stages and your points",
         details: "",

@@ -1,6 +1,6 @@
 //! What the program `lab` does with a command line.
 
-use crate::command_line::CommandLine;
+use crate::command_line::{CommandLine, without_comment};
 use crate::commands::{self, Program};
 use crate::error::{Error, GOOD};
 use crate::installed::Carried;
@@ -24,7 +24,7 @@ pub fn run(arguments: &[OsString], carried: Option<Carried>) -> Result<u8, Error
         },
         (line, None) => program(&line?, &root::find()?, root::of_cargo())?,
     };
-    command.args(arguments);
+    command.args(without_comment(arguments.to_vec()));
     hand_over(command)
 }
 

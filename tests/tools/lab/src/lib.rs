@@ -32,6 +32,7 @@ mod program;
 pub mod root;
 pub mod rust_text;
 pub mod skeleton;
+pub mod spelling;
 pub mod style;
 pub mod waiting_page;
 pub mod wrap;

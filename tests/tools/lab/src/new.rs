@@ -34,10 +34,15 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
             ", without a history, because {why}. `git init` in it begins one later; the workbook does not need it"
         ),
     };
+    // Bash, zsh, PowerShell and cmd all read double quotes.
+    let is_plain = name
+        .chars()
+        .all(|it| it.is_alphanumeric() || "-_./".contains(it));
+    let quote = if is_plain { "" } else { "\"" };
     style::put(&format!(
         "{name} is your workbook{history}.
 
-    cd {name}
+    cd {quote}{name}{quote}
     cargo lab
 
 The first start downloads the crates that the workbook is built with and compiles them: a few minutes.

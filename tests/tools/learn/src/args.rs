@@ -1,7 +1,9 @@
 //! What each command for learners reads from its command line. The help of the options is in `lab::commands`.
 
+mod exact;
 mod real;
 
+pub use exact::with_exact_names;
 pub use real::{Cluster, Real, Shop};
 
 use lab::command_line::CommandLine;
@@ -101,6 +103,17 @@ impl Test {
             mine,
             run,
         })
+    }
+}
+
+pub struct List {
+    pub lab: Option<String>,
+}
+
+impl List {
+    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+        line.at_most(1)?;
+        Ok(List { lab: line.word(0) })
     }
 }
 
@@ -273,7 +286,7 @@ impl Compare {
         })
     }
 
-    /// The lab and the stage, as the user typed them.
+    /// The lab and the stage, as a command takes them.
     pub fn words(&self) -> String {
         match &self.stage {
             Some(stage) => format!("{} {stage}", self.lab),

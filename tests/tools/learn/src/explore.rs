@@ -14,9 +14,10 @@ use crate::args;
 use crate::book;
 use lab::error::Error;
 use lab::style;
+use lab_core::names;
 use lab_core::report::grade::Format;
 use lab_core::workbook::Workbook;
-use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{results, standing};
 
 pub use saved::{replay, try_paths};
@@ -25,8 +26,13 @@ pub use saved::{replay, try_paths};
 const TARGET: &str = "explore";
 
 pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
-    let lab = match &args.lab {
-        Some(name) => workbook.lab(name)?,
+    let named = args
+        .lab
+        .as_ref()
+        .map(|word| names::find_for_learner(workbook, word))
+        .transpose()?;
+    let lab = match named {
+        Some(named) => named.lab,
         None => match results::last_tested(workbook) {
             Some((lab, _)) => lab,
             None => standing::current(workbook, &standing::load(workbook)?)?.0,
@@ -52,7 +58,7 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
             Ok(lab::error::GOOD)
         }
         Format::Junit => Err(Error::Usage("`explore` has no junit form".into())),
-        Format::Text => open(workbook, lab, args),
+        Format::Text => open(workbook, lab, named.and_then(|it| it.stage), args),
     }
 }
 
@@ -62,8 +68,13 @@ fn has_scenes(workbook: &Workbook, lab: &Lab) -> bool {
 }
 
 /// Builds the program first, so that compiler errors appear in the terminal, and then opens the page.
-fn open(workbook: &Workbook, lab: &Lab, args: &args::Explore) -> Result<u8, Error> {
-    let from = start::fragment(workbook, lab, args)?;
+fn open(
+    workbook: &Workbook,
+    lab: &Lab,
+    stage: Option<&Stage>,
+    args: &args::Explore,
+) -> Result<u8, Error> {
+    let from = start::fragment(workbook, lab, stage, args)?;
     style::put("  building the scenes, about a minute the first time\n");
     if program::find(workbook, lab, false)?.is_err() {
         style::put("  your code does not compile yet: fix that, then explore\n");

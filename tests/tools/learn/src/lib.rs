@@ -30,16 +30,14 @@ use lab_core::workbook::Workbook;
 /// Runs a command, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = &Workbook::open()?;
+    let line = &args::with_exact_names(workbook, line)?;
     let good = |()| GOOD;
     match line.command.name {
         "" => window::run(workbook, Some(line.read(BookOptions::of)?)),
         "watch" => line
             .read(args::nothing)
             .and_then(|()| window::run(workbook, None)),
-        "list" => line
-            .read(args::nothing)
-            .and_then(|()| list::list(workbook))
-            .map(good),
+        "list" => list::list(workbook, &line.read(args::List::of)?).map(good),
         "next" => line
             .read(args::nothing)
             .and_then(|()| list::next(workbook))

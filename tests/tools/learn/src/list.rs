@@ -8,16 +8,20 @@ use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
 use lab_core::workbook::standing::{current, files, load, page, stage_points, totals, warn};
 
-pub fn list(workbook: &Workbook) -> Result<(), Error> {
-    around(workbook, None)
+pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
+    let labs = match &args.lab {
+        Some(name) => std::slice::from_ref(workbook.lab(name)?),
+        None => &workbook.labs,
+    };
+    print(workbook, labs, None)
 }
 
-/// Prints the list of labs. If one lab is `open`, each other lab gets one line, so that the list fits the window.
-pub fn around(workbook: &Workbook, open: Option<&Lab>) -> Result<(), Error> {
+/// Prints these labs. If one lab is `open`, each other lab gets one line, so that the list fits the window.
+pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<(), Error> {
     let progress = load(workbook)?;
     let (lab, stage) = current(workbook, &progress)?;
     style::put(&format!("{}\n", totals(workbook, &progress)));
-    for found in &workbook.labs {
+    for found in labs {
         let name = paint(Color::Bold, &format!("{:<18}", found.name));
         if open.is_some_and(|open| open.name != found.name) {
             let done = found
@@ -41,7 +45,7 @@ pub fn around(workbook: &Workbook, open: Option<&Lab>) -> Result<(), Error> {
             ));
         }
     }
-    let mut stages = workbook.labs.iter().flat_map(|lab| &lab.stages);
+    let mut stages = labs.iter().flat_map(|lab| &lab.stages);
     if stages.any(|stage| stage.own_tests) {
         style::put(&format!(
             "\n  ✎ {OWN_TESTS_PERCENT} % of the points are for tests that you write yourself\n"

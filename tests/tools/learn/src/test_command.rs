@@ -4,6 +4,7 @@ use crate::args;
 use crate::explore;
 use crate::own_tests;
 use lab::error::Error;
+use lab::spelling::suggestion;
 use lab::{skeleton, style};
 use lab_core::build::cargo::Built;
 use lab_core::build::freshness;
@@ -72,8 +73,11 @@ fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Erro
 fn stage_of<'l>(lab: &'l Lab, test: &str) -> Result<&'l Stage, Error> {
     let has = |stage: &&Stage| stage.all_tests().any(|one| one.is_called(test));
     lab.stages.iter().find(has).ok_or_else(|| {
+let slugs = lab.stages.iter().map(|stage| &stage.slug);
+let tests = lab.stages.iter().flat_map(Stage::all_tests);
+let similar = suggestion(test, slugs.chain(tests.map(|one| &one.name)));
         Error::Usage(format!(
-            "the lab `{}` has no stage and no test `{test}`; `cargo lab list` shows the stages",
+            "the lab `{}` has no stage and no test `{test}`; `cargo lab list` shows the stages{similar}",
             lab.name
         ))
     })

@@ -296,7 +296,7 @@ impl<'w> Window<'w> {
                 self.open_book(true);
                 Ok(())
             }
-            b'l' => list::around(self.workbook, Some(self.lab)),
+            b'l' => list::print(self.workbook, &self.workbook.labs, Some(self.lab)),
             b'n' => self.next(scope),
             _ => {
                 self.show_keys();

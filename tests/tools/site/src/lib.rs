@@ -12,6 +12,7 @@ mod workspace;
 
 use lab::command_line::CommandLine;
 use lab::error::{Error, GOOD, code};
+use lab_core::names;
 use lab_core::workbook::Workbook;
 use programs::{Platform, Program};
 use std::path::PathBuf;
@@ -45,7 +46,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
 fn live(workbook: &Workbook, lab: &str, words: Vec<String>) -> Result<u8, Error> {
     let program = match Program::toys(workbook).filter(|toys| toys.name() == lab) {
         Some(toys) => toys,
-        None => Program::Reference(workbook.lab(lab)?),
+        None => Program::Reference(names::find(workbook, lab)?.whole_lab()),
     };
     if let Program::Reference(lab) = program
         && let Some(why) = programs::obstacle(workbook, lab)

@@ -1,6 +1,7 @@
 //! `cargo lab grade`: every stage from the start, and the report that machines read.
 
 use crate::build::cargo::{Built, Package};
+use crate::names;
 use crate::report::junit;
 use crate::report::learner_tests;
 use crate::report::screen;
@@ -33,14 +34,13 @@ struct Args {
     lab: Option<String>,
     format: Format,
     seed_key: Option<PathBuf>,
-    stages: Option<StageSet>,
+    stages: Option<String>,
 }
 
 impl Args {
     fn of(line: &CommandLine) -> Result<Args, Error> {
         line.at_most(1)?;
-        let stages = line.text("stages").map(|text| text.parse()).transpose();
-        let stages = stages.map_err(|why| Error::Usage(format!("--stages: {why}")))?;
+        let stages = line.text("stages");
         if stages.is_some() && line.word(0).is_none() {
             let advice = "--stages needs one lab: `cargo lab grade lock --stages 1-3`";
             return Err(Error::Usage(advice.into()));
@@ -57,15 +57,23 @@ impl Args {
 /// `cargo lab grade`. Returns whether all points were earned.
 pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let args = line.read(Args::of)?;
-    let lab = args.lab.map(|name| workbook.lab(&name)).transpose()?;
+    let named = args
+        .lab
+        .map(|word| names::find_for_learner(workbook, &word))
+        .transpose()?;
     let key = match &args.seed_key {
         Some(path) => SeedKey::read(path)?,
         None => SeedKey::public(),
     };
-    let labs = match (lab, args.stages) {
-        (Some(lab), Some(stages)) => vec![(lab, stages.within(lab)?)],
-        (Some(lab), None) => vec![(lab, workbook.graded(lab))],
-        (None, _) => Vec::from_iter(workbook.labs.iter().map(|lab| (lab, workbook.graded(lab)))),
+    let labs = match named {
+        Some(named) => {
+            let stages = named.stages(args.stages.as_deref())?;
+            vec![(
+                named.lab,
+                stages.unwrap_or_else(|| workbook.graded(named.lab)),
+            )]
+        }
+        None => Vec::from_iter(workbook.labs.iter().map(|lab| (lab, workbook.graded(lab)))),
     };
     grade(workbook, &labs, args.format, &key)
 }

@@ -34,6 +34,9 @@ pub struct Lab {
     pub name: String,
     #[serde(default)]
     pub title: String,
+    /// Other names that commands take for the lab.
+    #[serde(default)]
+    pub aliases: Vec<String>,
     /// The real system that the lab is compared with, if it has one.
     #[serde(default)]
     pub real: String,

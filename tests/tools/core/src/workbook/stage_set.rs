@@ -19,6 +19,10 @@ impl StageSet {
         StageSet(lab.stages.iter().map(|stage| stage.number()).collect())
     }
 
+    pub fn only(stage: u32) -> StageSet {
+        StageSet(BTreeSet::from([stage]))
+    }
+
     /// The stages that a copy of the lab was handed out with. A stage that was added later is among them if the copy has one of its
     /// files, or if `library`, the text of its `lib.rs`, names that module.
     pub fn handed_out(lab: &Lab, library: &str, has_file: impl Fn(&Path) -> bool) -> StageSet {

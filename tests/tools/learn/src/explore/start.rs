@@ -6,20 +6,26 @@ use lab_core::run::regressions;
 use lab_core::run::testing::{self, Filter, Settings, Side};
 use lab_core::run::trace;
 use lab_core::workbook::Workbook;
-use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::results;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-/// The part of the page's address that says where it begins.
-pub fn fragment(workbook: &Workbook, lab: &Lab, args: &args::Explore) -> Result<String, Error> {
+/// The part of the page's address that says where it begins. `stage` is the one that the user has named.
+pub fn fragment(
+    workbook: &Workbook,
+    lab: &Lab,
+    stage: Option<&Stage>,
+    args: &args::Explore,
+) -> Result<String, Error> {
     if let Some(from) = &args.from {
         return Ok(format!("#from={}", encoded(from)));
     }
     let Some(file) = &args.schedule else {
         let tested = results::last_tested(workbook).filter(|(tested, _)| tested.name == lab.name);
-        let scene = tested.and_then(|(_, stage)| stage.scene.as_ref());
+        let stage = stage.or(tested.map(|(_, stage)| stage));
+        let scene = stage.and_then(|stage| stage.scene.as_ref());
         return Ok(scene.map_or(String::new(), |it| format!("#scene={}", encoded(it))));
     };
     let here = workbook.root.join(file);

@@ -1,0 +1,226 @@
+//! Finds the lab or the stage that a user means by a word, such as `Raft`, `labs/lock/`, `2pc`, `vouchers` or `1.2`.
+//!
+//! Only command lines are read this way. The code behind them, and every file, uses the exact names of [`Workbook::lab`]. A typing
+//! mistake gets a suggestion and is never corrected, because commands such as `reset` change files.
+
+use crate::workbook::manifest::{Lab, Stage};
+use crate::workbook::stage_set::StageSet;
+use crate::workbook::{LAB_PLACES, Workbook, standing};
+use lab::command_line::resolved;
+use lab::error::Error;
+use lab::notes;
+use lab::spelling::{normalized, suggestion};
+use std::path::Path;
+
+/// What one word names: a lab, or one of its stages.
+#[derive(Clone, Copy)]
+pub struct Named<'w> {
+    pub lab: &'w Lab,
+    pub stage: Option<&'w Stage>,
+}
+
+impl<'w> Named<'w> {
+    /// The lab, for a command that takes no stage. A note says so if the user has named one.
+    pub fn whole_lab(self) -> &'w Lab {
+        if let Some(stage) = self.stage {
+            notes::say(&format!(
+                "`{}` is a stage of `{}`, and this command takes the whole lab",
+                stage.slug, self.lab.name
+            ));
+        }
+        self.lab
+    }
+
+    /// The named stage, or the stages in `option`, which is the value of `--stages`.
+    pub fn stages(self, option: Option<&str>) -> Result<Option<StageSet>, Error> {
+        match (self.stage, option) {
+            (None, None) => Ok(None),
+            (None, Some(text)) => stage_set(self.lab, text).map(Some),
+            (Some(stage), None) => Ok(Some(StageSet::only(stage.number()))),
+            (Some(stage), Some(_)) => Err(Error::Usage(format!(
+                "`{}` is one stage: with --stages, name its lab `{}`",
+                stage.slug, self.lab.name
+            ))),
+        }
+    }
+}
+
+/// The lab that `word` names, or else the only stage of that name.
+pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> {
+    let unknown = match workbook.lab(word) {
+        Ok(lab) => return Ok(Named { lab, stage: None }),
+        Err(error) => error,
+    };
+    let labs = workbook.labs.iter().filter(|lab| is_lab_called(lab, word));
+    let mut found: Vec<Named<'_>> = labs.map(|lab| Named { lab, stage: None }).collect();
+    if found.is_empty() {
+        found.extend(at_path(workbook, word));
+    }
+    if found.is_empty() && number_in(word).is_none() {
+        let in_each_lab = workbook.labs.iter().map(|lab| Named {
+            lab,
+            stage: find_stage(lab, word),
+        });
+        found.extend(in_each_lab.filter(|named| named.stage.is_some()));
+    }
+    match found[..] {
+        [named] => Ok(named),
+        [] => Err(Error::Usage(format!(
+            "{unknown}{}",
+            similar(workbook, word)
+        ))),
+        _ => Err(ambiguous(word, &found)),
+    }
+}
+
+/// As [`find`], but the number of a stage or of a task belongs to the learner's current lab.
+pub fn find_for_learner<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> {
+    if number_in(word).is_none() || workbook.lab(word).is_ok() {
+        return find(workbook, word);
+    }
+    let (lab, _) = standing::current(workbook, &standing::load(workbook)?)?;
+    let stage = Some(stage(lab, word)?);
+    Ok(Named { lab, stage })
+}
+
+/// The stage of this lab that `word` names.
+pub fn stage<'l>(lab: &'l Lab, word: &str) -> Result<&'l Stage, Error> {
+    find_stage(lab, word).ok_or_else(|| {
+        let slugs: Vec<&str> = lab.stages.iter().map(|stage| stage.slug.as_str()).collect();
+        let is_task = number_in(word).is_some_and(|number| number.contains('.'));
+        Error::Usage(format!(
+            "the lab `{}` has no {} `{word}`: its stages are {}, or {}{}",
+            lab.name,
+            if is_task { "task" } else { "stage" },
+            StageSet::all(lab),
+            slugs.join(", "),
+            suggestion(word, &slugs)
+        ))
+    })
+}
+
+/// The stage with this number, task, slug or title, or with this chapter, test file or source file.
+pub fn find_stage<'l>(lab: &'l Lab, word: &str) -> Option<&'l Stage> {
+    if let Some(stage) = lab.find_stage(word) {
+        return Some(stage);
+    }
+    let number = number_in(word);
+    let mut found = lab.stages.iter().filter(|stage| match &number {
+        Some(number) => number.parse() == Ok(stage.number()) || stage.tasks.contains(number),
+        None => is_stage_called(stage, word),
+    });
+    // Several stages may share a file.
+    found.next().filter(|_| found.next().is_none())
+}
+
+/// The number in `3`, `s3`, `stage-3`, `3.2` or `Task 3.2`.
+fn number_in(word: &str) -> Option<String> {
+    let (label, number) = word.split_at(word.find(|it: char| it.is_ascii_digit())?);
+    let has_label =
+        label.is_empty() || ["s", "stage", "task"].contains(&normalized(label).as_str());
+    let is_number = number.chars().all(|it| it.is_ascii_digit() || it == '.');
+    (has_label && is_number).then(|| number.to_string())
+}
+
+fn is_among<'n>(word: &str, names: impl IntoIterator<Item = &'n String>) -> bool {
+    let word = normalized(word);
+    !word.is_empty() && names.into_iter().any(|name| normalized(name) == word)
+}
+
+fn is_lab_called(lab: &Lab, word: &str) -> bool {
+    let package = format!("{}-lab", lab.name);
+    is_among(word, [&lab.name, &lab.title, &package]) || is_among(word, &lab.aliases)
+}
+
+fn is_stage_called(stage: &Stage, word: &str) -> bool {
+    let chapter = format!("{}-{}", stage.number(), stage.slug);
+    is_among(word, [&stage.slug, &stage.title])
+        || is_among(word.trim_end_matches(".md"), [&chapter])
+        || is_among(word.trim_end_matches(".rs"), [&stage.target()])
+        || is_among(&word.replace('\\', "/"), &stage.files)
+}
+
+/// A lab's folder, or a stage's file in it. The path begins in the current folder, at the workbook's top, or in `labs`.
+fn at_path<'w>(workbook: &'w Workbook, word: &str) -> Option<Named<'w>> {
+    let word = word.replace('\\', "/");
+    if !word.contains(['/', '.']) {
+        return None;
+    }
+    let root = resolved(&workbook.root).ok()?;
+    [Path::new("."), &root, &root.join("labs")]
+        .iter()
+        .find_map(|start| {
+            let path = resolved(&start.join(&word)).ok()?;
+            LAB_PLACES.iter().find_map(|place| {
+                let below = path.strip_prefix(root.join(place)).ok()?;
+                in_lab_folder(workbook, below)
+            })
+        })
+}
+
+/// What a path such as `lock` or `lock/src/table.rs` names.
+fn in_lab_folder<'w>(workbook: &'w Workbook, path: &Path) -> Option<Named<'w>> {
+    let mut parts = path.iter();
+    let folder = parts.next()?.to_str()?;
+    let lab = workbook
+        .labs
+        .iter()
+        .find(|lab| is_lab_called(lab, folder))?;
+    let stage = match parts.as_path().to_str()? {
+        "" | "src" => None,
+        file => Some(find_stage(lab, file)?),
+    };
+    Some(Named { lab, stage })
+}
+
+/// Reads a list such as `1-3,5`, in which each stage may have any of its names.
+fn stage_set(lab: &Lab, text: &str) -> Result<StageSet, Error> {
+    let parts = text
+        .split([',', ';'])
+        .map(|part| in_numbers(lab, part.trim()));
+    let numbers = parts.collect::<Result<Vec<String>, Error>>()?.join(",");
+    let stages: StageSet = numbers
+        .parse()
+        .map_err(|why| Error::Usage(format!("--stages: {why}")))?;
+    stages.within(lab)
+}
+
+/// One stage or one range of stages, with numbers in the place of names.
+fn in_numbers(lab: &Lab, part: &str) -> Result<String, Error> {
+    if !part.contains(|it: char| it.is_alphabetic() || it == '.') {
+        return Ok(part.to_string());
+    }
+    let number = |word: &str| find_stage(lab, word.trim()).map(Stage::number);
+    // Names have hyphens too, so each hyphen is tried as the middle of a range.
+    let mut ranges = part
+        .match_indices(['-', '–'])
+        .filter_map(|(at, hyphen)| number(&part[..at]).zip(number(&part[at + hyphen.len()..])));
+    match ranges.next() {
+        Some((first, last)) if number(part).is_none() => Ok(format!("{first}-{last}")),
+        _ => Ok(stage(lab, part)?.number().to_string()),
+    }
+}
+
+/// Suggests the labs and the stages whose names are close to `word`, or to the end of this path.
+fn similar(workbook: &Workbook, word: &str) -> String {
+    let last = word.rsplit(['/', '\\']).find(|part| !part.is_empty());
+    let mut names = Vec::new();
+    for lab in &workbook.labs {
+        names.push(&lab.name);
+        names.extend(&lab.aliases);
+        names.extend(lab.stages.iter().map(|stage| &stage.slug));
+    }
+    suggestion(last.unwrap_or(word), names)
+}
+
+fn ambiguous(word: &str, found: &[Named<'_>]) -> Error {
+    let spelled = |named: &Named<'_>| match named.stage {
+        Some(stage) => format!("`{}/{}`", named.lab.name, stage.slug),
+        None => format!("`{}`", named.lab.name),
+    };
+    let choices: Vec<String> = found.iter().map(spelled).collect();
+    Error::Usage(format!(
+        "`{word}` is a name in several labs: did you mean {}?",
+        choices.join(" or ")
+    ))
+}
