@@ -1,0 +1,92 @@
+#!/usr/bin/env bash
+# Checks that node, services and sim, with all features, are a compatible release of the last one, whatever their version says.
+#
+#   api.sh [COMMIT]   compares the working tree with this commit, by default the last of tests/releases.txt
+#   api.sh --planted  checks the check: removing an item must fail, even a hidden one, and adding or hiding one must pass
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+crates=(node services sim)
+build=$PWD/target/api
+work=$(mktemp -d)
+trap 'rm -rf "$work"' EXIT
+
+# Unpacks the archive on standard input as the tree $1. All trees share one build folder, so the files get new times.
+unpack() {
+    mkdir "$work/$1"
+    tar -xm -C "$work/$1"
+}
+
+# The files that git tracks or would add, as an archive.
+working_tree() {
+    git ls-files --cached --others --exclude-standard | sort -u |
+        comm -23 - <(git ls-files --deleted | sort -u) | tar -c -T -
+}
+
+# Writes rustdoc's description of each crate of the tree $1. This format is unstable, hence RUSTC_BOOTSTRAP.
+# cargo-semver-checks takes a hidden item for private. Ours are promised too, so the description loses that attribute.
+describe() {
+    local crate
+    RUSTC_BOOTSTRAP=1 CARGO_BUILD_BUILD_DIR=$build \
+        RUSTDOCFLAGS="-Z unstable-options --output-format json --document-private-items --document-hidden-items --cap-lints allow" \
+        cargo doc --quiet --locked --lib --no-deps --all-features "${crates[@]/#/--package=}" \
+        --manifest-path "$work/$1/Cargo.toml" --target-dir "$build"
+    for crate in "${crates[@]}"; do
+        jq -c '.index |= map_values(.attrs |= map(select(tostring | test("#\\[doc\\(.*\\bhidden\\b") | not)))' \
+            "$build/doc/$crate.json" >"$work/$1/$crate.json"
+        rm "$build/doc/$crate.json"
+    done
+}
+
+# Fails if code that uses the tree $1 can break with the tree $2.
+compare() {
+    local crate status=0
+    for crate in "${crates[@]}"; do
+        echo "$crate: from $1 to $2"
+        cargo semver-checks --release-type minor --color never \
+            --baseline-rustdoc "$work/$1/$crate.json" --current-rustdoc "$work/$2/$crate.json" || status=1
+    done
+    return $status
+}
+
+fail() {
+    echo "api.sh: $1" >&2
+    exit 1
+}
+
+check_against() {
+    if ! git cat-file -e "$1^{commit}"; then
+        echo "NOT RUN: this clone does not have the commit $1. Try: git fetch --unshallow"
+        exit 77
+    fi
+    git archive "$1" | unpack release
+    describe release
+    compare release current || fail "keep these items, and mark them as deprecated: see tests/proofs/docs/api.md"
+}
+
+check_planted() {
+    local tree=$work/planted item
+    working_tree | unpack planted
+    echo '#[cfg(feature = "shell")] pub fn planted_behind_feature() {}' >>"$tree/labs/node/src/lib.rs"
+    echo 'pub fn planted_visible() {}' >>"$tree/labs/services/src/lib.rs"
+    echo '#[doc(hidden)] pub fn planted_hidden() {}' >>"$tree/tests/sim/src/lib.rs"
+    echo 'pub fn planted_in_hidden_module() {}' >>"$tree/tests/sim/src/time.rs"
+    sed -i '1i #![doc(hidden)]' "$tree/tests/sim/src/time.rs"
+    describe planted
+
+    compare current planted || fail "adding or hiding an item was refused"
+    if compare planted current >"$work/removed.log" 2>&1; then
+        fail "removing items was accepted"
+    fi
+    for item in behind_feature visible hidden in_hidden_module; do
+        grep "planted_$item" "$work/removed.log" || fail "the removal of planted_$item was not reported"
+    done
+}
+
+working_tree | unpack current
+describe current
+case ${1:-} in
+--planted) check_planted ;;
+"") check_against "$(awk '/^[0-9a-f]/ { last = $1 } END { print last }' tests/releases.txt)" ;;
+*) check_against "$1" ;;
+esac
