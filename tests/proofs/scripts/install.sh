@@ -38,14 +38,18 @@ bash tests/proofs/scripts/new-system.sh "$place/from-package/bin/lab"
 # Every workbook is in this one folder in turn, so that all have the same build folder, and the crates are compiled once.
 workbook=$place/my-workbook new=$place/new
 export CARGO_TARGET_DIR=$target/install
+# A workbook gets no `.github`, and a list of its own.
+delivered() { git -C "$1" ls-tree -r HEAD | grep -vP '\t(\.github/|tests/release\.sha256$)'; }
 for source in from-package from-repository; do
   lab=$place/$source/bin/lab
   cd "$place" && rm -rf "$workbook"
   if said=$("$lab" 2>&1) || [[ $said != *"lab new my-workbook"* ]]; then fail "$source: outside of a workbook: $said"; fi
   said=$("$lab" new my-workbook) && [[ $said == *"first commit"* ]] || fail "$source: lab new makes no repository: $said"
   cd "$workbook"
-  diff <(git -C "$repository" ls-tree -r HEAD) <(git ls-tree -r HEAD) ||
+  diff <(delivered "$repository") <(delivered .) ||
     fail "$source: the new workbook has other files than the repository"
+  [ ! -e .github ] || fail "$source: the new workbook has our .github"
+  sha256sum --check --quiet tests/release.sha256 || fail "$source: the new workbook's list is wrong"
   echo "ok      $source: a new workbook from an empty folder"
 done
 said=$("$lab" list) && [[ $said == "0 of "* ]] || fail "lab list in the new workbook: $said"
@@ -78,7 +82,7 @@ update() { # NAME COMMAND…: what the learner has written is there afterwards, 
   local file lost said
   rm -rf "$before" && cp -a . "$before"
   said=$("${@:2}" 2>&1) || fail "$1: ${*:2}: $said"
-  ! grep "in the backup" <<<"$said" || fail "$1: the update takes files of the old release for the learner's"
+  ! grep -E "in the backup|cannot tell" <<<"$said" || fail "$1: the update takes files of the old release for the learner's"
   grep "as it was:" <<<"$said" || true
   declare -A is_learners
   while read -r file; do

@@ -4,10 +4,14 @@
 //! archive that `tests/proofs/scripts/package.sh` has put into the package. `cargo lab` in a clone carries nothing, because the clone
 //! has the files.
 
-// Only the program uses the functions that read an archive.
+// Only the program uses the functions that write files.
 #[allow(dead_code)]
 #[path = "src/archive.rs"]
 mod archive;
+#[path = "src/file_list.rs"]
+mod file_list;
+#[path = "src/sha256.rs"]
+mod sha256;
 
 use std::path::Path;
 use std::{env, fs, io};
@@ -19,18 +23,25 @@ fn main() -> io::Result<()> {
     let is_release = env::var_os("PROFILE").is_some_and(|profile| profile == "release");
     let workbook = if packed.is_file() {
         println!("cargo::rerun-if-changed={}", packed.display());
-        fs::read(packed)?
+        let files = archive::read(&fs::read(packed)?, archive::is_of_workbook);
+        pack(files.ok_or_else(|| io::Error::other("packed/workbook.tar is damaged"))?)?
     } else if is_release && root.join("tests/graded/catalogue.toml").is_file() {
-        for name in archive::TOP.map(|name| root.join(name)) {
+        let names = archive::TOP.iter().chain(&archive::EDITOR_SETTINGS);
+        for name in names.map(|name| root.join(name)) {
             // Cargo would build each time for the sake of a file that is not there.
             if name.exists() {
                 println!("cargo::rerun-if-changed={}", name.display());
             }
         }
-        archive::write(&archive::of_folder(root)?)?
+        pack(archive::of_folder(root)?)?
     } else {
         Vec::new()
     };
     let out = env::var_os("OUT_DIR").unwrap_or_default();
     fs::write(Path::new(&out).join("workbook.tar"), workbook)
+}
+
+fn pack(mut files: archive::Files) -> io::Result<Vec<u8>> {
+    file_list::add(&mut files);
+    archive::write(&files)
 }

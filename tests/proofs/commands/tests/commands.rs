@@ -276,10 +276,8 @@ fn the_report_has_every_field_and_nothing_else_is_printed() {
     assert_eq!(report["workbook"]["version"], "0.1.0");
     assert!(report["toolchain"].as_str().unwrap().starts_with("rustc "));
     assert_eq!(report["seed_key_id"], "public");
-    assert_eq!(
-        report["changed"],
-        serde_json::json!(["tests/release.sha256"])
-    );
+    assert_eq!(report["changed"], serde_json::json!([]));
+    assert_eq!(report["baseline"], "unknown");
     assert_eq!(
         (&report["points"], &report["max"]),
         (&Value::from(25), &Value::from(30))

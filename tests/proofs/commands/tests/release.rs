@@ -1,4 +1,4 @@
-//! What a release knows of earlier ones: `cargo lab check release` derives it from their commits, and `lab update` uses it.
+//! `cargo lab release`, and what a release knows of earlier ones: `cargo lab check release` derives it from their commits, and `lab update` uses it.
 
 use crate::support::Copy;
 use std::fs;
@@ -11,7 +11,7 @@ const OLD_FILES: [&str; 4] = [
     "stays-changed.md",
 ];
 
-fn git(copy: &Copy, words: &[&str]) -> String {
+pub fn git(copy: &Copy, words: &[&str]) -> String {
     let output = Command::new("git")
         .current_dir(&copy.root)
         .args(words)
@@ -170,4 +170,84 @@ fn the_history_verifies_the_list_of_earlier_files() {
         .ends_with(0)
         .has("is neither verified nor written");
     assert_eq!(shallow.read(file), list);
+}
+
+#[test]
+fn the_authors_check_compares_the_book_too() {
+    let copy = second("release_book");
+    copy.write("book/stays.md", "Newer.\n");
+    copy.lab("check release").ends_with(1).has("book/stays.md");
+}
+
+/// A repository whose `cargo jobs` prints its arguments, and exits with the code in `target/code`.
+fn with_jobs(name: &str) -> Copy {
+    let copy = Copy::of_the_workbook(name);
+    copy.write(".gitignore", "/target/\n/.lab/\n/jobs/\nignored\n");
+    copy.write(
+        ".cargo/config.toml",
+        "[alias]\njobs = \"run --quiet --manifest-path jobs/Cargo.toml --\"\n",
+    );
+    copy.write(
+        "jobs/Cargo.toml",
+        "[package]\nname = \"jobs\"\nedition = \"2024\"\n[workspace]\n",
+    );
+    let program = r#"fn main() {
+        println!("{:?}", Vec::from_iter(std::env::args().skip(1)));
+        std::process::exit(std::fs::read_to_string("target/code").unwrap().parse().unwrap());
+    }"#;
+    copy.write("jobs/src/main.rs", program);
+    copy.write(".github/CONTRIBUTING.md", "Ours.\n");
+    copy.commit("Begin");
+    git(&copy, &["config", "user.name", "A"]);
+    git(&copy, &["config", "user.email", "a@example.org"]);
+    copy
+}
+
+#[test]
+fn no_release_is_made_unless_all_is_committed_and_the_jobs_pass() {
+    let copy = with_jobs("release_refused");
+    for version in ["", "1.2", "v1.2.0", "1.2.0-rc", "01.2.0"] {
+        copy.lab(&format!("release {version}"))
+            .ends_with(2)
+            .has("three numbers");
+    }
+    copy.lab("release 0.0.9")
+        .ends_with(2)
+        .has("has version 0.1.0");
+    for failed_or_not_run in ["1", "3"] {
+        copy.write("target/code", failed_or_not_run);
+        copy.lab("release 0.2.0")
+            .ends_with(1)
+            .has(r#"["--quick", "--full"]"#);
+        assert_eq!(git(&copy, &["status", "--porcelain"]), "");
+        assert_eq!(git(&copy, &["log", "--format=%s"]), "Begin");
+    }
+    copy.write("book/new.md", "New.\n");
+    copy.lab("release 0.2.0").ends_with(2).has("book/new.md");
+}
+
+#[test]
+fn a_release_has_its_list_and_the_next_commit_has_none() {
+    let copy = with_jobs("release_made");
+    copy.write("target/code", "0");
+    copy.write("tests/ignored", "");
+    for (version, next) in [("0.2.0", "0.2.1"), ("0.2.1", "0.2.2")] {
+        copy.lab(&format!("release {version}")).ends_with(0);
+        let commit = git(&copy, &["rev-parse", &format!("v{version}^{{commit}}")]);
+        assert!(
+            copy.read("tests/releases.txt")
+                .ends_with(&format!("{commit} {version}\n"))
+        );
+        assert!(copy.read("Cargo.lock").contains(next));
+        assert!(!copy.read("tests/earlier-files.txt").contains(".github"));
+        assert_eq!(git(&copy, &["status", "--porcelain"]), "");
+        copy.lab("check release").ends_with(0).has("needs no list");
+    }
+    fs::remove_file(copy.path("tests/ignored")).unwrap();
+    git(&copy, &["checkout", "--quiet", "v0.2.1"]);
+    copy.lab("check generated").ends_with(0);
+    copy.lab("check release")
+        .ends_with(0)
+        .has("0.2.1 follows release 0.2.0")
+        .has("up to date");
 }

@@ -340,6 +340,7 @@ fn a_new_workbook_has_skeletons_and_a_first_commit() {
     let made = copy.path("../new workbook");
     let expected = Copy::of_the_workbook("new_as");
     expected.lab("reset nasty").ends_with(0);
+    expected.lab("check release --write").ends_with(0);
     assert!(
         files(&made) == files(&expected.root),
         "other files than in the clone"

@@ -26,7 +26,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
             .try_for_each(|file| generated::write(root, file))?;
     }
     let mut drifted: Vec<String> = files.into_iter().map(|(path, _)| path).collect();
-    if !lock_file::is_current(workbook, name) {
+    if lock_file::is_missing(workbook, name) {
         drifted.push(format!("labs/{name}/Cargo.lock"));
         if write {
             lock_file::write(workbook, name)?;

@@ -41,9 +41,12 @@ use std::sync::atomic::AtomicBool;
 use std::time::Instant;
 use traces::Traces;
 
-/// Runs `cargo lab check`, and returns its exit code.
+/// Runs `cargo lab check` or `cargo lab release`, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = &Workbook::open()?;
+    if line.command.name == "release" {
+        return release::make::command(workbook, line).map(lab::error::code);
+    }
     let good = match line.read(Check::of)? {
         Check::Labs(_)
         | Check::Files { .. }

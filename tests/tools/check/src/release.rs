@@ -1,17 +1,18 @@
 //! `cargo lab check release`: a release has a number of its own, and its two lists of files are current.
 //!
-//! `tests/release.sha256` follows from the files here. `tests/earlier-files.txt` follows from the released commits, so only a
-//! clone with their history can write or verify it.
+//! `tests/release.sha256` follows from the files here, and a commit between releases does not have it. `tests/earlier-files.txt`
+//! follows from the released commits, so only a clone with their history can write or verify it.
+
+pub mod make;
 
 use super::say;
-use lab::archive::{self, Files};
 use lab::error::Error;
 use lab::style;
 use lab_core::report::grade;
 use lab_core::workbook::checksums::earlier::{self, Earlier};
 use lab_core::workbook::checksums::version::Version;
-use lab_core::workbook::{Workbook, checksums, durable};
-use std::process::Command;
+use lab_core::workbook::{Workbook, checksums, durable, git};
+use std::path::Path;
 
 /// The only place that names the released commits.
 const RELEASES: &str = "tests/releases.txt";
@@ -21,6 +22,14 @@ struct Released {
     version: Version,
 }
 
+impl Released {
+    /// Whether the repository at `root` has this commit.
+    fn is_in(&self, root: &Path) -> bool {
+        let tree = format!("{}^{{tree}}", self.commit);
+        git::run(root, &["cat-file", "-e", &tree]).is_ok()
+    }
+}
+
 /// `cargo lab check release`; true if nothing is wrong.
 pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     // First, because `tests/release.sha256` has the hash of what this writes.
@@ -28,7 +37,17 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     if write {
         checksums::write(workbook)?;
     }
-    let changed = checksums::changed(workbook)?;
+    if !workbook.root.join(checksums::LIST).is_file()
+        && workbook.root.join(checksums::LAST_RELEASE).is_file()
+    {
+        return Ok(good
+            & say(
+                true,
+                "release",
+                "a commit between releases needs no list of its files",
+            ));
+    }
+    let changed = checksums::differing_from_list(workbook)?;
     let text = match changed.is_empty() {
         true => "the list of released files is up to date".to_string(),
         false => differing_from_release(&changed),
@@ -36,11 +55,13 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     Ok(good & say(changed.is_empty(), "release", &text))
 }
 
-/// The part of `cargo lab check`. A stale `tests/release.sha256` is only noted, because authors write it just before a release.
+/// The part of `cargo lab check`. A stale `tests/release.sha256` is only noted, because an instructor writes it when a lab is finished.
 pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
-    let changed = checksums::changed(workbook)?;
-    if !changed.is_empty() {
-        note("stale", &differing_from_release(&changed));
+    if workbook.root.join(checksums::LIST).is_file() {
+        let changed = checksums::differing_from_list(workbook)?;
+        if !changed.is_empty() {
+            note("stale", &differing_from_release(&changed));
+        }
     }
     check_earlier_releases(workbook, false)
 }
@@ -53,7 +74,7 @@ fn note(word: &str, text: &str) {
 fn differing_from_release(changed: &[String]) -> String {
     let first: Vec<&str> = changed.iter().take(3).map(String::as_str).collect();
     format!(
-        "{} files differ from tests/release.sha256 ({}); `cargo lab check release --write` writes it in an issue's last commit",
+        "{} files differ from tests/release.sha256 ({}); `cargo lab check release --write` lists them as they are now",
         changed.len(),
         first.join(", ")
     )
@@ -81,17 +102,11 @@ fn check_number(workbook: &Workbook, last: &Released) -> bool {
 }
 
 fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Result<bool, Error> {
-    let is_there = |release: &&Released| {
-        git(
-            workbook,
-            &["cat-file", "-e", &format!("{}^{{tree}}", release.commit)],
-        )
-        .is_ok()
-    };
+    let is_there = |release: &&Released| release.is_in(&workbook.root);
     let (there, missing): (Vec<_>, Vec<_>) = releases.iter().partition(is_there);
     let is_clone = grade::commit(workbook).is_some();
     if let Some(Released { commit, .. }) = missing.first().filter(|_| is_clone && !there.is_empty())
-        && git(workbook, &["rev-parse", "--is-shallow-repository"])?.starts_with(b"false")
+        && git::run(&workbook.root, &["rev-parse", "--is-shallow-repository"])? == "false"
     {
         let text = format!("{RELEASES} names {commit}, which is no commit of this repository");
         return Ok(say(false, "release", &text));
@@ -106,7 +121,7 @@ fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Res
     }
     let mut expected = Earlier::default();
     for Released { commit, version } in releases {
-        let files = files_of(workbook, commit)?;
+        let files = git::files(&workbook.root, commit, |_| true)?;
         let manifest = files.get("Cargo.toml");
         if manifest
             .and_then(|file| Version::of_manifest(&file.bytes))
@@ -162,25 +177,4 @@ fn releases(workbook: &Workbook) -> Result<Vec<Released>, Error> {
         })?);
     }
     Ok(releases)
-}
-
-fn files_of(workbook: &Workbook, commit: &str) -> Result<Files, Error> {
-    let tar = git(workbook, &["archive", "--format=tar", commit])?;
-    archive::read(&tar, |_| true).ok_or_else(|| {
-        Error::Environment(format!("git wrote a damaged archive of commit {commit}"))
-    })
-}
-
-/// What git prints.
-fn git(workbook: &Workbook, words: &[&str]) -> Result<Vec<u8>, Error> {
-    let failed = |why: &str| Error::Environment(format!("git {}: {why}", words.join(" ")));
-    let output = Command::new("git")
-        .current_dir(&workbook.root)
-        .args(words)
-        .output();
-    let output = output.map_err(|error| failed(&error.to_string()))?;
-    match output.status.success() {
-        true => Ok(output.stdout),
-        false => Err(failed(String::from_utf8_lossy(&output.stderr).trim())),
-    }
 }

@@ -4,6 +4,7 @@ pub mod checksums;
 pub mod design_costs;
 pub mod durable;
 pub mod generated;
+pub mod git;
 pub mod hint_rules;
 pub mod limits_table;
 pub mod manifest;

@@ -101,10 +101,7 @@ impl Handout<'_> {
         for file in files(&self.workbook.root)? {
             let inside = file.strip_prefix(&self.workbook.root).unwrap_or(&file);
             if self.has(inside) && !is_for_authors(&file)? {
-                let to = self.to.join(inside);
-                let parent = to.parent().unwrap_or(&to);
-                let copied = fs::create_dir_all(parent).and_then(|()| fs::copy(&file, &to));
-                copied.map_err(Error::file("copy", &file))?;
+                copy(&file, &self.to.join(inside))?;
             }
         }
         for lab in &self.labs {
@@ -152,7 +149,10 @@ impl Handout<'_> {
 
     /// Whether students get the file.
     fn has(&self, path: &Path) -> bool {
-        if path.starts_with(PROOFS) || archive::is_hidden_test(path) {
+        if path.starts_with(PROOFS)
+            || archive::is_hidden_test(path)
+            || path == Path::new(checksums::LAST_RELEASE)
+        {
             return false;
         }
         if let Some(has) = bench::has(&self.workbook.root, &self.labs, path) {
@@ -255,12 +255,23 @@ fn files(root: &Path) -> Result<Vec<PathBuf>, Error> {
         root.join(archive::LABS_CONFIG),
     ];
     let shown = archive::TOP.iter().filter(|name| !name.starts_with('.'));
-    places.extend(shown.map(|name| root.join(name)));
+    places.extend(
+        shown
+            .chain(&archive::EDITOR_SETTINGS)
+            .map(|name| root.join(name)),
+    );
     places.retain(|place| place.exists());
     let mut files = checksums::files_below(&places)?;
     // What mdBook has made of the book.
     files.retain(|file| !file.starts_with(root.join("book/book")));
     Ok(files)
+}
+
+/// Copies a file with Unix line ends. Scripts need them, and so does the code that rewrites the handout's manifests and pages.
+fn copy(from: &Path, to: &Path) -> Result<(), Error> {
+    let mut file = archive::file(from).map_err(Error::file("copy", from))?;
+    file.bytes = archive::with_unix_line_ends(&file.bytes).into_owned();
+    file.put(to).map_err(Error::file("write", to))
 }
 
 fn is_for_authors(file: &Path) -> Result<bool, Error> {

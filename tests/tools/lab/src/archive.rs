@@ -2,6 +2,7 @@
 //!
 //! The archive is tar (POSIX `ustar`): `git archive` writes it too, and any `tar` lists what is in it.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
@@ -46,7 +47,17 @@ impl File {
     }
 }
 
-/// The names at the top of a workbook. Any other name there belongs to the user.
+/// A text with `\n` for each `\r\n`. A binary file stays as it is.
+pub fn with_unix_line_ends(bytes: &[u8]) -> Cow<'_, [u8]> {
+    match std::str::from_utf8(bytes) {
+        Ok(text) if text.contains('\r') && !text.contains('\0') => {
+            Cow::Owned(text.replace("\r\n", "\n").into_bytes())
+        }
+        _ => Cow::Borrowed(bytes),
+    }
+}
+
+/// The names at the top of a workbook, apart from the [`EDITOR_SETTINGS`]. Any other name belongs to the user, also `.github`.
 pub const TOP: [&str; 13] = [
     ".cargo",
     ".ci",
@@ -63,6 +74,13 @@ pub const TOP: [&str; 13] = [
     "tests",
 ];
 
+/// Settings for the editor and for git. A workbook brings them, but its user may have others.
+pub const EDITOR_SETTINGS: [&str; 3] = [
+    ".devcontainer/devcontainer.json",
+    ".gitattributes",
+    ".vscode/settings.json",
+];
+
 /// Cargo's settings for the labs' folders: the only hidden file below the top that belongs to a workbook.
 pub const LABS_CONFIG: &str = "labs/.cargo/config.toml";
 
@@ -76,9 +94,24 @@ const LEFT_BEHIND: [&str; 4] = [
 
 /// The files of the workbook at `root`.
 pub fn of_folder(root: &Path) -> io::Result<Files> {
-    let mut files = below(root, &[&TOP[..], &[LABS_CONFIG]].concat())?;
+    let mut files = below(root, &[&TOP[..], &EDITOR_SETTINGS, &[LABS_CONFIG]].concat())?;
     files.retain(|path, _| !is_hidden_test(Path::new(path)));
     Ok(files)
+}
+
+/// Whether [`of_folder`] would take this file of a commit.
+pub fn is_of_workbook(path: &str) -> bool {
+    if path == LABS_CONFIG || EDITOR_SETTINGS.contains(&path) {
+        return true;
+    }
+    let mut rest = path;
+    while let Some((folder, name)) = rest.rsplit_once('/') {
+        if !is_kept(folder, name) {
+            return false;
+        }
+        rest = folder;
+    }
+    TOP.contains(&rest) && !is_hidden_test(Path::new(path))
 }
 
 /// Whether a path below the workbook leads into `tests/graded/LAB/hidden`. An instructor's hidden tests are part of no release.

@@ -2,6 +2,7 @@
 
 use crate::archive::{self, File, Files};
 use crate::error::Error;
+use crate::file_list::{self, GENERATED};
 use crate::root;
 use crate::skeleton;
 use std::collections::BTreeSet;
@@ -14,9 +15,6 @@ pub const UNPACKED: &str = "LAB_RELEASE";
 pub fn unpacked() -> Option<PathBuf> {
     std::env::var_os(UNPACKED).map(PathBuf::from)
 }
-
-/// The files in a lab's folder that are not the learner's work.
-pub const GENERATED: [&str; 3] = ["Cargo.toml", "Cargo.lock", "README.md"];
 
 /// All files of a new workbook.
 pub struct Release {
@@ -32,8 +30,15 @@ impl Release {
         Release::of(archive::of_folder(&root).map_err(Error::file("read", &root))?)
     }
 
+    /// These files with untouched labs, and with their list.
+    pub fn of(files: Files) -> Result<Release, Error> {
+        let mut release = Release::without_list(files)?;
+        file_list::add(&mut release.files);
+        Ok(release)
+    }
+
     /// Derives the labs from the references, because the user may have worked in the clone's labs.
-    pub fn of(mut files: Files) -> Result<Release, Error> {
+    pub fn without_list(mut files: Files) -> Result<Release, Error> {
         let lab = |path: &String| {
             let (lab, rest) = path.strip_prefix("solutions/")?.split_once('/')?;
             rest.starts_with("src/").then(|| lab.to_string())

@@ -368,6 +368,14 @@ pub static COMMANDS: &[Command] = &[
         ],
     },
     Command {
+        name: "release",
+        words: "VERSION",
+        program: Program::Check,
+        summary: "for authors: run the jobs, then commit and tag a release",
+        details: "It needs a clone without uncommitted changes, and pushes nothing.",
+        options: &[],
+    },
+    Command {
         name: "help",
         words: "[COMMAND]",
         program: Program::FrontDoor,

@@ -2,12 +2,10 @@
 
 use crate::archive::{self, Files};
 use crate::error::Error;
+use crate::file_list::LIST;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
-
-/// The list of a release's files with their hashes. It identifies the release.
-const LIST: &str = "tests/release.sha256";
 
 /// A whole workbook as a tar archive.
 #[derive(Clone, Copy)]
@@ -22,11 +20,17 @@ impl Carried {
         })
     }
 
-    /// Whether the workbook at `root` has this release.
+    /// Whether the workbook at `root` has this release. Between releases it has no list, so the runner's sources are compared.
     pub fn is_release_of(self, root: &Path) -> bool {
-        let list =
-            archive::read(self.0, |path| path == LIST).and_then(|mut files| files.remove(LIST));
-        list.map(|file| file.bytes) == fs::read(root.join(LIST)).ok()
+        let compared = match root.join(LIST).is_file() {
+            true => LIST,
+            false => "tests/tools/",
+        };
+        let is_same = |(path, file): (String, archive::File)| {
+            fs::read(root.join(path)).is_ok_and(|bytes| bytes == file.bytes)
+        };
+        archive::read(self.0, |path| path.starts_with(compared))
+            .is_some_and(|files| files.into_iter().all(is_same))
     }
 
     /// Writes the files into `folder`, unless they are there already: new files would make cargo compile the updater again.

@@ -5,8 +5,9 @@ use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
 use crate::plan::{self, Action, Plan, Step, is_same};
 use lab::archive::{self, File, Files};
-use lab::bundle::{GENERATED, Release};
+use lab::bundle::Release;
 use lab::error::Error;
+use lab::file_list::GENERATED;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -103,8 +104,6 @@ impl Lab<'_> {
                 Some(own) if name == "README.md" && !own.bytes.starts_with(b"# [") => {
                     Step::new(Action::Kept, None).because("yours")
                 }
-                // Cargo writes it too.
-                Some(_) if name == "Cargo.lock" => Step::new(Action::Replaced, Some(new.clone())),
                 Some(own) => self.originals.replace(&path, &own.bytes, new),
             };
             self.plan.insert(path, step);

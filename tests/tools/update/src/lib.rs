@@ -145,13 +145,25 @@ fn shown(root: &Path, folder: &Path) -> String {
         .to_string()
 }
 
-/// Names each file in which the learner has a part.
+/// Names each file in which the learner has a part. The files in doubt can be hundreds, so they are counted.
 fn tell_each(plan: &plan::Plan) {
+    let mut in_doubt = 0;
     for (path, step) in plan {
-        if let Some(note) = &step.note {
-            let did = paint(Color::Bold, &format!("{:<8}", step.did.word()));
-            style::put(&format!("  {did}  {}: {note}\n", style::visible(path)));
+        match step.note.as_deref() {
+            None => {}
+            Some(originals::MAYBE_CHANGED) => in_doubt += 1,
+            Some(note) => {
+                let did = paint(Color::Bold, &format!("{:<8}", step.did.word()));
+                style::put(&format!("  {did}  {}: {note}\n", style::visible(path)));
+            }
         }
+    }
+    if in_doubt > 0 {
+        style::put(&format!(
+            "  replaced or removed {} of which the update cannot tell whether you had changed them,\n  \
+             because this workbook had no list of its files. The backup has a copy of each.\n",
+            style::count(in_doubt, "file")
+        ));
     }
 }
 

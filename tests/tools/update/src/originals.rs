@@ -1,64 +1,102 @@
 //! Which files of a workbook are as a release has brought them, and which contain something of the learner.
 
 use crate::plan::{Action, Step};
-use lab::archive::File;
+use lab::archive::{self, File};
 use lab::bundle::Release;
 use lab::error::Error;
+use lab::file_list::Hashes;
+use lab_core::workbook::checksums::baseline::{Baseline, Source};
 use lab_core::workbook::checksums::earlier::Earlier;
-use lab_core::workbook::checksums::{self, hash_of};
-use std::collections::BTreeMap;
+use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, hash_of, is_hash_of};
+use std::collections::BTreeSet;
 use std::path::Path;
 
+const CHANGED: &str = "you had changed it: your version is in the backup";
+
+pub const MAYBE_CHANGED: &str = "cannot tell whether you had changed it: a copy is in the backup";
+
+const MAYBE_ADDED: &str = "cannot tell whether it is yours: a copy is in the backup";
+
 pub struct Originals {
-    /// Path → hash, by the workbook's own list.
-    pub listed: BTreeMap<String, String>,
-    /// What that list may lack, by the new release.
+    pub baseline: Baseline,
+    /// In a workbook without a list: the list of the release before it.
+    last_release: Hashes,
+    /// What these may lack, by the new release.
     earlier: Earlier,
+    /// Without a baseline: the files in the given folders. We may have added any of them since the last release.
+    maybe_ours: BTreeSet<String>,
 }
 
 impl Originals {
     pub fn of(root: &Path, release: &Release) -> Result<Originals, Error> {
+        let baseline = Baseline::of(root)?;
+        let last_release = match baseline.source {
+            Source::List => Hashes::new(),
+            Source::Upstream | Source::Unknown => checksums::read_list(&root.join(LAST_RELEASE))?,
+        };
+        let mut maybe_ours = BTreeSet::new();
+        if baseline.source == Source::Unknown && !last_release.is_empty() {
+            let files = archive::of_folder(root).map_err(Error::file("read", root))?;
+            maybe_ours.extend(files.into_keys().filter(|path| checksums::is_given(path)));
+        }
         Ok(Originals {
-            listed: checksums::listed(root)?,
+            baseline,
+            last_release,
             earlier: Earlier::of(&release.files)?,
+            maybe_ours,
         })
     }
 
-    /// Whether a release has brought these bytes to this path.
+    /// Whether the workbook is known to have come with these bytes at this path.
     pub fn have(&self, path: &str, bytes: &[u8]) -> bool {
-        let hash = hash_of(bytes);
-        self.listed.get(path) == Some(&hash) || self.earlier.has(path, &hash)
+        let is_in = |list: &Hashes| list.get(path).is_some_and(|hash| is_hash_of(hash, bytes));
+        is_in(&self.baseline.hashes)
+            || is_in(&self.last_release)
+            || self.earlier.has(path, &hash_of(bytes))
     }
 
-    /// Every path at which the workbook can have a file of a release.
+    /// Every path at which the workbook can have a file of ours.
     pub fn paths(&self) -> impl Iterator<Item = &String> {
-        self.listed.keys().chain(self.earlier.paths())
+        let listed = self.baseline.hashes.keys().chain(self.last_release.keys());
+        listed.chain(self.earlier.paths()).chain(&self.maybe_ours)
     }
 
-    /// The step that puts `new` in the place of `old`. It names the file if only the backup will have something of the learner.
+    /// The step for a file `old` of which the release has another version. It names the file if the learner may have a part in it.
     pub fn replace(&self, path: &str, old: &[u8], new: &File) -> Step {
         let step = Step::new(Action::Replaced, Some(new.clone()));
-        // No list has its own hash. Without a list, the learner's changes cannot be recognised.
-        if path == checksums::LIST || self.listed.is_empty() || self.have(path, old) {
-            return step;
-        }
-        match self.paths().any(|known| known == path) {
-            true => step.because(CHANGED),
-            false => step.because("the release has a file of this name: yours is in the backup"),
+        // No list has its own hash, and cargo rewrites lock files.
+        if path == LIST || Path::new(path).ends_with("Cargo.lock") || self.have(path, old) {
+            step
+        } else if archive::EDITOR_SETTINGS.contains(&path) {
+            Step::new(Action::Kept, None)
+                .because("it may have your settings. To get ours, delete it and update again")
+        } else if self.baseline.source == Source::Unknown {
+            step.because(MAYBE_CHANGED)
+        } else if self.paths().any(|known| known == path) {
+            step.because(CHANGED)
+        } else {
+            step.because("the release has a file of this name: yours is in the backup")
         }
     }
 
     /// The step for a file at one of [`Originals::paths`] that the new release does not have.
     pub fn remove(&self, path: &str, old: &[u8]) -> Step {
-        match (self.have(path, old), self.listed.contains_key(path)) {
-            (true, _) => Step::new(Action::Removed, None),
-            (false, true) => Step::new(Action::Removed, None).because(CHANGED),
+        let step = Step::new(Action::Removed, None);
+        let was_released = self.last_release.contains_key(path);
+        match (self.have(path, old), self.baseline.source) {
+            // The remote may be a fork, to which the user has pushed this file.
+            (true, Source::Upstream) if !was_released => {
+                step.because("it came with the upstream commit: a copy is in the backup")
+            }
+            (true, _) => step,
+            (false, _) if self.baseline.hashes.contains_key(path) => step.because(CHANGED),
+            (false, Source::Unknown) if was_released => step.because(MAYBE_CHANGED),
+            // A test or a module of ours that stayed behind could break the new release.
+            (false, _) if self.maybe_ours.contains(path) => step.because(MAYBE_ADDED),
             // It may be the learner's own file, with a name that an earlier release used.
-            (false, false) => {
+            (false, _) => {
                 Step::new(Action::Kept, None).because("yours; the release has no such file")
             }
         }
     }
 }
-
-const CHANGED: &str = "you had changed it: your version is in the backup";

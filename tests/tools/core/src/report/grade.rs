@@ -10,6 +10,7 @@ use crate::run::launcher::Enforced;
 use crate::run::testing::{self, Settings, Side};
 use crate::workbook::Workbook;
 use crate::workbook::checksums;
+use crate::workbook::checksums::baseline::{Baseline, Source};
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
 use crate::workbook::results;
@@ -110,6 +111,9 @@ pub struct Report {
     pub points: Points,
     pub max: Points,
     changed: Vec<String>,
+    /// What `changed` compares with.
+    #[serde(default)]
+    baseline: Source,
     limits: Enforced,
     pub labs: Vec<LabResult>,
 }
@@ -131,6 +135,7 @@ fn grade(
     for (lab, stages) in chosen {
         labs.push(grade_lab(workbook, lab, stages, format, key)?);
     }
+    let baseline = Baseline::of(&workbook.root)?;
     let report = Report {
         version: 1,
         workbook: Release {
@@ -141,7 +146,8 @@ fn grade(
         seed_key_id: key.id().to_string(),
         points: labs.iter().map(|lab| lab.points).sum(),
         max: labs.iter().map(|lab| lab.max).sum(),
-        changed: checksums::changed(workbook)?,
+        baseline: baseline.source,
+        changed: checksums::changed_since(workbook, baseline)?,
         limits: Enforced::here(),
         labs,
     };
@@ -258,10 +264,18 @@ fn text(report: &Report) -> String {
             0 => String::new(),
             more => format!(" and {more} more; `--format json` has all"),
         };
+        let since = match report.baseline {
+            Source::Upstream => "the upstream commit",
+            Source::List | Source::Unknown => "the release",
+        };
         text.push_str(&format!(
-            "  changed since the release: {}{rest}\n",
+            "  changed since {since}: {}{rest}\n",
             shown.join(", ")
         ));
+    } else if report.baseline == Source::Unknown {
+        text.push_str(
+            "  cannot tell whether given files were changed: this copy has no list of them\n",
+        );
     }
     text.push_str(&screen::limits());
     text

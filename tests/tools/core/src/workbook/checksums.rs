@@ -1,19 +1,23 @@
-//! What differs from the release: a committed list of file hashes, so that it works in a download without git.
+//! Which files the user has changed: their hashes, compared with those of the [`baseline`].
 //!
-//! The list detects accidents, not cheating, because a student who changes a test can also change the list. An instructor's
+//! This detects accidents, not cheating, because a student who changes a test can also change the list. An instructor's
 //! grading uses the instructor's own copy.
 
+pub mod baseline;
 pub mod earlier;
 pub mod version;
 
 use crate::report::seed_key::hex;
 use crate::workbook::Workbook;
 use crate::workbook::durable;
+use baseline::{Baseline, Source};
 use earlier::Earlier;
 use lab::archive;
 use lab::error::Error;
+pub use lab::file_list::LIST;
+use lab::file_list::{self, Hashes};
 pub use lab::root::{HANDED_OUT, is_handed_out};
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -34,36 +38,40 @@ const SETTINGS: [&str; 4] = [
     ".cargo/config.toml",
 ];
 
-/// The files of the release, each with its hash.
-pub const LIST: &str = "tests/release.sha256";
+/// The list of the release before this commit. A file that differs from it may have been changed by us.
+pub const LAST_RELEASE: &str = "tests/last-release.sha256";
 
-/// The record of `cargo lab check`. It affects no verdict, so it is not listed.
-pub const RECORDED: &str = "tests/proofs/labs/recorded.toml";
+/// Releases up to 0.2.0 have this file, and do not list it.
+const RECORDED: &str = "tests/proofs/labs/recorded.toml";
 
-/// These paths affect no verdict. They are listed only so that an update can see whether the learner has changed them.
-const NOT_COVERED: [&str; 8] = [
-    ".ci/",
-    ".clippy.toml",
-    ".gitignore",
-    "Cargo.lock",
-    "LICENSE",
-    "README.md",
-    "book/",
-    "rust-toolchain.toml",
-];
-
+/// Whether the file can affect a verdict. The others are listed only so that an update can see whether the learner has changed them.
 fn is_covered(path: &str) -> bool {
-    let is_for_editor = match path.split('/').collect::<Vec<_>>()[..] {
-        ["labs", _, "README.md" | "Cargo.lock"] => !path.starts_with("labs/node/"),
-        _ => false,
-    };
-    !is_for_editor && !NOT_COVERED.iter().any(|start| path.starts_with(start))
+    let in_labs = path.strip_prefix("labs/");
+    let in_lab = in_labs.and_then(|path| Some(path.split_once('/')?.1));
+    let mut names = [Some(path), in_labs, in_lab].into_iter().flatten();
+    is_given(path) || names.any(|name| SETTINGS.contains(&name))
 }
 
-/// Path → hash, as the release of the workbook at `root` lists its files; nothing where it has no list.
-pub fn listed(root: &Path) -> Result<BTreeMap<String, String>, Error> {
-    let path = root.join(LIST);
-    parse(&path, &read_if_there(&path)?)
+/// Whether the file is in a folder that a learner is not asked to edit.
+pub fn is_given(path: &str) -> bool {
+    COVERED
+        .iter()
+        .any(|folder| Path::new(path).starts_with(folder))
+}
+
+/// The list of the workbook at `root`; empty if it has none.
+pub fn listed(root: &Path) -> Result<Hashes, Error> {
+    read_list(&root.join(LIST))
+}
+
+/// The list in this file; empty if the file does not exist.
+pub fn read_list(path: &Path) -> Result<Hashes, Error> {
+    parse(path, &read_if_there(path)?)
+}
+
+/// Whether a list's hash is that of these bytes. Lists up to release 0.2.0 have [`hash_of`] for binary files too.
+pub fn is_hash_of(listed: &str, bytes: &[u8]) -> bool {
+    listed == hash_of(bytes) || listed == file_list::hash(bytes)
 }
 
 /// The text of a file; empty if the file does not exist.
@@ -74,15 +82,34 @@ pub fn read_if_there(path: &Path) -> Result<String, Error> {
     }
 }
 
-/// The paths that were changed, added or removed, in order.
+/// The files that can affect a verdict and that the user is known to have changed, added or removed, in order.
 pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
-    let path = workbook.root.join(LIST);
-    if !path.is_file() {
-        return Ok(vec![LIST.to_string()]);
+    changed_since(workbook, Baseline::of(&workbook.root)?)
+}
+
+/// As [`changed`], for a caller that has the baseline.
+pub fn changed_since(workbook: &Workbook, mut baseline: Baseline) -> Result<Vec<String>, Error> {
+    match baseline.source {
+        // Every handout came with a list.
+        Source::Unknown if is_handed_out(&workbook.root) => Ok(vec![LIST.to_string()]),
+        Source::Unknown => Ok(Vec::new()),
+        Source::List | Source::Upstream => {
+            baseline.hashes.retain(|path, _| is_covered(path));
+            differing(workbook, &baseline.hashes, &covered_hashes(&workbook.root)?)
+        }
     }
-    let mut released = listed(&workbook.root)?;
-    released.retain(|path, _| is_covered(path));
-    let here = hashes(&workbook.root)?;
+}
+
+/// All files that are not as the list says, the book's too.
+pub fn differing_from_list(workbook: &Workbook) -> Result<Vec<String>, Error> {
+    differing(
+        workbook,
+        &listed(&workbook.root)?,
+        &all_hashes(&workbook.root)?,
+    )
+}
+
+fn differing(workbook: &Workbook, before: &Hashes, here: &Hashes) -> Result<Vec<String>, Error> {
     let earlier = Earlier::read(&workbook.root)?;
     // A lab's folder from an earlier release has another manifest, or none.
     let is_earlier_hand_in = |path: &str| match path.split('/').collect::<Vec<_>>()[..] {
@@ -91,33 +118,26 @@ pub fn changed(workbook: &Workbook) -> Result<Vec<String>, Error> {
         }
         _ => false,
     };
-    let mut changed: Vec<String> = released
-        .iter()
-        .filter(|(path, hash)| here.get(*path) != Some(hash))
-        .map(|(path, _)| path.clone())
-        .chain(
-            here.keys()
-                .filter(|path| !released.contains_key(*path))
-                .cloned(),
-        )
-        .filter(|path| !is_earlier_hand_in(path))
-        .collect();
-    changed.sort();
-    Ok(changed)
+    let is_same = |path: &str| match (before.get(path), here.get(path)) {
+        (Some(before), Some(here)) => {
+            before == here
+                || content(&workbook.root.join(path))
+                    .is_some_and(|bytes| is_hash_of(before, &bytes))
+        }
+        _ => false,
+    };
+    let mut paths: BTreeSet<&String> = before.keys().chain(here.keys()).collect();
+    paths.retain(|path| !is_same(path) && !is_earlier_hand_in(path));
+    Ok(paths.into_iter().cloned().collect())
 }
 
-/// Writes the list: for authors, with `cargo lab check release --write` in the last commit of a change.
+/// Lists the files as they are now.
 pub fn write(workbook: &Workbook) -> Result<(), Error> {
-    let root = &workbook.root;
-    let mut all = hashes(root)?;
-    let files = archive::of_folder(root).map_err(Error::file("read", root))?;
-    let others = files.into_iter().filter(|(path, _)| !is_covered(path));
-    all.extend(others.map(|(path, file)| (path, hash_of(&file.bytes))));
-    let lines: Vec<String> = all
-        .iter()
-        .map(|(path, hash)| format!("{hash}  {path}\n"))
-        .collect();
-    durable::replace(&workbook.root.join(LIST), lines.concat().as_bytes())
+    write_list(&workbook.root, &all_hashes(&workbook.root)?)
+}
+
+pub fn write_list(root: &Path, hashes: &Hashes) -> Result<(), Error> {
+    durable::replace(&root.join(LIST), file_list::text(hashes).as_bytes())
 }
 
 /// The lines of a list, as pairs of a path and a hash.
@@ -136,7 +156,15 @@ fn parse<T: FromIterator<(String, String)>>(path: &Path, text: &str) -> Result<T
     Ok(T::from_iter(released))
 }
 
-fn hashes(root: &Path) -> Result<BTreeMap<String, String>, Error> {
+fn all_hashes(root: &Path) -> Result<Hashes, Error> {
+    let mut others = archive::of_folder(root).map_err(Error::file("read", root))?;
+    others.retain(|path, _| !is_covered(path));
+    let mut all = covered_hashes(root)?;
+    all.extend(file_list::of(&others));
+    Ok(all)
+}
+
+fn covered_hashes(root: &Path) -> Result<Hashes, Error> {
     let mut files = files_below(&COVERED.map(|folder| root.join(folder)))?;
     let labs = fs::read_dir(root.join("labs"))
         .into_iter()
@@ -147,7 +175,7 @@ fn hashes(root: &Path) -> Result<BTreeMap<String, String>, Error> {
         .chain([root.to_path_buf(), root.join("labs")]);
     let settings = places.flat_map(|place| SETTINGS.map(|name| place.join(name)));
     files.extend(settings.filter(|file| fs::symlink_metadata(file).is_ok()));
-    let mut hashes = BTreeMap::new();
+    let mut hashes = Hashes::new();
     for file in files {
         let Ok(relative) = file.strip_prefix(root) else {
             continue;
@@ -209,14 +237,12 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
 
 /// The hash of a file's content. An unreadable file gets a word that differs from every hash.
 fn hash(file: &Path) -> String {
+    content(file).map_or_else(|| "unreadable".to_string(), |bytes| file_list::hash(&bytes))
+}
+
+fn content(file: &Path) -> Option<Vec<u8>> {
     // Reading a pipe would not end.
-    let bytes = fs::metadata(file)
-        .is_ok_and(|it| it.is_file())
-        .then(|| fs::read(file));
-    let Some(Ok(bytes)) = bytes else {
-        return "unreadable".to_string();
-    };
-    hash_of(&bytes)
+    file.is_file().then(|| fs::read(file).ok())?
 }
 
 /// Hashes the bytes with Unix line ends, because git may have converted them.
@@ -233,4 +259,18 @@ pub fn hash_of(bytes: &[u8]) -> String {
         }
     }
     hex(&hash.finalize())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_binary_file_of_any_length_is_listed_with_its_sha256() {
+        let bytes: Vec<u8> = (*b"\0\r\n").into_iter().chain(0..=255).collect();
+        for length in 0..bytes.len() {
+            let bytes = &bytes[..length];
+            assert_eq!(file_list::hash(bytes), hex(&hmac_sha256::Hash::hash(bytes)));
+        }
+    }
 }

@@ -12,7 +12,7 @@ use lab_core::build::build_folder;
 use lab_core::source::learner_sources::Files;
 use lab_core::source::scratch::read_table;
 use lab_core::workbook::Workbook;
-use lab_core::workbook::checksums;
+use lab_core::workbook::checksums::{self, baseline::Baseline};
 use lab_core::workbook::durable::{self, Claim};
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -105,6 +105,7 @@ impl CleanCopy {
                 copy(&file, &root.join(relative), &never)?;
             }
         }
+        Baseline::of(&workbook.root)?.write_into(&root)?;
         program::add(workbook.lab(&self.lab)?, hidden, &root)?;
         let temporary = self.temporary();
         fs::create_dir_all(&temporary).map_err(Error::file("create", &temporary))

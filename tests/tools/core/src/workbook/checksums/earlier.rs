@@ -10,7 +10,7 @@ use lab::error::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// `cargo lab check release --write` writes it from the git history.
+/// `cargo lab release` writes it from the git history.
 pub const FILE: &str = "tests/earlier-files.txt";
 
 /// The digits of a hash that the list keeps: enough to notice a change.
@@ -48,6 +48,8 @@ impl Earlier {
                 ["labs", lab, "Cargo.toml"] if is_lab(lab) => true,
                 // An update derives the skeleton from the workbook's reference.
                 ["labs", lab, "src", ..] if is_lab(lab) => false,
+                // An update leaves this folder alone.
+                [".github", ..] => false,
                 _ => !listed.contains(path),
             };
             if is_needed {

@@ -14,6 +14,15 @@ impl Version {
         parts.map(Version)
     }
 
+    /// The lowest version after this one.
+    pub fn next_patch(&self) -> Version {
+        let mut parts = self.0.clone();
+        if let Some(patch) = parts.last_mut() {
+            *patch = patch.saturating_add(1);
+        }
+        Version(parts)
+    }
+
     /// The version in the text of a workbook's `Cargo.toml`.
     pub fn of_manifest(bytes: &[u8]) -> Option<Version> {
         let manifest: toml::Table = String::from_utf8_lossy(bytes).parse().ok()?;

@@ -1,0 +1,162 @@
+//! `cargo lab release VERSION`: runs the jobs, and makes two commits.
+//!
+//! The first commit is the release, and only it has `tests/release.sha256`. The second begins the next version, so that no later
+//! change meets a list that it would make stale.
+
+use super::{RELEASES, check_earlier_releases, releases};
+use lab::command_line::CommandLine;
+use lab::error::Error;
+use lab::{archive, file_list, style};
+use lab_core::workbook::checksums::version::Version;
+use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST};
+use lab_core::workbook::generated::{self, lock_file};
+use lab_core::workbook::{Workbook, durable, git};
+use std::path::Path;
+
+/// Returns whether the release was made.
+pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
+    let root = &workbook.root;
+    let version = line.read(version)?;
+    let start = clean_commit(root)?;
+    check_can_release(workbook, &version)?;
+    if !check_earlier_releases(workbook, false)? || !jobs_pass(root)? {
+        style::put("no release was made: each quick and each full job must pass first\n");
+        return Ok(false);
+    }
+    if clean_commit(root)? != start {
+        return Err(Error::Usage(
+            "the commit has changed while the jobs ran: run the command again".into(),
+        ));
+    }
+    commit_both(workbook, &version).map_err(|error| {
+        Error::Environment(format!(
+            "{error}\nThe release is incomplete. `git add --all` and `git reset --hard {start}` take it back"
+        ))
+    })?;
+    style::put(&format!(
+        "the tag v{version} is the release, and the commit after it begins {}. `git push --follow-tags` publishes both\n",
+        version.next_patch()
+    ));
+    Ok(true)
+}
+
+fn version(line: &CommandLine) -> Result<Version, Error> {
+    line.at_most(1)?;
+    let word = line.word(0).unwrap_or_default();
+    Version::parse(&word)
+        .filter(|version| version.to_string() == word && word.split('.').count() == 3)
+        .ok_or_else(|| {
+            Error::Usage(
+                "`release` needs a version of three numbers: `cargo lab release 1.2.0`".into(),
+            )
+        })
+}
+
+/// The commit that is checked out, if the files are exactly its files.
+fn clean_commit(root: &Path) -> Result<String, Error> {
+    if !git::is_repository(root) || checksums::is_handed_out(root) {
+        return Err(Error::Usage(
+            "a release is made in a clone of the workbook's repository".into(),
+        ));
+    }
+    let changes = git::run(root, &["status", "--porcelain", "--untracked-files=normal"])?;
+    if !changes.is_empty() {
+        return Err(Error::Usage(format!(
+            "commit or remove these changes first:\n{changes}"
+        )));
+    }
+    git::run(root, &["rev-parse", "HEAD"])
+}
+
+/// Finds what would stop the release, before the jobs take their hours.
+fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error> {
+    let root = &workbook.root;
+    let here = workbook.version();
+    if Version::parse(&here).is_some_and(|here| here > *version) {
+        return Err(Error::Usage(format!(
+            "the workbook has version {here} already: name this version or a higher one"
+        )));
+    }
+    if !git::run(root, &["tag", "--list", &format!("v{version}")])?.is_empty() {
+        return Err(Error::Usage(format!(
+            "the tag v{version} exists already: name a higher version"
+        )));
+    }
+    if let Some(missing) = releases(workbook)?
+        .iter()
+        .find(|release| !release.is_in(root))
+    {
+        return Err(Error::Usage(format!(
+            "this clone lacks the released commit {}: `git fetch --unshallow` completes a shallow clone",
+            missing.commit
+        )));
+    }
+    git::run(root, &["var", "GIT_COMMITTER_IDENT"]).map(drop)
+}
+
+fn jobs_pass(root: &Path) -> Result<bool, Error> {
+    let mut cargo = lab::cargo::command();
+    cargo.current_dir(root).args(["jobs", "--quick", "--full"]);
+    let status = cargo
+        .status()
+        .map_err(Error::file("start", Path::new("cargo")))?;
+    Ok(status.success())
+}
+
+fn commit_both(workbook: &Workbook, version: &Version) -> Result<(), Error> {
+    let root = &workbook.root;
+    write_version(workbook, version)?;
+    // The list comes from git, because the folder can also have files that git ignores.
+    git::run(root, &["add", "--all"])?;
+    let tree = git::run(root, &["write-tree"])?;
+    let files = git::files(root, &tree, archive::is_of_workbook)?;
+    checksums::write_list(root, &file_list::of(&files))?;
+    let released = commit(root, &format!("release: make {version}"))?;
+
+    let next = version.next_patch();
+    write_version(workbook, &next)?;
+    git::run(root, &["mv", "--force", LIST, LAST_RELEASE])?;
+    let earlier = checksums::read_if_there(&root.join(RELEASES))?;
+    let all = format!("{}\n{released} {version}\n", earlier.trim_end());
+    durable::replace(&root.join(RELEASES), all.trim_start().as_bytes())?;
+    if !check_earlier_releases(workbook, true)? {
+        return Err(Error::Environment(format!(
+            "{RELEASES} does not agree with the git history"
+        )));
+    }
+    commit(root, &format!("release: begin {next}"))?;
+    let tag = format!("v{version}");
+    git::run(root, &["tag", "--message", &tag, &tag, &released]).map(drop)
+}
+
+/// Writes the version into the manifests, and brings all lock files up to date.
+fn write_version(workbook: &Workbook, version: &Version) -> Result<(), Error> {
+    let path = workbook.root.join("Cargo.toml");
+    let old = format!("\nversion = \"{}\"", workbook.version());
+    let new = format!("\nversion = \"{version}\"");
+    let manifest = checksums::read_if_there(&path)?.replacen(&old, &new, 1);
+    if Version::of_manifest(manifest.as_bytes()).as_ref() != Some(version) {
+        return Err(Error::Environment(format!(
+            "Cargo.toml needs the line `{}` in [workspace.package]",
+            old.trim()
+        )));
+    }
+    durable::replace(&path, manifest.as_bytes())?;
+    lock_file::resolve(&workbook.root)?;
+    for lab in &workbook.labs {
+        for file in generated::of_lab(workbook, lab)? {
+            generated::write(&workbook.root, &file)?;
+        }
+        lock_file::write(workbook, &lab.name)?;
+    }
+    Ok(())
+}
+
+fn commit(root: &Path, subject: &str) -> Result<String, Error> {
+    git::run(root, &["add", "--all"])?;
+    git::run(
+        root,
+        &["commit", "--quiet", "--allow-empty", "--message", subject],
+    )?;
+    git::run(root, &["rev-parse", "HEAD"])
+}

@@ -1,0 +1,81 @@
+//! The files of a workbook as its user got them.
+
+use super::{LIST, is_handed_out};
+use crate::workbook::git;
+use lab::archive;
+use lab::bundle::Release;
+use lab::error::Error;
+use lab::file_list::{self, Hashes};
+use serde::{Deserialize, Serialize};
+use std::path::Path;
+
+/// Where a baseline comes from.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Source {
+    /// The list that came with the workbook.
+    #[default]
+    List,
+    /// The upstream commit of a clone between two releases.
+    Upstream,
+    /// The workbook has neither, so the user's changes cannot be told from ours.
+    Unknown,
+}
+
+pub struct Baseline {
+    pub source: Source,
+    /// Empty if the source is unknown.
+    pub hashes: Hashes,
+}
+
+impl Baseline {
+    pub fn of(root: &Path) -> Result<Baseline, Error> {
+        let (source, hashes) = match (root.join(LIST).is_file(), upstream(root)) {
+            (true, None) => (Source::List, super::listed(root)?),
+            (true, Some(upstream)) => (Source::List, listed_or_pulled(root, &upstream)?),
+            (false, Some(upstream)) => (Source::Upstream, upstream),
+            (false, None) => (Source::Unknown, Hashes::new()),
+        };
+        Ok(Baseline { source, hashes })
+    }
+
+    /// Lists these files in a copy of the workbook, which has no git history.
+    pub fn write_into(&self, copy: &Path) -> Result<(), Error> {
+        match self.source {
+            Source::Unknown => Ok(()),
+            Source::List | Source::Upstream => super::write_list(copy, &self.hashes),
+        }
+    }
+}
+
+/// The files of the upstream commit, unless it may be the learner's own: a commit of ours between two releases has no list, and
+/// untouched labs.
+fn upstream(root: &Path) -> Option<Hashes> {
+    if is_handed_out(root) {
+        return None;
+    }
+    let commit = git::upstream_commit(root)?;
+    let files = git::files(root, &commit, archive::is_of_workbook).ok()?;
+    if files.contains_key(LIST) {
+        return None;
+    }
+    let fresh = Release::without_list(files.clone()).ok()?;
+    let is_untouched = fresh.files.iter().all(|(path, fresh)| {
+        files.get(path).is_some_and(|file| {
+            archive::with_unix_line_ends(&file.bytes) == archive::with_unix_line_ends(&fresh.bytes)
+        })
+    });
+    (is_untouched && !fresh.labs.is_empty()).then(|| file_list::of(&files))
+}
+
+/// The list of a clone, with the changes that `git pull` has brought since the list was written.
+fn listed_or_pulled(root: &Path, upstream: &Hashes) -> Result<Hashes, Error> {
+    let here = super::all_hashes(root)?;
+    let mut hashes = super::listed(root)?;
+    hashes.retain(|path, _| here.contains_key(path) || upstream.contains_key(path));
+    hashes.extend(
+        here.into_iter()
+            .filter(|(path, hash)| upstream.get(path) == Some(hash)),
+    );
+    Ok(hashes)
+}

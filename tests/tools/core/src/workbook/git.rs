@@ -1,0 +1,46 @@
+//! What git knows of a workbook.
+
+use lab::archive::{self, Files};
+use lab::error::Error;
+use std::path::Path;
+use std::process::Command;
+
+/// Runs git in `root`, and returns the text that it prints.
+pub fn run(root: &Path, words: &[&str]) -> Result<String, Error> {
+    let printed = output(root, words)?;
+    Ok(String::from_utf8_lossy(&printed).trim().to_string())
+}
+
+/// Whether `root` is the top of a repository. A download may have been unpacked inside of another one.
+pub fn is_repository(root: &Path) -> bool {
+    root.join(".git").exists()
+}
+
+/// The wanted files of a commit or a tree.
+pub fn files(root: &Path, commit: &str, wanted: impl Fn(&str) -> bool) -> Result<Files, Error> {
+    let tar = output(root, &["archive", "--format=tar", commit])?;
+    archive::read(&tar, wanted).ok_or_else(|| {
+        Error::Environment(format!("git wrote a damaged archive of commit {commit}"))
+    })
+}
+
+/// The newest commit in the history of `HEAD` that a remote has too; `None` if there is none, or no git.
+pub fn upstream_commit(root: &Path) -> Option<String> {
+    if !is_repository(root) {
+        return None;
+    }
+    let branches = run(root, &["rev-parse", "--remotes"]).ok()?;
+    let mut words = vec!["merge-base", "HEAD"];
+    words.extend(branches.lines());
+    run(root, &words).ok()
+}
+
+fn output(root: &Path, words: &[&str]) -> Result<Vec<u8>, Error> {
+    let failed = |why: &str| Error::Environment(format!("git {}: {why}", words.join(" ")));
+    let output = Command::new("git").current_dir(root).args(words).output();
+    let output = output.map_err(|error| failed(&error.to_string()))?;
+    match output.status.success() {
+        true => Ok(output.stdout),
+        false => Err(failed(String::from_utf8_lossy(&output.stderr).trim())),
+    }
+}

@@ -1,0 +1,95 @@
+//! SHA-256. `lab new` lists the files that it writes, and this crate can have no dependency.
+
+const BLOCK: usize = 64;
+
+const INITIAL_STATE: [u32; 8] = root_fractions(2);
+
+const ROUND_CONSTANTS: [u32; 64] = root_fractions(3);
+
+/// For each of the first `N` primes, the first 32 bits after the point of its square root or cube root.
+const fn root_fractions<const N: usize>(degree: u32) -> [u32; N] {
+    let mut fractions = [0; N];
+    let mut found = 0;
+    let mut number: u128 = 2;
+    while found < N {
+        let mut divisor = 2;
+        while !number.is_multiple_of(divisor) {
+            divisor += 1;
+        }
+        if divisor == number {
+            fractions[found] = integer_root(number << (32 * degree), degree) as u32;
+            found += 1;
+        }
+        number += 1;
+    }
+    fractions
+}
+
+/// Rounds down. The root must fit into 40 bits.
+const fn integer_root(number: u128, degree: u32) -> u128 {
+    let mut root: u128 = 0;
+    let mut bit = 1 << 39;
+    while bit > 0 {
+        if (root | bit).pow(degree) <= number {
+            root |= bit;
+        }
+        bit >>= 1;
+    }
+    root
+}
+
+/// The hash as `sha256sum` prints it.
+pub fn hex(bytes: &[u8]) -> String {
+    let (blocks, rest) = bytes.as_chunks::<BLOCK>();
+    let bits = (bytes.len() as u64 * 8).to_be_bytes();
+    let mut padded = [rest, &[0x80]].concat();
+    let length = (padded.len() + bits.len()).next_multiple_of(BLOCK);
+    padded.resize(length - bits.len(), 0);
+    padded.extend(bits);
+    let mut state = INITIAL_STATE;
+    for block in blocks.iter().chain(padded.as_chunks().0) {
+        compress(&mut state, block);
+    }
+    state.map(|word| format!("{word:08x}")).concat()
+}
+
+fn compress(state: &mut [u32; 8], block: &[u8; BLOCK]) {
+    let mut schedule = [0; 64];
+    for (word, bytes) in schedule.iter_mut().zip(block.as_chunks().0) {
+        *word = u32::from_be_bytes(*bytes);
+    }
+    for at in 16..64 {
+        let far = schedule[at - 15];
+        let near = schedule[at - 2];
+        schedule[at] = schedule[at - 16]
+            .wrapping_add(far.rotate_right(7) ^ far.rotate_right(18) ^ (far >> 3))
+            .wrapping_add(schedule[at - 7])
+            .wrapping_add(near.rotate_right(17) ^ near.rotate_right(19) ^ (near >> 10));
+    }
+    let mut working = *state;
+    for round in 0..64 {
+        let [a, b, c, d, e, f, g, h] = working;
+        let choice = (e & f) ^ (!e & g);
+        let majority = (a & b) ^ (a & c) ^ (b & c);
+        let first = h
+            .wrapping_add(e.rotate_right(6) ^ e.rotate_right(11) ^ e.rotate_right(25))
+            .wrapping_add(choice)
+            .wrapping_add(ROUND_CONSTANTS[round])
+            .wrapping_add(schedule[round]);
+        let second =
+            majority.wrapping_add(a.rotate_right(2) ^ a.rotate_right(13) ^ a.rotate_right(22));
+        working = [
+            first.wrapping_add(second),
+            a,
+            b,
+            c,
+            d.wrapping_add(first),
+            e,
+            f,
+            g,
+        ];
+    }
+    for (word, added) in state.iter_mut().zip(working) {
+        *word = word.wrapping_add(added);
+    }
+}
