@@ -3,4 +3,5 @@
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 cargo fmt --all --check
-rustfmt --edition 2024 --check tests/graded/*/s[0-9]_*/*.rs tests/graded/*/live.rs tests/proofs/comparisons/maps/mod.rs
+cargo fmt --check --manifest-path tests/proofs/comparisons/Cargo.toml
+rustfmt --edition 2024 --check tests/graded/*/live.rs
