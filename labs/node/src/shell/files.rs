@@ -126,9 +126,9 @@ impl Writer {
         if !path.exists() {
             return Ok(());
         }
-        let open = self.file(file)?;
-        if len < open.metadata()?.len() {
-            open.set_len(len)?;
+        if len < self.file(file)?.metadata()?.len() {
+            // Windows does not shorten a file through a handle that only appends.
+            OpenOptions::new().write(true).open(path)?.set_len(len)?;
         }
         Ok(())
     }
@@ -155,7 +155,7 @@ impl Writer {
             };
             done.map_err(|why| failed(path, &why))?;
             for dir in std::mem::take(&mut self.dirty_dirs) {
-                let done = folder::sync(&dir);
+                let done = folder::sync_path(&dir);
                 done.map_err(|why| failed(dir, &why))?;
             }
             self.fsyncs += 1;
@@ -182,9 +182,10 @@ impl Writer {
         let mut new = File::create(&temporary)?;
         new.write_all(content)?;
         new.sync_all()?;
-        fs::rename(&temporary, path)?;
-        // What was open is the old content's file: an append to it would go nowhere.
+        drop(new);
+        // An append to the old content's file would go nowhere. And not every file system of Windows replaces an open file.
         self.open.remove(file);
+        fs::rename(&temporary, path)?;
         self.mark_folder(path);
         Ok(())
     }

@@ -5,7 +5,7 @@ use super::files::{TEMPORARY, Writer};
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 /// Held while a process uses the folder.
 const LOCK: &str = "lock~";
@@ -55,8 +55,44 @@ pub(super) fn make(folder: &Path) -> io::Result<Vec<PathBuf>> {
 }
 
 /// Makes durable what a file holds, or which names a folder has.
-pub(super) fn sync(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
+///
+/// # Errors
+/// The path does not exist, or the disk has failed.
+pub fn sync_path(path: &Path) -> io::Result<()> {
+    #[cfg(windows)]
+    if path.is_dir() {
+        return sync_windows_folder(path);
+    }
+    // Windows flushes only a file that is open for writing.
+    let file = File::options().read(true).write(cfg!(windows)).open(path)?;
+    file.sync_all()
+}
+
+/// Windows does not promise that a folder can be flushed. Where it refuses, the names are as durable as the file system makes them.
+#[cfg(windows)]
+fn sync_windows_folder(path: &Path) -> io::Result<()> {
+    use std::os::windows::fs::OpenOptionsExt;
+    /// Without this flag, Windows opens no folder.
+    const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
+    const ERROR_INVALID_FUNCTION: i32 = 1;
+    const ERROR_ACCESS_DENIED: i32 = 5;
+    const ERROR_NOT_SUPPORTED: i32 = 50;
+
+    File::options()
+        .write(true)
+        .custom_flags(FILE_FLAG_BACKUP_SEMANTICS)
+        .open(path)
+        .and_then(|folder| folder.sync_all())
+        .or_else(|why| match why.raw_os_error() {
+            Some(ERROR_INVALID_FUNCTION | ERROR_ACCESS_DENIED | ERROR_NOT_SUPPORTED) => Ok(()),
+            _ => Err(why),
+        })
+}
+
+/// The name by which a node knows a file in its data folder. It has `/` on every system.
+fn file_name(dir: &Path, path: &Path) -> String {
+    let inside = path.strip_prefix(dir).unwrap_or(path);
+    inside.to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 
 /// Opens a data folder: what its files hold, and the writer for them.
@@ -69,7 +105,7 @@ pub(super) fn open(dir: &Path) -> Result<(BTreeMap<String, Vec<u8>>, Writer), Sh
         move |why: io::Error| ShellError::Open(path, why.to_string())
     };
     for changed in make(dir).map_err(cannot(dir))? {
-        sync(&changed).map_err(cannot(&changed))?;
+        sync_path(&changed).map_err(cannot(&changed))?;
     }
     let (lock, lock_path) = (FolderLock::take(dir)?, dir.join(LOCK));
     let mut files = BTreeMap::new();
@@ -85,12 +121,11 @@ pub(super) fn open(dir: &Path) -> Result<(BTreeMap<String, Vec<u8>>, Writer), Sh
                 fs::remove_file(&path).map_err(cannot(&path))?;
             } else if path != lock_path {
                 let content = fs::read(&path).map_err(cannot(&path))?;
-                sync(&path).map_err(cannot(&path))?;
-                let inside = path.strip_prefix(dir).unwrap_or(&path);
-                files.insert(inside.to_string_lossy().into_owned(), content);
+                sync_path(&path).map_err(cannot(&path))?;
+                files.insert(file_name(dir, &path), content);
             }
         }
-        sync(&folder).map_err(cannot(&folder))?;
+        sync_path(&folder).map_err(cannot(&folder))?;
     }
     Ok((files, Writer::new(dir, lock)))
 }

@@ -52,7 +52,7 @@ pub use answers::{Answers, Asked};
 pub use clients::serve_clients;
 pub use config::ShellConfig;
 pub use error::ShellError;
-pub use folder::FolderLock;
+pub use folder::{FolderLock, sync_path};
 pub use machine::Route;
 pub use program::{BadOptions, Options, Stop, asked_to_stop, program};
 

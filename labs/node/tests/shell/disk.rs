@@ -4,7 +4,6 @@ use crate::toy::{LOGGED, Op, boot, on_disk};
 use crate::{folder, local};
 use node::Addr;
 use node::shell::{Asked, ShellError};
-use std::os::unix::fs::symlink;
 
 #[test]
 fn answers_wait_for_the_disk_and_survive_a_restart() {
@@ -137,10 +136,11 @@ fn a_shutdown_ends_although_peers_go_on_writing() {
 }
 
 /// `/dev/null` can be read and not be synced.
+#[cfg(target_os = "linux")]
 #[test]
 fn a_node_boots_from_nothing_that_a_power_cut_could_take_back() {
     let folder = folder();
-    symlink("/dev/null", folder.path().join("log")).expect("can be linked");
+    std::os::unix::fs::symlink("/dev/null", folder.path().join("log")).expect("can be linked");
     local(async {
         let why = boot(on_disk(folder.path())).err().expect("must not boot");
         assert!(matches!(why, ShellError::Open(..)), "{why:?}");
@@ -184,13 +184,14 @@ fn a_capacity_that_is_used_up_stops_the_node_as_a_full_disk() {
 }
 
 /// `/dev/full` takes a write as a full disk does; `/dev/null` takes writes but cannot be synced.
+#[cfg(target_os = "linux")]
 #[test]
 fn a_full_disk_and_a_failed_sync_stop_the_node_and_no_answer_leaves() {
     for (device, text) in [("/dev/full", "is full"), ("/dev/null", "failed")] {
         let folder = folder();
         local(async {
             let shell = boot(on_disk(folder.path())).expect("boots");
-            symlink(device, folder.path().join("log")).expect("can be linked");
+            std::os::unix::fs::symlink(device, folder.path().join("log")).expect("can be linked");
             let why = shell.call(Op::Append(1)).await.expect_err("must fail");
             let said = why.to_string();
             assert!(said.contains(text) && said.contains("log"), "{said}");

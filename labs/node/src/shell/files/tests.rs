@@ -59,3 +59,15 @@ fn every_folder_with_a_new_folder_in_it_is_synced() {
         .expect("can be made");
     assert_eq!(disk.1.dirty_dirs, [dir.join("shard"), dir]);
 }
+
+#[test]
+fn a_replaced_file_in_a_folder_has_its_name_and_content_after_a_restart() {
+    let mut disk = Disk::new();
+    disk.change("state/vote", [append(b"old")]);
+    disk.change("state/vote", [DiskOp::Replace(b"new".as_slice().into())]);
+    disk.change("state/vote", [append(b"er")]);
+    let Disk(dir, writer) = disk;
+    drop(writer);
+    let (files, _) = folder::open(dir.path()).expect("it opens again");
+    assert_eq!(files, [("state/vote".into(), b"newer".into())].into());
+}

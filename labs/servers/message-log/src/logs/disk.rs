@@ -1,7 +1,8 @@
 //! What the files of all partitions ask of the operating system.
 
 use node::shell::ShellError;
-use std::fs::{self, File, OpenOptions};
+pub(super) use node::shell::sync_path as sync;
+use std::fs::{self, OpenOptions};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -89,9 +90,4 @@ pub(super) fn failed(path: PathBuf, why: &io::Error) -> ShellError {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => ShellError::DiskFull(path),
         _ => ShellError::Disk(path, why.to_string()),
     }
-}
-
-/// Makes durable what a file holds, or which names a folder has.
-pub(super) fn sync(path: &Path) -> io::Result<()> {
-    File::open(path)?.sync_all()
 }

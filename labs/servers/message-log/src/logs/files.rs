@@ -239,9 +239,10 @@ impl Files {
         let mut new = File::create(&temporary)?;
         new.write_all(bytes)?;
         new.sync_all()?;
-        fs::rename(&temporary, path)?;
+        drop(new);
+        // This closes the old file first, because not every file system of Windows replaces an open file.
         self.renamed(file, path);
-        Ok(())
+        fs::rename(&temporary, path)
     }
 
     fn remove(&mut self, file: &str, path: &Path) -> io::Result<()> {

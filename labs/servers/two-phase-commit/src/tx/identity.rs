@@ -6,6 +6,7 @@
 
 use dist_commit::{DECISION_FILE, EPOCH_FILE};
 use node::Addr;
+use node::shell::sync_path;
 use node::shell::{FolderLock, ShellError};
 use std::fs::{self, File};
 use std::hash::{BuildHasher, Hasher, RandomState};
@@ -88,8 +89,9 @@ impl Identity {
         let mut file = File::create(&temporary)?;
         file.write_all(text.as_bytes())?;
         file.sync_all()?;
+        drop(file);
         fs::rename(&temporary, dir.join(FILE))?;
-        File::open(dir)?.sync_all()
+        sync_path(dir)
     }
 }
 
@@ -119,8 +121,8 @@ fn create_decisions(dir: &Path) -> io::Result<()> {
         .create(true)
         .append(true)
         .open(log.join(DECISION_FILE))?;
-    File::open(log)?.sync_all()?;
-    File::open(dir)?.sync_all()?;
+    sync_path(&log)?;
+    sync_path(dir)?;
     File::create(dir.join(HAS_DECISIONS)).map(|_| ())
 }
 

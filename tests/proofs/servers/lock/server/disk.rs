@@ -4,7 +4,6 @@ use crate::client::{Client, connect, encode, folder, int, is_error, local, ok, t
 use crate::program::start;
 use lock_server::net::{NetConfig, Server};
 use lock_server::wire::Frame;
-use std::os::unix::fs::symlink;
 use tempfile::TempDir;
 use tokio::io::AsyncWriteExt;
 use tokio::net::TcpStream;
@@ -268,13 +267,15 @@ fn a_client_that_sends_no_more_gets_its_answers() {
     });
 }
 
+#[cfg(target_os = "linux")]
 #[test]
 fn a_full_disk_is_told_to_the_client_and_ends_the_server() {
     let folder = folder();
     local(async {
         let server = durable(&folder);
         let mut client = connect(&server);
-        symlink("/dev/full", folder.path().join("journal")).expect("can be linked");
+        std::os::unix::fs::symlink("/dev/full", folder.path().join("journal"))
+            .expect("can be linked");
         let error = client.ask("SET k v").await;
         assert!(is_error(&error, "ERR the disk is full"), "{error:?}");
         assert_eq!(client.reply().await, None);

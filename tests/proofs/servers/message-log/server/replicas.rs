@@ -12,7 +12,6 @@ use log_server::logs::{CONTROLLER, Logs, LogsConfig, Outgoing, Served, Settings}
 use node::Addr;
 use std::fs;
 use std::ops::Range;
-use std::os::unix::fs::symlink;
 use std::path::Path;
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedReceiver;
@@ -90,6 +89,7 @@ fn a_follower_far_behind_costs_no_more_than_its_records() {
     });
 }
 
+#[cfg(unix)]
 #[test]
 fn a_segment_that_cannot_be_opened_stops_the_server() {
     let folder = Folder::new("closed");
@@ -102,7 +102,7 @@ fn a_segment_that_cannot_be_opened_stops_the_server() {
         // It is not damaged: with too many open files, for example, a restart helps.
         let old = &segments(&folder, "orders-0")[0];
         fs::remove_file(old).unwrap();
-        symlink(old, old).unwrap();
+        std::os::unix::fs::symlink(old, old).unwrap();
         let request = Request::Fetch { offset: Offset(0), max_bytes: 1 };
         assert_eq!(logs.ask(&orders(), request).await, None);
         let why = logs.failure().unwrap().to_string();

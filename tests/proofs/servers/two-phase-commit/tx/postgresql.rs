@@ -4,7 +4,6 @@ use crate::client::{Client, until};
 use crate::databases::folder;
 use std::fs;
 use std::net::TcpListener;
-use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Mutex, Weak};
@@ -156,7 +155,10 @@ impl Drop for PostgreSql {
 
 /// One of PostgreSQL's programs. They refuse to run as root, and run as the user `postgres` then, who gets the folder.
 fn program(path: &Path, folder: &Path) -> Command {
-    let is_root = fs::metadata("/proc/self").is_ok_and(|own| own.uid() == 0);
+    let is_root = Command::new("id")
+        .arg("-u")
+        .output()
+        .is_ok_and(|id| id.stdout == b"0\n");
     let mut command = match is_root {
         true => {
             let given = Command::new("chown").arg("postgres").arg(folder).status();
