@@ -34,6 +34,7 @@ mod names;
 mod new_lab;
 mod own_tests;
 mod pasting;
+mod program_names;
 mod progress;
 mod release;
 mod screens;

@@ -13,6 +13,7 @@
 //! there exactly once, one directly after the other. Comments and white space do not count. An empty line separates two changes
 //! in the same place.
 
+use lab::portable::slashed;
 use lab::skeleton::Sources;
 use lab_core::source::edit::{Edit, Mark, Tokens};
 use lab_core::source::function_path;
@@ -123,7 +124,7 @@ impl Wrong {
         let mut sources = reference.clone();
         for change in &self.changes {
             let Some(text) = sources.get_mut(&change.file) else {
-                return Err(format!("there is no {}", change.file.display()));
+                return Err(format!("there is no {}", slashed(&change.file)));
             };
             *text = change.apply(text)?;
         }
@@ -133,7 +134,7 @@ impl Wrong {
 
 impl Change {
     fn apply(&self, text: &str) -> Result<String, String> {
-        let file = self.file.display();
+        let file = slashed(&self.file);
         let (place, parts) = match &self.function {
             None => (file.to_string(), std::iter::once(0..text.len()).collect()),
             Some(path) => (

@@ -18,6 +18,7 @@
 #![allow(missing_docs)]
 
 pub mod build;
+pub mod console;
 pub mod names;
 pub mod program;
 pub mod report;

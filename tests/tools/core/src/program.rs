@@ -1,6 +1,7 @@
 //! The `main` of each of the runner's programs.
 
 use crate::build::rustc_wrapper;
+use crate::console;
 use crate::run::launcher;
 use lab::command_line::CommandLine;
 use lab::error::{self, Error};
@@ -13,6 +14,11 @@ pub fn main(run: fn(&CommandLine) -> Result<u8, Error>) -> ExitCode {
     error::exit_code(match arguments.split_first() {
         Some((first, rest)) if first == launcher::SUBCOMMAND => Ok(launcher::launched(rest)),
         Some(_) if rustc_wrapper::is_asked() => Ok(rustc_wrapper::run(&arguments)),
-        _ => CommandLine::parse(arguments).and_then(|line| run(&line)),
+        _ => {
+            if console::enable_escape_codes().is_err() {
+                lab::style::set_plain();
+            }
+            CommandLine::parse(arguments).and_then(|line| run(&line))
+        }
     })
 }

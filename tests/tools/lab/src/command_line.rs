@@ -154,7 +154,8 @@ pub fn resolved(path: &Path) -> Result<PathBuf, Error> {
             part => resolved.push(part),
         }
         if resolved.is_symlink() {
-            resolved = std::fs::canonicalize(&resolved).map_err(Error::file("find", &resolved))?;
+            resolved =
+                crate::portable::canonicalize(&resolved).map_err(Error::file("find", &resolved))?;
         }
     }
     Ok(resolved)

@@ -99,6 +99,9 @@ fn advice(source: &io::Error, path: &Path) -> &'static str {
         io::ErrorKind::StorageFull => {
             "The disk is full: nothing was lost; free some space and run the command again"
         }
+        _ if crate::portable::may_be_in_use(source) => {
+            "Close the program that has the file open, or check that you may write there. Then run the command again"
+        }
         io::ErrorKind::PermissionDenied => {
             "Check who owns the file (`ls -l`), then run the command again"
         }

@@ -28,6 +28,7 @@ pub mod markers;
 mod new;
 mod new_system;
 pub mod notes;
+pub mod portable;
 pub mod position;
 mod program;
 pub mod root;

@@ -63,7 +63,7 @@ pub fn create<T>(
         let finished = finish(&aside);
         // An empty folder may be there.
         let _ = fs::remove_dir(folder);
-        fs::rename(&aside, folder).map_err(Error::file("create", folder))?;
+        crate::portable::rename(&aside, folder).map_err(Error::file("create", folder))?;
         Ok(finished)
     });
     if moved.is_err() {

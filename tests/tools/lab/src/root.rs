@@ -29,7 +29,7 @@ pub fn no_workbook() -> Error {
 
 /// The workbook in the folder that the user has named.
 pub fn named(folder: &Path) -> Result<PathBuf, Error> {
-    let root = std::fs::canonicalize(folder).map_err(Error::file("open", folder))?;
+    let root = crate::portable::canonicalize(folder).map_err(Error::file("open", folder))?;
     match is_workbook(&root) {
         true => Ok(root),
         false => Err(Error::Usage(format!(

@@ -47,11 +47,6 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
 
 fn build(workbook: &Workbook, lab: &Lab, solution: bool) -> Result<Command, Error> {
     let refuse = |why: &str| Err(Error::Environment(why.into()));
-    if !cfg!(unix) {
-        return refuse(
-            "the processes are paused with signals, which this system does not have: use Linux, macOS or WSL",
-        );
-    }
     let feature = if solution { "reference" } else { "learner" };
     let manifest = workbook.root.join("tests/exercises/cluster/Cargo.toml");
     if !real::has_feature(

@@ -67,7 +67,7 @@ pub fn solution(workbook: &Workbook, args: &args::Compare) -> Result<(), Error> 
     }
     let asked: Vec<&String> = part.shown.iter().flat_map(|stage| &stage.files).collect();
     for (path, text) in &part.of(sources, &withheld) {
-        let shown = path.display().to_string();
+        let shown = lab::portable::slashed(path);
         if asked.contains(&&shown) {
             let title = format!("solutions/{name}/{shown}");
             style::put(&format!("\n{}\n\n{text}", paint(Color::Bold, &title)));

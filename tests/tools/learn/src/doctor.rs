@@ -35,6 +35,10 @@ pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> 
         );
     }
     style::put("\n  real systems, for the exercises after each lab (optional)\n");
+    if !cfg!(unix) {
+        note("all", "`cargo lab real` and `cargo lab shop` need WSL 2");
+        return Ok(good);
+    }
     for (program, labs) in programs(&workbook.labs) {
         real_system(program, &labs);
     }
@@ -120,6 +124,9 @@ fn toolchain(workbook: &Workbook) -> bool {
 /// environment.
 fn advice_on_toolchain(by_rustup: bool) -> &'static str {
     match by_rustup {
+        true if cfg!(windows) => {
+            "something else has precedence. Remove the variable RUSTUP_TOOLCHAIN, try `rustup override unset`, and `cargo lab` without `+…`"
+        }
         true => {
             "something else has precedence. Try `unset RUSTUP_TOOLCHAIN`, `rustup override unset`, and `cargo lab` without `+…`"
         }
@@ -205,6 +212,7 @@ fn disk(workbook: &Workbook) -> bool {
 }
 
 /// The free disk space at `folder` in MiB, as `df` reports it.
+#[cfg(unix)]
 fn free_mib(folder: &Path) -> Option<u64> {
     let df = on_path("df")?;
     let ran = process::run(
@@ -224,6 +232,22 @@ fn free_mib(folder: &Path) -> Option<u64> {
         .parse()
         .ok()?;
     Some(kib / 1024)
+}
+
+/// The free disk space at `folder` in MiB. The last number that `dir` prints is the free bytes; the words depend on the language.
+#[cfg(windows)]
+fn free_mib(folder: &Path) -> Option<u64> {
+    let listing = std::process::Command::new("cmd")
+        .args(["/d", "/c", "dir", "/-c"])
+        .env_remove("DIRCMD")
+        .current_dir(folder)
+        .output()
+        .ok()?;
+    let bytes: u64 = String::from_utf8_lossy(&listing.stdout)
+        .split_whitespace()
+        .rev()
+        .find_map(|word| word.parse().ok())?;
+    Some(bytes >> 20)
 }
 
 fn port(asked: Option<u16>) {

@@ -51,6 +51,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         "solution" => compare::solution(workbook, &line.read(args::Compare::of)?).map(good),
         "reset" => reset::reset(workbook, &line.read(args::Reset::of)?).map(good),
         "grade" => grade::command(workbook, line).map(code),
+        "real" | "shop" if !cfg!(unix) => Err(real::needs_unix()),
         "real" if line.word(0).as_deref() == Some(cluster::LAB) => {
             cluster::command(workbook, &line.read(args::Cluster::of)?)
         }

@@ -77,6 +77,15 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     }
 }
 
+/// Why `real` and `shop` do not run on Windows.
+pub fn needs_unix() -> Error {
+    Error::Environment(
+        "this command runs real servers and pauses them with signals, so it needs Linux or macOS. On Windows, use WSL 2. \
+         `cargo lab test` grades every lab without it"
+            .into(),
+    )
+}
+
 /// An exercise asks only if its input is a terminal, and `--plain` promises no questions.
 pub fn questions_if_interactive(command: &mut Command) {
     if !style::interactive() {

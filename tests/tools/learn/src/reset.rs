@@ -63,7 +63,7 @@ fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
             let kept = backup::new_folder(&workbook.own_folder().join("backup").join(name))?;
             let kept = kept.join(path.file_name().unwrap_or_default());
             fs::copy(&path, &kept).map_err(Error::file("copy", &path))?;
-            let shown = kept.strip_prefix(&workbook.root).unwrap_or(&kept).display();
+            let shown = lab::portable::slashed(kept.strip_prefix(&workbook.root).unwrap_or(&kept));
             style::put(&format!("your version is kept in {shown}\n"));
         }
         generated::write(&workbook.root, &file)?;

@@ -99,16 +99,10 @@ pub fn hand_over(mut command: Command) -> Result<u8, Error> {
 
 #[cfg(not(unix))]
 pub fn hand_over(_: Command) -> Result<u8, Error> {
-    Err(Error::Environment(NEEDS_UNIX.into()))
+    Err(real::needs_unix())
 }
 
-const NEEDS_UNIX: &str = "the shop's processes are paused with signals, which this system does not have: use Linux, macOS or \
-                          WSL. `cargo lab test capstone` runs the shop in the simulator";
-
 fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
-    if !cfg!(unix) {
-        return Err(Error::Environment(NEEDS_UNIX.into()));
-    }
     let has_server = |lab: &&str| {
         workbook.has_reference(lab) && workbook.root.join("labs/servers").join(lab).is_dir()
     };

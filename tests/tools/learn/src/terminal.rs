@@ -1,13 +1,13 @@
 //! Single keys from the terminal, a clean screen, and the terminal as it was afterwards.
 
-use std::io::Read;
+use lab_core::console::{self, InputMode};
+use std::io::{self, ErrorKind, Read};
 use std::sync::mpsc::Sender;
 use std::thread;
 
 /// While this lives, keys come one by one, are not echoed, and none of them stops the output.
 pub struct Keys {
-    #[cfg(unix)]
-    before: Option<rustix::termios::Termios>,
+    before: Option<InputMode>,
 }
 
 /// Ctrl-C and Ctrl-Z arrive as keys, so that the window can first stop its children and restore the terminal.
@@ -21,14 +21,14 @@ impl Keys {
         send: Sender<T>,
         wrap: impl Fn(u8) -> T + Send + 'static,
     ) -> Keys {
-        let keys = Keys::single();
+        let keys = Keys {
+            before: InputMode::current().ok(),
+        };
+        let needs_enter = !keys.take();
         thread::spawn(move || {
             let mut is_new_line = true;
-            for byte in std::io::stdin().lock().bytes() {
-                let Ok(byte) = byte else {
-                    break;
-                };
-                if !cfg!(unix) && !is_key(byte, &mut is_new_line) {
+            while let Some(byte) = read_byte(needs_enter) {
+                if needs_enter && !is_key(byte, &mut is_new_line) {
                     continue;
                 }
                 if send.send(wrap(byte)).is_err() {
@@ -39,34 +39,17 @@ impl Keys {
         keys
     }
 
-    #[cfg(unix)]
-    fn single() -> Keys {
-        let before = rustix::termios::tcgetattr(std::io::stdin()).ok();
-        let keys = Keys { before };
-        keys.take();
-        keys
+    /// Switches the terminal to single keys, and returns whether that worked.
+    fn take(&self) -> bool {
+        self.before
+            .as_ref()
+            .is_some_and(|before| before.with_single_keys().apply().is_ok())
     }
 
-    /// Switches the terminal to single keys. If that fails, each key needs Enter.
-    #[cfg(unix)]
-    fn take(&self) {
-        use rustix::termios::{InputModes, LocalModes, OptionalActions, tcsetattr};
-        if let Some(before) = &self.before {
-            let mut now = before.clone();
-            now.local_modes
-                .remove(LocalModes::ICANON | LocalModes::ECHO | LocalModes::ISIG);
-            // With flow control Ctrl-S would freeze the screen until Ctrl-Q.
-            now.input_modes.remove(InputModes::IXON);
-            let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, &now);
-        }
-    }
-
-    #[cfg(unix)]
     fn give_back(&self) {
-        use rustix::termios::{OptionalActions, tcsetattr};
         if let Some(before) = &self.before {
-            // A terminal that is gone needs no mending.
-            let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, before);
+            // This fails only if the terminal is gone.
+            let _ = before.apply();
         }
     }
 
@@ -80,16 +63,23 @@ impl Keys {
         self.take();
     }
 
-    #[cfg(not(unix))]
-    fn single() -> Keys {
-        Keys {}
-    }
-
-    #[cfg(not(unix))]
-    fn give_back(&self) {}
-
+    /// The shells of Windows cannot suspend a job.
     #[cfg(not(unix))]
     pub fn suspend(&self) {}
+}
+
+/// The next byte that the user types, or `None` if the terminal is gone.
+fn read_byte(needs_enter: bool) -> Option<u8> {
+    let is_windows_console = cfg!(windows) && !needs_enter;
+    let mut byte = [0];
+    match io::stdin().read_exact(&mut byte) {
+        Ok(()) => Some(byte[0]),
+        // There, the standard library reports Ctrl-Z as the end of the input, although more keys can follow.
+        Err(error) if is_windows_console && error.kind() == ErrorKind::UnexpectedEof => {
+            InputMode::current().is_ok().then_some(CTRL_Z)
+        }
+        Err(_) => None,
+    }
 }
 
 /// Whether `byte` counts as a key in a terminal where each key needs Enter. An Enter after a key does not count, but an Enter
@@ -114,18 +104,10 @@ pub fn clean_screen() -> String {
 
 /// The number of the terminal's rows.
 pub fn height() -> usize {
-    rows().unwrap_or(24).into()
-}
-
-#[cfg(unix)]
-fn rows() -> Option<u16> {
-    let size = rustix::termios::tcgetwinsize(std::io::stdout()).ok()?;
-    (size.ws_row > 0).then_some(size.ws_row)
-}
-
-#[cfg(not(unix))]
-fn rows() -> Option<u16> {
-    None
+    match console::size() {
+        Some(size) if size.rows > 0 => size.rows.into(),
+        _ => 24,
+    }
 }
 
 #[cfg(test)]

@@ -342,7 +342,7 @@ fn run_one(
         package.set_copy(command)
     })?;
     let (verdict, message) = evidence.own_verdict();
-    let root = package.root.display().to_string();
+    let root = lab::portable::slashed(&package.root);
     let below = |place: &str| {
         place
             .trim_start_matches(&root)

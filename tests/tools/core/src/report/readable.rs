@@ -1,22 +1,13 @@
 //! Makes text readable at a terminal: lines that fit, and invariants by their names.
 
+use crate::console;
 use lab::{style, wrap};
 
 /// The width of the terminal. A pipe or a file has no limit.
-#[cfg(unix)]
 pub fn width() -> usize {
-    match rustix::termios::tcgetwinsize(std::io::stdout()) {
-        Ok(size) if size.ws_col > 0 => size.ws_col.into(),
+    match console::size() {
+        Some(size) if size.columns > 0 => size.columns.into(),
         _ => usize::MAX,
-    }
-}
-
-/// The width of the terminal. A pipe or a file has no limit.
-#[cfg(not(unix))]
-pub fn width() -> usize {
-    match std::io::IsTerminal::is_terminal(&std::io::stdout()) {
-        true => 80,
-        false => usize::MAX,
     }
 }
 

@@ -65,7 +65,10 @@ impl Guard<'_> {
             (status, watching.join().ok().flatten())
         });
         let seconds = start.elapsed().as_secs_f64();
-        kill_group_of(id);
+        // Windows finds descendants only through a process that still runs.
+        if cfg!(unix) {
+            kill_group_of(id);
+        }
         sweep();
         if let Some(Stop::Orphaned) = stop {
             self.remove_leftovers();

@@ -200,6 +200,7 @@ pub fn own_group(command: &mut std::process::Command) {
     std::os::unix::process::CommandExt::process_group(command, 0);
 }
 
+/// On Windows, Ctrl-C reaches every process of the console, so each one ends by itself.
 #[cfg(not(unix))]
 pub fn own_group(_command: &mut std::process::Command) {}
 

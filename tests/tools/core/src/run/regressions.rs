@@ -45,7 +45,7 @@ fn last_file(workbook: &Workbook) -> PathBuf {
 
 /// The content of a file, or why it cannot be used. `None` if the file is missing.
 fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<T>, String> {
-    let shown = path.strip_prefix(&workbook.root).unwrap_or(path).display();
+    let shown = lab::portable::slashed(path.strip_prefix(&workbook.root).unwrap_or(path));
     match fs::read(path) {
         Ok(bytes) => serde_json::from_slice(&bytes)
             .map_err(|error| format!("{shown} is damaged ({error}) and is not tried: delete it")),
@@ -64,7 +64,7 @@ fn read_or_note<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option
 /// The stored seeds, or the reason why this simulator cannot use them.
 fn load(workbook: &Workbook, lab: &str, kit: u32) -> Result<Regressions, String> {
     let path = file(workbook, lab);
-    let shown = path.strip_prefix(&workbook.root).unwrap_or(&path).display();
+    let shown = lab::portable::slashed(path.strip_prefix(&workbook.root).unwrap_or(&path));
     match read::<Regressions>(workbook, &path)? {
         None => Ok(Regressions {
             version: kit,

@@ -30,7 +30,7 @@ pub fn part_of_failure(folder: &Path, test: &str) -> PathBuf {
 /// Makes the trace that a failed test has just written its last failure. A unit test writes no trace.
 pub fn keep_failure(folder: &Path, test: &str) {
     let kept = folder.join(format!("{test}.json"));
-    if fs::rename(part_of_failure(folder, test), &kept).is_err() {
+    if lab::portable::rename(&part_of_failure(folder, test), &kept).is_err() {
         // A trace of another failure would tell the wrong story.
         let _ = fs::remove_file(&kept);
     }

@@ -14,7 +14,7 @@ pub fn replace(workbook: &Workbook, lab: &str, files: &Files, alone: bool) -> Re
     let package = workbook.lab_folder(lab);
     // Said first: should the disk be full, the copy is what there is.
     if let Some(kept) = keep(workbook, lab, &package)? {
-        let shown = kept.strip_prefix(&workbook.root).unwrap_or(&kept).display();
+        let shown = lab::portable::slashed(kept.strip_prefix(&workbook.root).unwrap_or(&kept));
         style::put(&format!("your work is kept in {shown}\n"));
     }
     learner_sources::put(&package, files, alone)

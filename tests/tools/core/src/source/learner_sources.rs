@@ -149,7 +149,7 @@ fn own_folder(src: &Path) -> Result<(), Error> {
     let copied = aside.join("src");
     fs::create_dir_all(&copied).map_err(Error::file("create", &copied))?;
     remove_link(src).map_err(Error::file("remove", src))?;
-    fs::rename(&copied, src).map_err(Error::file("create", src))?;
+    lab::portable::rename(&copied, src).map_err(Error::file("create", src))?;
     fs::remove_dir_all(&aside).map_err(Error::file("remove", &aside))
 }
 

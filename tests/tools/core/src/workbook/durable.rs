@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 pub fn replace(path: &Path, bytes: &[u8]) -> Result<(), Error> {
     let aside = aside(path);
     let written = write_and_sync(&aside, bytes)
-        .and_then(|()| fs::rename(&aside, path).map_err(Error::file("replace", path)));
+        .and_then(|()| lab::portable::rename(&aside, path).map_err(Error::file("replace", path)));
     if written.is_err() {
         // Half a file would keep the space that is missing.
         let _ = fs::remove_file(&aside);

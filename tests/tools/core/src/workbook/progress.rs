@@ -350,6 +350,6 @@ fn set_aside(path: &Path) -> Result<PathBuf, Error> {
         count += 1;
         kept = path.with_extension(format!("damaged-{now}-{count}.json"));
     }
-    fs::rename(path, &kept).map_err(Error::file("set aside", path))?;
+    lab::portable::rename(path, &kept).map_err(Error::file("set aside", path))?;
     Ok(kept)
 }

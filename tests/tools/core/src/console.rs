@@ -1,0 +1,18 @@
+//! What each system's terminal needs: its size, single keys and escape codes.
+
+#[cfg(unix)]
+mod unix;
+#[cfg(windows)]
+mod windows;
+
+#[cfg(unix)]
+pub use unix::{InputMode, enable_escape_codes, size};
+#[cfg(windows)]
+pub use windows::{InputMode, enable_escape_codes, size};
+
+/// The visible part of a terminal, in characters. A terminal that does not know its size reports 0.
+#[derive(Clone, Copy, Debug)]
+pub struct Size {
+    pub columns: u16,
+    pub rows: u16,
+}

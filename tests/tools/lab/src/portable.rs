@@ -1,0 +1,93 @@
+//! Paths and renames that behave on Windows as they do on Linux and macOS.
+
+use std::path::{Component, MAIN_SEPARATOR, Path, PathBuf, Prefix};
+use std::time::Duration;
+use std::{fs, io, thread};
+
+/// A path with `/` between its parts, as the book writes it.
+pub fn slashed(path: &Path) -> String {
+    path.to_string_lossy().replace(MAIN_SEPARATOR, "/")
+}
+
+/// Like [`fs::canonicalize`], but gives `C:\work` for `\\?\C:\work`. Many programs cannot use the second form, and it is not equal to
+/// the first.
+pub fn canonicalize(path: &Path) -> io::Result<PathBuf> {
+    let path = fs::canonicalize(path)?;
+    let mut parts = path.components();
+    if let Some(Component::Prefix(prefix)) = parts.next()
+        && let Prefix::VerbatimDisk(letter) = prefix.kind()
+    {
+        let mut plain = PathBuf::from(format!("{}:", char::from(letter)));
+        plain.extend(parts);
+        return Ok(plain);
+    }
+    Ok(path)
+}
+
+/// Like [`fs::rename`]. Windows refuses a rename while a virus scanner or an editor has the file open, so there it is retried for two
+/// seconds.
+pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
+    rename_with_pauses(from, to, || thread::sleep(PAUSE))
+}
+
+const PAUSE: Duration = Duration::from_millis(20);
+const RETRIES: u32 = 100;
+
+fn rename_with_pauses(from: &Path, to: &Path, mut pause: impl FnMut()) -> io::Result<()> {
+    for _ in 0..RETRIES {
+        match fs::rename(from, to) {
+            Err(error) if may_be_in_use(&error) => pause(),
+            done => return done,
+        }
+    }
+    fs::rename(from, to)
+}
+
+/// Whether Windows gives this error for a file that another program has open.
+pub(crate) fn may_be_in_use(error: &io::Error) -> bool {
+    const ERROR_ACCESS_DENIED: i32 = 5;
+    const ERROR_SHARING_VIOLATION: i32 = 32;
+    cfg!(windows)
+        && matches!(
+            error.raw_os_error(),
+            Some(ERROR_ACCESS_DENIED | ERROR_SHARING_VIOLATION)
+        )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_joined_path_is_shown_with_slashes() {
+        assert_eq!(slashed(&Path::new("labs/rpc").join("src")), "labs/rpc/src");
+    }
+
+    #[test]
+    fn a_canonical_path_has_the_form_of_the_current_folder() {
+        let here = std::env::current_dir().unwrap();
+        assert_eq!(canonicalize(Path::new(".")).unwrap(), here);
+    }
+
+    #[test]
+    fn a_rename_waits_only_while_the_file_is_in_use() {
+        let from = std::env::temp_dir().join(format!("lab-rename-{}", std::process::id()));
+        let to = from.with_extension("json");
+        fs::write(&from, "new").unwrap();
+        fs::write(&to, "old").unwrap();
+        let mut options = fs::File::options();
+        #[cfg(windows)]
+        std::os::windows::fs::OpenOptionsExt::share_mode(&mut options, 0);
+        let mut scanner = Some(options.read(true).open(&to).unwrap());
+        if cfg!(windows) {
+            assert!(rename_with_pauses(&from, &to, || ()).is_err());
+        }
+
+        rename_with_pauses(&from, &to, || drop(scanner.take())).unwrap();
+        assert_eq!(fs::read_to_string(&to).unwrap(), "new");
+
+        let missing = rename_with_pauses(&from, &to, || panic!("waiting cannot help"));
+        assert_eq!(missing.unwrap_err().kind(), io::ErrorKind::NotFound);
+        fs::remove_file(to).unwrap();
+    }
+}
