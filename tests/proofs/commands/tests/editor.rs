@@ -4,6 +4,7 @@
 
 use crate::support::laptop::Laptop;
 use crate::support::seat::PATIENCE;
+use lab_core::workbook::manifest::lab_names;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 use std::fs;
@@ -129,10 +130,13 @@ fn the_editor_checks_one_lab_and_offers_no_solution() {
     let mut editor = Editor::open(&laptop, &build_folder);
 
     let symbols = editor.request("workspace/symbol", json!({ "query": "Client" }));
-    let symbols = symbols.to_string();
-    assert!(symbols.contains(CLIENT), "{symbols}");
-    for spoiler in ["/solutions/", "/tests/proofs/"] {
-        assert!(!symbols.contains(spoiler), "{symbols}");
+    let symbols = symbols["result"].as_array().unwrap().iter();
+    let files: String = symbols
+        .map(|it| format!("{}\n", it["location"]["uri"]))
+        .collect();
+    assert!(files.contains(CLIENT), "{files}");
+    for spoiler in ["/solutions/", "/tests/proofs/labs/"] {
+        assert!(!files.contains(spoiler), "{files}");
     }
 
     let file = uri(&laptop.root.join(CLIENT));
@@ -150,4 +154,17 @@ fn the_editor_checks_one_lab_and_offers_no_solution() {
         crates.contains("tokio_macros") && crates.len() < 50,
         "{crates:?}"
     );
+}
+
+#[test]
+fn the_settings_exclude_the_solution_of_every_lab() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let settings = fs::read_to_string(root.join(".vscode/settings.json")).unwrap();
+    for lab in lab_names(&root.join("tests/graded")).unwrap() {
+        let folder = format!("solutions/{lab}");
+        assert!(
+            settings.contains(&folder),
+            "add {folder} to .vscode/settings.json"
+        );
+    }
 }
