@@ -93,7 +93,7 @@ fn uri(path: &Path) -> String {
     format!("file://{}", path.display()).replace(' ', "%20")
 }
 
-/// The settings as VS Code passes them on: `rust-analyzer.check.workspace` becomes `check: { workspace }`.
+/// The settings as VS Code passes them on: `rust-analyzer.files.exclude` becomes `files: { exclude }`.
 fn options(settings: &str) -> Value {
     let lines = settings.lines().filter(|it| !it.trim().starts_with("//"));
     let flat: Value = serde_json::from_str(&lines.collect::<String>()).unwrap();
@@ -116,7 +116,7 @@ fn compiled_crates(build_folder: &Path) -> BTreeSet<String> {
 
 #[test]
 #[ignore = "needs rust-analyzer"]
-fn the_editor_checks_one_lab_and_offers_no_solution() {
+fn the_editor_checks_the_labs_and_offers_no_solution() {
     const CLIENT: &str = "labs/rpc/src/client.rs";
     let laptop = Laptop::with_settings(&[]);
     let with_typo = laptop
@@ -151,7 +151,7 @@ fn the_editor_checks_one_lab_and_offers_no_solution() {
     let crates = compiled_crates(&build_folder);
     println!("{} crates were compiled", crates.len());
     assert!(
-        crates.contains("tokio_macros") && crates.len() < 50,
+        crates.contains("tokio_macros") && crates.len() < 70,
         "{crates:?}"
     );
 }
