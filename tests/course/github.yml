@@ -1,14 +1,15 @@
 # Grades the repositories of a class, in parts that run side by side, and puts the results together.
 # Needs two secrets: CLASS_TOKEN, a token that may read the students' repositories, and SEED_KEY, any secret text.
+# For a gradebook, commit a roster with the GitHub user names, and set ROSTER and REPORT below.
 name: Grade
 on:
   workflow_dispatch:
     inputs:
       lab:
-        description: The lab to grade
-        default: lock
+        description: An assignment of the course file, or a lab
+        default: week-1
       stages:
-        description: The stages that count, such as `1-3`. Leave it empty for all
+        description: For a lab, the stages that count, such as `1-3`. Leave it empty for all
       prefix:
         description: How the names of the students' repositories begin, as in `lock-` for `lock-ann`
         required: true
@@ -16,6 +17,8 @@ permissions:
   contents: read
 env:
   PARTS: 4
+  ROSTER: "" # such as class.csv
+  REPORT: "" # canvas or moodle
 jobs:
   grade:
     runs-on: ubuntu-24.04
@@ -57,7 +60,7 @@ jobs:
           printf %s "$SEED_KEY" >"$RUNNER_TEMP/seed.key"
           unset SEED_KEY
           # 1 says that a student needs a look: the table has the reason.
-          cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} --shard "$PART/$PARTS" --seed-key "$RUNNER_TEMP/seed.key" --out "parts/$PART" || [ $? -eq 1 ]
+          cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} ${ROSTER:+--roster "$ROSTER"} --shard "$PART/$PARTS" --seed-key "$RUNNER_TEMP/seed.key" --out "parts/$PART" || [ $? -eq 1 ]
       - uses: actions/upload-artifact@v7
         if: always()
         with:
@@ -77,7 +80,7 @@ jobs:
           path: parts
       - name: Merge the parts
         run: |
-          cargo lab course merge parts/* || [ $? -eq 1 ]
+          cargo lab course merge parts/* ${REPORT:+--report "$REPORT"} || [ $? -eq 1 ]
       - uses: actions/upload-artifact@v7
         with:
           name: results

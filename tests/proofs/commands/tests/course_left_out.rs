@@ -145,7 +145,7 @@ fn what_holds_no_work_needs_no_look() {
 }
 
 #[test]
-fn a_row_that_needs_a_look_has_no_number_in_any_file() {
+fn a_row_that_needs_a_look_has_no_grade_in_any_file() {
     let class = Class::new("left_out_numbers");
     class.copy.write("list", "Name,ID\nann,7\n");
     class.hand_in("ann/src/lib.rs", &class.reference());
@@ -162,14 +162,14 @@ fn a_row_that_needs_a_look_has_no_number_in_any_file() {
         .lab("course merge results --out all")
         .ends_with(1);
     let read = |file: &str| class.copy.read(&format!("results/{file}"));
-    assert!(read("canvas.csv").ends_with("\nann,,7,,,\n"));
-    assert!(read("moodle.csv").ends_with("\n,ann,7,,,,\n"));
+    assert!(read("canvas.csv").ends_with("\nPoints Possible,,,,,10\n"));
+    assert_eq!(read("moodle.csv").lines().count(), 1);
     let table = read("course.csv");
     assert!(table.contains("\"ann\",needs a look,,10,,1,"), "{table}");
     assert!(table.contains("what was tested has 10 points"), "{table}");
     let gradescope: Value = serde_json::from_str(&read("students/ann/gradescope.json")).unwrap();
     assert!(
-        !gradescope.to_string().contains("\"score\""),
+        gradescope["score"] == 0 && gradescope["output"].to_string().contains("not your grade"),
         "{gradescope}"
     );
     assert!(

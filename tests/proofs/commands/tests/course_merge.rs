@@ -47,6 +47,18 @@ fn results_of_the_previous_release_are_merged() {
         class.copy.read("results/course.csv"),
         "\u{feff}student,status,points,max,stage 1,stage 2,tries,counted,note\r\n\"ann\",graded,27,30,10,17,1,\"ann\",\"\"\r\n"
     );
+    class
+        .copy
+        .write("roster", "Name,Username\nAnn Lee,ann\nBo Kim,bo\n");
+    class
+        .grade("--no-sandbox --roster roster --out old --report canvas")
+        .ends_with(0);
+    assert!(
+        class
+            .copy
+            .read("old/canvas.csv")
+            .ends_with("Bo Kim,,,bo,,0\nAnn Lee,,,ann,,27\n")
+    );
 }
 
 #[test]

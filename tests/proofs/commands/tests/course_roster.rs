@@ -16,7 +16,7 @@ fn canvas_gets_its_own_columns_back() {
         .has("skipped grades.csv: it is the roster")
         .has("3 students: 0 graded, 0 does not compile, 2 nothing handed in, 1 needs a look");
     let wanted = "Student,ID,SIS User ID,SIS Login ID,Section,Sums\nPoints Possible,,,,,30\n\
-        '=Bo,3,S3,bo,A,0\n\"Chen, Mia\",1,S1,mchen,A,\n\"Chen, Mia\",2,S2,mchen2,B,0\n";
+        '=Bo,3,S3,bo,A,0\n\"Chen, Mia\",2,S2,mchen2,B,0\n";
     assert_eq!(class.copy.read("results/canvas.csv"), wanted);
     class
         .copy
@@ -40,7 +40,7 @@ fn moodle_gets_a_grading_worksheet() {
     assert_eq!(
         class.copy.read("results/moodle.csv"),
         "Identifier,Full name,ID number,Username,Email address,Grade,Last modified (grade)\n\
-         Participant 101,Mia Chen,,,a@example.org,0,-\nParticipant 102,Mia Chen,,,b@example.org,,-\n"
+         Participant 101,Mia Chen,,,a@example.org,0,-\n"
     );
 }
 
@@ -80,4 +80,104 @@ fn a_name_counts_only_if_one_student_has_it() {
         .has("Mia Chen (8): needs a look: Mia Chen_55_assignsubmission_file may be")
         .has("May Lee: needs a look: not on the roster")
         .has("Amy Lee [12]: nothing handed in");
+}
+
+#[test]
+fn an_excuse_and_points_by_hand_stay_in_the_gradebook() {
+    let class = Class::new("roster_excused");
+    let roster = "Student,ID,SIS Login ID,Section,Lab 1 (55),Lab 10 (56)\nAnn,1,a,A,EX,\nBo,2,b,A,,EX\nCy,3,c,A,12.50,\n";
+    class.copy.write("roster.csv", roster);
+    class.grade("--no-sandbox --roster roster.csv").ends_with(0);
+    class
+        .copy
+        .write("short.csv", "Student,ID,SIS Login ID,Section\nAnn,1,a,A\n");
+    class.grade("--no-sandbox --roster short.csv").ends_with(0);
+    class
+        .copy
+        .lab("course merge results --out all --report canvas --assignment Lab-1")
+        .ends_with(0)
+        .has("without Ann (excused)");
+    assert!(
+        class
+            .copy
+            .read("all/canvas.csv")
+            .ends_with(",30\nBo,2,,b,A,0\n")
+    );
+    assert!(
+        class
+            .copy
+            .read("all/course.csv")
+            .ends_with(",\"3\",\"c\"\r\n")
+    );
+}
+
+#[test]
+fn a_groups_hand_in_counts_for_its_members_and_for_no_other_student() {
+    let canvas = "Student,ID,Section,Group\nAnn Lee,11,A,Team Lee\nBo Kim,12,A,Team Lee\nCy A. Park,13,A,Team C\n";
+    let moodle = canvas
+        .replace("ID,Section", "Identifier,Status")
+        .replace(",1", ",Participant 1");
+    for (roster, upload) in [
+        (canvas, "teamlee_11_90_toy"),
+        (&moodle, "Team Lee_13_assignsubmission_file"),
+    ] {
+        let class = Class::new("roster_groups");
+        class.hand_in(&format!("{upload}/lib.rs"), &class.reference());
+        class.copy.write("with", roster);
+        class
+            .copy
+            .write("without", &roster.replace("Group", "Remark"));
+        class
+            .grade("--dry-run --roster with")
+            .ends_with(0)
+            .has("Cy A. Park [13]: nothing handed in")
+            .has("3 students: 2 to grade");
+        class
+            .grade("--dry-run --roster without")
+            .ends_with(1)
+            .has("the name does not fit the id")
+            .has("0 to grade, 0 nothing handed in");
+    }
+    let class = Class::new("roster_groups");
+    class.copy.write("with", canvas);
+    class.hand_in("leeann_11_90_lib.rs", &class.reference());
+    class
+        .grade("--dry-run --roster with")
+        .has("Bo Kim [12]: needs a look");
+    class
+        .grade("--dry-run --roster with --groups")
+        .ends_with(0)
+        .has("Bo Kim [12]: would grade");
+}
+
+#[test]
+fn the_id_of_a_moodle_group_is_no_participant() {
+    let class = Class::new("roster_group_id");
+    class.hand_in("Team A_12_assignsubmission_file/lib.rs", &class.skeleton());
+    class.grade("--no-sandbox --report moodle").ends_with(1);
+    assert!(!class.copy.read("results/moodle.csv").contains("12"));
+}
+
+#[test]
+fn a_worksheet_in_another_language_is_matched_by_id_and_gets_its_words_back() {
+    for (id, name, grade, word) in [
+        ("ID", "Vollständiger Name", "Bewertung", "Teilnehmer/in"),
+        ("識別子", "氏名", "評点", "参加者 "),
+    ] {
+        let class = Class::new("roster_language");
+        let roster = format!(
+            "{id},{name},S,{grade},M,T (a),T (b)\n{word}7,Mia Chen,,,30.00,-,-\n{word}8,Mia Chen,,,30.00,-,-\n{word}9,Bo Kim,,,30.00,-,-\n"
+        );
+        class.copy.write("roster.csv", &roster);
+        class.hand_in("Mia Chen_8_assignsubmission_file/report.pdf", "%PDF");
+        class
+            .grade("--no-sandbox --roster roster.csv --report moodle")
+            .has("3 students: ");
+        assert_eq!(
+            class.copy.read("results/moodle.csv"),
+            format!(
+                "{id},Full name,ID number,Username,Email address,{grade},T (b)\n{word}9,Bo Kim,,,,0,-\n{word}7,Mia Chen,,,,0,-\n"
+            )
+        );
+    }
 }

@@ -210,3 +210,19 @@ fn numbers_that_only_look_like_canvass_merge_no_students() {
         assert!(!said.has("2 students: 2 to grade").out.contains('['));
     }
 }
+
+#[test]
+fn only_a_course_systems_numbers_order_two_uploads() {
+    for (first, second) in [
+        ("Oct 10, 2026 1245 PM", "Oct 10, 2026 130 PM"),
+        ("v1", "v2"),
+    ] {
+        let (class, one, other) = class("found_unordered");
+        class.hand_in(&format!("di-{first}/lib.rs"), &one);
+        class.hand_in(&format!("di-{second}/lib.rs"), &other);
+        class
+            .grade("--dry-run --names {student}-{}")
+            .ends_with(1)
+            .has("di: needs a look: 2 copies differ");
+    }
+}

@@ -1,5 +1,6 @@
 //! Where things are: the workbook's folders, its labs, and what belongs to the learner.
 
+pub mod assignments;
 pub mod checksums;
 pub mod design_costs;
 pub mod durable;
@@ -111,7 +112,7 @@ impl Workbook {
 
     /// The stages whose points count: those of the handout's assignment, or else all.
     pub fn assigned(&self, lab: &Lab) -> StageSet {
-        let named = self.catalogue.assignment.get(&lab.name).cloned();
+        let named = self.catalogue.assignments.current.get(&lab.name).cloned();
         named.unwrap_or_else(|| StageSet::all(lab))
     }
 
@@ -119,7 +120,7 @@ impl Workbook {
     pub fn graded(&self, lab: &Lab) -> StageSet {
         let folder = self.lab_folder(&lab.name);
         match std::fs::read_to_string(folder.join("src/lib.rs")) {
-            Ok(library) if !self.catalogue.assignment.contains_key(&lab.name) => {
+            Ok(library) if !self.catalogue.assignments.current.contains_key(&lab.name) => {
                 StageSet::handed_out(lab, &library, |file| folder.join(file).exists())
             }
             // The build reports a library that cannot be read.

@@ -3,7 +3,7 @@
 //! The [`grader`] runs `cargo lab grade` on one copy of the lab, in a [`clean_copy`] of the release. The student's code runs in the
 //! [`sandbox`](lab_core::run::sandbox) or in a [`container`]. The clean copy has all stages and the [`hidden`] tests as one
 //! [`program`]. [`copied_tests`] removes graded tests from the student's own, and [`assessment`] turns the report into a status.
-//! The [`reference`] is graded before the first student.
+//! The [`reference`] is graded before the first student. A [`run`] adds the results to those of earlier runs.
 
 mod assessment;
 mod clean_copy;
@@ -15,23 +15,26 @@ pub mod hidden;
 mod log;
 mod program;
 mod reference;
+mod run;
 
 use crate::options::Grade;
 use crate::results::conditions::Conditions;
-use crate::results::record::{self, Graded, Record, Status};
-use crate::results::{self, Course, sources};
+use crate::results::store::Store;
+use crate::results::{Course, rows, sources};
+use crate::roster::index::Index;
 use crate::roster::{self, matching};
-use crate::submissions::selection::{self, Outcome, Selection};
+use crate::submissions::selection::{self, Outcome};
 use crate::submissions::skeleton::Skeleton;
-use crate::submissions::{self, Student, inventory};
+use crate::submissions::{self, Identity, Student, inventory};
 use grader::Grader;
 use lab::error::Error;
 use lab::style;
-use lab_core::source::learner_sources::Files;
+use lab_core::report::seed_key::SeedKey;
+use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
-use lab_core::workbook::{Workbook, checksums};
-use std::collections::BTreeMap;
+use run::Run;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Returns true if no row needs a look.
@@ -45,64 +48,164 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
         .unwrap_or_else(|| workbook.assigned(lab));
     let mut stages = stages.within(lab)?;
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
-    results::refuse_another_assignment(out, &lab.name, some_stages.as_ref())?;
-    let roster = options.roster.as_deref().map(roster::read).transpose()?;
+    let earlier = Course::earlier(out)?;
+    let mut course = continued(workbook, earlier.as_ref(), some_stages, options)?;
     let mut inventory = take_inventory(options)?;
     let mut class = std::mem::take(&mut inventory.students);
-    if let Some(roster) = roster {
-        class = matching::merge(roster, class, &lab.name);
+    if let Some(roster) = &course.roster {
+        class = matching::merge(roster, class, &lab.name, course.is_group_work);
     }
     submissions::name_rows(&mut class);
     let skeleton = Skeleton::of(workbook, &lab.name)?;
-    if options.stages.is_none() && !workbook.catalogue.assignment.contains_key(&lab.name) {
-        stages = handed_out(lab, &class, &skeleton, options);
+    if options.stages.is_none()
+        && !workbook
+            .catalogue
+            .assignments
+            .current
+            .contains_key(&lab.name)
+    {
+        let counted = earlier.as_ref().and_then(|it| it.counted_stages(out));
+        stages = counted
+            .unwrap_or_else(|| handed_out(lab, &class, &skeleton, options))
+            .within(lab)?;
     }
-    class.retain(|student| options.shard.has(&student.name));
+    let uploads = class
+        .iter()
+        .flat_map(|it| &it.uploads)
+        .map(|it| it.label.clone())
+        .collect();
+    let mut absent = earlier.as_ref().map_or(Vec::new(), |it| {
+        rows::join(it, &mut class, course.roster.as_ref())
+    });
+    class.retain(|it| options.shard.has(&it.name) || course.kept.contains(&it.name));
+    course.set_rows(class.iter().chain(&absent));
+    course.handed_in.extend(
+        class
+            .iter()
+            .filter(|it| !it.uploads.is_empty())
+            .map(|it| it.name.clone()),
+    );
+    let chosen = chosen(&course, &class, options)?;
+    class.retain(|it| chosen.contains(&it.name));
+    absent.retain(|it| chosen.contains(&it.name));
+    course.skipped.clone_from(&inventory.skipped);
     for skipped in &inventory.skipped {
         let line = format!("skipped {}: {}\n", skipped.entry, skipped.reason);
         style::put(&style::visible(&line));
     }
     let hidden = hidden::Hidden::read(workbook, lab)?.of_stages(&stages);
     if options.dry_run {
+        if earlier.is_some() && !options.replace {
+            style::put(&format!(
+                "{} has results: a student who has handed in nothing here keeps them\n",
+                out.display()
+            ));
+        }
         return Ok(dry_run::print(&class, &skeleton, options.tries));
     }
     let grader = Grader::new(workbook, lab, stages, &skeleton, hidden, options)?;
-    let identities = class
-        .iter()
-        .map(|it| (it.name.clone(), it.identity.clone()));
-    let course = Course {
-        version: 1,
-        lab: lab.name.clone(),
-        stages: some_stages,
-        seed_key_id: grader.key_id().to_string(),
-        conditions: Conditions::of(workbook, options)?,
-        shard: options.shard,
-        students: class.iter().map(|student| student.name.clone()).collect(),
-        identities: identities.collect(),
-        skipped: inventory.skipped.clone(),
-    };
-    course.write(out)?;
+    let store = Store::open(out, earlier.as_ref(), uploads)?;
     sources::write(&sources::skeleton_folder(out), &skeleton.files)?;
     // An autograder's image is prepared with an empty class.
-    if class.is_empty() {
+    if course.students.is_empty() {
         grader.prepare()?;
     }
-    let mut by_inputs = BTreeMap::new();
-    for (number, student) in (1..).zip(&class) {
-        let selection = selection::select(student, &skeleton, options.tries);
-        let line = grade(
-            &grader,
-            &course,
-            student,
-            selection,
-            options,
-            &mut by_inputs,
-        )?;
-        let line = format!("{number} of {}  {}  {line}\n", class.len(), student.name);
-        style::put(&style::visible(&line));
-        results::write_table(out, &course.records(out))?;
+    Run::new(&grader, options, course, store).grade(&class, &absent)
+}
+
+/// The course of this run, without its rows. What the options do not say comes from the earlier run.
+fn continued(
+    workbook: &Workbook,
+    earlier: Option<&Course>,
+    stages: Option<StageSet>,
+    options: &Grade,
+) -> Result<Course, Error> {
+    let name = options.assignment.as_ref().map(|it| &it.name);
+    if let Some(earlier) = earlier {
+        earlier.refuse_another(&options.output.folder, name, &options.lab, stages.as_ref())?;
     }
-    course.finish(&options.output)
+    let roster = match &options.roster {
+        Some(path) => Some(roster::read(path)?),
+        None => earlier.and_then(|it| it.roster.clone()),
+    };
+    if options.groups
+        && roster
+            .iter()
+            .flat_map(|it| &it.students)
+            .all(|it| it.group.is_empty())
+    {
+        return Err(Error::Usage(
+            "--groups needs a --roster with a column `Group`".into(),
+        ));
+    }
+    let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
+    let title = options
+        .output
+        .assignment
+        .as_ref()
+        .or_else(|| options.assignment.as_ref()?.title.as_ref())
+        .or_else(|| earlier?.title.as_ref())
+        .or(name);
+    Ok(Course {
+        version: 1,
+        lab: options.lab.clone(),
+        stages,
+        seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
+        conditions: Conditions::of(workbook, options, roster.is_some())?,
+        shard: options.shard,
+        students: Vec::new(),
+        identities: BTreeMap::new(),
+        skipped: Vec::new(),
+        assignment: name.or_else(|| earlier?.assignment.as_ref()).cloned(),
+        title: title.cloned(),
+        roster,
+        is_group_work: options.groups
+            || (options.roster.is_none() && earlier.is_some_and(|it| it.is_group_work)),
+        kept: earlier.iter().flat_map(|it| it.students.clone()).collect(),
+        handed_in: earlier.map(|it| it.handed_in.clone()).unwrap_or_default(),
+    })
+}
+
+/// The rows that this run decides: those of its shard, or those that `--student` names and that share an upload with them.
+fn chosen(course: &Course, class: &[Student], options: &Grade) -> Result<BTreeSet<String>, Error> {
+    if options.students.is_empty() {
+        return Ok(course
+            .students
+            .iter()
+            .filter(|name| options.shard.has(name))
+            .cloned()
+            .collect());
+    }
+    let identities: Vec<Identity> = course.identities.values().cloned().collect();
+    let index = Index::new(&identities, &course.lab, "");
+    let mut names = BTreeSet::new();
+    for word in &options.students {
+        let wanted = Identity {
+            name: word.clone(),
+            ..Identity::default()
+        };
+        let row = course
+            .students
+            .iter()
+            .position(|name| name == word)
+            .or_else(|| index.find(&wanted).student());
+        let row = row.ok_or_else(|| Error::Usage(format!(
+            "`{word}` is not the name or the id of exactly one student: --dry-run without --student lists them"
+        )))?;
+        names.insert(course.students[row].clone());
+    }
+    let named = class.iter().filter(|it| names.contains(&it.name));
+    let labels: BTreeSet<&String> = named
+        .flat_map(|it| &it.uploads)
+        .map(|it| &it.label)
+        .collect();
+    let members = class.iter().filter(|it| {
+        it.uploads
+            .iter()
+            .any(|upload| labels.contains(&upload.label))
+    });
+    names.extend(members.map(|it| it.name.clone()));
+    Ok(names)
 }
 
 /// The stages that the class has received. They are the same for all students and shards, so that all have the same maximum.
@@ -153,130 +256,4 @@ fn take_inventory(options: &Grade) -> Result<inventory::Inventory, Error> {
         .filter_map(|(path, why)| Some((path?.as_path(), why)));
     let own_files: Vec<(&Path, &str)> = own_files.collect();
     inventory::take(&options.submissions, options.names.as_ref(), &own_files)
-}
-
-/// Writes the result of one student, and returns it as a line for the screen. A stored result for the same inputs is reused: the
-/// student's own, or that of another member of the group, whom `by_inputs` names.
-fn grade(
-    grader: &Grader,
-    course: &Course,
-    student: &Student,
-    selection: Selection,
-    options: &Grade,
-    by_inputs: &mut BTreeMap<String, String>,
-) -> Result<String, Error> {
-    let out = &options.output.folder;
-    let conditions = course.conditions.id(&course.seed_key_id);
-    let inputs = fingerprint(
-        student,
-        &selection,
-        &format!("{} {conditions:?}", grader.release),
-    );
-    let copies: BTreeMap<String, Files> = match &selection.outcome {
-        Outcome::Grade(copies) => BTreeMap::from_iter(
-            copies
-                .iter()
-                .map(|(name, work)| (name.clone(), work.files.clone())),
-        ),
-        _ => BTreeMap::new(),
-    };
-    let keep_sources = |record: &Record| {
-        let counted = record.counted.as_ref().and_then(|name| copies.get(name));
-        sources::write(
-            &sources::folder(out, &student.name),
-            counted.unwrap_or(&Files::new()),
-        )
-    };
-    let is_settled = |old: &Record| old.inputs == inputs && old.is_settled(options.time_limit);
-    if let Some(old) = Record::read(out, &student.name).ok().filter(is_settled) {
-        keep_sources(&old)?;
-        old.write_reports(&options.output)?;
-        by_inputs.insert(inputs, student.name.clone());
-        return Ok(format!("{} (as before)", line(&old)));
-    }
-    let shared = by_inputs
-        .get(&inputs)
-        .and_then(|member| Graded::read(out, member));
-    let mut graded = match shared {
-        Some(graded) => graded,
-        None => result_of(grader, selection)?,
-    };
-    let record = &mut graded.record;
-    record.student.clone_from(&student.name);
-    record.uploads = student.uploads.iter().map(|it| it.label.clone()).collect();
-    record.inputs.clone_from(&inputs);
-    record.conditions = conditions;
-    keep_sources(record)?;
-    graded.write(&options.output)?;
-    by_inputs.insert(inputs, student.name.clone());
-    Ok(line(&graded.record))
-}
-
-fn result_of(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
-    let nothing = |why: String| Graded::from(grader.record(Status::NothingHandedIn, why));
-    let undecided = || Graded::from(grader.record(Status::NeedsALook, String::new()));
-    let mut graded = match selection.outcome {
-        Outcome::Grade(copies) => {
-            let mut all = Vec::new();
-            for (name, work) in copies {
-                all.push(grader.grade(name, work)?);
-            }
-            all.into_iter()
-                .reduce(record::better)
-                .unwrap_or_else(undecided)
-        }
-        Outcome::Unchanged(name) => {
-            let mut graded = nothing("the files are as they were handed out".into());
-            graded.record.counted = Some(name);
-            graded
-        }
-        Outcome::NoFiles => nothing(format!(
-            "there are no files of the lab `{}`",
-            grader.lab.name
-        )),
-        Outcome::Undecided => undecided(),
-    };
-    let record = &mut graded.record;
-    if selection.doubt.is_some() {
-        record.status = Status::NeedsALook;
-    }
-    let mut notes: Vec<String> = selection.doubt.into_iter().chain(selection.notes).collect();
-    notes.extend((!record.note.is_empty()).then(|| record.note.clone()));
-    record.note = notes.join("; ");
-    record.tries = selection.copies;
-    Ok(graded)
-}
-
-fn line(record: &Record) -> String {
-    let points = format!("{} of {} points", record.points, record.max);
-    let text = match record.status {
-        Status::Graded => format!("{points}, {:.0} s", record.seconds),
-        status => status.words().to_string(),
-    };
-    match record.note.lines().next() {
-        Some(note) => format!("{text}: {note}"),
-        None => text,
-    }
-}
-
-/// A hash of everything that decides a student's result.
-fn fingerprint(student: &Student, selection: &Selection, grader: &str) -> String {
-    let uploads: Vec<&String> = student.uploads.iter().map(|it| &it.label).collect();
-    let about = (
-        uploads,
-        &selection.copies,
-        &selection.notes,
-        &selection.doubt,
-    );
-    let mut all = format!("{grader} {about:?}").into_bytes();
-    if let Outcome::Grade(copies) = &selection.outcome {
-        for (name, work) in copies {
-            all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
-            for (path, bytes) in &work.files {
-                all.extend(format!("\n{} {}\n", path.display(), bytes.len()).bytes());
-                all.extend(bytes);
-            }
-        }
-    }
-    checksums::hash_of(&all)
 }

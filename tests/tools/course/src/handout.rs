@@ -4,6 +4,7 @@
 //! keeps its reference: the other lab is compiled with it. What was built with a reference that is gone, such as the servers and the
 //! exercises with real systems, is built with the student's own lab.
 
+mod assigned;
 mod bench;
 mod packages;
 mod pages;
@@ -18,6 +19,7 @@ use lab::command_line::resolved;
 use lab::error::Error;
 use lab::skeleton;
 use lab::style;
+use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::checksums;
 use lab_core::workbook::generated;
 use lab_core::workbook::generated::contents;
@@ -36,6 +38,7 @@ struct Handout<'w> {
     workbook: &'w Workbook,
     to: PathBuf,
     labs: BTreeSet<String>,
+    assignments: Assignments,
     /// Labs whose reference another lab is compiled with.
     kept: BTreeSet<String>,
     /// Those of them that the capstone runs on. Their servers stay too, for `cargo lab shop`.
@@ -56,28 +59,31 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
             to.display()
         )));
     }
-    let mut chosen = BTreeSet::new();
-    for name in &options.labs {
-        let lab = workbook.lab(name)?;
-        if let Some(stages) = options.stages.clone() {
-            stages.within(lab)?;
-        }
-        chosen.insert(lab.name.clone());
-    }
+    let assignments = assigned::of(workbook, options)?;
+    let chosen: BTreeSet<String> = assignments.current.keys().cloned().collect();
     let packages = Packages::read(&workbook.root)?;
     let served = packages.references_of_worlds(&chosen);
+    let kept = &packages.references_of(&chosen) | &served;
+    style::put(&style::visible(&assigned::revealed(options, &kept)));
     if !served.is_empty() && !options.yes {
         ask_about(&served)?;
     }
-    let kept = &packages.references_of(&chosen) | &served;
     let handout = Handout {
         workbook,
         to,
         labs: chosen,
+        assignments,
         kept,
         served,
     };
     handout.write(options, packages)
+}
+
+/// The labs whose references this lab or its simulated world is compiled with.
+pub fn references_of(workbook: &Workbook, lab: &str) -> Result<BTreeSet<String>, Error> {
+    let packages = Packages::read(&workbook.root)?;
+    let labs = BTreeSet::from([lab.to_string()]);
+    Ok(&packages.references_of(&labs) | &packages.references_of_worlds(&labs))
 }
 
 /// The capstone runs on the references of most other labs, and an instructor may still want to assign those.
@@ -120,7 +126,7 @@ impl Handout<'_> {
         let absent: Vec<&str> = self.all_labs().filter(|lab| !is_chosen(lab)).collect();
         withheld::remove(&self.to, options.designs, &absent)?;
         spoilers::remove(self.workbook, &self.to, &self.kept, options.hints)?;
-        let readme = readme::text(&self.to, &chosen, options.stages.as_ref());
+        let readme = readme::text(&self.to, &chosen, &self.assignments);
         put(&self.to.join("README.md"), &readme)?;
         let handout = Workbook::at(self.to.clone())?;
         // The instructor may have worked in a lab's folder.
@@ -129,6 +135,7 @@ impl Handout<'_> {
                 generated::write(&handout.root, &file)?;
             }
         }
+        packages::fit_lock_file(&self.to)?;
         checksums::write(&handout)?;
         let labs: Vec<&str> = self.labs.iter().map(String::as_str).collect();
         style::put(&format!("{} has {}\n", self.to.display(), labs.join(", ")));
@@ -222,9 +229,7 @@ impl Handout<'_> {
             );
             kept.push_str(&rules);
         }
-        if let (Some(stages), Some(lab)) = (&options.stages, self.labs.first()) {
-            kept.push_str(&format!("[assignment]\n{lab} = \"{stages}\"\n"));
-        }
+        kept.push_str(&self.assignments.to_table()?.to_string());
         put(&path, &kept)
     }
 

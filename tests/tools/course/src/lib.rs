@@ -5,7 +5,7 @@
 //! The grader does not guess: where the files do not decide a question, the student's row needs a look.
 //!
 //! `handout` writes the workbook that students get, and `new_lab` the start of an instructor's own lab.
-//! `options` reads the command line.
+//! `options` reads the command line, and `syllabus` the course file.
 
 mod grading;
 mod handout;
@@ -14,6 +14,7 @@ mod options;
 mod results;
 mod roster;
 mod submissions;
+mod syllabus;
 
 use lab::command_line::CommandLine;
 use lab::error::Error;

@@ -2,6 +2,7 @@
 
 use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
+use crate::syllabus::{Assignment, Syllabus};
 use lab::error::Error;
 use lab::{notes, style};
 use lab_core::names;
@@ -14,23 +15,29 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 const HELP: &str = "\
-cargo lab course handout FOLDER LAB...  write the workbook for students, without the reference solutions
-cargo lab course grade FOLDER LAB       grade what a class has handed in
-cargo lab course merge FOLDER...        put the results of several shards together
-cargo lab course new-lab NAME           write a small working lab, as the start of your own
+cargo lab course handout FOLDER ASSIGNMENT  write the workbook for students, without the reference solutions
+cargo lab course grade FOLDER ASSIGNMENT    grade what a class has handed in
+cargo lab course merge FOLDER...            put the results of several shards together
+cargo lab course new-lab NAME               write a small working lab, as the start of your own
 
+An ASSIGNMENT is a name from the course file, such as week-2, or a lab.
 `--help` behind a command lists its options. The book's page \"Grade a class\" explains them.
 ";
 
 const GRADE_HELP: &str = "\
+cargo lab course grade FOLDER ASSIGNMENT
 cargo lab course grade FOLDER LAB
 
 Grades what a class has handed in. FOLDER holds a file or a folder for each student, or a download of Canvas, Moodle,
-Blackboard or Gradescope. It may also be that download's zip file.
+Blackboard or Gradescope. It may also be that download's zip file. A run adds to the results of earlier runs.
 
   --dry-run           only show who was found and which copy would count
   --roster FILE       the class list as CSV; a student who handed in nothing gets a row too
-  --out FOLDER        where the results go (default: results)
+  --groups            what one member hands in counts for the roster's whole group
+  --course FILE       the course file (default: course.toml, or else the book's twelve weeks)
+  --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
+  --student WHO       grade only this student, even if nothing has changed; a name or an id; may be repeated
+  --replace           let an older or a missing hand-in replace a stored result
   --stages 1-3        count only these stages of the lab
   --seed-key FILE     run the random tests with seeds that no student has seen
   --names PATTERN     how other file names are made: {student}, {try} for a number, {} for anything
@@ -38,7 +45,7 @@ Blackboard or Gradescope. It may also be that download's zip file.
   --shard I/N         grade only the I-th of N parts of the class
   --minutes N         the time limit for one student (default: 30)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
-  --assignment TITLE  the assignment's title in Canvas (default: the lab's name)
+  --assignment TITLE  the assignment's title in Canvas (default: from the course file, or the lab's name)
   --no-sandbox        run students' code with your user's rights
   --in-handout        grade in a handout, without the points for students' own tests
 
@@ -52,16 +59,19 @@ Puts the results of several shards together, and names the shards and students t
 
   --out FOLDER        where the results go (default: results)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
-  --assignment TITLE  the assignment's title in Canvas (default: the lab's name)
+  --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
 
 exit     0 done   1 something is missing or needs a look   2 usage   3 environment
 ";
 
 const HANDOUT_HELP: &str = "\
+cargo lab course handout FOLDER ASSIGNMENT
 cargo lab course handout FOLDER LAB...
 
-Writes the workbook for students into a new folder: these labs, without reference solutions and hidden tests.
+Writes the workbook for students into a new folder, without reference solutions and hidden tests. It has the labs of all
+assignments up to this one, or else the named labs.
 
+  --course FILE       the course file (default: course.toml, or else the book's twelve weeks)
   --stages 1-3        the assignment is only these stages of one lab
   --hints N           how many of a stage's three hints students get (default: 3)
   --free-hints        hints cost no points
@@ -81,7 +91,9 @@ exit     0 done   2 usage   3 environment
 ";
 
 /// The options of all subcommands. An option of another subcommand is ignored with a warning, and any other is an error.
-const WITH_VALUE: [&str; 11] = [
+const WITH_VALUE: [&str; 13] = [
+    "course",
+    "student",
     "out",
     "seed-key",
     "names",
@@ -94,7 +106,9 @@ const WITH_VALUE: [&str; 11] = [
     "hints",
     "stages",
 ];
-const FLAGS: [&str; 6] = [
+const FLAGS: [&str; 8] = [
+    "groups",
+    "replace",
     "no-sandbox",
     "dry-run",
     "in-handout",
@@ -105,7 +119,7 @@ const FLAGS: [&str; 6] = [
 
 pub enum Command {
     Help(&'static str),
-    Grade(Grade),
+    Grade(Box<Grade>),
     Merge(Merge),
     Handout(Handout),
     NewLab(String),
@@ -113,6 +127,8 @@ pub enum Command {
 
 pub struct Grade {
     pub submissions: PathBuf,
+    /// `None` if the command names a lab.
+    pub assignment: Option<Assignment>,
     pub lab: String,
     pub stages: Option<StageSet>,
     pub output: Output,
@@ -126,6 +142,10 @@ pub struct Grade {
     pub no_sandbox: bool,
     pub dry_run: bool,
     pub in_handout: bool,
+    /// If there are any, only they are graded.
+    pub students: Vec<String>,
+    pub replace: bool,
+    pub groups: bool,
 }
 
 pub struct Merge {
@@ -135,6 +155,9 @@ pub struct Merge {
 
 pub struct Handout {
     pub folder: PathBuf,
+    pub syllabus: Syllabus,
+    /// The assignments up to the named one. It is empty if the command names labs.
+    pub so_far: Vec<Assignment>,
     pub labs: Vec<String>,
     pub stages: Option<StageSet>,
     pub hints: u8,
@@ -176,7 +199,9 @@ impl Command {
             |error: lexopt::Error| Error::Usage(format!("{error}; `{advice}` lists the options"));
         read.map_err(usage)?;
         if matches!(name.as_str(), "grade" | "handout") && !line.wants_help {
-            line.use_exact_names(&Workbook::open()?)?;
+            let workbook = Workbook::open()?;
+            line.use_assignment(&workbook)?;
+            line.use_exact_names(&workbook)?;
         }
         let command = match (name.as_str(), line.wants_help) {
             ("" | "help", _) => return Ok(Command::Help(HELP)),
@@ -185,7 +210,7 @@ impl Command {
             ("handout", true) => return Ok(Command::Help(HANDOUT_HELP)),
             ("new-lab", true) => return Ok(Command::Help(NEW_LAB_HELP)),
             ("new-lab", _) => line.new_lab().map(Command::NewLab),
-            ("grade", _) => line.grade().map(Command::Grade),
+            ("grade", _) => line.grade().map(Box::new).map(Command::Grade),
             ("merge", _) => line.merge().map(Command::Merge),
             ("handout", _) => line.handout().map(Command::Handout),
             (other, _) => {
@@ -209,6 +234,8 @@ struct Line {
     words: Vec<OsString>,
     options: Vec<(String, OsString)>,
     wants_help: bool,
+    syllabus: Syllabus,
+    so_far: Vec<Assignment>,
 }
 
 type Parsed<T> = Result<T, lexopt::Error>;
@@ -232,12 +259,36 @@ impl Line {
         Ok(())
     }
 
+    /// If the word behind the folder names an assignment, puts its lab and its stages there.
+    fn use_assignment(&mut self, workbook: &Workbook) -> Result<(), Error> {
+        self.syllabus = Syllabus::find(workbook, self.take("course").map(PathBuf::from))?;
+        let Some(word) = self.words.get(1) else {
+            return Ok(());
+        };
+        self.so_far = self.syllabus.up_to(&word.to_string_lossy()).to_vec();
+        let Some(assignment) = self.so_far.last().cloned() else {
+            return Ok(());
+        };
+        if self.words.len() > 2 || self.take("stages").is_some() {
+            return Err(Error::Usage(format!(
+                "the course file gives the lab and the stages of `{}`: name one assignment, without --stages",
+                assignment.name
+            )));
+        }
+        self.syllabus.check(workbook, &assignment)?;
+        self.words[1] = assignment.lab.into();
+        self.options
+            .push(("stages".into(), assignment.stages.to_string().into()));
+        Ok(())
+    }
+
     /// Rewrites the labs behind the folder, and `--stages`. For example, `Vouchers` becomes `challenges --stages 3`.
     fn use_exact_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let option = self.take("stages");
         let option = option.as_ref().map(|text| text.to_string_lossy());
         for word in self.words.iter_mut().skip(1) {
-            let named = names::find(workbook, &word.to_string_lossy())?;
+            let named = names::find(workbook, &word.to_string_lossy())
+                .map_err(|error| self.syllabus.with_names(error))?;
             *word = named.lab.name.clone().into();
             if let Some(stages) = named.stages(option.as_deref())? {
                 self.options
@@ -279,8 +330,12 @@ impl Line {
         let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
         let for_canvas = reports.contains(&ReportKind::Canvas);
         let assignment = for_canvas.then(|| self.take("assignment")).flatten();
+        let usual = self
+            .so_far
+            .last()
+            .map_or("results".into(), |it| format!("results-{}", it.name));
         Ok(Output {
-            folder: self.take("out").unwrap_or("results".into()).into(),
+            folder: self.take("out").unwrap_or(usual.into()).into(),
             assignment: assignment.map(ValueExt::string).transpose()?,
             reports,
         })
@@ -300,6 +355,14 @@ impl Line {
         })?;
         Ok(Grade {
             submissions: submissions.into(),
+            assignment: self.so_far.last().cloned(),
+            students: self
+                .take_all("student")
+                .into_iter()
+                .map(ValueExt::string)
+                .collect::<Parsed<_>>()?,
+            replace: self.take("replace").is_some(),
+            groups: self.take("groups").is_some(),
             lab: lab.string()?,
             stages: self.parsed("stages", str::parse)?,
             output: self.output()?,
@@ -345,7 +408,7 @@ impl Line {
         let stages = self.parsed("stages", str::parse)?;
         if stages.is_some() && self.words.len() > 2 {
             return Err(
-                "a stage or --stages needs one lab: write a handout for each assignment".into(),
+                "a stage or --stages needs one lab: for several labs, name an assignment of the course file".into(),
             );
         }
         let labs = self.words.drain(1..).map(ValueExt::string);
@@ -353,6 +416,8 @@ impl Line {
             labs: labs.collect::<Parsed<_>>()?,
             folder: self.words.remove(0).into(),
             stages,
+            syllabus: std::mem::take(&mut self.syllabus),
+            so_far: std::mem::take(&mut self.so_far),
             hints: hints.unwrap_or(3),
             free_hints: self.take("free-hints").is_some(),
             designs: self.take("designs").is_some(),

@@ -3,6 +3,7 @@
 //! `course.json` lists the class, and each student has a [`record`]. All other files are written from these two: the [`table`]
 //! and the [`gradebook`] for the instructor, and the [`feedback`] and the files of [`autograders`] for each student. The counted
 //! [`sources`] lie beside them. [`merge`] puts several such folders together, if their [`conditions`] are equal.
+//! A later run finds its students among the earlier [`rows`], and adds to the [`store`].
 
 mod autograders;
 pub mod conditions;
@@ -10,12 +11,15 @@ mod feedback;
 mod gradebook;
 pub mod merge;
 pub mod record;
+pub mod rows;
 pub mod sources;
+pub mod store;
 mod table;
 
 use crate::options::{Output, ReportKind, Shard};
+use crate::roster::Roster;
 use crate::submissions::inventory::Skipped;
-use crate::submissions::{Identity, listed};
+use crate::submissions::{Identity, Student, listed};
 use conditions::Conditions;
 use lab::error::Error;
 use lab::style;
@@ -23,12 +27,12 @@ use lab_core::workbook::durable;
 use lab_core::workbook::stage_set::StageSet;
 use record::{Record, Status};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
 /// The content of `course.json`.
-#[derive(Serialize, Deserialize)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Course {
     pub version: u32,
     pub lab: String,
@@ -48,9 +52,125 @@ pub struct Course {
     /// The entries of the folder that belong to no row.
     #[serde(default)]
     pub skipped: Vec<Skipped>,
+    /// The assignment's name in the course file.
+    pub assignment: Option<String>,
+    /// The assignment's title in the gradebook.
+    pub title: Option<String>,
+    /// The whole roster, also in a shard. A later run without `--roster` uses it.
+    pub roster: Option<Roster>,
+    /// Whether a run with this roster had `--groups`.
+    #[serde(default)]
+    pub is_group_work: bool,
+    /// The rows whose results count although they come from an earlier run.
+    #[serde(default)]
+    pub kept: BTreeSet<String>,
+    /// The rows for which any run has found an upload, even if it was stopped before it graded them.
+    #[serde(default)]
+    pub handed_in: BTreeSet<String>,
 }
 
 impl Course {
+    /// What an earlier run has written into this folder, if there was one.
+    pub fn earlier(results: &Path) -> Result<Option<Course>, Error> {
+        results
+            .join("course.json")
+            .exists()
+            .then(|| Course::read(results))
+            .transpose()
+    }
+
+    /// The rows, without uploads. Results of release 0.1.0 know only their names.
+    pub fn rows(&self) -> Vec<Student> {
+        let row = |name: &String| {
+            let named = Identity {
+                name: name.clone(),
+                ..Identity::default()
+            };
+            Student {
+                name: name.clone(),
+                identity: self.identities.get(name).cloned().unwrap_or(named),
+                ..Student::default()
+            }
+        };
+        self.students.iter().map(row).collect()
+    }
+
+    pub fn set_rows<'s>(&mut self, rows: impl Iterator<Item = &'s Student>) {
+        self.identities = rows
+            .map(|it| (it.name.clone(), it.identity.clone()))
+            .collect();
+        self.students = self.identities.keys().cloned().collect();
+    }
+
+    fn has_roster(&self) -> bool {
+        self.conditions.has_roster()
+    }
+
+    /// The stages that the stored results were graded on.
+    pub fn counted_stages(&self, results: &Path) -> Option<StageSet> {
+        let record = self
+            .students
+            .iter()
+            .find_map(|name| Record::read(results, name).ok())?;
+        let numbers: Vec<String> = record
+            .stages
+            .iter()
+            .map(|it| it.stage.to_string())
+            .collect();
+        numbers.join(",").parse().ok()
+    }
+
+    /// Fails if these results belong to another assignment, because two assignments must not share a table.
+    pub fn refuse_another(
+        &self,
+        results: &Path,
+        name: Option<&String>,
+        lab: &str,
+        stages: Option<&StageSet>,
+    ) -> Result<(), Error> {
+        // What were all stages of a lab are only some of them in a later release.
+        let has_stages = self.stages.as_ref() == stages
+            || (stages.is_some() && self.counted_stages(results).as_ref() == stages);
+        let what = match (&self.assignment, &self.stages) {
+            (Some(own), _) if name.is_some_and(|name| name != own) => {
+                format!("the assignment `{own}`")
+            }
+            _ if self.lab == lab && has_stages => return Ok(()),
+            (_, Some(stages)) => format!("{} of the lab `{}`", stages.in_words(), self.lab),
+            (_, None) => format!("the lab `{}`", self.lab),
+        };
+        Err(Error::Usage(format!(
+            "{} has the results of {what}: name another folder with --out",
+            results.display()
+        )))
+    }
+
+    /// Writes `course.csv`.
+    pub fn write_table(&self, results: &Path, records: &[Record]) -> Result<(), Error> {
+        durable::replace(
+            &results.join("course.csv"),
+            table::csv(records, &self.identities).as_bytes(),
+        )
+    }
+
+    /// Names the students whose kept results come from other tests than this run's.
+    fn note_outdated(&self, records: &mut [Record]) {
+        let tests = self.conditions.id_of_tests(&self.seed_key_id);
+        let mut names = Vec::new();
+        for record in records {
+            if self.kept.contains(&record.student) && record.has_work() && record.tests != tests {
+                record.add_note("graded with earlier tests or options");
+                names.push(record.student.clone());
+            }
+        }
+        if !names.is_empty() {
+            style::put(&style::visible(&format!(
+                "graded with earlier tests or options: {}. Grade their hand-ins again, so that all have the same\n",
+                listed(&names)
+            )));
+        }
+    }
+
     pub fn write(&self, results: &Path) -> Result<(), Error> {
         fs::create_dir_all(results).map_err(Error::file("create", results))?;
         let text = serde_json::to_string(self)
@@ -63,7 +183,7 @@ impl Course {
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         serde_json::from_slice(&bytes).map_err(|error| {
             Error::Usage(format!(
-                "{} is no result of `cargo lab course grade` ({error})",
+                "{} is no result of `cargo lab course grade` ({error}). If it is damaged, delete it and grade the whole class again",
                 path.display()
             ))
         })
@@ -80,7 +200,9 @@ impl Course {
     /// A student's record, or why there is none. A run that was stopped leaves records of the run before, which may not count.
     fn record(&self, results: &Path, student: &str) -> Result<Record, String> {
         let record = Record::read(results, student)?;
-        match record.conditions == self.conditions.id(&self.seed_key_id) {
+        match self.kept.contains(student)
+            || record.conditions == self.conditions.id(&self.seed_key_id)
+        {
             true => Ok(record),
             false => Err("graded in an earlier run, with other tests or options".into()),
         }
@@ -90,14 +212,16 @@ impl Course {
     /// all students.
     pub fn finish(&self, output: &Output) -> Result<bool, Error> {
         let mut records = self.records(&output.folder);
-        for group in sources::equal(&output.folder, &records)? {
+        let groups = sources::equal(&output.folder, &records)?;
+        for group in &groups {
             style::put(&style::visible(&format!(
                 "equal hand-ins: {}\n",
                 group.join(", ")
             )));
-            note_equal(&mut records, &group);
         }
-        write_table(&output.folder, &records)?;
+        note_equal(&mut records, &groups);
+        self.note_outdated(&mut records);
+        self.write_table(&output.folder, &records)?;
         let table = output.folder.join("course.csv");
         style::put(&format!(
             "{}\nthe table: {}\n",
@@ -117,7 +241,11 @@ impl Course {
         }
         let mut is_complete = true;
         for kind in &output.reports {
-            let title = output.assignment.as_ref().unwrap_or(&self.lab);
+            let title = output
+                .assignment
+                .as_ref()
+                .or(self.title.as_ref())
+                .unwrap_or(&self.lab);
             let (name, book) = match kind {
                 ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, &records, title)?),
                 ReportKind::Moodle => ("moodle.csv", gradebook::moodle(self, &records)?),
@@ -126,6 +254,12 @@ impl Course {
             let path = output.folder.join(name);
             durable::replace(&path, &book.csv)?;
             style::put(&format!("to import: {}\n", path.display()));
+            for student in &book.untouched {
+                style::put(&style::visible(&format!("  without {student}\n")));
+            }
+            if let Some(warning) = &book.warning {
+                style::put(&style::visible(&format!("note: {warning}\n")));
+            }
             if !book.left_out.is_empty() {
                 is_complete = false;
                 let names = style::visible(&listed(&book.left_out));
@@ -138,38 +272,23 @@ impl Course {
     }
 }
 
-/// Writes `course.csv`.
-pub fn write_table(results: &Path, records: &[Record]) -> Result<(), Error> {
-    durable::replace(&results.join("course.csv"), table::csv(records).as_bytes())
-}
-
-/// Names the others in the note of each student of the group. The note is only for the table: no student's own file gets it.
-fn note_equal(records: &mut [Record], group: &[String]) {
-    for record in records
-        .iter_mut()
-        .filter(|one| group.contains(&one.student))
-    {
-        let others = Vec::from_iter(group.iter().filter(|name| **name != record.student));
-        record.add_note(&format!("the same code as {}", listed(&others)));
+/// Names the others in the note of each student of a group. The note is only for the table: no student's own file gets it.
+fn note_equal(records: &mut [Record], groups: &[Vec<String>]) {
+    let mut notes = BTreeMap::new();
+    for group in groups {
+        let mut others: Vec<&String> = group.iter().skip(1).collect();
+        for (at, student) in group.iter().enumerate() {
+            notes.insert(student, format!("the same code as {}", listed(&others)));
+            // This student takes the place of the next one.
+            if let Some(next) = others.get_mut(at) {
+                *next = student;
+            }
+        }
     }
-}
-
-/// Fails if the folder has the results of another lab or of other stages, because they would be overwritten.
-pub fn refuse_another_assignment(
-    results: &Path,
-    lab: &str,
-    stages: Option<&StageSet>,
-) -> Result<(), Error> {
-    match Course::read(results) {
-        Ok(old) if old.lab != lab || old.stages.as_ref() != stages => Err(Error::Usage(format!(
-            "{} has the results of {}the lab `{}`: name another folder with --out",
-            results.display(),
-            old.stages
-                .map_or(String::new(), |it| it.in_words() + " of "),
-            old.lab
-        ))),
-        // A missing or damaged `course.json` is written again.
-        _ => Ok(()),
+    for record in records {
+        if let Some(note) = notes.get(&record.student) {
+            record.add_note(note);
+        }
     }
 }
 

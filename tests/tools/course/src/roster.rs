@@ -1,20 +1,46 @@
 //! The class list of `--roster`, as Canvas, Moodle, Blackboard, Gradescope or a spreadsheet exports it.
 //!
-//! [`encoding`] turns the file into text. This module finds the header and reads the students. [`matching`] assigns the
-//! submissions to them.
+//! [`encoding`] turns the file into text. This module finds the header and reads the students. [`worksheet`] recognises
+//! Moodle's columns in any language. [`matching`] assigns the submissions to the students, whom it looks up in the [`index`].
 
 pub mod encoding;
+pub mod index;
 pub mod matching;
+pub mod worksheet;
 
 use crate::submissions::Identity;
 use lab::error::Error;
 use lab::style;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use worksheet::Worksheet;
 
 const MAX_BYTES: u64 = 16 << 20;
 /// The header is among the first rows of the file.
 const MAX_TITLE_ROWS: usize = 50;
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Roster {
+    /// In the order of the file.
+    pub students: Vec<Identity>,
+    /// The titles of Canvas's assignments, each with its id: `Lab 1 (551)`.
+    pub assignments: Vec<String>,
+    /// `None` unless the file is Moodle's grading worksheet.
+    pub worksheet: Option<Worksheet>,
+}
+
+/// `Lab 1` for Canvas's column `Lab 1 (551)`.
+pub fn without_assignment_id(title: &str) -> Option<&str> {
+    let (name, id) = title.strip_suffix(')')?.rsplit_once(" (")?;
+    id.parse::<u64>().is_ok().then_some(name)
+}
+
+/// Whether a gradebook's cell says that the student is excused.
+pub fn is_excuse(cell: &str) -> bool {
+    ["ex", "excused"].contains(&&*cell.to_lowercase())
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Column {
@@ -28,11 +54,13 @@ enum Column {
     Login,
     Email,
     Section,
+    Group,
+    Grade,
     GradedAt,
 }
 
 /// The titles of each column, as [`matching::folded`] writes them.
-const TITLES: [(Column, &str); 10] = [
+const TITLES: [(Column, &str); 12] = [
     (
         Column::Name,
         "name fullname student studentname displayname vollstandigername nomcomplet nombrecompleto",
@@ -61,11 +89,15 @@ const TITLES: [(Column, &str); 10] = [
         "email emailaddress mail studentemail emailadresse adressedecourriel direcciondecorreo",
     ),
     (Column::Section, "section"),
+    (
+        Column::Group,
+        "group groupname team teamname gruppe groupe grupo gruppo groep grupa группа",
+    ),
+    (Column::Grade, "grade bewertung calificacion"),
     (Column::GradedAt, "lastmodifiedgrade"),
 ];
 
-/// The students of the file, in its order.
-pub fn read(path: &Path) -> Result<Vec<Identity>, Error> {
+pub fn read(path: &Path) -> Result<Roster, Error> {
     let size = fs::metadata(path).map_err(Error::file("read", path))?.len();
     let students = match size > MAX_BYTES {
         true => Err("it is larger than 16 MiB".to_string()),
@@ -77,7 +109,7 @@ pub fn read(path: &Path) -> Result<Vec<Identity>, Error> {
     })
 }
 
-fn parse(bytes: &[u8]) -> Result<Vec<Identity>, String> {
+fn parse(bytes: &[u8]) -> Result<Roster, String> {
     let text = encoding::decode(bytes)?;
     let tables = [b',', b';', b'\t', b'|'].map(|separator| Table::find(&text, separator));
     let best = tables.into_iter().flatten().rev().max_by_key(Table::score);
@@ -85,17 +117,22 @@ fn parse(bytes: &[u8]) -> Result<Vec<Identity>, String> {
         "no row has column titles that tell who a student is. Add a row with titles such as `Name`, `ID`, `Username` or `Email`",
     )?;
     let mut students: Vec<(u64, Identity)> = Vec::new();
+    let mut by_id: BTreeMap<String, usize> = BTreeMap::new();
     for row in &table.rows {
         let student = table.student(row);
         let Some(student) = student.map_err(|why| format!("line {}: {why}", row.line))? else {
             continue;
         };
         let id = student.ids().next();
-        match students
-            .iter()
-            .find(|(_, old)| id.is_some() && old.ids().next() == id)
-        {
+        let at = id.map(|id| *by_id.entry(id.to_string()).or_insert(students.len()));
+        match at.and_then(|at| students.get(at)) {
             None => students.push((row.line, student)),
+            Some((line, old)) if old.name == student.name && old.group != student.group => {
+                return Err(format!(
+                    "lines {line} and {} put {} into two groups",
+                    row.line, old.name
+                ));
+            }
             // A student who is in two sections is listed twice.
             Some((_, old)) if old.name == student.name => {}
             Some((line, old)) => {
@@ -111,7 +148,15 @@ fn parse(bytes: &[u8]) -> Result<Vec<Identity>, String> {
     }
     match students.is_empty() {
         true => Err("it has no students below its column titles".into()),
-        false => Ok(students.into_iter().map(|(_, student)| student).collect()),
+        false => Ok(Roster {
+            students: students.into_iter().map(|(_, student)| student).collect(),
+            assignments: table
+                .titles
+                .into_iter()
+                .filter(|title| without_assignment_id(title).is_some())
+                .collect(),
+            worksheet: table.worksheet,
+        }),
     }
 }
 
@@ -121,6 +166,8 @@ struct Row {
 }
 
 struct Table {
+    titles: Vec<String>,
+    worksheet: Option<Worksheet>,
     columns: Vec<Option<Column>>,
     /// Whether it is Canvas's gradebook.
     is_canvas: bool,
@@ -130,6 +177,10 @@ struct Table {
 
 fn columns(row: &Row) -> Vec<Option<Column>> {
     let column = |cell: &String| {
+        // An assignment may have any title, such as `Group (551)`.
+        if without_assignment_id(cell).is_some() {
+            return None;
+        }
         // A unit or a remark may follow the title, as in `Name (official)`.
         let bare = cell.split('(').next().unwrap_or_default();
         [cell.as_str(), bare]
@@ -174,19 +225,71 @@ impl Table {
                 .iter()
                 .any(|cell| matching::folded(cell) == title)
         };
-        let table = Table {
+        let mut table = Table {
+            titles: header.cells.clone(),
+            worksheet: None,
             columns: columns(&header),
             is_canvas: has("sisloginid")
                 || (has("id") && has("section") && (has("student") || has("sisuserid"))),
             rows,
         };
-        let tells_who = |column: &Column| ![Column::Section, Column::GradedAt].contains(column);
+        table.recognise_translated_canvas();
+        table.worksheet = worksheet::recognise(&mut table);
+        let tells_who = |column: &Column| {
+            ![
+                Column::Section,
+                Column::Group,
+                Column::Grade,
+                Column::GradedAt,
+            ]
+            .contains(column)
+        };
         table
             .columns
             .iter()
             .flatten()
             .any(tells_who)
             .then_some(table)
+    }
+
+    /// Canvas's gradebook begins with the name, `ID` and one or two ids of the SIS, whatever the other words of the titles are.
+    fn recognise_translated_canvas(&mut self) {
+        if self.is_canvas || self.columns.get(1) != Some(&Some(Column::Id)) {
+            return;
+        }
+        let of_sis = self
+            .titles
+            .iter()
+            .skip(2)
+            .take_while(|title| title.contains("SIS"));
+        let ids = match of_sis.count() {
+            1 => &[Column::Login][..],
+            2 => &[Column::Number, Column::Login],
+            _ => return,
+        };
+        for (column, meaning) in self
+            .columns
+            .iter_mut()
+            .zip([Column::Name, Column::Id].iter().chain(ids))
+        {
+            column.get_or_insert(*meaning);
+        }
+        self.is_canvas = true;
+    }
+
+    /// The row's grades and excuses, by the titles of their columns.
+    fn grades(&self, row: &Row) -> BTreeMap<String, String> {
+        let mut grades = BTreeMap::new();
+        for ((title, column), cell) in self.titles.iter().zip(&self.columns).zip(&row.cells) {
+            let is_grade = match column {
+                None => without_assignment_id(title).is_some() || is_excuse(cell),
+                Some(column) => *column == Column::Grade,
+            };
+            if is_grade && !cell.is_empty() {
+                grades.insert(title.clone(), cell.clone());
+            }
+        }
+        grades
     }
 
     fn score(&self) -> (usize, usize) {
@@ -209,10 +312,11 @@ impl Table {
             .any(|cell| cell.contains(char::is_alphabetic));
         let is_sum = others.contains(&&*matching::folded(first)) && !has_words;
         let is_other = is_sum || first.starts_with("```");
-        let is_header = columns(row)
+        let is_header = row
+            .cells
             .iter()
-            .flatten()
-            .eq(self.columns.iter().flatten());
+            .zip(&self.titles)
+            .all(|(cell, title)| matching::folded(cell) == matching::folded(title));
         // A remark below the table fills one cell, where a student fills several.
         let is_remark = filled.next().is_none()
             && self.score().0 > 1
@@ -242,11 +346,17 @@ impl Table {
             email: id(Column::Email)?,
             section: cell(Column::Section).to_string(),
             graded_at: cell(Column::GradedAt).to_string(),
+            group: cell(Column::Group).trim_matches('-').to_string(),
+            grades: self.grades(row),
             ..Identity::default()
         };
         let participant = cell(Column::Participant);
         let mut other_id = id(Column::Id)?;
-        match participant.strip_prefix("Participant") {
+        let word = self
+            .worksheet
+            .as_ref()
+            .map_or("Participant", |sheet| sheet.participant.trim());
+        match participant.strip_prefix(word) {
             Some(number) => student.moodle_id = number.trim().to_string(),
             None if other_id.is_empty() => other_id = participant.to_string(),
             None => {}
@@ -322,7 +432,7 @@ mod tests {
     fn students(bytes: &[u8]) -> Vec<String> {
         let shown =
             |it: &Identity| format!("{} {}", it.name, it.ids().collect::<Vec<_>>().join(" "));
-        parse(bytes).unwrap().iter().map(shown).collect()
+        parse(bytes).unwrap().students.iter().map(shown).collect()
     }
 
     #[test]

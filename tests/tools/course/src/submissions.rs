@@ -39,9 +39,32 @@ pub struct Identity {
     pub section: String,
     /// The cell "Last modified (grade)" of Moodle's grading worksheet.
     pub graded_at: String,
+    /// The group with which the student hands in.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub group: String,
+    /// What the gradebook held when the roster was exported, by the title of the column.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub grades: BTreeMap<String, String>,
+    /// True for a sender who is not clearly a student of the roster. The ids may then be another student's.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unmatched: bool,
 }
 
 impl Identity {
+    /// Takes from `other` the name and the ids that are not known yet.
+    pub fn complete(&mut self, other: &Identity) {
+        for (known, new) in [
+            (&mut self.name, &other.name),
+            (&mut self.canvas_id, &other.canvas_id),
+            (&mut self.moodle_id, &other.moodle_id),
+            (&mut self.email, &other.email),
+        ] {
+            if known.is_empty() {
+                known.clone_from(new);
+            }
+        }
+    }
+
     /// The ids that are known.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         let all = [
@@ -65,6 +88,8 @@ pub struct Student {
     pub uploads: Vec<Upload>,
     /// Why the row needs a look, whatever its points are.
     pub doubt: Option<String>,
+    /// The label of another row's upload that may be this student's work.
+    pub waits_for: Option<String>,
 }
 
 /// A file or folder that a student has handed in.
@@ -80,13 +105,36 @@ pub struct Upload {
 }
 
 /// What the name of an upload says about its time.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum Sequence {
+    #[default]
     Unknown,
     /// The number or the time of an attempt. A higher one replaces a lower one.
     Attempt(u64),
     /// Canvas's file id. It grows with each upload, but also within one attempt.
     FileId(u64),
+}
+
+impl Sequence {
+    /// What a course system has written into the name of the upload with this label.
+    pub fn of_label(label: &str) -> Sequence {
+        let name = label.rsplit('/').next().unwrap_or(label);
+        let attempt = gradescope::number(name).map(Sequence::Attempt);
+        download::parse(name)
+            .map(|name| name.sequence)
+            .or(attempt)
+            .unwrap_or_default()
+    }
+
+    /// Whether the two numbers prove that this upload is the earlier one.
+    pub fn is_before(self, other: Sequence) -> bool {
+        match (self, other) {
+            (Sequence::Attempt(a), Sequence::Attempt(b))
+            | (Sequence::FileId(a), Sequence::FileId(b)) => a < b,
+            _ => false,
+        }
+    }
 }
 
 /// The student to whom an upload belongs.

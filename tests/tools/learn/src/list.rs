@@ -21,6 +21,9 @@ pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<()
     let progress = load(workbook)?;
     let (lab, stage) = current(workbook, &progress)?;
     style::put(&format!("{}\n", totals(workbook, &progress)));
+    if let Some(due) = workbook.catalogue.assignments.due_in_words() {
+        style::put(&format!("{due}\n"));
+    }
     for found in labs {
         let name = paint(Color::Bold, &format!("{:<18}", found.name));
         if open.is_some_and(|open| open.name != found.name) {
@@ -69,8 +72,12 @@ fn line(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage, here
         reached.to_string(),
         stage.points()
     );
-    if !workbook.assigned(lab).has(stage.number()) {
-        text += "   not assigned";
+    if let Some(remark) = workbook
+        .catalogue
+        .assignments
+        .remark(&lab.name, stage.number())
+    {
+        text += &format!("   {remark}");
     }
     let honours = Vec::from_iter(progress.stage(&lab.name, stage.number()).honours);
     if !honours.is_empty() {

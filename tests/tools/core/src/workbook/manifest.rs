@@ -3,11 +3,11 @@
 mod validation;
 
 use crate::run::launcher::Limits;
+use crate::workbook::assignments::Assignments;
 use crate::workbook::design_costs::{self, DesignCosts};
 use crate::workbook::hint_rules::HintRules;
 use crate::workbook::limits_table::LimitsTable;
 use crate::workbook::points::Points;
-use crate::workbook::stage_set::StageSet;
 use crate::workbook::verdict::as_name;
 use lab::error::Error;
 use serde::Deserialize;
@@ -22,9 +22,8 @@ use validation::{validate, validate_points};
 pub struct Catalogue {
     #[serde(default)]
     pub hints: Option<HintRules>,
-    /// In a handout: the stages that count, by lab. All stages of another lab count.
-    #[serde(default)]
-    pub assignment: BTreeMap<String, StageSet>,
+    #[serde(flatten)]
+    pub assignments: Assignments,
 }
 
 /// One lab: titles, points and hints have no other source.

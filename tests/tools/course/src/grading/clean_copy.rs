@@ -28,11 +28,12 @@ pub struct CleanCopy {
 }
 
 /// The parts of the workbook that grading needs.
-const RELEASE: [&str; 7] = [
+const RELEASE: [&str; 8] = [
     "Cargo.toml",
     "Cargo.lock",
     "rust-toolchain.toml",
     ".cargo/config.toml",
+    archive::LABS_CONFIG,
     "labs",
     "solutions",
     "tests",
@@ -142,7 +143,10 @@ impl CleanCopy {
             || format!("{}_lab", self.lab.replace('-', "_")),
             str::to_string,
         );
-        for built in entries(&self.target().join("lab")) {
+        let folders = entries(&self.target().join("lab"));
+        // With `build.target` in cargo's settings, the profile's folder is inside the platform's.
+        let of_platforms = folders.iter().flat_map(|folder| entries(folder));
+        for built in of_platforms.chain(folders.clone()) {
             let built = built.join(build_folder::PROFILE);
             for kept in entries(&built.join("incremental")) {
                 let name = kept.file_name().unwrap_or_default().to_string_lossy();
@@ -156,8 +160,10 @@ impl CleanCopy {
             let library = format!("lib{library}-");
             for file in entries(&built.join("deps")) {
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
-                // A program has no file ending.
-                if file.extension().is_none() || name.starts_with(&library) {
+                // A program has no file ending, except on Windows.
+                if file.extension().is_none_or(|ending| ending == "exe")
+                    || name.starts_with(&library)
+                {
                     remove(&file)?;
                 }
             }

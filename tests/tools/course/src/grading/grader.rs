@@ -31,14 +31,14 @@ use std::time::{Duration, Instant};
 pub struct Grader<'a> {
     pub lab: &'a Lab,
     /// The stages whose points count.
-    stages: StageSet,
+    pub stages: StageSet,
     workbook: &'a Workbook,
-    skeleton: &'a Skeleton,
+    pub skeleton: &'a Skeleton,
     hidden: Hidden,
     graded_tests: GradedTests,
     copy: CleanCopy,
     /// A hash of everything that is compiled for all students.
-    pub release: String,
+    release: String,
     /// The file of the seed key, and the key.
     key: Option<(PathBuf, SeedKey)>,
     isolation: Isolation,
@@ -123,10 +123,6 @@ impl<'a> Grader<'a> {
             isolation,
             added,
         })
-    }
-
-    pub fn key_id(&self) -> &str {
-        self.key.as_ref().map_or("public", |(_, key)| key.id())
     }
 
     /// A record without points.

@@ -198,6 +198,29 @@ impl Packages {
     }
 }
 
+/// Lets cargo remove the packages that are gone from the handout's `Cargo.lock`. All other versions stay.
+pub fn fit_lock_file(root: &Path) -> Result<(), Error> {
+    if !root.join("Cargo.lock").is_file() {
+        return Ok(());
+    }
+    let mut cargo = lab::cargo::command();
+    // The build of this program has fetched the index of all locked packages.
+    cargo
+        .args(["update", "--workspace", "--offline"])
+        .current_dir(root);
+    let output = cargo
+        .output()
+        .map_err(Error::file("start", Path::new("cargo")))?;
+    match output.status.success() {
+        true => Ok(()),
+        false => Err(Error::Environment(format!(
+            "cannot write the handout's Cargo.lock. Delete {}, run `cargo fetch`, and write it again. Cargo said:\n{}",
+            root.display(),
+            String::from_utf8_lossy(&output.stderr)
+        ))),
+    }
+}
+
 /// The folders of the packages that this one names.
 fn paths(folder: &Path, table: &Table) -> Vec<PathBuf> {
     let tables = DEPENDENCIES

@@ -1,12 +1,18 @@
 //! The README of a handout. The release's README describes labs and commands that students do not get.
 
+use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::stage_set::StageSet;
 use std::path::Path;
 
 /// The README of the handout at `root`.
-pub fn text(root: &Path, labs: &[&Lab], stages: Option<&StageSet>) -> String {
+pub fn text(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
     let first = labs.first().map_or("lock", |lab| lab.name.as_str());
+    let due = assignments.due.as_ref();
+    let first = due.map_or(first, |due| &due.lab);
+    let stages = due.and_then(|due| assignments.current.get(&due.lab));
+    let headline = assignments
+        .due_in_words()
+        .map_or(String::new(), |words| format!("**{words}**\n\n"));
     let rows: String = labs
         .iter()
         .map(|lab| format!("| `{}` | {} | {} |\n", lab.name, lab.title, lab.real))
@@ -14,7 +20,7 @@ pub fn text(root: &Path, labs: &[&Lab], stages: Option<&StageSet>) -> String {
     let assignment = stages.map_or(String::new(), |stages| {
         let (words, start) = (stages.in_words(), stages.first());
         format!(
-            "Your assignment is {words} of the lab `{first}`. `cargo lab goto {first} {start}` goes to its start, and `cargo lab grade`
+            "Your assignment is {words} of the lab `{first}`. `cargo lab goto {first} {start}` goes to its start, and `cargo lab grade {first}`
 shows its points. The other stages earn no points, but a stage may need the code of earlier ones.\n\n"
         )
     });
@@ -30,7 +36,7 @@ shows its points. The other stages earn no points, but a stage may need the code
 
 This is the copy of the workbook for a course. Your instructor has the reference solutions.
 
-| lab | pattern | real system |
+{headline}| lab | pattern | real system |
 |---|---|---|
 {rows}
 ## Start
@@ -54,8 +60,8 @@ instructor asks for something else.{own_tests}
 
 ## Take a new copy
 
-If your course publishes a new copy of the workbook, run `cargo lab update ../my-workbook` in the folder of the new copy. Your work and
-your points stay.
+If your course publishes a new copy of the workbook, run `cargo lab update ../my-workbook` in the folder of the new copy. Your earlier
+labs, your work and your points stay.
 
 ## Licence
 

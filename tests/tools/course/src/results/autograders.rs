@@ -9,11 +9,14 @@ use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use serde_json::{Value, json};
 
-/// `results.json` for Gradescope: one entry for each test. A row that needs a look has one entry with the reason, and no score.
+/// `results.json` for Gradescope: one entry for each test. A row that needs a look has one entry with the reason. The
+/// format demands a score, so it is 0, and the text says that this is no grade.
 pub fn gradescope(record: &Record) -> String {
     if !record.has_points() {
         return json!({
-            "output": "This submission has no score, because the grader cannot decide. Correct it and hand it in again, or ask your instructor.",
+            "score": 0,
+            "extra_data": { "needs_a_look": true },
+            "output": "This 0 is not your grade: the grader cannot decide about this submission. Correct it and hand it in again, or ask your instructor.",
             "output_format": "text",
             "stdout_visibility": "hidden",
             "tests": [{ "name": record.status.words(), "status": "failed", "output": record.note }],

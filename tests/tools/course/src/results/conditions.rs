@@ -1,6 +1,7 @@
 //! What decides a class's points, apart from the lab, the stages and the seed key. It is the same on every machine that has the same
 //! workbook, so `merge` can compare it.
 
+use crate::handout;
 use crate::options::Grade;
 use lab::archive;
 use lab::error::Error;
@@ -14,10 +15,11 @@ use std::path::{Path, PathBuf};
 const RELEASE: &str = "the release";
 
 /// The code that runs and judges the tests.
-const KIT: [&str; 5] = [
+const KIT: [&str; 6] = [
     "labs/node",
     "labs/services",
     "tests/sim",
+    "tests/tools/lab/src",
     "tests/tools/core/src",
     "tests/tools/course/src",
 ];
@@ -29,16 +31,22 @@ pub struct Conditions(BTreeMap<String, String>);
 
 impl Conditions {
     /// The time limit is no condition, because a student who reaches it gets no points but a look.
-    pub fn of(workbook: &Workbook, options: &Grade) -> Result<Conditions, Error> {
+    pub fn of(workbook: &Workbook, options: &Grade, has_roster: bool) -> Result<Conditions, Error> {
         let root = &workbook.root;
         let kit = checksums::files_below(&KIT.map(|folder| root.join(folder)))?;
-        let solutions = checksums::files_below(&[root.join("solutions")])?;
+        let mut labs = handout::references_of(workbook, &options.lab)?;
+        labs.insert(options.lab.clone());
+        let folders: Vec<PathBuf> = labs
+            .iter()
+            .map(|lab| workbook.solution_folder(lab))
+            .collect();
+        let solutions = checksums::files_below(&folders)?;
         let tests = checksums::files_below(&[workbook.graded_folder(&options.lab)])?;
         let is_hidden =
             |file: &PathBuf| archive::is_hidden_test(file.strip_prefix(root).unwrap_or(file));
         let (hidden, graded) = tests.into_iter().partition(is_hidden);
         let names = options.names.as_ref().map_or("none", |names| &names.text);
-        let roster = options.roster.as_ref().map_or("none", |_| "a roster");
+        let roster = if has_roster { "a roster" } else { "none" };
         let all = [
             (RELEASE, workbook.version()),
             ("the compiler", grade::toolchain()),
@@ -63,6 +71,19 @@ impl Conditions {
             .flat_map(|(name, value)| [name, "\n", value, "\n"]);
         let all: String = all.chain([seed_key_id]).collect();
         (!self.0.is_empty()).then(|| checksums::hash_of(all.as_bytes())[..12].to_string())
+    }
+
+    /// As [`Conditions::id`], without the options that only say who a student is.
+    pub fn id_of_tests(&self, seed_key_id: &str) -> Option<String> {
+        let mut tests = self.clone();
+        tests
+            .0
+            .retain(|name, _| name != "--names" && name != "--roster");
+        tests.id(seed_key_id)
+    }
+
+    pub fn has_roster(&self) -> bool {
+        self.0.get("--roster").is_some_and(|value| value != "none")
     }
 
     /// Each condition that differs, with both values. If the release differs, most others do too, so it is named alone.

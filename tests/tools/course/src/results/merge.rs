@@ -1,12 +1,12 @@
 //! `cargo lab course merge`: puts the results of several shards together.
 
-use super::record::{self, Record};
-use super::{Course, refuse_another_assignment, sources};
-use crate::options::{Merge, Shard};
+use super::record::{self, Record, Status};
+use super::store::{Arrival, Store, copy, is_same_folder};
+use super::{Course, rows, sources};
+use crate::options::{Merge, Output, Shard};
 use lab::error::Error;
 use lab::style;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::Path;
 
 /// Returns true if every student of every shard has a result, and none needs a look.
@@ -24,7 +24,20 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
             earlier.refuse_if_unlike(part)?;
         }
     }
-    refuse_another_assignment(out, &first.lab, first.stages.as_ref())?;
+    let earlier = Course::earlier(out)?;
+    if let Some(earlier) = &earlier {
+        earlier.refuse_another(
+            out,
+            first.assignment.as_ref(),
+            &first.lab,
+            first.stages.as_ref(),
+        )?;
+    }
+    let records = shards
+        .iter()
+        .flat_map(|part| part.records.values().flatten());
+    let uploads = records.flat_map(|record| record.uploads.clone()).collect();
+    let mut store = Store::open(out, earlier.as_ref(), uploads)?;
     copy_sources(
         &sources::skeleton_folder(&parts[0]),
         &sources::skeleton_folder(out),
@@ -33,51 +46,62 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
         .filter(|number| !courses.iter().any(|course| course.shard.number == *number))
         .map(|number| format!("part {number}/{}", first.shard.of))
         .collect();
-    for Part {
-        folder: part,
-        records,
-        ..
-    } in &shards
-    {
-        for (student, record) in records {
-            match record {
-                Ok(record) => {
-                    copy_student(part, out, student)?;
-                    record.write_reports(&options.output)?;
-                }
-                Err(_) if shards.iter().any(|other| other.record(student).is_some()) => {}
-                Err(why) => {
-                    missing.push(format!("{student} in {} ({why})", part.display()));
-                    // The points of an earlier merge must not reach the table.
-                    if !is_same_folder(part, out) {
-                        record::remove(&record::folder(out, student).join(record::RESULT))?;
-                    }
-                }
+    let mut whole = joined(&courses);
+    let mut class = whole.rows();
+    let names_in_parts = whole.students.clone();
+    let absent = earlier.as_ref().map_or(Vec::new(), |it| {
+        rows::join(it, &mut class, first.roster.as_ref())
+    });
+    whole.set_rows(class.iter().chain(&absent));
+    for (name, row) in names_in_parts.iter().zip(&class) {
+        if let Some(part) = shards.iter().find(|part| part.record(name).is_some()) {
+            let is_taken = take(&mut store, part.folder, name, &row.name, &options.output)?;
+            if !is_taken || part.course.kept.contains(name) {
+                whole.kept.insert(row.name.clone());
+            }
+            continue;
+        }
+        for part in &shards {
+            if let Some(Err(why)) = part.records.get(name.as_str()) {
+                missing.push(format!("{name} in {} ({why})", part.folder.display()));
             }
         }
+        match Record::read(out, &row.name) {
+            // The missing result may have points, so an earlier 0 must not reach the gradebook.
+            Ok(stored) if stored.status == Status::NothingHandedIn => {
+                record::remove(&record::folder(out, &row.name).join(record::RESULT))?
+            }
+            _ => drop(whole.kept.insert(row.name.clone())),
+        }
     }
-    let students: BTreeSet<_> = courses.iter().flat_map(|it| it.students.clone()).collect();
-    let skipped: BTreeSet<_> = courses.iter().flat_map(|it| it.skipped.clone()).collect();
-    let whole = Course {
-        version: 1,
-        lab: first.lab.clone(),
-        stages: first.stages.clone(),
-        seed_key_id: first.seed_key_id.clone(),
-        conditions: first.conditions.clone(),
-        shard: Shard::WHOLE,
-        students: students.into_iter().collect(),
-        identities: courses
-            .iter()
-            .flat_map(|it| it.identities.clone())
-            .collect(),
-        skipped: skipped.into_iter().collect(),
-    };
+    for row in &absent {
+        match Record::read(out, &row.name) {
+            Ok(stored) if store.is_superseded(row, &stored) => store.remove(&mut whole, &stored)?,
+            _ => drop(whole.kept.insert(row.name.clone())),
+        }
+    }
     whole.write(out)?;
+    store.print_changes();
     let is_decided = whole.finish(&options.output)?;
     for one in &missing {
         style::put(&format!("missing: {}\n", style::visible(one)));
     }
     Ok(missing.is_empty() && is_decided)
+}
+
+/// The class of which `parts` are the shards.
+fn joined(parts: &[Course]) -> Course {
+    let skipped: BTreeSet<_> = parts.iter().flat_map(|it| it.skipped.clone()).collect();
+    let mut whole = Course {
+        shard: Shard::WHOLE,
+        skipped: skipped.into_iter().collect(),
+        kept: BTreeSet::new(),
+        handed_in: parts.iter().flat_map(|it| it.handed_in.clone()).collect(),
+        ..parts[0].clone()
+    };
+    let rows: Vec<_> = parts.iter().flat_map(Course::rows).collect();
+    whole.set_rows(rows.iter());
+    whole
 }
 
 /// The results of one shard.
@@ -174,22 +198,50 @@ impl<'a> Part<'a> {
     }
 }
 
-fn is_same_folder(one: &Path, other: &Path) -> bool {
-    matches!((fs::canonicalize(one), fs::canonicalize(other)), (Ok(one), Ok(other)) if one == other)
-}
-
-fn copy_student(part: &Path, out: &Path, student: &str) -> Result<(), Error> {
+/// Copies the result of `student` in `part` to the `row` of the merged results. Returns false if the row keeps its result.
+fn take(
+    store: &mut Store,
+    part: &Path,
+    student: &str,
+    row: &str,
+    output: &Output,
+) -> Result<bool, Error> {
+    let out = &output.folder;
+    let mut new = Record::read(part, student).map_err(Error::Environment)?;
     if is_same_folder(part, out) {
-        return Ok(());
+        new.write_reports(output)?;
+        return Ok(true);
     }
-    record::remove_reports(&record::folder(out, student))?;
+    let stored = Record::read(out, row).ok();
+    let arrival = Arrival {
+        uploads: &new.uploads,
+        sequence: new.latest(),
+        is_nothing: new.status == Status::NothingHandedIn,
+    };
+    if let Some(stored) = &stored {
+        if new.uploads.is_empty() && stored.has_work() && store.has_uploads_of(stored) {
+            new.status = Status::NeedsALook;
+            new.note = super::store::REASSIGNED.into();
+        } else if let Some(why) = store.reason_to_keep(stored, &arrival) {
+            style::put(&style::visible(&format!(
+                "{row}  {} (kept: {why})\n",
+                stored.outcome()
+            )));
+            stored.write_reports(output)?;
+            return Ok(false);
+        }
+    }
+    new.student = row.to_string();
+    store.make_room(stored.as_ref(), &mut new)?;
+    store.note_counted(&new);
+    record::remove_reports(&record::folder(out, row))?;
     for folder in [record::folder, record::private_folder] {
-        copy(&folder(part, student), &folder(out, student))?;
+        copy(&folder(part, student), &folder(out, row))?;
     }
-    copy_sources(
-        &sources::folder(part, student),
-        &sources::folder(out, student),
-    )
+    copy_sources(&sources::folder(part, student), &sources::folder(out, row))?;
+    new.write_reports(output)?;
+    new.write(out)?;
+    Ok(true)
 }
 
 /// The sources of an earlier merge go, because the student may have renamed a file.
@@ -198,21 +250,4 @@ fn copy_sources(from: &Path, to: &Path) -> Result<(), Error> {
         sources::remove(to)?;
     }
     copy(from, to)
-}
-
-/// Copies the files of a folder, if it exists.
-fn copy(from: &Path, to: &Path) -> Result<(), Error> {
-    if is_same_folder(from, to) || !from.try_exists().map_err(Error::file("read", from))? {
-        return Ok(());
-    }
-    fs::create_dir_all(to).map_err(Error::file("create", to))?;
-    for entry in fs::read_dir(from).map_err(Error::file("read", from))? {
-        let path = entry.map_err(Error::file("read", from))?.path();
-        if path.is_file() {
-            let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
-            let copy = to.join(path.file_name().unwrap_or_default());
-            fs::write(&copy, bytes).map_err(Error::file("write", &copy))?;
-        }
-    }
-    Ok(())
 }

@@ -2,6 +2,7 @@
 
 use super::{autograders, feedback};
 use crate::options::{Output, ReportKind};
+use crate::submissions::Sequence;
 use lab::error::Error;
 use lab_core::report::grade::Report;
 use lab_core::report::junit;
@@ -64,6 +65,21 @@ pub struct Record {
     /// The id of the [`Conditions`](super::conditions::Conditions) under which the student was graded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conditions: Option<String>,
+    /// The id of those conditions that decide what the same files earn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tests: Option<String>,
+    /// The course system's number of the latest upload.
+    #[serde(default)]
+    pub sequence: Sequence,
+    /// A hash of the counted code, without comments and white space.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub code: Option<String>,
+    /// The label of another row's upload that may be this student's work.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub waits_for: Option<String>,
+    /// Whether this row needs a look, and has replaced a result for work.
+    #[serde(default)]
+    pub had_work: bool,
     /// False if the machine may have caused the result. The next run then grades the student again.
     #[serde(default)]
     pub is_final: bool,
@@ -100,6 +116,11 @@ impl Record {
             seconds: 0.0,
             inputs: String::new(),
             conditions: None,
+            tests: None,
+            sequence: Sequence::Unknown,
+            code: None,
+            waits_for: None,
+            had_work: false,
             is_final: true,
             stopped_after: None,
             report: None,
@@ -124,9 +145,45 @@ impl Record {
         self.is_final && !self.stopped_after.is_some_and(is_less)
     }
 
-    /// False if the row needs a look. No table, gradebook or autograder gets a number for such a row.
+    /// False if the row needs a look. No table or gradebook gets a number for such a row.
     pub fn has_points(&self) -> bool {
         self.status != Status::NeedsALook
+    }
+
+    /// Whether work of this student has been graded, now or before the row needed a look.
+    pub fn has_work(&self) -> bool {
+        self.had_work || matches!(self.status, Status::Graded | Status::DoesNotCompile)
+    }
+
+    /// The number of the latest upload. Results up to release 0.2.0 have it only in the uploads' names.
+    pub fn latest(&self) -> Sequence {
+        match self.tests {
+            Some(_) => self.sequence,
+            None => self
+                .uploads
+                .iter()
+                .map(|label| Sequence::of_label(label))
+                .max()
+                .unwrap_or_default(),
+        }
+    }
+
+    /// The points, or else the status.
+    pub fn outcome(&self) -> String {
+        match self.status {
+            Status::Graded => format!("{} of {} points", self.points, self.max),
+            status => status.words().to_string(),
+        }
+    }
+
+    /// Writes `result.json`.
+    pub fn write(&self, results: &Path) -> Result<(), Error> {
+        let text = serde_json::to_string(self)
+            .map_err(|error| Error::Environment(format!("cannot write the result: {error}")))?;
+        durable::replace(
+            &folder(results, &self.student).join(RESULT),
+            text.as_bytes(),
+        )
     }
 
     pub fn add_note(&mut self, more: &str) {
@@ -218,9 +275,7 @@ impl Graded {
         put(&folder, "junit.xml", &tests)?;
         remove_reports(&folder)?;
         record.write_reports(output)?;
-        let text = serde_json::to_string(record)
-            .map_err(|error| Error::Environment(format!("cannot write the result: {error}")))?;
-        durable::replace(&folder.join(RESULT), text.as_bytes())
+        record.write(&output.folder)
     }
 }
 

@@ -84,7 +84,7 @@ fn flat_name(path: &Path) -> String {
 pub fn equal(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
     let mut by_code: BTreeMap<String, Vec<&Record>> = BTreeMap::new();
     for record in records {
-        if let Some(hash) = hash_of_code(&folder(results, &record.student))? {
+        if let Some(hash) = code_of(results, record)? {
             by_code.entry(hash).or_default().push(record);
         }
     }
@@ -97,8 +97,16 @@ pub fn equal(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Err
     Ok(groups)
 }
 
+/// [`Record::code`], which results up to release 0.2.0 lack.
+pub fn code_of(results: &Path, record: &Record) -> Result<Option<String>, Error> {
+    match &record.code {
+        Some(hash) => Ok(Some(hash.clone())),
+        None => hash_of_code(&folder(results, &record.student)),
+    }
+}
+
 /// A hash of the tokens of the files from `src`. `None` if the student has no counted sources.
-fn hash_of_code(folder: &Path) -> Result<Option<String>, Error> {
+pub fn hash_of_code(folder: &Path) -> Result<Option<String>, Error> {
     let is_source = |name: &OsStr| name.to_string_lossy().starts_with("src+");
     let mut paths = written(folder)?;
     paths.retain(|path| path.file_name().is_some_and(is_source));

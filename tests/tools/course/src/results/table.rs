@@ -1,18 +1,42 @@
 //! `course.csv`: a line for each student, for a spreadsheet.
 
 use super::record::Record;
+use crate::submissions::Identity;
 use lab_core::workbook::points::Points;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
+type Field = fn(&Identity) -> &String;
+
+/// The last columns. The table has those that are known for some student.
+const IDS: [(&str, Field); 6] = [
+    ("id", |who| &who.number),
+    ("canvas id", |who| &who.canvas_id),
+    ("moodle participant", |who| &who.moodle_id),
+    ("username", |who| &who.login),
+    ("email", |who| &who.email),
+    ("group", |who| &who.group),
+];
+
 /// The table of these students. It begins with a byte order mark, so that spreadsheets read it as UTF-8.
-pub fn csv(records: &[Record]) -> String {
+pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> String {
     let mut text = String::from("\u{feff}student,status,points,max");
-    let stages = records.first().map_or(&[][..], |record| &record.stages);
-    for stage in stages {
+    let stages: BTreeSet<u32> = records
+        .iter()
+        .flat_map(|it| &it.stages)
+        .map(|it| it.stage)
+        .collect();
+    for stage in &stages {
         // Writing to a String does not fail.
-        let _ = write!(text, ",stage {}", stage.stage);
+        let _ = write!(text, ",stage {stage}");
     }
-    text.push_str(",tries,counted,note\r\n");
+    text.push_str(",tries,counted,note");
+    let mut ids = IDS.to_vec();
+    ids.retain(|(_, field)| identities.values().any(|who| !field(who).is_empty()));
+    for (title, _) in &ids {
+        let _ = write!(text, ",{title}");
+    }
+    text.push_str("\r\n");
     for record in records {
         let shown = |points: Points| match record.has_points() {
             true => points.to_string(),
@@ -26,8 +50,13 @@ pub fn csv(records: &[Record]) -> String {
             shown(record.points),
             record.max
         );
-        for stage in &record.stages {
-            let _ = write!(text, ",{}", shown(stage.points));
+        for stage in &stages {
+            let own = record.stages.iter().find(|it| it.stage == *stage);
+            let _ = write!(
+                text,
+                ",{}",
+                own.map(|it| shown(it.points)).unwrap_or_default()
+            );
         }
         let counted = record.counted.as_deref().unwrap_or_default();
         let _ = write!(text, ",{},", record.tries.len());
@@ -35,7 +64,14 @@ pub fn csv(records: &[Record]) -> String {
         if !record.has_points() && record.report.is_some() {
             let _ = write!(note, "; what was tested has {} points", record.points);
         }
-        let _ = write!(text, "{},{}\r\n", cell(counted), cell(&note));
+        let _ = write!(text, "{},{}", cell(counted), cell(&note));
+        let who = identities
+            .get(&record.student)
+            .filter(|who| !who.is_unmatched);
+        for (_, field) in &ids {
+            let _ = write!(text, ",{}", cell(who.map_or("", |who| field(who))));
+        }
+        text.push_str("\r\n");
     }
     text
 }

@@ -178,9 +178,12 @@ fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -
         .filter(|path| tree::is_rust(&path.to_string_lossy()));
     let (known, unknown): (Vec<_>, Vec<_>) =
         sources.partition(|path| skeleton.files.contains_key(*path));
+    if is_named && !known.is_empty() {
+        return Likeness::Certain;
+    }
     let is_like = skeleton.resembles(work) || known == [Path::new(OWN_TESTS)] && unknown.is_empty();
     let has_code = |path: &PathBuf| skeleton.may_be_work(&work.files[path]);
-    if is_named && !known.is_empty() || is_like && !is_other && known.len() >= unknown.len() {
+    if is_like && !is_other && known.len() >= unknown.len() {
         Likeness::Certain
     } else if is_named || is_like {
         Likeness::Likely

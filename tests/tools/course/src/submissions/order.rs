@@ -1,5 +1,5 @@
-//! Decides which of two copies is the later one, where their names say so. File times are not used: downloading, unpacking and
-//! copying change them.
+//! Decides which of two copies is the later one. Only a course system's numbers order two uploads. Inside one upload, the student's
+//! own names can say it. File times are not used: downloading, unpacking and copying change them.
 
 use super::{Sequence, archive};
 use std::cmp::Ordering;
@@ -32,6 +32,12 @@ impl Position {
             {
                 Some(a.cmp(&b))
             }
+            // Both files may belong to one attempt, so the student's numbers must agree with Canvas's.
+            (Sequence::FileId(a), Sequence::FileId(b)) if a != b => {
+                compare_names(self.path.get(1)?, other.path.get(1)?)
+                    .filter(|order| *order == a.cmp(&b))
+            }
+            _ if self.path.get(..2) != other.path.get(..2) => None,
             _ => {
                 let (a, b) = self.path.iter().zip(&other.path).find(|(a, b)| a != b)?;
                 compare_names(a, b)
@@ -76,9 +82,33 @@ fn numbers(name: &str) -> Vec<&str> {
     numbers.filter(|digits| !digits.is_empty()).collect()
 }
 
+/// On such a clock, 12:45 comes before 1:30.
+fn has_twelve_hour_time(name: &str) -> bool {
+    let name = name.to_lowercase().replace(".m", "m");
+    name.split(|letter: char| !letter.is_alphabetic())
+        .any(|word| word == "am" || word == "pm")
+}
+
+/// Whether the numbers begin with a year, a month and a day.
+fn begins_with_date(numbers: &[&str]) -> bool {
+    let is_up_to = |digits: &str, most: u8| digits.parse().is_ok_and(|number: u8| number <= most);
+    match numbers {
+        [whole, ..] if [8, 12, 14].contains(&whole.len()) => {
+            whole.starts_with("20") && is_up_to(&whole[4..6], 12)
+        }
+        [year, month, day, ..] => {
+            year.len() == 4 && year.starts_with("20") && is_up_to(month, 12) && is_up_to(day, 31)
+        }
+        _ => false,
+    }
+}
+
 /// Orders two names if they differ only in a version number, or in a date that begins with the year.
 fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     if words(a) != words(b) || PEOPLE.iter().any(|word| words(a).ends_with(word)) {
+        return None;
+    }
+    if has_twelve_hour_time(a) {
         return None;
     }
     let are_archives = archive::stem(a).and(archive::stem(b)).is_some();
@@ -93,9 +123,9 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     }
     let mut different = (0..a.len()).filter(|at| a[*at] != b[*at]);
     let first = different.next()?;
-    let is_year = |digits: &str| [4, 8, 12, 14].contains(&digits.len()) && digits.starts_with("20");
-    let is_date =
-        (0..=first).any(|at| is_year(a[at]) && is_year(b[at]) && a[at].len() == b[at].len());
+    let is_date = (0..=first).any(|at| {
+        begins_with_date(&a[at..]) && begins_with_date(&b[at..]) && a[at].len() == b[at].len()
+    });
     let is_version = a[first].len().max(b[first].len()) <= 3;
     // In `28-12` and `03-01`, the first number is not the most significant one.
     let is_clear = different.next().is_none() || a.len() == 2 && a[0].len() == 1 && b[0].len() == 1;
@@ -131,6 +161,9 @@ mod tests {
             ("final.zip", "draft.zip"),
             ("lock.zip", "lock-20260103.zip"),
             ("lock-28-12-2025", "lock-03-01-2026"),
+            ("Oct 10, 2026 1245 PM", "Oct 10, 2026 130 PM"),
+            ("2026-10-10 12 p.m.", "2026-10-10 1 p.m."),
+            ("2026-28-02", "2026-01-03"),
             ("student1", "student2"),
             ("mia_4711.zip", "mia_4712.zip"),
         ] {

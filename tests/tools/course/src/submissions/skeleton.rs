@@ -4,21 +4,25 @@ use crate::roster::matching::folded;
 use lab::error::Error;
 use lab::rust_text;
 use lab_core::source::learner_sources::{self, Files};
-use lab_core::workbook::Workbook;
+use lab_core::workbook::{PROOFS, Workbook};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
 pub const OWN_TESTS: &str = "tests/mine.rs";
 
-/// Folders of a workbook that hold Rust code, and no student's work.
-const KIT: [(&str, &[&str]); 3] = [
-    (
-        "tests",
-        &["graded", "sim", "tools", "real", "bench", "scripts", "live"],
-    ),
-    ("labs", &["node", "servers", "services"]),
-    ("book", &["src", "book"]),
+/// Each folder in one of these belongs to the workbook, except the lab's own folder in `labs`.
+const KIT_PLACES: [&str; 4] = ["tests", "labs", "solutions", "book"];
+
+/// Folders that a hand-in can have although the grader's workbook lacks them: those of release 0.1.0, those that no handout has, and
+/// the built book.
+const OTHER_KIT: [&str; 6] = [
+    "tests/real",
+    "tests/bench",
+    "tests/scripts",
+    "tests/live",
+    PROOFS,
+    "book/book",
 ];
 
 pub struct Skeleton {
@@ -26,6 +30,8 @@ pub struct Skeleton {
     /// By their path in `labs/LAB`.
     pub files: Files,
     other_labs: Vec<String>,
+    /// The workbook's folders that hold no work on this lab, such as `tests/sim`.
+    kit: BTreeSet<String>,
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
 }
@@ -55,6 +61,7 @@ impl Skeleton {
             lab: lab.to_string(),
             files,
             other_labs: names.filter(|other| other != lab).collect(),
+            kit: kit_folders(&workbook.root, lab)?,
             functions: functions.collect(),
         })
     }
@@ -66,12 +73,7 @@ impl Skeleton {
     /// Whether a path leads into a part of a workbook that is not this lab: the tools, the references, or another lab.
     pub fn is_kit(&self, path: &[String]) -> bool {
         path.windows(2).any(|pair| {
-            let (folder, name) = (pair[0].as_str(), pair[1].as_str());
-            let is_listed =
-                |(top, names): &(&str, &[&str])| *top == folder && names.contains(&name);
-            KIT.iter().any(is_listed)
-                || (["labs", "solutions"].contains(&folder) && self.is_other_lab(name))
-                || (folder == "solutions" && name == self.lab)
+            KIT_PLACES.contains(&pair[0].as_str()) && self.kit.contains(&pair.join("/"))
         })
     }
 
@@ -167,6 +169,24 @@ impl Work {
             false => all.filter(|path| is_compiled(path)).all(is_same),
         }
     }
+}
+
+fn kit_folders(root: &Path, lab: &str) -> Result<BTreeSet<String>, Error> {
+    let mut kit = BTreeSet::from(OTHER_KIT.map(String::from));
+    for place in KIT_PLACES {
+        let folder = root.join(place);
+        if !folder.is_dir() {
+            continue;
+        }
+        for entry in fs::read_dir(&folder).map_err(Error::file("read", &folder))? {
+            let entry = entry.map_err(Error::file("read", &folder))?;
+            if entry.path().is_dir() {
+                kit.insert(format!("{place}/{}", entry.file_name().to_string_lossy()));
+            }
+        }
+    }
+    kit.remove(&format!("labs/{lab}"));
+    Ok(kit)
 }
 
 fn is_compiled(path: &Path) -> bool {

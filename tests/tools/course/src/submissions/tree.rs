@@ -110,6 +110,8 @@ impl Reader<'_> {
                 let path = [&parts[..], &[name]].concat();
                 if is_generated(&path) {
                     continue;
+                } else if self.skeleton.is_kit(&path) {
+                    self.other("", path);
                 } else if kind.is_dir() {
                     open.push((entry.path(), path));
                 } else if !kind.is_file() {

@@ -1,0 +1,92 @@
+//! What a course has assigned so far. A handout records it in `catalogue.toml`, and each update adds to it.
+
+use super::stage_set::StageSet;
+use lab::error::Error;
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+
+/// It is empty outside of a course.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Assignments {
+    /// The stages of each lab's latest assignment. All stages of another lab count.
+    #[serde(rename = "assignment")]
+    pub current: BTreeMap<String, StageSet>,
+    /// The stages of each lab's assignments before that one.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub earlier: BTreeMap<String, StageSet>,
+    pub due: Option<Due>,
+}
+
+/// The assignment that is due now. Its name and its date may be empty.
+#[derive(Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Due {
+    pub name: String,
+    pub lab: String,
+    pub date: String,
+}
+
+impl Assignments {
+    /// Makes these stages the lab's latest assignment.
+    pub fn assign(&mut self, lab: &str, stages: StageSet) {
+        let before = self.current.insert(lab.to_string(), stages.clone());
+        if let Some(before) = before.filter(|before| *before != stages) {
+            self.add_earlier(lab, before);
+        }
+    }
+
+    fn add_earlier(&mut self, lab: &str, stages: StageSet) {
+        let all = self
+            .earlier
+            .remove(lab)
+            .into_iter()
+            .fold(stages, StageSet::union);
+        self.earlier.insert(lab.to_string(), all);
+    }
+
+    /// Adds the assignments of the next handout.
+    pub fn extend(&mut self, next: Assignments) {
+        for (lab, stages) in next.earlier {
+            self.add_earlier(&lab, stages);
+        }
+        for (lab, stages) in next.current {
+            self.assign(&lab, stages);
+        }
+        self.due = next.due;
+    }
+
+    /// What the list of stages says about this one.
+    pub fn remark(&self, lab: &str, stage: u32) -> Option<&'static str> {
+        if self.current.get(lab)?.has(stage) {
+            return self
+                .due
+                .as_ref()
+                .filter(|due| due.lab == lab)
+                .map(|_| "due now");
+        }
+        let was_assigned = self
+            .earlier
+            .get(lab)
+            .is_some_and(|stages| stages.has(stage));
+        (!was_assigned).then_some("not assigned")
+    }
+
+    /// For example: "Due now: week-2, stages 1-4 of `lock`, by 16 October".
+    pub fn due_in_words(&self) -> Option<String> {
+        let Due { name, lab, date } = self.due.as_ref()?;
+        let mut parts = Vec::from_iter((!name.is_empty()).then(|| name.clone()));
+        parts.push(format!("{} of `{lab}`", self.current.get(lab)?.in_words()));
+        parts.extend((!date.is_empty()).then(|| format!("by {date}")));
+        Some(lab::style::visible(&format!(
+            "Due now: {}",
+            parts.join(", ")
+        )))
+    }
+
+    /// The tables of `catalogue.toml`.
+    pub fn to_table(&self) -> Result<toml::Table, Error> {
+        toml::Table::try_from(self)
+            .map_err(|error| Error::Environment(format!("cannot write the assignments: {error}")))
+    }
+}

@@ -1,0 +1,276 @@
+//! One run over a class: each row is graded, or keeps its stored result.
+
+use super::grader::Grader;
+use crate::options::Grade;
+use crate::results::record::{self, Graded, Record, Status};
+use crate::results::store::{Arrival, REASSIGNED, Store};
+use crate::results::{Course, sources};
+use crate::submissions::Student;
+use crate::submissions::selection::{self, Outcome, Selection};
+use lab::error::Error;
+use lab::style;
+use lab_core::source::learner_sources::Files;
+use lab_core::workbook::checksums;
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+/// How often a long run writes the table of the results so far.
+const TABLE_INTERVAL: Duration = Duration::from_secs(120);
+
+pub struct Run<'a> {
+    grader: &'a Grader<'a>,
+    options: &'a Grade,
+    course: Course,
+    store: Store<'a>,
+    /// A student who has the result for these inputs. The other members of a group share it.
+    by_inputs: BTreeMap<String, String>,
+    done: usize,
+    table_written: Instant,
+}
+
+impl<'a> Run<'a> {
+    pub fn new(
+        grader: &'a Grader,
+        options: &'a Grade,
+        course: Course,
+        store: Store<'a>,
+    ) -> Run<'a> {
+        Run {
+            grader,
+            options,
+            course,
+            store,
+            by_inputs: BTreeMap::new(),
+            done: 0,
+            table_written: Instant::now(),
+        }
+    }
+
+    /// Grades `class`. `absent` are earlier rows that are not in it. Returns true if no row needs a look.
+    pub fn grade(mut self, class: &[Student], absent: &[Student]) -> Result<bool, Error> {
+        let out = &self.options.output.folder;
+        let (without_uploads, with_uploads): (Vec<_>, Vec<_>) =
+            class.iter().partition(|it| it.uploads.is_empty());
+        // If this run is stopped, `merge` must name these rows as missing.
+        for student in &with_uploads {
+            self.course.kept.remove(&student.name);
+        }
+        self.course.write(out)?;
+        // The uploads come first, because they can answer the questions about the other rows.
+        for student in with_uploads {
+            self.step(student, class.len())?;
+        }
+        for row in absent {
+            match Record::read(out, &row.name) {
+                Ok(stored) if self.options.replace || self.store.is_superseded(row, &stored) => {
+                    self.store.remove(&mut self.course, &stored)?
+                }
+                Ok(stored) => stored.write_reports(&self.options.output)?,
+                Err(_) => drop(self.decide(row)?),
+            }
+        }
+        for student in without_uploads {
+            self.step(student, class.len())?;
+        }
+        self.course.write(out)?;
+        self.store.print_changes();
+        self.course.finish(&self.options.output)
+    }
+
+    fn step(&mut self, student: &Student, of: usize) -> Result<(), Error> {
+        let line = self.decide(student)?;
+        self.done += 1;
+        style::put(&style::visible(&format!(
+            "{} of {of}  {}  {line}\n",
+            self.done, student.name
+        )));
+        if self.table_written.elapsed() > TABLE_INTERVAL {
+            let out = &self.options.output.folder;
+            self.course.write_table(out, &self.course.records(out))?;
+            self.table_written = Instant::now();
+        }
+        Ok(())
+    }
+
+    /// Keeps or replaces the student's result, and returns it as a line for the screen.
+    fn decide(&mut self, student: &Student) -> Result<String, Error> {
+        let mut selection = selection::select(student, self.grader.skeleton, self.options.tries);
+        let stored = Record::read(&self.options.output.folder, &student.name);
+        let uploads: Vec<String> = student.uploads.iter().map(|it| it.label.clone()).collect();
+        let arrival = Arrival {
+            uploads: &uploads,
+            sequence: student
+                .uploads
+                .iter()
+                .map(|it| it.sequence)
+                .max()
+                .unwrap_or_default(),
+            is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
+        };
+        match &stored {
+            _ if self.options.replace => {}
+            Ok(old) if uploads.is_empty() && old.has_work() && self.store.has_uploads_of(old) => {
+                selection.doubt = Some(REASSIGNED.into())
+            }
+            Ok(old) => {
+                if let Some(why) = self.store.reason_to_keep(old, &arrival) {
+                    old.write_reports(&self.options.output)?;
+                    self.course.kept.insert(student.name.clone());
+                    return Ok(format!("{} (kept: {why})", line(old)));
+                }
+            }
+            Err(why) if uploads.is_empty() && self.course.handed_in.contains(&student.name) => {
+                selection.doubt = Some(format!(
+                    "an earlier run had a hand-in of this student ({why}): grade it again"
+                ));
+            }
+            Err(_) => {}
+        }
+        self.course.kept.remove(&student.name);
+        self.write(student, selection, &arrival, stored.ok())
+    }
+
+    /// A result for the same inputs is reused: the student's own, or that of another member of the group.
+    fn write(
+        &mut self,
+        student: &Student,
+        selection: Selection,
+        arrival: &Arrival,
+        mut stored: Option<Record>,
+    ) -> Result<String, Error> {
+        let (options, course) = (self.options, &self.course);
+        let out = &options.output.folder;
+        let conditions = course.conditions.id(&course.seed_key_id);
+        let tests = course.conditions.id_of_tests(&course.seed_key_id);
+        let inputs = fingerprint(
+            student,
+            &selection,
+            &format!("{tests:?} {} {}", self.grader.stages, options.in_handout),
+        );
+        let copies: BTreeMap<String, Files> = match &selection.outcome {
+            Outcome::Grade(copies) => copies
+                .iter()
+                .map(|(name, work)| (name.clone(), work.files.clone()))
+                .collect(),
+            _ => BTreeMap::new(),
+        };
+        let folder = sources::folder(out, &student.name);
+        let keep_sources = |record: &Record| {
+            let counted = record.counted.as_ref().and_then(|name| copies.get(name));
+            sources::write(&folder, counted.unwrap_or(&Files::new()))
+        };
+        if let Some(old) = &mut stored
+            && options.students.is_empty()
+            && old.inputs == inputs
+            && old.is_settled(options.time_limit)
+        {
+            if !folder.exists() {
+                keep_sources(old)?;
+            }
+            if old.conditions != conditions {
+                old.conditions = conditions;
+                old.write(out)?;
+            }
+            old.write_reports(&options.output)?;
+            self.by_inputs.insert(inputs, student.name.clone());
+            return Ok(format!("{} (as before)", line(old)));
+        }
+        let mut graded = match self
+            .by_inputs
+            .get(&inputs)
+            .and_then(|member| Graded::read(out, member))
+        {
+            Some(graded) => graded,
+            None => result_of(self.grader, selection)?,
+        };
+        let record = &mut graded.record;
+        record.student.clone_from(&student.name);
+        record.uploads = arrival.uploads.to_vec();
+        record.sequence = arrival.sequence;
+        record.waits_for.clone_from(&student.waits_for);
+        record.inputs.clone_from(&inputs);
+        record.conditions = conditions;
+        record.tests = tests;
+        record.had_work = false;
+        self.store.make_room(stored.as_ref(), record)?;
+        keep_sources(record)?;
+        record.code = sources::hash_of_code(&folder)?;
+        if !stored.as_ref().is_some_and(Record::has_points)
+            || stored.is_some_and(|old| old.code != record.code)
+        {
+            self.store.note_counted(record);
+        }
+        graded.write(&options.output)?;
+        self.by_inputs.insert(inputs, student.name.clone());
+        Ok(line(&graded.record))
+    }
+}
+
+fn result_of(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
+    let nothing = |why: String| Graded::from(grader.record(Status::NothingHandedIn, why));
+    let undecided = || Graded::from(grader.record(Status::NeedsALook, String::new()));
+    let mut graded = match selection.outcome {
+        Outcome::Grade(copies) => {
+            let mut all = Vec::new();
+            for (name, work) in copies {
+                all.push(grader.grade(name, work)?);
+            }
+            all.into_iter()
+                .reduce(record::better)
+                .unwrap_or_else(undecided)
+        }
+        Outcome::Unchanged(name) => {
+            let mut graded = nothing("the files are as they were handed out".into());
+            graded.record.counted = Some(name);
+            graded
+        }
+        Outcome::NoFiles => nothing(format!(
+            "there are no files of the lab `{}`",
+            grader.lab.name
+        )),
+        Outcome::Undecided => undecided(),
+    };
+    let record = &mut graded.record;
+    if selection.doubt.is_some() {
+        record.status = Status::NeedsALook;
+    }
+    let mut notes: Vec<String> = selection.doubt.into_iter().chain(selection.notes).collect();
+    notes.extend((!record.note.is_empty()).then(|| record.note.clone()));
+    record.note = notes.join("; ");
+    record.tries = selection.copies;
+    Ok(graded)
+}
+
+fn line(record: &Record) -> String {
+    let points = format!("{} of {} points", record.points, record.max);
+    let text = match record.status {
+        Status::Graded => format!("{points}, {:.0} s", record.seconds),
+        status => status.words().to_string(),
+    };
+    match record.note.lines().next() {
+        Some(note) => format!("{text}: {note}"),
+        None => text,
+    }
+}
+
+/// A hash of everything that decides a student's result.
+fn fingerprint(student: &Student, selection: &Selection, grader: &str) -> String {
+    let uploads: Vec<&String> = student.uploads.iter().map(|it| &it.label).collect();
+    let about = (
+        uploads,
+        &selection.copies,
+        &selection.notes,
+        &selection.doubt,
+    );
+    let mut all = format!("{grader} {about:?}").into_bytes();
+    if let Outcome::Grade(copies) = &selection.outcome {
+        for (name, work) in copies {
+            all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
+            for (path, bytes) in &work.files {
+                all.extend(format!("\n{} {}\n", path.display(), bytes.len()).bytes());
+                all.extend(bytes);
+            }
+        }
+    }
+    checksums::hash_of(&all)
+}

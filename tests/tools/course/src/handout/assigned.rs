@@ -1,0 +1,55 @@
+//! What a handout assigns, and which assignments it gives away.
+
+use crate::options::Handout as Options;
+use lab::error::Error;
+use lab_core::workbook::Workbook;
+use lab_core::workbook::assignments::{Assignments, Due};
+use lab_core::workbook::stage_set::StageSet;
+use std::collections::BTreeSet;
+
+/// The handout's labs, each with its stages.
+pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
+    let mut all = Assignments::default();
+    for assignment in &options.so_far {
+        options.syllabus.check(workbook, assignment)?;
+        all.assign(&assignment.lab, assignment.stages.clone());
+    }
+    let mut due = Due {
+        lab: options.labs[0].clone(),
+        ..Due::default()
+    };
+    if let Some(last) = options.so_far.last() {
+        due.name.clone_from(&last.name);
+        due.date.clone_from(&last.due);
+    } else {
+        for name in &options.labs {
+            let lab = workbook.lab(name)?;
+            let stages = options.stages.clone().unwrap_or_else(|| StageSet::all(lab));
+            all.assign(&lab.name, stages.within(lab)?);
+        }
+    }
+    // A handout of several labs does not say which comes first.
+    all.due = (options.labs.len() == 1).then_some(due);
+    Ok(all)
+}
+
+/// One line for each assignment whose solution is among these references.
+pub fn revealed(options: &Options, references: &BTreeSet<String>) -> String {
+    let mut lines = String::new();
+    for (at, assignment) in options.syllabus.assignments.iter().enumerate() {
+        let advice = match options.so_far.len() {
+            0 => "",
+            count if at + 1 < count => ": its extensions must end before you publish this handout",
+            _ => {
+                ", which students have yet to hand in: move it to an earlier place in the course file"
+            }
+        };
+        if references.contains(&assignment.lab) {
+            lines += &format!(
+                "note: the handout reveals the solution of {} ({} {}){advice}\n",
+                assignment.name, assignment.lab, assignment.stages
+            );
+        }
+    }
+    lines
+}

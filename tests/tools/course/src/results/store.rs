@@ -1,0 +1,200 @@
+//! Adds a run to the results of its assignment. `grade` and `merge` follow the same rules here on what may replace a result.
+//!
+//! A replaced result moves to `history/STUDENT/N`, with its feedback and its sources.
+
+use super::record::{self, Record, Status};
+use super::{Course, sources};
+use crate::submissions::{Sequence, Student};
+use lab::error::Error;
+use lab::style;
+use lab_core::workbook::durable::{self, Claim};
+use std::collections::BTreeSet;
+use std::fs::{self, File};
+use std::path::Path;
+
+/// The note of a row whose hand-in has gone to another row, for example because the roster's groups were corrected.
+pub const REASSIGNED: &str = "the hand-in that was graded for this student now belongs to another row; --replace confirms that";
+
+/// What a run has found for one student.
+pub struct Arrival<'a> {
+    pub uploads: &'a [String],
+    pub sequence: Sequence,
+    /// Whether its status is "nothing handed in".
+    pub is_nothing: bool,
+}
+
+pub struct Store<'a> {
+    folder: &'a Path,
+    /// The labels of the uploads whose owners this run decides.
+    uploads: BTreeSet<String>,
+    /// [`Record::code`] of the results that this run has written for known students.
+    new_code: BTreeSet<String>,
+    /// One line for each student whose points have changed. `None` in an assignment's first run.
+    changes: Option<Vec<String>>,
+    _claim: Option<File>,
+}
+
+impl<'a> Store<'a> {
+    /// Locks the folder. `earlier` is what the caller has read from it.
+    pub fn open(
+        folder: &'a Path,
+        earlier: Option<&Course>,
+        uploads: BTreeSet<String>,
+    ) -> Result<Store<'a>, Error> {
+        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        let busy = || {
+            Error::Usage(format!(
+                "another command is writing to {}: start again when it has ended, or name another folder with --out",
+                folder.display()
+            ))
+        };
+        let claim = match durable::claim(&folder.join(".lock")) {
+            Claim::Mine(file) => Some(file),
+            Claim::Unknown => None,
+            Claim::Taken => return Err(busy()),
+        };
+        if Course::earlier(folder)?.as_ref().map(|it| &it.students)
+            != earlier.map(|it| &it.students)
+        {
+            return Err(busy());
+        }
+        Ok(Store {
+            folder,
+            uploads,
+            new_code: BTreeSet::new(),
+            changes: earlier.map(|_| Vec::new()),
+            _claim: claim,
+        })
+    }
+
+    /// Why the stored result stays. `None` if the arrival replaces it.
+    pub fn reason_to_keep(&self, stored: &Record, new: &Arrival) -> Option<&'static str> {
+        if stored.status == Status::NothingHandedIn {
+            return None;
+        }
+        if new.uploads.is_empty() {
+            let is_answered = stored
+                .waits_for
+                .as_ref()
+                .is_some_and(|label| self.uploads.contains(label));
+            return (stored.has_work() || !is_answered).then_some("no hand-in in this run");
+        }
+        // The instructor settles a row by deleting the file that must not count.
+        let is_settled = !stored.has_points()
+            && new
+                .uploads
+                .iter()
+                .all(|label| stored.uploads.contains(label));
+        if new.is_nothing && stored.has_work() {
+            Some("the new hand-in has no work")
+        } else if new.sequence.is_before(stored.latest()) && !is_settled {
+            Some("this hand-in is older")
+        } else {
+            None
+        }
+    }
+
+    /// Whether this run has all uploads that the result was given for.
+    pub fn has_uploads_of(&self, stored: &Record) -> bool {
+        !stored.uploads.is_empty()
+            && stored
+                .uploads
+                .iter()
+                .all(|label| self.uploads.contains(label))
+    }
+
+    /// Keeps the stored result in the history, and notes the change. The caller then writes `new`.
+    pub fn make_room(&mut self, stored: Option<&Record>, new: &mut Record) -> Result<(), Error> {
+        new.had_work |= !new.has_points() && stored.is_some_and(Record::has_work);
+        let before = stored.map_or("no result".into(), Record::outcome);
+        let has_changed = before != new.outcome();
+        if has_changed {
+            self.note(&new.student, &before, &new.outcome());
+        }
+        if has_changed
+            || stored.is_some_and(|old| old.inputs != new.inputs && !old.uploads.is_empty())
+        {
+            self.archive(&new.student)?;
+        }
+        Ok(())
+    }
+
+    /// Notes that this code now counts for a student.
+    pub fn note_counted(&mut self, record: &Record) {
+        self.new_code
+            .extend(record.code.clone().filter(|_| record.has_points()));
+    }
+
+    /// Whether an earlier row without a student in this run was only a placeholder: its uploads now belong to other rows, or its
+    /// sender was not known and its code has arrived under a student's name.
+    pub fn is_superseded(&self, row: &Student, stored: &Record) -> bool {
+        let is_renamed = stored
+            .code
+            .as_ref()
+            .is_some_and(|code| self.new_code.contains(code));
+        self.has_uploads_of(stored) || (row.identity.is_unmatched && is_renamed)
+    }
+
+    /// Moves a row from the class to the history.
+    pub fn remove(&mut self, course: &mut Course, stored: &Record) -> Result<(), Error> {
+        let student = &stored.student;
+        self.archive(student)?;
+        self.note(student, &stored.outcome(), "no row");
+        self.uploads.extend(stored.uploads.iter().cloned());
+        course.identities.remove(student);
+        course.students.retain(|name| name != student);
+        sources::remove(&sources::folder(self.folder, student))?;
+        let folder = record::folder(self.folder, student);
+        fs::remove_dir_all(&folder).map_err(Error::file("remove", &folder))
+    }
+
+    fn note(&mut self, student: &str, before: &str, after: &str) {
+        if let Some(changes) = &mut self.changes {
+            changes.push(format!("changed: {student}: {before} -> {after}\n"));
+        }
+    }
+
+    fn archive(&self, student: &str) -> Result<(), Error> {
+        let history = record::folder_in(&self.folder.join("history"), student);
+        let mut number = 1;
+        while history.join(number.to_string()).exists() {
+            number += 1;
+        }
+        let to = history.join(number.to_string());
+        copy(&record::folder(self.folder, student), &to)?;
+        copy(
+            &record::private_folder(self.folder, student),
+            &to.join("private"),
+        )?;
+        copy(&sources::folder(self.folder, student), &to.join("sources"))
+    }
+
+    pub fn print_changes(&self) {
+        match self.changes.as_deref() {
+            None => {}
+            Some([]) => style::put("no points have changed\n"),
+            Some(changes) => style::put(&style::visible(&changes.concat())),
+        }
+    }
+}
+
+pub fn is_same_folder(one: &Path, other: &Path) -> bool {
+    matches!((fs::canonicalize(one), fs::canonicalize(other)), (Ok(one), Ok(other)) if one == other)
+}
+
+/// Copies the files of a folder, if it exists.
+pub fn copy(from: &Path, to: &Path) -> Result<(), Error> {
+    if is_same_folder(from, to) || !from.try_exists().map_err(Error::file("read", from))? {
+        return Ok(());
+    }
+    fs::create_dir_all(to).map_err(Error::file("create", to))?;
+    for entry in fs::read_dir(from).map_err(Error::file("read", from))? {
+        let path = entry.map_err(Error::file("read", from))?.path();
+        if path.is_file() {
+            let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
+            let copy = to.join(path.file_name().unwrap_or_default());
+            fs::write(&copy, bytes).map_err(Error::file("write", &copy))?;
+        }
+    }
+    Ok(())
+}

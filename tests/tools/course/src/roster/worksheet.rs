@@ -1,0 +1,118 @@
+//! Moodle's grading worksheet in any language.
+//!
+//! Moodle translates the titles, but the order of the columns is fixed (`mod/assign/gradingtable.php`). Its import looks for the
+//! translated words again (`mod/assign/feedback/offline/importgradeslib.php`), so the roster keeps them.
+
+use super::{Column, Table};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+
+/// The words that Moodle's import expects.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Worksheet {
+    /// The text before each participant's number.
+    pub participant: String,
+    pub identifier: String,
+    pub grade: String,
+    pub graded_at: String,
+}
+
+impl Default for Worksheet {
+    fn default() -> Worksheet {
+        Worksheet {
+            participant: "Participant ".into(),
+            identifier: "Identifier".into(),
+            grade: "Grade".into(),
+            graded_at: "Last modified (grade)".into(),
+        }
+    }
+}
+
+/// If the table is a worksheet, names the columns whose titles are not known.
+pub(super) fn recognise(table: &mut Table) -> Option<Worksheet> {
+    let titled = table
+        .columns
+        .iter()
+        .position(|it| matches!(it, Some(Column::Id | Column::Participant)));
+    let identifier = titled.unwrap_or(0);
+    let participant = participant_word(table, identifier)?;
+    let width = table.titles.len();
+    let has_only = |at: usize, fits: fn(&str) -> bool| {
+        let cells = cells(table, at);
+        !cells.is_empty() && cells.into_iter().all(fits)
+    };
+    // With blind marking there are no names, and the second column has a few kinds of status.
+    let names = cells(table, 1);
+    let has_names =
+        2 * BTreeSet::from_iter(&names).len() > names.len() && table.titles[1] != "Status";
+    let email = (1..width).find(|at| has_only(*at, |cell| cell.contains('@')));
+    let maximum = (2..width).rfind(|at| has_only(*at, is_decimal));
+    let graded_at = (2..width).rfind(|at| table.titles[*at].ends_with([')', '）']));
+    table.columns[identifier] = Some(Column::Participant);
+    for (column, at) in [
+        (Column::Email, email),
+        (Column::Name, has_names.then_some(1)),
+        (Column::Grade, maximum.map(|at| at - 1)),
+        (Column::GradedAt, graded_at),
+    ] {
+        if let Some(at) = at.filter(|_| !table.columns.contains(&Some(column))) {
+            table.columns[at].get_or_insert(column);
+        }
+    }
+    let title = |column: Column| {
+        let at = table.columns.iter().position(|it| *it == Some(column))?;
+        Some(table.titles[at].clone())
+    };
+    let english = Worksheet::default();
+    Some(Worksheet {
+        participant,
+        identifier: table.titles[identifier].clone(),
+        grade: title(Column::Grade).unwrap_or(english.grade),
+        graded_at: title(Column::GradedAt).unwrap_or(english.graded_at),
+    })
+}
+
+/// The word that stands before a number in each cell of this column. Ids such as `S1001` and `user7` have no such word.
+fn participant_word(table: &Table, at: usize) -> Option<String> {
+    if table.columns.len() < 3
+        || !matches!(
+            table.columns[at],
+            None | Some(Column::Id | Column::Participant)
+        )
+    {
+        return None;
+    }
+    // Several students share a cell such as `Tutorial 2`.
+    let ids = cells(table, at);
+    if table.columns[at].is_none() && BTreeSet::from_iter(&ids).len() < ids.len() {
+        return None;
+    }
+    let is_digit = |letter: char| letter.is_ascii_digit();
+    let numbered = ids.into_iter().filter(|cell| cell.ends_with(is_digit));
+    let words: Vec<&str> = numbered
+        .map(|cell| cell.trim_end_matches(is_digit))
+        .collect();
+    let word = *words.first()?;
+    let is_word = word.len() > 7
+        && !word.contains(is_digit)
+        && !word.starts_with(char::is_lowercase)
+        && word.contains(|letter: char| letter.is_alphabetic() && !letter.is_uppercase());
+    (is_word && words.iter().all(|other| *other == word)).then(|| word.to_string())
+}
+
+/// The filled cells of a column. Remarks below the table have only one cell, and are left out.
+fn cells(table: &Table, at: usize) -> Vec<&str> {
+    let rows = table
+        .rows
+        .iter()
+        .filter(|row| row.cells.iter().skip(1).any(|cell| !cell.is_empty()));
+    rows.filter_map(|row| row.cells.get(at))
+        .map(String::as_str)
+        .filter(|cell| !cell.is_empty())
+        .collect()
+}
+
+/// Whether the cell looks like the maximum grade, which follows the grade: `60.00` or `60,00`.
+fn is_decimal(cell: &str) -> bool {
+    cell.contains(['.', ',']) && cell.replace(',', ".").parse::<f64>().is_ok()
+}
