@@ -5,7 +5,9 @@ use crate::commands::{self, Program};
 use crate::error::{Error, GOOD};
 use crate::installed::Carried;
 use crate::program::Build;
-use crate::{build_folder, bundle, first_screen, new, new_system, notes, root, style};
+use crate::{
+    build_folder, bundle, first_screen, new, new_system, next_handout, notes, root, style,
+};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -22,7 +24,13 @@ pub fn run(arguments: &[OsString], carried: Option<Carried>) -> Result<u8, Error
             Some(root) if !carried.is_release_of(&root) => other_release(&root),
             root => program(&line?, &root.ok_or_else(root::no_workbook)?, None)?,
         },
-        (line, None) => program(&line?, &root::find()?, root::of_cargo())?,
+        (line, None) => {
+            let line = line?;
+            if let Some(command) = next_handout::delegated(&line)? {
+                return hand_over(command);
+            }
+            program(&line, &root::find()?, root::of_cargo())?
+        }
     };
     command.args(without_comment(arguments.to_vec()));
     hand_over(command)

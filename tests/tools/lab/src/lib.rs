@@ -27,6 +27,7 @@ pub mod installed;
 pub mod markers;
 mod new;
 mod new_system;
+mod next_handout;
 pub mod notes;
 pub mod portable;
 pub mod position;

@@ -4,10 +4,13 @@
 //! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `originals` recognises the files
 //! that a release has brought, and `base` is the skeleton that the learner began with. `record` backs up each file before it
 //! changes, so that the update can be undone. `points` keeps the earned points.
+//! `earlier_labs` keeps the labs of a course's earlier handouts, and joins their `manifests`.
 
 mod base;
 mod declarations;
+mod earlier_labs;
 mod lab_files;
+mod manifests;
 mod merge;
 mod originals;
 mod own_labs;
@@ -21,6 +24,7 @@ use lab::error::Error;
 use lab::root;
 use lab::style::{self, Color, paint};
 use lab_core::workbook::checksums::{self, version::Version};
+use lab_core::workbook::{assignments::Assignments, manifest};
 use record::Records;
 use std::path::{Path, PathBuf};
 
@@ -51,13 +55,16 @@ fn command(args: &Args) -> Result<(), Error> {
     if args.undo {
         return undo(&root, &records);
     }
-    let release = Release::here()?;
+    let mut release = Release::here()?;
     refuse_older(&root, &release)?;
     refuse_references(&root, &release)?;
     if let Some((record, false)) = records.last()? {
         take_back_half(&records, &record)?;
     }
-    let plan = plan::of(&root, &release)?;
+    let kept_labs = earlier_labs::add(&root, &mut release)?;
+    let mut plan = plan::of(&root, &release)?;
+    earlier_labs::leave_work(&mut plan, &kept_labs);
+    earlier_labs::overlook_lock_file(&root, &mut plan, !kept_labs.is_empty());
     if plan.values().all(|step| step.did == plan::Action::Kept) {
         tell_each(&plan);
         style::put("this workbook has this release already: nothing was changed\n");
@@ -65,7 +72,22 @@ fn command(args: &Args) -> Result<(), Error> {
     }
     let earned = points::earned(&root)?;
     let record = records.apply(&plan, || points::keep(&root, &earned))?;
+    if !kept_labs.is_empty() && plan.contains_key(manifests::LOCK_FILE) {
+        manifests::fit_lock_file(&root);
+    }
     tell(&root, &plan, &record);
+    tell_what_is_due(&root)
+}
+
+fn tell_what_is_due(root: &Path) -> Result<(), Error> {
+    let assignments: Assignments = manifest::read_toml(&root.join(earlier_labs::CATALOGUE))?;
+    if let Some((words, due)) = assignments.due_in_words().zip(assignments.due) {
+        let stage = assignments.current[&due.lab].first();
+        style::put(&format!(
+            "\n{words}.\nIn your workbook, `cargo lab goto {} {stage}` goes to its start.\n",
+            due.lab
+        ));
+    }
     Ok(())
 }
 

@@ -1,0 +1,194 @@
+//! Keeps the labs of a student's earlier handouts, if the new handout lacks them.
+//!
+//! Their files are added to the new release, and so are their entries in the files that list all labs. The plan then finds nothing
+//! to remove.
+
+use crate::manifests::{self, LOCK_FILE};
+use crate::plan::{self, Action, Plan};
+use lab::archive::{self, File, Files};
+use lab::bundle::Release;
+use lab::error::Error;
+use lab::file_list::{self, Hashes};
+use lab_core::workbook::LAB_PLACES;
+use lab_core::workbook::assignments::Assignments;
+use lab_core::workbook::checksums::{self, version::Version};
+use lab_core::workbook::generated::contents;
+use lab_core::workbook::manifest;
+use std::path::Path;
+use toml::Table;
+
+pub const CATALOGUE: &str = "tests/graded/catalogue.toml";
+
+/// Adds to `release`, a handout, what the handout at `root` must not lose. Returns the labs that it has added.
+pub fn add(root: &Path, release: &mut Release) -> Result<Vec<String>, Error> {
+    if !checksums::is_handed_out(root) {
+        return Ok(Vec::new());
+    }
+    let mut labs = manifest::lab_names(&root.join("tests/graded"))?;
+    labs.retain(|lab| !release.labs.contains(lab));
+    let files = &mut release.files;
+    combine(root, files, CATALOGUE, catalogue)?;
+    let carried = match labs.is_empty() {
+        true => Hashes::new(),
+        false => carry(root, files, &labs)?,
+    };
+    // A kept file keeps its listed hash, so that a report still shows whether the student has changed it.
+    let mut hashes = file_list::of(files);
+    hashes.extend(carried);
+    put(files, file_list::LIST, file_list::text(&hashes));
+    Ok(labs)
+}
+
+/// The student's files of these labs are in no list, so the plan may take an unchanged one for a leftover of an earlier release.
+pub fn leave_work(plan: &mut Plan, labs: &[String]) {
+    plan.retain(|path, _| {
+        !labs
+            .iter()
+            .any(|lab| path.starts_with(&format!("labs/{lab}/")))
+    });
+}
+
+/// Cargo itself rewrites a joined lock file, and that of a handout up to release 0.2.0. This is no change by the student, and no
+/// reason for another update.
+pub fn overlook_lock_file(root: &Path, plan: &mut Plan, is_joined: bool) {
+    if checksums::is_handed_out(root)
+        && let Some(step) = plan.get_mut(LOCK_FILE)
+    {
+        step.note = None;
+    }
+    let is_derived = |path: &str| [LOCK_FILE, file_list::LIST].contains(&path);
+    if is_joined
+        && plan
+            .iter()
+            .all(|(path, step)| step.did == Action::Kept || is_derived(path))
+    {
+        plan.retain(|path, _| !is_derived(path));
+    }
+}
+
+/// Returns the files that were added, as the workbook lists them.
+fn carry(root: &Path, files: &mut Files, labs: &[String]) -> Result<Hashes, Error> {
+    let old_version =
+        plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
+    let is_same_release = old_version
+        == files
+            .get("Cargo.toml")
+            .and_then(|file| Version::of_manifest(&file.bytes));
+    let mut carried = checksums::listed(root)?;
+    let mut folders: Vec<String> = labs
+        .iter()
+        .flat_map(|lab| LAB_PLACES.map(|place| format!("{place}/{lab}/")))
+        .collect();
+    // The references and servers that these labs are compiled with.
+    let packages = carried
+        .keys()
+        .filter(|path| !files.contains_key(*path))
+        .filter_map(|path| path.strip_suffix("Cargo.toml"));
+    folders.extend(
+        packages
+            .filter(|it| it.starts_with("solutions/") || it.starts_with("labs/servers/"))
+            .map(String::from),
+    );
+    carried.retain(|path, _| {
+        let is_of_lab = folders.iter().any(|folder| path.starts_with(folder));
+        // The new handout may have the reference where the old one has only the skeleton.
+        let is_newer = path.starts_with("solutions/") && files.contains_key(&manifest_above(path));
+        // A kept chapter may show a figure or include a file of another lab.
+        let may_be_needed =
+            is_same_release || path.starts_with("book/src/") || path.starts_with("tests/graded/");
+        !is_newer
+            && root.join(path).is_file()
+            && (is_of_lab || (may_be_needed && !files.contains_key(path)))
+    });
+    // These packages have a feature for each lab. Another release may have other targets, so its manifests stay as they are.
+    let is_shared = |path: &&String| {
+        is_same_release && path.starts_with("tests/exercises/") && path.ends_with("/Cargo.toml")
+    };
+    let shared: Vec<String> = files.keys().filter(is_shared).cloned().collect();
+    for path in shared {
+        combine(root, files, &path, manifests::package)?;
+    }
+    for path in carried.keys() {
+        let file = root.join(path);
+        files.insert(
+            path.clone(),
+            archive::file(&file).map_err(Error::file("read", &file))?,
+        );
+    }
+    let paths: Vec<String> = files.keys().cloned().collect();
+    let has = |path: String| paths.binary_search(&path).is_ok();
+    combine(root, files, "Cargo.toml", |path, old, new| {
+        manifests::workspace(path, old, new, &|member| {
+            has(format!("{member}/Cargo.toml"))
+        })
+    })?;
+    combine(root, files, LOCK_FILE, manifests::lock_file)?;
+    combine(root, files, contents::FILE, |_, old, new| {
+        Ok(summary(old, new, &|page| has(format!("book/src/{page}"))))
+    })?;
+    Ok(carried)
+}
+
+/// `solutions/raft/Cargo.toml` for `solutions/raft/src/lib.rs`.
+fn manifest_above(path: &str) -> String {
+    Vec::from_iter(path.split('/').take(2).chain(["Cargo.toml"])).join("/")
+}
+
+/// Replaces the release's file with what `join` makes of the old and the new text, if both exist.
+fn combine(
+    root: &Path,
+    files: &mut Files,
+    path: &str,
+    join: impl Fn(&Path, &str, &str) -> Result<String, Error>,
+) -> Result<(), Error> {
+    if let (Some(old), Some(new)) = (plan::read(root, path)?, files.get(path))
+        && !plan::is_same(&old, &new.bytes)
+    {
+        let text = join(
+            &root.join(path),
+            &String::from_utf8_lossy(&old),
+            &String::from_utf8_lossy(&new.bytes),
+        )?;
+        put(files, path, text);
+    }
+    Ok(())
+}
+
+fn put(files: &mut Files, path: &str, text: String) {
+    files.insert(
+        path.to_string(),
+        File {
+            bytes: text.into_bytes(),
+            is_program: false,
+        },
+    );
+}
+
+fn catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
+    let mut assignments: Assignments = manifest::parse(path, old)?;
+    assignments.extend(manifest::parse(path, new)?);
+    let mut table: Table = manifest::parse(path, new)?;
+    table.extend(assignments.to_table()?);
+    Ok(table.to_string())
+}
+
+/// The new table of contents. Each heading and each kept page that it lacks follows the line that it followed in the old one.
+fn summary(old: &str, new: &str, has_page: &dyn Fn(&str) -> bool) -> String {
+    fn page(line: &str) -> Option<&str> {
+        line.rsplit_once("](")?.1.strip_suffix(')')
+    }
+    let mut lines: Vec<&str> = new.lines().collect();
+    let mut next = 0;
+    for line in old
+        .lines()
+        .filter(|line| line.starts_with("# ") || page(line).is_some_and(has_page))
+    {
+        let is_same = |other: &&str| page(other).unwrap_or(other) == page(line).unwrap_or(line);
+        match lines.iter().position(is_same) {
+            Some(at) => next = at,
+            None => lines.insert(next, line),
+        }
+        next += 1;
+    }
+    lines.join("\n") + "\n"
+}
