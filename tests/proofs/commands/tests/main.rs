@@ -12,9 +12,11 @@ mod course_left_out;
 mod course_merge;
 #[cfg(unix)]
 mod course_ready;
+mod course_results;
 mod course_roster;
 mod course_sandbox;
 mod course_submissions;
+mod course_term;
 mod doctor;
 mod editor;
 mod evidence;

@@ -1,0 +1,151 @@
+//! A run of `cargo lab course grade` adds to the results of earlier runs. These tests compile nothing.
+
+use crate::support::Said;
+use crate::support::class::Class;
+use serde_json::Value;
+use std::fs;
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+const ROSTER: &str = "Student,ID,Section,Group\nAnn,1,A,\nBo,2,A,\nCy,3,A,Owls\nDi,4,A,Owls\nEd,5,A,\nMia,6,A,\nMia,7,A,\n";
+
+fn class(name: &str) -> Class {
+    let class = Class::new(name);
+    class.copy.write("roster", ROSTER);
+    class
+}
+
+/// Grades a download with only these files. In place of the compiler, the result for `…_12.pdf` then gets 12 points.
+fn arrive(class: &Class, files: &[&str], options: &str) -> Said {
+    fs::remove_dir_all(class.copy.path("in")).unwrap();
+    fs::create_dir(class.copy.path("in")).unwrap();
+    for file in files {
+        class.hand_in(file, &class.skeleton());
+    }
+    let said = class.grade(&format!("--no-sandbox --report canvas {options}"));
+    for student in fs::read_dir(class.copy.path("results/students")).unwrap() {
+        let path = student.unwrap().path().join("result.json");
+        let mut result: Value = serde_json::from_slice(&fs::read(&path).unwrap()).unwrap();
+        let upload = result["uploads"][0].as_str().unwrap_or_default();
+        if let Some(Ok(points)) = upload.rsplit(['_', '.']).nth(1).map(str::parse::<u32>) {
+            result["status"] = "graded".into();
+            result["points"] = points.into();
+            fs::write(path, result.to_string()).unwrap();
+        }
+    }
+    said
+}
+
+/// Canvas's file as `id=points`, by id.
+fn grades(class: &Class) -> String {
+    let text = class.copy.read("results/canvas.csv");
+    let rows = text
+        .lines()
+        .skip(2)
+        .map(|line| Vec::from_iter(line.split(',')));
+    let mut grades = Vec::from_iter(rows.map(|cells| format!("{}={}", cells[1], cells[5])));
+    grades.sort();
+    grades.join(" ")
+}
+
+#[test]
+fn the_order_in_which_hand_ins_arrive_changes_no_grade() {
+    let class = class("results_order");
+    let mut files = [
+        "ann_1_10_11.pdf",
+        "bo_2_11_report.pdf",
+        "owls_3_12_13.pdf",
+        "mia_6_13_16.pdf",
+        "mia_7_14_17.pdf",
+    ];
+    for seed in 0..12_usize {
+        let (options, wanted) = match seed % 2 {
+            0 => ("--roster roster", "1=11 3=13 4=13 5=0 6=16 7=17"),
+            _ => ("", "1=11 3=13 6=16 7=17"),
+        };
+        files.sort_by_key(|file| {
+            let mut hasher = DefaultHasher::new();
+            (seed, file).hash(&mut hasher);
+            hasher.finish()
+        });
+        for download in files.chunks(1 + seed % 5).chain([&[][..]]) {
+            arrive(&class, download, options);
+        }
+        assert_eq!(grades(&class), wanted, "seed {seed}: {files:?}");
+        fs::remove_dir_all(class.copy.path("results")).unwrap();
+    }
+}
+
+#[test]
+fn only_newer_work_replaces_points_unless_the_instructor_says_so() {
+    let class = class("results_replace");
+    arrive(
+        &class,
+        &["ann_1_20_11.pdf", "bo_2_21_12.pdf"],
+        "--roster roster",
+    );
+    arrive(&class, &["ann_1_10_5.pdf", "bo_2_30_lib.rs"], "")
+        .ends_with(0)
+        .has("kept: this hand-in is older")
+        .has("kept: the new hand-in has no work")
+        .has("no points have changed");
+    arrive(&class, &["ann_1_40_21.pdf"], "").has("changed: Ann: 11 of 30 points -> ");
+    assert!(
+        class
+            .copy
+            .read("results/history/Ann/1/result.json")
+            .contains("\"points\":11")
+    );
+    arrive(&class, &[], "--student 2 --replace")
+        .ends_with(0)
+        .has("changed: Bo: 12 of 30 points -> nothing handed in");
+    assert!(grades(&class).starts_with("1=21 2=0 "));
+    arrive(&class, &["ann_1_40_21.pdf"], "--student ann").has("changed: Ann: 21 of");
+    arrive(&class, &[], "--student Mia").ends_with(2);
+    arrive(&class, &[], "--roster roster --out late").ends_with(0);
+    class
+        .copy
+        .lab("course merge late --report canvas")
+        .ends_with(0);
+    assert!(grades(&class).starts_with("1=21 "));
+}
+
+#[test]
+fn a_question_stays_open_until_the_roster_answers_it() {
+    let class = class("results_question");
+    arrive(&class, &["larks_1_10_lib.rs"], "--roster roster").ends_with(1);
+    arrive(&class, &["owls_3_11_13.pdf"], "");
+    arrive(&class, &[], "").ends_with(1);
+    assert_eq!(grades(&class), "3=13 4=13");
+    class.copy.edit("roster", "1,A,", "1,A,Larks");
+    arrive(&class, &["larks_1_10_lib.rs"], "--roster roster")
+        .ends_with(0)
+        .has("7 students");
+    class.copy.edit("roster", "4,A,Owls", "4,A,");
+    arrive(&class, &["owls_3_11_13.pdf"], "--roster roster")
+        .has("changed: Di: 13 of 30 points -> needs a look");
+}
+
+#[test]
+fn a_lost_result_does_not_become_zero() {
+    let class = class("results_lost");
+    arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");
+    class.copy.write("results/students/Ann/result.json", "{");
+    arrive(&class, &[], "")
+        .ends_with(1)
+        .has("an earlier run had a hand-in");
+}
+
+#[test]
+fn results_hold_at_another_path_and_after_an_edit_of_another_lab() {
+    let (class, other) = (class("results_here"), class("results_there"));
+    arrive(&class, &["ann_1_20_11.pdf"], "");
+    fs::rename(class.copy.path("results"), other.copy.path("results")).unwrap();
+    other.copy.write("tests/graded/nasty/s1_tricks.rs", "");
+    other.copy.write("solutions/nasty/src/more.rs", "");
+    arrive(&other, &["ann_1_20_11.pdf"], "").has("(as before)");
+    other
+        .copy
+        .edit("tests/graded/toy/s1_sum.rs", "== 4", "== 2 + 2");
+    arrive(&other, &[], "").has("graded with earlier tests or options: ann");
+    assert_eq!(grades(&other), "1=11");
+}

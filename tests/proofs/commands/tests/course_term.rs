@@ -1,0 +1,104 @@
+//! The course file, and a student's workbook from one handout to the next. These tests compile nothing.
+
+use crate::support::Copy;
+use std::fs;
+
+const COURSE: &str = r#"assignment = [
+    { name = "week-1", lab = "toy", stages = "1" },
+    { name = "week-2", lab = "nasty", stages = 1 },
+    { name = "week-3", lab = "toy", stages = "2", due = 2026-10-16, title = "Lab 3" },
+]"#;
+
+fn hand_out(copy: &Copy, name: &str, words: &str) -> Copy {
+    let root = copy.root.with_file_name(name);
+    if root.exists() {
+        fs::remove_dir_all(&root).unwrap();
+    }
+    copy.lab(&format!("course handout ../{name} {words}"))
+        .ends_with(0);
+    Copy { root }
+}
+
+#[test]
+fn a_handout_has_all_weeks_so_far_and_can_be_handed_in_whole() {
+    let copy = Copy::of_the_workbook("term_file");
+    copy.write("course.toml", COURSE);
+    copy.write(
+        "tests/new-folder/src/lib.rs",
+        &copy.read("solutions/toy/src/lib.rs"),
+    );
+    let student = hand_out(&copy, "term_file_out", "week-3");
+    let list = student.lab("list");
+    list.has("Due now: week-3, stage 2 of `toy`, by 2026-10-16")
+        .has("of 20 points   due now")
+        .has("nasty");
+    assert!(!list.out.contains("not assigned"));
+    fs::create_dir(copy.path("in")).unwrap();
+    fs::rename(&student.root, copy.path("in/ann_1_10_workbook")).unwrap();
+    copy.lab("course grade in Week3 --no-sandbox --report canvas")
+        .ends_with(0);
+    assert!(
+        copy.read("results-week-3/canvas.csv")
+            .ends_with(",Lab 3\nPoints Possible,,,,,20\nann,1,,,,0\n")
+    );
+    copy.lab("course grade in week-1 --out results-week-3")
+        .ends_with(2)
+        .has("of the assignment `week-3`");
+}
+
+#[test]
+fn a_mistake_in_the_course_file_is_named() {
+    let copy = Copy::of_the_workbook("term_mistakes");
+    for (from, to, message) in [
+        ("week-2", "Week 1", "two assignments have the name"),
+        ("week-2", "toy", "is the name of a lab"),
+        ("week-3", "week-4", "week-1, week-2, week-4"),
+        ("nasty", "nice", "assignment `week-2`: there is no lab"),
+        ("stages = 1", "stages = 9", "has no stage 9"),
+        ("title", "titel", "unknown field `titel`"),
+    ] {
+        copy.write("own.toml", &COURSE.replace(from, to));
+        assert_ne!(
+            copy.lab("course handout ../term_mistakes_out week-3 --course own.toml")
+                .has(message)
+                .code,
+            0
+        );
+    }
+}
+
+#[test]
+fn an_update_from_a_handout_of_one_lab_keeps_the_other_labs() {
+    let copy = Copy::of_the_workbook("term_flags");
+    let student = hand_out(&copy, "term_flags_out", "toy --stages 1");
+    let update = "update ../term_flags_out";
+    let next = hand_out(&copy, "term_flags_next", "nasty");
+    next.lab(update)
+        .ends_with(0)
+        .has(" 0 removed")
+        .has("Due now: stage 1 of `nasty`");
+    next.lab(update).has("nothing was changed");
+    student.lab("list").has("0 of 20 points   not assigned");
+    assert!(
+        student
+            .read("book/src/SUMMARY.md")
+            .contains("(toy/1-sum.md)")
+    );
+    assert!(student.read("Cargo.toml").contains("tests/graded/toy"));
+    copy.edit("solutions/toy/src/lib.rs", "adds two.", "adds two numbers.");
+    hand_out(&copy, "term_flags_next", "toy --stages 2")
+        .lab(update)
+        .ends_with(0);
+    assert!(
+        student
+            .read("labs/toy/src/lib.rs")
+            .contains("adds two numbers.")
+    );
+    assert!(
+        !student
+            .lab("list")
+            .has("nasty")
+            .out
+            .contains("not assigned")
+    );
+}
