@@ -89,10 +89,7 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     class.retain(|it| chosen.contains(&it.name));
     absent.retain(|it| chosen.contains(&it.name));
     course.skipped.clone_from(&inventory.skipped);
-    for skipped in &inventory.skipped {
-        let line = format!("skipped {}: {}\n", skipped.entry, skipped.reason);
-        style::put(&style::visible(&line));
-    }
+    print_skipped(&course.skipped);
     let hidden = hidden::Hidden::read(workbook, lab)?.of_stages(&stages);
     if options.dry_run {
         if earlier.is_some() && !options.replace {
@@ -256,4 +253,11 @@ fn take_inventory(options: &Grade) -> Result<inventory::Inventory, Error> {
         .filter_map(|(path, why)| Some((path?.as_path(), why)));
     let own_files: Vec<(&Path, &str)> = own_files.collect();
     inventory::take(&options.submissions, options.names.as_ref(), &own_files)
+}
+
+fn print_skipped(entries: &[inventory::Skipped]) {
+    for skipped in entries {
+        let line = format!("skipped {}: {}\n", skipped.entry, skipped.reason);
+        style::put(&style::visible(&line));
+    }
 }

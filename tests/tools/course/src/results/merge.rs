@@ -19,11 +19,7 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
     let shards: Vec<Part> = shards
         .map(|(folder, course)| Part::read(folder, course))
         .collect();
-    for (at, part) in shards.iter().enumerate() {
-        for earlier in &shards[..at] {
-            earlier.refuse_if_unlike(part)?;
-        }
-    }
+    refuse_unlike_parts(&shards)?;
     let earlier = Course::earlier(out)?;
     if let Some(earlier) = &earlier {
         earlier.refuse_another(
@@ -42,10 +38,7 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
         &sources::skeleton_folder(&parts[0]),
         &sources::skeleton_folder(out),
     )?;
-    let mut missing: Vec<String> = (1..=first.shard.of)
-        .filter(|number| !courses.iter().any(|course| course.shard.number == *number))
-        .map(|number| format!("part {number}/{}", first.shard.of))
-        .collect();
+    let mut missing = missing_parts(&courses);
     let mut whole = joined(&courses);
     let mut class = whole.rows();
     let names_in_parts = whole.students.clone();
@@ -87,6 +80,23 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
         style::put(&format!("missing: {}\n", style::visible(one)));
     }
     Ok(missing.is_empty() && is_decided)
+}
+
+fn refuse_unlike_parts(shards: &[Part]) -> Result<(), Error> {
+    for (at, part) in shards.iter().enumerate() {
+        for earlier in &shards[..at] {
+            earlier.refuse_if_unlike(part)?;
+        }
+    }
+    Ok(())
+}
+
+fn missing_parts(courses: &[Course]) -> Vec<String> {
+    let first = &courses[0];
+    (1..=first.shard.of)
+        .filter(|number| !courses.iter().any(|course| course.shard.number == *number))
+        .map(|number| format!("part {number}/{}", first.shard.of))
+        .collect()
 }
 
 /// The class of which `parts` are the shards.
