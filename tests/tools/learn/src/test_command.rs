@@ -73,9 +73,9 @@ fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Erro
 fn stage_of<'l>(lab: &'l Lab, test: &str) -> Result<&'l Stage, Error> {
     let has = |stage: &&Stage| stage.all_tests().any(|one| one.is_called(test));
     lab.stages.iter().find(has).ok_or_else(|| {
-let slugs = lab.stages.iter().map(|stage| &stage.slug);
-let tests = lab.stages.iter().flat_map(Stage::all_tests);
-let similar = suggestion(test, slugs.chain(tests.map(|one| &one.name)));
+        let slugs = lab.stages.iter().map(|stage| &stage.slug);
+        let tests = lab.stages.iter().flat_map(Stage::all_tests);
+        let similar = suggestion(test, slugs.chain(tests.map(|one| &one.name)));
         Error::Usage(format!(
             "the lab `{}` has no stage and no test `{test}`; `cargo lab list` shows the stages{similar}",
             lab.name

@@ -3,6 +3,7 @@
 //! One loop takes keys, changed files, finished runs and the book's state from one channel. A save while a run is under
 //! way stops that run: only the last save's verdict counts.
 
+mod compile_error;
 mod guide;
 mod header;
 mod layout;

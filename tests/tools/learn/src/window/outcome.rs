@@ -1,12 +1,12 @@
 //! The screen after a run. In a terminal it explains one thing, and fits with its header.
 
 use super::layout::{Layout, Part};
-use super::{Window, guide};
+use super::{Window, compile_error, guide};
 use crate::{common_mistakes, terminal, test_command};
 use lab::error::Error;
 use lab::style::{self, Color, paint};
 use lab_core::build::cargo::Built;
-use lab_core::report::readable::say;
+use lab_core::report::readable::{self, say};
 use lab_core::report::{costs, screen};
 use lab_core::run::regressions;
 use lab_core::workbook::standing;
@@ -148,17 +148,7 @@ fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
         return layout.add_prose(Part::Verdict, &indented(reason));
     };
     layout.add_verbatim(Part::Top, "\n");
-    for line in error.trim_end().lines() {
-        // The compiler's marks must stay below the code that they point at.
-        let plain = style::without_colors(line);
-        let is_code = plain
-            .trim_start()
-            .starts_with(|it: char| it.is_ascii_digit());
-        match is_code {
-            true => layout.add_verbatim(Part::Verdict, line),
-            false => layout.add_prose(Part::Verdict, line),
-        }
-    }
+    layout.add_verbatim(Part::Verdict, &compile_error::fit(error, readable::width()));
     layout.add_prose(Part::Hints, &indented(advice));
     let errors = match built.errors().count() {
         1 => "the error".to_string(),

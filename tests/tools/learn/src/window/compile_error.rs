@@ -1,0 +1,69 @@
+//! Fits a compiler's error into the terminal's width, so that its marks stay below the code that they point at.
+
+use lab::{style, wrap};
+use lab_core::report::readable::cut;
+
+/// At least this many columns are visible from the first mark on.
+const VISIBLE: usize = 20;
+
+pub fn fit(error: &str, width: usize) -> String {
+    let plain = style::without_colors(error);
+    let first_mark = plain
+        .lines()
+        .filter(|line| is_marks(line))
+        .find_map(|line| line.find('^'));
+    let shift = first_mark.map_or(0, |column| (column + VISIBLE).saturating_sub(width));
+    let mut fitted = String::new();
+    for (colored, plain) in error.trim_end().lines().zip(plain.lines()) {
+        fitted += &match split_gutter(plain) {
+            None => wrap::lines(colored, width),
+            Some(_) if shift == 0 && plain.chars().count() <= width => colored.to_string(),
+            Some((gutter, text)) => fit_quoted_line(gutter, text, shift, width),
+        };
+        fitted.push('\n');
+    }
+    fitted
+}
+
+/// Moves code or marks `shift` columns to the left. The label behind the marks gets a line of its own.
+fn fit_quoted_line(gutter: &str, text: &str, shift: usize, width: usize) -> String {
+    let is_label = |letter: char| is_marks(gutter) && !" ^-+~_|/".contains(letter);
+    let (quoted, label) = text.split_at(text.find(is_label).unwrap_or(text.len()));
+    let shifted: String = quoted.chars().skip(shift).collect();
+    let line = cut(format!("{gutter}{shifted}").trim_end(), width);
+    match label {
+        "" => line,
+        _ => line + "\n" + &wrap::lines(&format!("{gutter}{label}"), width),
+    }
+}
+
+fn is_marks(line: &str) -> bool {
+    line.trim_start().starts_with('|')
+}
+
+/// Splits a line behind `47 | `, or behind the same without a number.
+fn split_gutter(line: &str) -> Option<(&str, &str)> {
+    let rest = line.trim_start_matches(|it: char| it == ' ' || it.is_ascii_digit());
+    let text = rest.strip_prefix("| ")?;
+    Some(line.split_at(line.len() - text.len()))
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_mistake_beyond_the_edge_moves_into_view_with_its_marks() {
+        let error = "\
+error: no field
+47 |         if let Some((_, amount)) = self.wating {
+   |                                         ^^^^^^ unknown field
+";
+        let fitted = "\
+error: no field
+47 | mount)) = self.wating {
+   |                ^^^^^^
+   | unknown field
+";
+        assert_eq!(super::fit(error, 40), fitted);
+        assert_eq!(super::fit(error, 80), error);
+    }
+}
