@@ -63,7 +63,7 @@ cd "$place" && mv "$workbook" "$new"
 begin() { old=$1 && cd "$place" && rm -rf "$workbook" && cp -a "$old" "$workbook" && cd "$workbook"; }
 
 for commit in "${releases[@]}"; do
-  mkdir "$place/$commit" && git -C "$repository" archive "$commit" | tar x -C "$place/$commit"
+  mkdir "$place/$commit" && git -C "$repository" archive "$commit" | tar x --exclude=.github -C "$place/$commit"
 done
 first=$place/${releases[0]}
 

@@ -124,6 +124,16 @@ fn a_clone_is_compared_with_its_upstream_commit() {
 }
 
 #[test]
+fn a_pull_from_an_address_and_the_files_of_tools_are_no_change() {
+    let main = main_branch("between_address_main");
+    let clone = clone_of(&main, "between_address");
+    change_again(&main);
+    git(&clone, &["pull", "--ff-only", "../between_address_main"]);
+    clone.write("tests/proofs/comparisons/Cargo.lock", "");
+    assert_grade_names(&clone, "upstream", &[]);
+}
+
+#[test]
 fn a_class_is_graded_in_a_clone_that_has_pulled_since_it_wrote_a_list() {
     let main = main_branch("between_pull_main");
     let class = Class {

@@ -156,7 +156,16 @@ pub fn file(path: &Path) -> io::Result<File> {
 fn is_kept(folder: &str, name: &str) -> bool {
     // `mdbook build book` writes `book/book`.
     let is_built = folder == "book" && name == "book";
-    !is_built && !name.starts_with('.') && !name.ends_with('~') && !LEFT_BEHIND.contains(&name)
+    !is_built && !is_left_behind(Path::new(folder), name)
+}
+
+/// Whether an editor or another tool has made this entry of a folder.
+pub fn is_left_behind(folder: &Path, name: &str) -> bool {
+    name.starts_with('.')
+        || name.ends_with('~')
+        || name.ends_with(".snap.new")
+        || LEFT_BEHIND.contains(&name)
+        || (name == "Cargo.lock" && folder.ends_with("tests/proofs/comparisons"))
 }
 
 #[cfg(unix)]

@@ -167,9 +167,16 @@ fn put(files: &mut Files, path: &str, text: String) {
 fn catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut assignments: Assignments = manifest::parse(path, old)?;
     assignments.extend(manifest::parse(path, new)?);
-    let mut table: Table = manifest::parse(path, new)?;
-    table.extend(assignments.to_table()?);
-    Ok(table.to_string())
+    let delivered: Table = manifest::parse(path, new)?;
+    let mut joined = delivered.clone();
+    joined.extend(assignments.to_table()?);
+    if joined == delivered {
+        return Ok(new.to_string());
+    }
+    let comment = new
+        .split_inclusive('\n')
+        .take_while(|it| it.starts_with('#'));
+    Ok(comment.collect::<String>() + &joined.to_string())
 }
 
 /// The new table of contents. Each heading and each kept page that it lacks follows the line that it followed in the old one.

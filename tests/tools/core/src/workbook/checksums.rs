@@ -211,16 +211,7 @@ fn collect(folder: &Path, files: &mut Vec<PathBuf>) -> Result<(), Error> {
         let entry = entry.map_err(Error::file("read", folder))?;
         let name = entry.file_name();
         let name = name.to_string_lossy();
-        let left_behind = name.starts_with('.')
-            || name.ends_with('~')
-            || [
-                "target",
-                "node_modules",
-                "__pycache__",
-                "proptest-regressions",
-            ]
-            .contains(&&*name);
-        if left_behind {
+        if archive::is_left_behind(folder, &name) {
             continue;
         }
         let kind = entry

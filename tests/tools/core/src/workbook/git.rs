@@ -32,6 +32,9 @@ pub fn upstream_commit(root: &Path) -> Option<String> {
     let branches = run(root, &["rev-parse", "--remotes"]).ok()?;
     let mut words = vec!["merge-base", "HEAD"];
     words.extend(branches.lines());
+    // `git pull ADDRESS` moves no remote's branch.
+    let fetched = run(root, &["rev-parse", "--verify", "FETCH_HEAD"]);
+    words.extend(fetched.as_deref());
     run(root, &words).ok()
 }
 
