@@ -1,24 +1,54 @@
 #!/usr/bin/env bash
-# Compiles, without running, the runner, the kit and the labs' libraries for Windows and macOS.
-# "Compiled, not run": the README says no more than this.
-set -uo pipefail
-cd "$(dirname "$0")/../../.." || exit 1
-status=0
-labs=$(bash tests/proofs/scripts/labs.sh) || exit 1
-packages=()
-for lab in $labs; do packages+=(-p "$lab-lab"); done
-for target in x86_64-pc-windows-gnu aarch64-apple-darwin; do
-  if ! rustup target add "$target" >/dev/null 2>&1; then
-    echo "platforms: $target: rustup could not add it, so it was NOT checked"
-    status=1
-    continue
-  fi
-  if cargo check --locked --target "$target" -p lab -p lab-learn -p lab-check -p lab-course -p lab-site -p lab-update -p sim -p node --features node/shell \
-    "${packages[@]}" --lib --bins; then
-    echo "platforms: $target: compiles"
-  else
-    echo "platforms: $target: does not compile"
-    status=1
-  fi
+# Checks that every package compiles for Windows and macOS, with its tests, examples and benchmarks. It links and runs nothing.
+#
+#   platforms.sh [windows|macos]
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+
+# The features that have programs or tests behind them, and need no C compiler.
+features=node/shell,lab-replay/own-system
+for lab in hash-ring cache message-log two-phase-commit raft; do
+  features+=,$lab-lab/server,$lab-solution/server
 done
-exit $status
+
+check() {
+  local target=$1
+  shift
+  rustup target add "$target"
+  cargo check --locked --keep-going --all-targets --target "$target" "$@"
+}
+
+windows() {
+  if ! command -v x86_64-w64-mingw32-gcc >/dev/null; then
+    echo "platforms: Windows was NOT checked, because x86_64-w64-mingw32-gcc is missing (Debian: gcc-mingw-w64-x86-64-win32)"
+    exit 77
+  fi
+  check x86_64-pc-windows-gnu --workspace --features "$features,lock-lab/server,lock-solution/server"
+  echo "platforms: every package compiles for Windows"
+}
+
+macos() {
+  local target=aarch64-apple-darwin
+  check "$target" --workspace --features "$features" --exclude lab-bench --exclude lab-book --exclude lock-server --exclude real
+  check "$target" --package real --no-default-features --features rpc-reference,lock,hash-ring,cache,message-log,two-phase-commit,raft
+  cat <<'TEXT'
+platforms: every package compiles for macOS, except these, which need its C compiler and were NOT checked:
+  lab-bench      criterion uses alloca
+  lab-book       mdBook's parser of templates uses psm
+  lock-server    Lua; so also the feature `server` of lock-lab and lock-solution
+  real           only the shop and the checks, which include the lock server
+TEXT
+}
+
+case "$*" in
+  windows) windows ;;
+  macos) macos ;;
+  "")
+    macos
+    windows
+    ;;
+  *)
+    echo "usage: platforms.sh [windows|macos]" >&2
+    exit 2
+    ;;
+esac
