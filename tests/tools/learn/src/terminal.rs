@@ -14,9 +14,10 @@ pub struct Keys {
 pub const CTRL_C: u8 = 3;
 pub const CTRL_D: u8 = 4;
 pub const CTRL_Z: u8 = 26;
+pub const QUIT: u8 = b'q';
 
 impl Keys {
-    /// Starts a thread that reads keys from standard input and sends each to `send`.
+    /// Starts a thread that reads keys from standard input and sends each to `send`, up to one that closes the window.
     pub fn listen<T: Send + 'static>(
         send: Sender<T>,
         wrap: impl Fn(u8) -> T + Send + 'static,
@@ -31,7 +32,8 @@ impl Keys {
                 if needs_enter && !is_key(byte, &mut is_new_line) {
                     continue;
                 }
-                if send.send(wrap(byte)).is_err() {
+                // A read that is still pending when the process ends can block the console for the shell.
+                if send.send(wrap(byte)).is_err() || matches!(byte, QUIT | CTRL_C | CTRL_D) {
                     break;
                 }
             }

@@ -14,7 +14,7 @@ use crate::args::BookOptions;
 use crate::book::{Server, State};
 use crate::hint;
 use crate::list;
-use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Keys};
+use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Keys, QUIT};
 use crate::test_command::{self, Selection};
 use crate::watch::{self, Change};
 use lab::error::Error;
@@ -141,7 +141,7 @@ impl<'w> Window<'w> {
         for event in events {
             match event {
                 Event::Key(CTRL_C) => return Err(Error::Interrupted),
-                Event::Key(b'q' | CTRL_D) => return Ok(0),
+                Event::Key(QUIT | CTRL_D) => return Ok(0),
                 Event::Key(CTRL_Z) => self.suspend(),
                 Event::Key(key) => self.key(scope, key)?,
                 Event::Changed(Change::Saved) => {
