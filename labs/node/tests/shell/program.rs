@@ -1,10 +1,9 @@
 //! A server's program: its options, its socket, its end.
 
 use crate::local;
-use node::shell::{BadOptions, Options, ShellError, accept, asked_to_stop, listen, serve_clients};
+use node::shell::{BadOptions, Options, ShellError, accept, listen, serve_clients};
 use std::future::{pending, ready};
 use std::io::ErrorKind;
-use std::process::Command;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
 use tokio::sync::oneshot;
@@ -121,9 +120,11 @@ fn a_server_that_has_failed_serves_no_clients() {
 fn a_signal_asks_to_stop() {
     local(async {
         for signal in ["-TERM", "-INT"] {
-            let stop = asked_to_stop().expect("signals can be had");
+            let stop = node::shell::asked_to_stop().expect("signals can be had");
             let me = std::process::id().to_string();
-            let sent = Command::new("kill").args([signal, &me]).status();
+            let sent = std::process::Command::new("kill")
+                .args([signal, &me])
+                .status();
             assert!(sent.expect("there is `kill`").success());
             stop.await;
         }

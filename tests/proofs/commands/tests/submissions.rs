@@ -22,6 +22,7 @@ fn is_not_built(copy: &Copy, why: &str) {
 }
 
 /// A solved lab with more code, and little patience with its compiler.
+#[cfg(unix)]
 fn with(name: &str, code: &str) -> Copy {
     let copy = Copy::solved(name);
     let text = copy.read("labs/toy/src/lib.rs");
@@ -32,6 +33,7 @@ fn with(name: &str, code: &str) -> Copy {
 }
 
 /// The lint that would refuse it is off.
+#[cfg(target_os = "linux")]
 const ENDLESS: &str =
     "#[allow(long_running_const_eval)]\npub const ENDLESS: () = loop {};\npub fn f() { ENDLESS }";
 

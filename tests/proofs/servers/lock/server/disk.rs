@@ -1,6 +1,6 @@
 //! `--data`: what survives, and what a broken disk does.
 
-use crate::client::{Client, connect, encode, folder, int, is_error, local, ok, text};
+use crate::client::{Client, connect, encode, folder, int, local, ok, text};
 use crate::program::start;
 use lock_server::net::{NetConfig, Server};
 use lock_server::wire::Frame;
@@ -277,7 +277,10 @@ fn a_full_disk_is_told_to_the_client_and_ends_the_server() {
         std::os::unix::fs::symlink("/dev/full", folder.path().join("journal"))
             .expect("can be linked");
         let error = client.ask("SET k v").await;
-        assert!(is_error(&error, "ERR the disk is full"), "{error:?}");
+        assert!(
+            crate::client::is_error(&error, "ERR the disk is full"),
+            "{error:?}"
+        );
         assert_eq!(client.reply().await, None);
         assert!(server.stop().await.is_err());
     });

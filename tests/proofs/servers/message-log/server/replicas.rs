@@ -2,6 +2,7 @@
 
 use crate::client::Folder;
 use crate::requests::one;
+#[cfg(unix)]
 use crate::storage::segments;
 use dist_message_log::{
     Acks, Batch, EpochAnswer, EpochEnd, Fetch, Fetched, LeaderEpoch, Msg, Offset, Partition,
@@ -10,6 +11,7 @@ use dist_message_log::{
 };
 use log_server::logs::{CONTROLLER, Logs, LogsConfig, Outgoing, Served, Settings};
 use node::Addr;
+#[cfg(unix)]
 use std::fs;
 use std::ops::Range;
 use std::path::Path;
