@@ -160,11 +160,7 @@ fn undo(root: &Path, records: &Records) -> Result<(), Error> {
 }
 
 fn shown(root: &Path, folder: &Path) -> String {
-    folder
-        .strip_prefix(root)
-        .unwrap_or(folder)
-        .display()
-        .to_string()
+    lab::portable::slashed(folder.strip_prefix(root).unwrap_or(folder))
 }
 
 /// Names each file in which the learner has a part. The files in doubt can be hundreds, so they are counted.
