@@ -60,13 +60,14 @@ TOML
   x86_64-w64-mingw32-gcc "$helpers/taskkill.c" -o "$system/taskkill.exe"
 }
 
-# Makes FOLDER a clone with Git for Windows' setting for line ends. Only `target` stays from an earlier run.
+# Makes FOLDER a clone with Git for Windows' settings. Only `target` stays from an earlier run.
 # Without a COMMIT, it has the tracked files as they are now.
 clone() {
   local folder=$1 commit=${2:-$(git -C "$repository" stash create)}
   commit=$(git -C "$repository" rev-parse "${commit:-HEAD}")
   git init --quiet "$folder"
   git -C "$folder" config core.autocrlf true
+  git -C "$folder" config core.fileMode false
   git -C "$folder" fetch --quiet "$repository" "$commit"
   git -C "$folder" checkout --quiet --force --detach "$commit"
   git -C "$folder" clean --quiet --force -dx --exclude=target
