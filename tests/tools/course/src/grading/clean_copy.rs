@@ -119,7 +119,7 @@ impl CleanCopy {
             remove(&own)?;
         }
         let (now, clean) = (self.folder.join("now"), self.folder.join("clean"));
-        fs::rename(&now, &clean).map_err(Error::file("keep", &now))?;
+        lab::portable::rename(&now, &clean).map_err(Error::file("keep", &now))?;
         durable::replace(&self.folder.join("ready"), release.as_bytes())
     }
 
@@ -236,7 +236,7 @@ pub fn release_hash(workbook: &Workbook, more: &[&str]) -> Result<String, Error>
         all.push_str(&format!(
             "{}  {}\n",
             checksums::hash_of(&bytes),
-            name.display()
+            lab::portable::slashed(name)
         ));
     }
     all.push_str(&more.join("\n"));

@@ -267,7 +267,7 @@ fn fingerprint(student: &Student, selection: &Selection, grader: &str) -> String
         for (name, work) in copies {
             all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
             for (path, bytes) in &work.files {
-                all.extend(format!("\n{} {}\n", path.display(), bytes.len()).bytes());
+                all.extend(format!("\n{} {}\n", lab::portable::slashed(path), bytes.len()).bytes());
                 all.extend(bytes);
             }
         }
