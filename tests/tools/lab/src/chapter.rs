@@ -71,7 +71,7 @@ impl Chapter {
                 // What the book folds away is an answer.
                 blocks.push(Block::Verbatim("(The book shows this part.)".into()));
                 break;
-            } else if !text.starts_with('<') {
+            } else if !text.starts_with('<') && !text.starts_with("![") {
                 add_prose(&mut blocks, text.trim_start_matches("> "));
             }
         }
@@ -141,7 +141,7 @@ mod tests {
 
     const TEXT: &str = "### Task 1.1: add\n\nRead **the [page](a.md)**, and\nwrite `a[0] * b`.\n\n\
         ```rust\n## let sum = first + second + third;\n```\n\n1. One\n   item.\n2. Two.\n\n\
-        <details><summary>Answer</summary>\n\nSecret.\n\n\
+        ![A picture](a.png)\n\n<details><summary>Answer</summary>\n\nSecret.\n\n\
         ### Task 1.10: other {#old}\n\n## Recap\n\n- **Rule:** add\n  them.\n";
 
     #[test]
