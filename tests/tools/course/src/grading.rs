@@ -105,6 +105,8 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     sources::write(&sources::skeleton_folder(out), &skeleton.files)?;
     // An autograder's image is prepared with an empty class.
     if course.students.is_empty() {
+        // If the build is stopped, `merge` must still find this part.
+        course.write(out)?;
         grader.prepare()?;
     }
     Run::new(&grader, options, course, store).grade(&class, &absent)
