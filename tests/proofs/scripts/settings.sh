@@ -25,7 +25,8 @@ mkdir "$home/rust"
 cp -R "$sysroot/bin" "$sysroot/lib" "$home/rust"
 cargo vendor --quiet --locked "$home/crates" >/dev/null
 
-printf '#!/bin/sh\nexec "$@"\n' >"$home/wrapper"
+# Not sh: dash drops cargo's variables that have a hyphen in their name.
+printf '#!/bin/bash\nexec "$@"\n' >"$home/wrapper"
 chmod +x "$home/wrapper"
 cat >"$home/.cargo/config.toml" <<CONFIG
 [build]
