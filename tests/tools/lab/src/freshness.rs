@@ -288,6 +288,14 @@ fn clean(folder: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
     let mut command = cargo::command();
     command.args(["clean", "--manifest-path"]).arg(manifest);
     command.args(part.packages.iter().flat_map(|name| ["--package", name]));
+    // `cargo clean` overlooks what was built for the `build.target` of the user's settings, unless an option names it.
+    let is_platform = |entry: &PathBuf| {
+        let name = entry.file_name().unwrap_or_default().to_string_lossy();
+        name.starts_with(std::env::consts::ARCH) && entry.is_dir()
+    };
+    for platform in entries(folder).into_iter().filter(is_platform) {
+        command.arg("--target").args(platform.file_name());
+    }
     cargo::build_in(&mut command, folder);
     match command.output() {
         Ok(done) if done.status.success() => Ok(()),
