@@ -88,7 +88,9 @@ fn a_later_stage_names_its_task_and_lines_fit_the_terminal() {
     seat.wait_for("\x1b[H\x1b[J");
     let screen = without_colors(&seat.wait_for("q quit"));
     // What the code printed keeps its layout.
-    let ours = screen.lines().filter(|line| !line.contains(" | "));
+    let ours = screen
+        .split(['\r', '\n'])
+        .filter(|line| !line.contains(" | "));
     assert!(
         ours.map(|line| line.chars().count())
             .all(|length| length <= 50),

@@ -3,6 +3,7 @@
 
 use crate::build::paths::tidy;
 use crate::build::{crates, rustc_wrapper};
+use crate::report::readable;
 use lab::error::Error;
 use lab::style;
 use serde::Deserialize;
@@ -251,7 +252,7 @@ fn show_status(line: &str) {
         return show(line);
     }
     let without_path = line.split_once(" (").map_or(line, |(status, _)| status);
-    show(&format!("{:.60}\r", without_path.trim_end()));
+    show(&(readable::cut(without_path.trim_end(), readable::width()) + "\r"));
 }
 
 /// Whether a line says what cargo is doing: its verb ends in the twelfth column.
