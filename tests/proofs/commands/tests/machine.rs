@@ -181,6 +181,33 @@ fn warnings_cost_no_points() {
 }
 
 #[test]
+fn a_config_that_denies_warnings_does_not_stop_a_benchmark() {
+    let copy = Copy::solved("warnings_in_config");
+    let manifest = r#"
+package = { name = "lab-bench", edition = "2024" }
+bench = [{ name = "toy", harness = false }]
+
+[features]
+toy-yours = []
+"#;
+    copy.write("tests/exercises/bench/Cargo.toml", manifest);
+    copy.write(
+        "tests/exercises/bench/benches/toy.rs",
+        r#"fn main() { let mut time = 7; println!("measured {time}") }"#,
+    );
+    copy.edit(
+        "Cargo.toml",
+        "members = [",
+        r#"members = ["tests/exercises/bench", "#,
+    );
+    copy.write(".cargo/config.toml", r#"build.rustflags = ["-Dwarnings"]"#);
+    copy.lab("bench toy")
+        .ends_with(0)
+        .has("variable does not need to be mutable")
+        .has("measured 7");
+}
+
+#[test]
 fn a_machine_at_fault_is_named_and_changes_no_verdict() {
     let copy = Copy::solved("at_fault");
     copy.lab("test toy 1").ends_with(0);

@@ -14,7 +14,7 @@ pub fn build_in(command: &mut Command, folder: &Path) {
 }
 
 /// The cargo that started the runner. The variables in which it described the runner's own package are removed, and so are the
-/// user's settings that would spoil a screen or fail a build.
+/// user's settings that would spoil a screen.
 pub fn command() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     for (name, _) in std::env::vars_os() {
@@ -31,30 +31,12 @@ pub fn command() -> Command {
             command.env_remove(name);
         }
     }
-    for name in ["RUSTFLAGS", "CARGO_BUILD_RUSTFLAGS"] {
-        if let Ok(flags) = std::env::var(name) {
-            command.env(name, without_denied_warnings(&flags));
-        }
-    }
     // A config may ask for a bar, which draws over lines, or for silence.
     command
         .env("CARGO_TERM_PROGRESS_WHEN", "never")
         .env("CARGO_TERM_QUIET", "false")
         .env("CARGO_TERM_VERBOSE", "false");
     command
-}
-
-/// A half-finished lab has warnings, and must still run beside the real system and in the book's pictures.
-fn without_denied_warnings(flags: &str) -> String {
-    let words: Vec<&str> = flags.split_whitespace().collect();
-    [
-        "-Dwarnings",
-        "-D warnings",
-        "--deny=warnings",
-        "--deny warnings",
-    ]
-    .iter()
-    .fold(words.join(" "), |flags, denial| flags.replace(denial, ""))
 }
 
 /// Makes cargo draw its progress bar into a pipe, for [`follow`].
@@ -92,12 +74,6 @@ pub fn follow(pipe: impl Read, mut tell: impl FnMut(&str)) -> String {
 
 #[cfg(test)]
 mod tests {
-    #[test]
-    fn only_the_denial_of_warnings_leaves_the_users_flags() {
-        let flags = super::without_denied_warnings("-D  warnings -C target-cpu=native -Dwarnings");
-        assert_eq!(flags.trim(), "-C target-cpu=native");
-    }
-
     #[test]
     fn bars_become_steps_and_the_other_lines_are_the_log() {
         let printed = "    Building [=>   ] 1/45: fresh\r   Compiling syn v3.0.10\n    Building [==>  ] 12/45: syn, toml     \r      \rerror: no linker\n";

@@ -28,7 +28,7 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
         )));
     }
     workbook.require_lib(name)?;
-    let mut command = cargo::cargo();
+    let mut command = cargo::allowing_warnings();
     command.args(["bench", "--package", "lab-bench", "--bench", name]);
     command.args(["--no-default-features", "--features", &features.join(",")]);
     command.arg("--").args(&args.filter);

@@ -63,7 +63,7 @@ fn build(workbook: &Workbook, lab: &Lab, solution: bool) -> Result<Command, Erro
             "note: the first start compiles the network code and the page's server, which takes about a minute"
         );
     }
-    let mut command = cargo::cargo();
+    let mut command = cargo::allowing_warnings();
     command.args([
         "build",
         "--quiet",

@@ -43,7 +43,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     // With the lab's feature only: else the clients of all labs would be compiled.
     let of_lab = ["--no-default-features", "--features", name];
     let cargo = |what: &str, words: &[&str]| {
-        let mut command = cargo::cargo();
+        let mut command = cargo::allowing_warnings();
         command.arg(what).arg("--manifest-path");
         command.arg(workbook.root.join("Cargo.toml"));
         cargo::build_in(&mut command, &folder);

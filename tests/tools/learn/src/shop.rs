@@ -73,7 +73,7 @@ pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, 
 
 /// The program starts cargo again for the servers, which then finds the same settings in its environment.
 fn cargo_for(workbook: &Workbook, what: &str, feature: &str, folder: &Path) -> Command {
-    let mut command = cargo::cargo();
+    let mut command = cargo::allowing_warnings();
     command.args([what, "--package", "real", "--no-default-features"]);
     command.args(["--features", feature, "--target-dir"]);
     command.arg(folder).env("CARGO_BUILD_BUILD_DIR", folder);

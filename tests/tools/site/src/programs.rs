@@ -3,7 +3,7 @@
 use crate::workspace;
 use lab::error::Error;
 use lab::{build_folder, cargo};
-use lab_core::build::cargo::{book_folder, executables};
+use lab_core::build::cargo::{allowing_warnings, book_folder, executables};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use std::collections::BTreeMap;
@@ -85,7 +85,7 @@ pub fn build(
     let _lock = build_folder::lock(&folder, &AtomicBool::new(false))?;
     let sources = folder.join("live");
     workspace::write(workbook, programs, &sources)?;
-    let mut command = cargo::command();
+    let mut command = allowing_warnings();
     command
         .args(["build", "--bins", "--manifest-path"])
         .arg(sources.join("Cargo.toml"));

@@ -22,6 +22,14 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 
+/// A cargo for the programs that link a learner's lab, such as its server. A half-finished lab has warnings, and must run even if the
+/// user's settings deny them.
+pub fn allowing_warnings() -> Command {
+    let mut command = cargo();
+    rustc_wrapper::stand_between(&mut command, None);
+    command
+}
+
 /// A package whose tests can be built: the learner's, the reference, or a changed copy of it.
 #[derive(Clone, Debug)]
 pub struct Package {
@@ -255,7 +263,7 @@ fn build(
         build_in(&mut command, folder);
         own_traits::see_to(&mut command, package, folder, copy)?;
     }
-    rustc_wrapper::stand_between(&mut command, &package.compiler);
+    rustc_wrapper::stand_between(&mut command, Some(&package.compiler));
     let mut built = run(&command, package.quiet, cancel)?;
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {

@@ -23,12 +23,12 @@ pub const LIMIT: &str = "limit";
 /// The lints that stay errors.
 const KEPT: [&str; 2] = ["unsafe_code", "unsafe-code"];
 
-/// Makes cargo start the compiler through this program.
-pub fn stand_between(cargo: &mut Command, limits: &Limits) {
+/// Makes cargo start the compiler through this program. The `limits` are for the package that cargo is asked for.
+pub fn stand_between(cargo: &mut Command, limits: Option<&Limits>) {
     // A runner whose file cargo has replaced is still to be had by its process.
     let own = std::env::current_exe().ok().filter(|path| path.is_file());
     let own = own.unwrap_or_else(|| PathBuf::from(format!("/proc/{}/exe", std::process::id())));
-    let limits = serde_json::to_string(limits).unwrap_or_default();
+    let limits = serde_json::to_string(&limits).unwrap_or_default();
     cargo.env("RUSTC_WRAPPER", own).env(LIMITS, limits);
 }
 
@@ -48,6 +48,11 @@ pub fn run(arguments: &[OsString]) -> u8 {
     if std::env::var_os("CARGO_PRIMARY_PACKAGE").is_none() {
         return launcher::become_command(&mut command);
     }
+    let limits = std::env::var(LIMITS).unwrap_or_default();
+    let limits = serde_json::from_str(&limits).unwrap_or_else(|_| Some(Limits::default()));
+    let Some(limits) = limits else {
+        return launcher::become_command(&mut command);
+    };
     let command = match sandbox::around_compiler(command) {
         Ok(command) => command,
         Err(why) => {
@@ -55,8 +60,6 @@ pub fn run(arguments: &[OsString]) -> u8 {
             return launcher::NOT_STARTED;
         }
     };
-    let limits = std::env::var(LIMITS).unwrap_or_default();
-    let limits: Limits = serde_json::from_str(&limits).unwrap_or_default();
     launcher::limit_self(&limits);
     let guard = Guard {
         limits: Some(&limits),
