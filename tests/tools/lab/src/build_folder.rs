@@ -19,18 +19,28 @@ pub fn of(root: &Path) -> PathBuf {
     chosen(root).join("lab").join(key(root))
 }
 
-/// Where cargo puts the programs that it builds in `folder`. With a `build.target` in the user's settings, that is
-/// `PLATFORM/PROFILE`, as for this program itself.
-pub fn programs(folder: &Path) -> PathBuf {
-    let own = std::env::current_exe().unwrap_or_default();
-    let platform = own.ancestors().nth(2).and_then(Path::file_name);
-    let for_platform = platform.map(|name| folder.join(name).join(PROFILE));
-    for_platform
-        .filter(|place| place.is_dir())
-        .unwrap_or_else(|| folder.join(PROFILE))
+/// The folders in `folder` that cargo has made for a `build.target` of the user's settings. Each is named after its platform.
+pub fn platforms(folder: &Path) -> Vec<PathBuf> {
+    // The runner's own subfolders have names of one word, or no profile's folder.
+    let is_platform = |entry: &fs::DirEntry| {
+        entry.file_name().to_string_lossy().contains('-') && entry.path().join(PROFILE).is_dir()
+    };
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    entries.filter(is_platform).map(|it| it.path()).collect()
 }
 
-/// The name of that folder.
+/// Where cargo puts the programs that it builds in `folder`: `PLATFORM/PROFILE` if this program lies in such a folder, or `PROFILE`.
+pub fn programs(folder: &Path) -> PathBuf {
+    let program = std::env::current_exe().unwrap_or_default();
+    let own_platform = program.ancestors().nth(2).and_then(Path::file_name);
+    platforms(folder)
+        .into_iter()
+        .find(|platform| platform.file_name() == own_platform)
+        .unwrap_or_else(|| folder.to_path_buf())
+        .join(PROFILE)
+}
+
+/// The name of the folder for the workbook at `root`.
 pub fn key(root: &Path) -> String {
     let place = fs::canonicalize(root).unwrap_or_else(|_| root.to_path_buf());
     let mut hasher = DefaultHasher::new();

@@ -4,6 +4,7 @@
 //! So this module records a hash of each source. If a file has changed although it is not newer than the last build, it calls
 //! `cargo clean` for the packages of that file. A save in an editor never needs that.
 
+use crate::build_folder;
 use crate::cargo;
 use crate::error::Error;
 use std::collections::BTreeMap;
@@ -289,11 +290,7 @@ fn clean(folder: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
     command.args(["clean", "--manifest-path"]).arg(manifest);
     command.args(part.packages.iter().flat_map(|name| ["--package", name]));
     // `cargo clean` overlooks what was built for the `build.target` of the user's settings, unless an option names it.
-    let is_platform = |entry: &PathBuf| {
-        let name = entry.file_name().unwrap_or_default().to_string_lossy();
-        name.starts_with(std::env::consts::ARCH) && entry.is_dir()
-    };
-    for platform in entries(folder).into_iter().filter(is_platform) {
+    for platform in build_folder::platforms(folder) {
         command.arg("--target").args(platform.file_name());
     }
     cargo::build_in(&mut command, folder);

@@ -144,8 +144,7 @@ impl CleanCopy {
             str::to_string,
         );
         let folders = entries(&self.target().join("lab"));
-        // With `build.target` in cargo's settings, the profile's folder is inside the platform's.
-        let of_platforms = folders.iter().flat_map(|folder| entries(folder));
+        let of_platforms = folders.iter().flat_map(|it| build_folder::platforms(it));
         for built in of_platforms.chain(folders.clone()) {
             let built = built.join(build_folder::PROFILE);
             for kept in entries(&built.join("incremental")) {
