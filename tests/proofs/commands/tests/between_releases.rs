@@ -134,6 +134,38 @@ fn a_pull_from_an_address_and_the_files_of_tools_are_no_change() {
 }
 
 #[test]
+fn a_fetch_from_a_fork_does_not_forget_what_was_pulled_from_us() {
+    for how in ["--ff-only", "--no-rebase", "--rebase"] {
+        let main = main_branch("between_fetch_main");
+        let fork = clone_of(&main, "between_fetch_fork");
+        let clone = clone_of(&fork, "between_fetch");
+        append(&clone, CHANGED_BY_LEARNER, "// Mine.");
+        if how != "--ff-only" {
+            clone.commit("My work");
+        }
+        change_again(&main);
+        git(&clone, &["pull", how, "../between_fetch_main"]);
+        git(&clone, &["fetch"]);
+        assert_grade_names(&clone, "upstream", &[CHANGED_BY_LEARNER]);
+    }
+}
+
+#[test]
+fn a_fork_with_a_committed_list_can_take_our_later_commits() {
+    for how in ["--no-rebase", "--rebase"] {
+        let main = main_branch("between_listed_main");
+        let fork = clone_of(&main, "between_listed");
+        fork.lab("check release --write").ends_with(0);
+        fork.commit("List our files");
+        change_again(&main);
+        git(&fork, &["pull", how]);
+        append(&fork, CHANGED_BY_LEARNER, "// Mine.");
+        push_work(&fork);
+        assert_grade_names(&fork, "list", &[CHANGED_BY_LEARNER]);
+    }
+}
+
+#[test]
 fn a_class_is_graded_in_a_clone_that_has_pulled_since_it_wrote_a_list() {
     let main = main_branch("between_pull_main");
     let class = Class {

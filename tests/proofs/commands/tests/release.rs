@@ -14,6 +14,7 @@ const OLD_FILES: [&str; 4] = [
 pub fn git(copy: &Copy, words: &[&str]) -> String {
     let output = Command::new("git")
         .current_dir(&copy.root)
+        .args(["-c", "user.name=A", "-c", "user.email=a@example.org"])
         .args(words)
         .output()
         .unwrap();

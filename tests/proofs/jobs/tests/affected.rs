@@ -171,6 +171,18 @@ fn a_branch_is_judged_by_its_own_commits() {
     assert_none(&repository, "lab-*");
 }
 
+/// On main, the list would soon be stale, and every clone would take our later changes for its learner's.
+#[test]
+fn only_a_release_has_a_list_of_its_files() {
+    let mut git = Command::new("git");
+    git.args(["tag", "--list", "v*", "--points-at", "HEAD"]);
+    let tags = git.current_dir(real_root()).output().unwrap().stdout;
+    assert!(
+        !tags.is_empty() || !real_root().join("tests/release.sha256").exists(),
+        "remove tests/release.sha256: only `cargo lab release` writes it in this repository"
+    );
+}
+
 #[test]
 fn the_table_knows_every_file_and_each_input_exists() {
     let table = table();

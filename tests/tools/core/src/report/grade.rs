@@ -11,6 +11,7 @@ use crate::run::testing::{self, Settings, Side};
 use crate::workbook::Workbook;
 use crate::workbook::checksums;
 use crate::workbook::checksums::baseline::{Baseline, Source};
+use crate::workbook::git;
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
 use crate::workbook::results;
@@ -289,17 +290,10 @@ pub fn toolchain() -> String {
 
 /// The commit that is checked out, if this is a clone and git is there.
 pub fn commit(workbook: &Workbook) -> Option<String> {
-    let git = |words: &[&str]| {
-        let mut git = Command::new("git");
-        git.arg("-C").arg(&workbook.root).args(words);
-        git
-    };
-    // A download may have been unpacked inside of another repository.
-    let prefix = first_line(&mut git(&["rev-parse", "--show-prefix"]));
-    match prefix {
-        None => first_line(&mut git(&["rev-parse", "--verify", "--quiet", "HEAD"])),
-        Some(_) => None,
+    if !git::is_repository(&workbook.root) {
+        return None;
     }
+    git::run(&workbook.root, &["rev-parse", "--verify", "HEAD"]).ok()
 }
 
 fn first_line(command: &mut Command) -> Option<String> {

@@ -2,6 +2,7 @@
 
 use lab::archive::{self, Files};
 use lab::error::Error;
+use std::collections::HashSet;
 use std::path::Path;
 use std::process::Command;
 
@@ -32,10 +33,39 @@ pub fn upstream_commit(root: &Path) -> Option<String> {
     let branches = run(root, &["rev-parse", "--remotes"]).ok()?;
     let mut words = vec!["merge-base", "HEAD"];
     words.extend(branches.lines());
-    // `git pull ADDRESS` moves no remote's branch.
+    // `git pull ADDRESS` moves no remote's branch, and the next fetch overwrites FETCH_HEAD.
     let fetched = run(root, &["rev-parse", "--verify", "FETCH_HEAD"]);
     words.extend(fetched.as_deref());
+    let reflog = run(root, &["reflog", "--format=%H %P:%gs"]).unwrap_or_default();
+    words.extend(reflog.lines().find_map(pulled_commit));
     run(root, &words).ok()
+}
+
+/// The other repository's commit, if this entry of the reflog is a pull. Git does not translate these entries.
+fn pulled_commit(entry: &str) -> Option<&str> {
+    let (commits, action) = entry.split_once(':')?;
+    let action = action.strip_prefix("pull ")?;
+    let mut commit_and_parents = commits.split_whitespace();
+    if action.ends_with(": Fast-forward") || action.contains("(start): ") {
+        commit_and_parents.next()
+    } else {
+        commit_and_parents.nth(2)
+    }
+}
+
+/// The newest commit in the history of `HEAD` that does not descend from the one that has added `path`.
+pub fn newest_commit_without(root: &Path, path: &str) -> Option<String> {
+    if !is_repository(root) {
+        return None;
+    }
+    let words = ["log", "-1", "--diff-filter=A", "--format=%H", "--", path];
+    let added = run(root, &words).ok().filter(|it| !it.is_empty())?;
+    let since = format!("{added}..HEAD");
+    let descendants = run(root, &["rev-list", "--ancestry-path", &since]).ok()?;
+    let with_it: HashSet<&str> = descendants.lines().chain([added.as_str()]).collect();
+    let history = run(root, &["rev-list", "--date-order", "HEAD"]).ok()?;
+    let newest = history.lines().find(|commit| !with_it.contains(commit));
+    newest.map(str::to_string)
 }
 
 fn output(root: &Path, words: &[&str]) -> Result<Vec<u8>, Error> {

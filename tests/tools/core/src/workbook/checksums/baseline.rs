@@ -48,14 +48,22 @@ impl Baseline {
     }
 }
 
-/// The files of the upstream commit, unless it may be the learner's own: a commit of ours between two releases has no list, and
-/// untouched labs.
+/// The files of the last commit of ours that a clone has received.
 fn upstream(root: &Path) -> Option<Hashes> {
     if is_handed_out(root) {
         return None;
     }
-    let commit = git::upstream_commit(root)?;
-    let files = git::files(root, &commit, archive::is_of_workbook).ok()?;
+    let of_remote = git::upstream_commit(root).and_then(|commit| if_ours(root, &commit));
+    if of_remote.is_some() || !root.join(LIST).is_file() {
+        return of_remote;
+    }
+    // An instructor has committed a list, and may have merged our later commits since.
+    if_ours(root, &git::newest_commit_without(root, LIST)?)
+}
+
+/// The files of a commit, unless it may be the user's own: a commit of ours between two releases has no list, and untouched labs.
+fn if_ours(root: &Path, commit: &str) -> Option<Hashes> {
+    let files = git::files(root, commit, archive::is_of_workbook).ok()?;
     if files.contains_key(LIST) {
         return None;
     }
