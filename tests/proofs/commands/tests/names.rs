@@ -53,7 +53,8 @@ fn a_word_that_names_no_one_thing_is_not_guessed() {
             "replication",
             "`message-log/replication` or `raft/replication`?",
         ),
-        ("labs/lock/tests/mine.rs", "there is no lab"),
+        ("labs/lock/tests/mine.rs", "belongs to the lab `lock`"),
+        ("labs/rpc/src/client.rs", "belongs to the lab `rpc`"),
         ("../another-workbook/labs/lock", "there is no lab"),
         ("9", "there is no lab"),
         ("", "there is no lab"),
@@ -88,6 +89,11 @@ fn each_command_answers_as_it_does_to_the_exact_names() {
     for (typed, exact) in [
         ("goto TOY Own", "goto toy 2"),
         ("goto 1.2", "goto toy 1"),
+        ("goto Task 1.2", "goto toy 1"),
+        ("goto toy stage 2", "goto toy 2"),
+        ("goto sum 1.2", "goto toy 1"),
+        ("replay toy 1 nothing", "replay toy nothing"),
+        ("replay toy 1.2", "replay toy 1"),
         ("goto tricks", "goto nasty 1"),
         ("list labs/toy/", "list toy"),
         ("diff Sum --yes", "diff toy 1 --yes"),
@@ -113,6 +119,10 @@ fn each_command_answers_as_it_does_to_the_exact_names() {
     copy.lab("reset labs/toy/ s1")
         .ends_with(0)
         .has("the tasks of toy 1 are open again");
+    copy.lab("reset sum --manifest").ends_with(0);
+    copy.lab("solution sum --write --yes")
+        .ends_with(2)
+        .has("is one stage of `toy`");
     copy.lab("hint Sum").ends_with(0);
     copy.lab("test Toy 1.2").ends_with(1).has("toy 1   4 tests");
     copy.lab("check stages Sum").ends_with(0);
@@ -150,9 +160,11 @@ fn each_command_suggests_the_name_that_was_meant() {
 #[test]
 fn a_stage_in_the_place_of_a_lab_is_the_assignment() {
     let copy = Copy::of_the_workbook("names_assignment");
-    let said = copy.lab("grade Sum --format json");
-    let report: serde_json::Value = serde_json::from_str(&said.out).unwrap();
-    assert_eq!(report["labs"][0]["stages"].as_array().unwrap().len(), 1);
+    for words in ["Sum", "toy 1"] {
+        let said = copy.lab(&format!("grade {words} --format json"));
+        let report: serde_json::Value = serde_json::from_str(&said.out).unwrap();
+        assert_eq!(report["labs"][0]["stages"].as_array().unwrap().len(), 1);
+    }
 
     let handout = Copy {
         root: copy.root.with_file_name("names_handout"),

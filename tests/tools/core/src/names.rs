@@ -54,7 +54,7 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
     let labs = workbook.labs.iter().filter(|lab| is_lab_called(lab, word));
     let mut found: Vec<Named<'_>> = labs.map(|lab| Named { lab, stage: None }).collect();
     if found.is_empty() {
-        found.extend(at_path(workbook, word));
+        found.extend(at_path(workbook, word)?);
     }
     if found.is_empty() && number_in(word).is_none() {
         let in_each_lab = workbook.labs.iter().map(|lab| Named {
@@ -141,36 +141,39 @@ fn is_stage_called(stage: &Stage, word: &str) -> bool {
 }
 
 /// A lab's folder, or a stage's file in it. The path begins in the current folder, at the workbook's top, or in `labs`.
-fn at_path<'w>(workbook: &'w Workbook, word: &str) -> Option<Named<'w>> {
+fn at_path<'w>(workbook: &'w Workbook, word: &str) -> Result<Option<Named<'w>>, Error> {
     let word = word.replace('\\', "/");
     if !word.contains(['/', '.']) {
-        return None;
+        return Ok(None);
     }
-    let root = resolved(&workbook.root).ok()?;
-    [Path::new("."), &root, &root.join("labs")]
-        .iter()
-        .find_map(|start| {
-            let path = resolved(&start.join(&word)).ok()?;
-            LAB_PLACES.iter().find_map(|place| {
-                let below = path.strip_prefix(root.join(place)).ok()?;
-                in_lab_folder(workbook, below)
-            })
-        })
+    let root = resolved(&workbook.root)?;
+    let starts = [Path::new("."), &root, &root.join("labs")];
+    for path in starts.iter().flat_map(|start| resolved(&start.join(&word))) {
+        let in_lab = LAB_PLACES
+            .iter()
+            .filter_map(|place| path.strip_prefix(root.join(place)).ok())
+            .find_map(|below| lab_and_file(workbook, below));
+        let Some((lab, file)) = in_lab else { continue };
+        let stage = find_stage(lab, file);
+        if stage.is_some() || ["", "src"].contains(&file) {
+            return Ok(Some(Named { lab, stage }));
+        }
+        if path.exists() {
+            return Err(Error::Usage(format!(
+                "`{word}` belongs to the lab `{0}`, but not to one stage: write `{0}`, or a stage such as `{0} 1`",
+                lab.name
+            )));
+        }
+    }
+    Ok(None)
 }
 
-/// What a path such as `lock` or `lock/src/table.rs` names.
-fn in_lab_folder<'w>(workbook: &'w Workbook, path: &Path) -> Option<Named<'w>> {
+/// Splits a path such as `lock/src/table.rs`.
+fn lab_and_file<'w, 'p>(workbook: &'w Workbook, path: &'p Path) -> Option<(&'w Lab, &'p str)> {
     let mut parts = path.iter();
     let folder = parts.next()?.to_str()?;
-    let lab = workbook
-        .labs
-        .iter()
-        .find(|lab| is_lab_called(lab, folder))?;
-    let stage = match parts.as_path().to_str()? {
-        "" | "src" => None,
-        file => Some(find_stage(lab, file)?),
-    };
-    Some(Named { lab, stage })
+    let lab = workbook.labs.iter().find(|lab| is_lab_called(lab, folder));
+    lab.zip(parts.as_path().to_str())
 }
 
 /// Reads a list such as `1-3,5`, in which each stage may have any of its names.

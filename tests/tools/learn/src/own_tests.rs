@@ -43,7 +43,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let (mut is_green, settings) = (
         built.left_out.is_empty(),
         Settings {
-            finds_handler: true,
+            locates_fault: true,
             ..Settings::default()
         },
     );

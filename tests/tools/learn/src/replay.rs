@@ -12,6 +12,7 @@ use lab::error::Error;
 use lab::style;
 use lab_core::build::build_folder;
 use lab_core::build::freshness;
+use lab_core::names;
 use lab_core::report::readable::say;
 use lab_core::report::screen;
 use lab_core::run::regressions::{self, Failure};
@@ -157,6 +158,25 @@ fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResul
 const NO_TRACE: &str =
     "  (no trace: the simulator has no run to tell of; what the test says is all there is)\n";
 
+/// A stage's name stands for its first test that has failed. Any other word is returned as it is.
+fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String, Error> {
+    let mut tests = lab.stages.iter().flat_map(Stage::all_tests);
+    let is_test = tests.any(|test| test.is_called(&word));
+    let Some(stage) = names::find_stage(lab, &word).filter(|_| !is_test) else {
+        return Ok(word);
+    };
+    for test in stage.all_tests() {
+        if last_run::failure(workbook, &lab.name, &test.name)?.is_some() {
+            return Ok(test.name.clone());
+        }
+    }
+    Err(Error::Usage(format!(
+        "no failed run of {0} {1} is recorded: `cargo lab test {0} {1}` records one, and names the tests that `replay {0} TEST` takes",
+        lab.name,
+        stage.number()
+    )))
+}
+
 fn choose<'w>(
     workbook: &'w Workbook,
     args: &args::Replay,
@@ -184,7 +204,7 @@ fn choose<'w>(
             ));
         }
     };
-    let words = [lab.name.clone(), test];
+    let words = [lab.name.clone(), test_named_by(workbook, lab, test)?];
     let Selection { lab, stages, test } = test_command::select(workbook, &words)?;
     match (&stages[..], test) {
         ([stage], Some(test)) => {

@@ -61,10 +61,11 @@ fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Erro
     tests.find(|test| test.is_called(word)).ok_or_else(|| {
         let names: Vec<&str> = stage.all_tests().map(|test| &*test.name).collect();
         Error::Usage(format!(
-            "{} {} has no test `{word}`; it has: {}",
+            "{} {} has no test `{word}`; it has: {}{}",
             lab.name,
             stage.number(),
-            names.join(", ")
+            names.join(", "),
+            suggestion(word, &names)
         ))
     })
 }
@@ -171,7 +172,7 @@ pub fn run(
     let code = freshness::content_hash(&package.parts);
     let mut settings = settings.clone();
     settings.first_failure = Some(screen::first_failure);
-    settings.finds_handler = true;
+    settings.locates_fault = true;
     if !settings.is_partial() {
         settings.failures = Some(trace::folder_of_failures(workbook, &lab.name)?);
     }

@@ -28,7 +28,7 @@ pub struct Settings {
     pub takeover: Vec<usize>,
     /// Spend time on finding the learner's code at fault: take the backtrace of a panic, and repeat a test that has hit a limit, to
     /// name the handler that has not returned.
-    pub finds_handler: bool,
+    pub locates_fault: bool,
     /// Begin no test of a stage after one that did not pass.
     pub until_one_fails: bool,
     /// Receives a judge's first failure in a stage at once, if other tests of the stage still run.

@@ -167,7 +167,7 @@ impl StageRunner<'_> {
             }
         })?;
         let (verdict, mut message) = judge(&evidence);
-        if self.settings.finds_handler && test.kind != Kind::Unit {
+        if self.settings.locates_fault && test.kind != Kind::Unit {
             let handler = self.unfinished_handler(&one, &limits, verdict)?;
             message.extend(handler.map(|it| format!("\nThis handler has not returned: {it}")));
         }
@@ -236,7 +236,7 @@ impl StageRunner<'_> {
             let numbers = Vec::from_iter(settings.takeover.iter().map(usize::to_string));
             command.env("LAB_TAKEOVER", numbers.join(","));
         }
-        if settings.finds_handler {
+        if settings.locates_fault {
             command.env("RUST_BACKTRACE", "1");
         }
         if settings.count {

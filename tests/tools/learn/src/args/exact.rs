@@ -11,7 +11,8 @@ use lab_core::workbook::manifest::{Lab, Stage};
 /// command lines have no place for a stage.
 pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<CommandLine, Error> {
     let mut exact = line.clone();
-    let Some(first) = line.words.first() else {
+    exact.words = without_labels(&line.words);
+    let Some(first) = &exact.words.first().cloned() else {
         return Ok(exact);
     };
     let named = || names::find_for_learner(workbook, first);
@@ -19,8 +20,16 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
     match line.command.name {
         "test" if line.flag("mine") => set_lab(words, named()?.whole_lab()),
         "test" if words.len() == 2 && is_test(named()?, &words[1]) => set_lab(words, named()?.lab),
+        "reset" if line.flag("manifest") => set_lab(words, named()?.whole_lab()),
+        "solution" if line.flag("write") => set_lab(words, lab_to_overwrite(named()?)?),
         "test" | "goto" | "hint" | "diff" | "solution" | "reset" => set_stage(words, named()?)?,
         "real" if named()?.lab.name == cluster::LAB => set_stage(words, named()?)?,
+        "replay" if words.len() == 3 => {
+            set_stage(words, named()?)?;
+            // The test's name is enough.
+            words.remove(1);
+        }
+        "grade" | "explore" if words.len() == 2 => join_stage(words, named()?.lab),
         "real" | "bench" | "replay" => set_lab(words, named()?.whole_lab()),
         "list" => set_lab(words, named()?.lab),
         "shop" => {
@@ -31,6 +40,36 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
         _ => {}
     }
     Ok(exact)
+}
+
+/// `lock stage 3` becomes `lock 3`, and `task 1.2` becomes `1.2`.
+fn without_labels(words: &[String]) -> Vec<String> {
+    let mut kept: Vec<String> = Vec::new();
+    for word in words {
+        if word.starts_with(|it: char| it.is_ascii_digit()) {
+            kept.pop_if(|label| ["stage", "task"].contains(&label.to_lowercase().as_str()));
+        }
+        kept.push(word.clone());
+    }
+    kept
+}
+
+/// A stage does not stand for its lab here, because the learner would lose the work on the other stages.
+fn lab_to_overwrite(named: Named<'_>) -> Result<&Lab, Error> {
+    match named.stage {
+        None => Ok(named.lab),
+        Some(stage) => Err(Error::Usage(format!(
+            "--write replaces a whole lab, and `{}` is one stage of `{}`",
+            stage.slug, named.lab.name
+        ))),
+    }
+}
+
+/// `lock 3` becomes the one word `lock/fencing`. A second word that is no stage stays.
+fn join_stage(words: &mut Vec<String>, lab: &Lab) {
+    if let Some(stage) = names::find_stage(lab, &words[1]) {
+        *words = vec![format!("{}/{}", lab.name, stage.slug)];
+    }
 }
 
 /// Whether `test LAB WORD` takes the word for a test. That command also reports a word that is neither a test nor a stage.
@@ -48,6 +87,11 @@ fn set_lab(words: &mut [String], lab: &Lab) {
 fn set_stage(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Error> {
     set_lab(words, named.lab);
     if let Some(stage) = named.stage {
+        // As in `vouchers 3.1`.
+        let second = words.get(1).and_then(|it| names::find_stage(named.lab, it));
+        if second.is_some_and(|it| it.number() == stage.number()) {
+            words.remove(1);
+        }
         words.insert(1, stage.number().to_string());
     } else if let Some(word) = words.get_mut(1) {
         *word = names::stage(named.lab, word)?.number().to_string();

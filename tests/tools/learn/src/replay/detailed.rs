@@ -27,7 +27,7 @@ pub(super) fn tell(
 ) -> Result<Option<TestResult>, Error> {
     workbook.require_lib(&lab.name)?;
     let mut package = testing::package(workbook, lab, Side::Learner);
-    (settings.detailed, settings.finds_handler) = (true, true);
+    (settings.detailed, settings.locates_fault) = (true, true);
     let mut run = |settings: &mut Settings| {
         let (result, mut trace) = last_run::record(workbook, |path| {
             settings.trace = Some(path.to_path_buf());
