@@ -106,6 +106,17 @@ fn first_stage_begins_with_its_header_and_its_whole_task() {
 
 #[test]
 #[ignore = "compiles the real runner"]
+fn first_stage_stays_on_the_screen_when_an_arrow_key_is_pressed() {
+    let laptop = Laptop::with_settings(&[]);
+    let mut window = Terminal::start(laptop.cargo_lab("watch"));
+    window.window_with("3 to do");
+    window.press("\x1b[Al");
+    let until_the_list = window.bytes_until("stages done");
+    assert!(!until_the_list.contains("quit"), "{until_the_list}");
+}
+
+#[test]
+#[ignore = "compiles the real runner"]
 fn first_stage_shows_each_outcome_on_one_screen() {
     do_the_first_stage(&Laptop::with_settings(&[]));
 }

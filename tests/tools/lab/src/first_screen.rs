@@ -39,11 +39,11 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
             page.set_progress(&format!("Building {what}, and then the book: {step}"));
         }
         if redraws {
-            eprint!("\r\x1b[K            {step:.60}");
+            eprint!("\r            {step:60.60}");
         }
     });
     if redraws {
-        eprint!("\r\x1b[K");
+        eprint!("\r{:72}\r", "");
     }
     let mut command = Command::new(built?);
     command.envs(opened.map(|address| (OPENED, address)));

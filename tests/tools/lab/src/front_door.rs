@@ -14,6 +14,10 @@ use std::process::Command;
 
 /// Answers the command line, or hands it over. An installed `lab` has a `carried` release. Returns the exit code.
 pub fn run(arguments: &[OsString], carried: Option<Carried>) -> Result<u8, Error> {
+    if cfg!(windows) {
+        // An old console prints escape codes as text until a program enables them, which `std` cannot do.
+        style::set_colorless();
+    }
     let mut command = match (CommandLine::parse(arguments.to_vec()), carried) {
         (Ok(line), _) if is_own(&line) => return answer(&line, carried),
         (Ok(line), Some(carried)) if line.command.program == Program::Update => {

@@ -10,6 +10,13 @@ pub fn set_plain() {
     PLAIN.store(true, Ordering::Relaxed);
 }
 
+static COLORLESS: AtomicBool = AtomicBool::new(false);
+
+/// As `NO_COLOR`, for this process only.
+pub fn set_colorless() {
+    COLORLESS.store(true, Ordering::Relaxed);
+}
+
 /// Whether standard input and output are both a terminal that supports escape sequences.
 pub fn interactive() -> bool {
     !PLAIN.load(Ordering::Relaxed)
@@ -25,6 +32,7 @@ pub fn can_redraw_errors() -> bool {
 
 fn wanted() -> bool {
     !PLAIN.load(Ordering::Relaxed)
+        && !COLORLESS.load(Ordering::Relaxed)
         && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
         && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
 }

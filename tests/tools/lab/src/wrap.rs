@@ -11,6 +11,13 @@ pub fn lines(text: &str, width: usize) -> String {
     broken.join("\n")
 }
 
+/// `text` with `margin` before each line.
+pub fn indented(margin: &str, text: &str) -> String {
+    text.lines()
+        .map(|line| format!("{margin}{line}\n"))
+        .collect()
+}
+
 fn line(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_string();

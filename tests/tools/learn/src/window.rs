@@ -283,7 +283,7 @@ impl<'w> Window<'w> {
     {
         let offered = self.offered.take();
         self.moved = None;
-        self.outcome_on_screen = None;
+        let on_screen = self.outcome_on_screen.take();
         match key {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.hint(offered),
@@ -299,6 +299,11 @@ impl<'w> Window<'w> {
             }
             b'l' => list::print(self.workbook, &self.workbook.labs, Some(self.lab)),
             b'n' => self.next(scope),
+            // The keys are shown already, and more lines would push the header away. An arrow key alone sends three bytes.
+            _ if on_screen.is_some() => {
+                self.outcome_on_screen = on_screen;
+                Ok(())
+            }
             _ => {
                 self.show_keys();
                 Ok(())

@@ -38,6 +38,10 @@ impl Terminal {
         self.screen()
     }
 
+    pub fn press(&mut self, keys: &str) {
+        keys.bytes().for_each(|key| self.seat.press(key));
+    }
+
     /// What the program sends, up to and with `text`.
     pub fn bytes_until(&mut self, text: &str) -> String {
         self.seat.wait_for(text)

@@ -5,6 +5,7 @@ use crate::report::readable::{self, fit, is_code, without_codes};
 use crate::run::launcher::Enforced;
 use crate::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab::style::{self, Color, paint};
+use lab::wrap::indented;
 use std::fmt::Write;
 
 /// Lines of a failed test's output that are shown.
@@ -50,7 +51,7 @@ pub fn overview(result: &StageResult) -> String {
     for test in &result.tests {
         text += &heading_of(test, width, &beside(test));
         text += &costs::table(&test.costs, result.earns_stars());
-        text += &with_margin(&remarks(test));
+        text += &indented(MARGIN, &remarks(test));
     }
     text
 }
@@ -64,8 +65,7 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
         && !first.is_own()
     {
         // The names of the tests would push the compiler's message off the screen.
-        let reason = first.message.lines().map(|line| format!("    {line}\n"));
-        return text + &fit(&reason.collect::<String>());
+        return text + &fit(&indented("    ", &first.message));
     }
     let width = name_width(result);
     let (each, mut room) = match result.tests.len() {
@@ -88,7 +88,7 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
         }
         text.push_str(&costs::table(&one.costs, result.earns_stars()));
         if !has_failed(one) {
-            text += &with_margin(&remarks(one));
+            text += &indented(MARGIN, &remarks(one));
         }
         if !has_failed(one) && !one.output.printed.is_empty() {
             silent += usize::from(room == 0);
@@ -306,12 +306,6 @@ pub fn backtrace(test: &TestResult) -> String {
         .collect()
 }
 
-fn with_margin(text: &str) -> String {
-    text.lines()
-        .map(|line| format!("{MARGIN}{line}\n"))
-        .collect()
-}
-
 /// The test's remarks, and the last lines of what the code printed.
 pub fn printed(test: &TestResult) -> String {
     let most = match test.verdict {
@@ -319,7 +313,7 @@ pub fn printed(test: &TestResult) -> String {
         Verdict::Resource | Verdict::Timeout => OTHER_LINES.0,
         _ => OUTPUT_LINES,
     };
-    with_margin(&remarks(test)) + &last_lines(test, most)
+    indented(MARGIN, &remarks(test)) + &last_lines(test, most)
 }
 
 fn last_lines(test: &TestResult, most: usize) -> String {

@@ -111,7 +111,7 @@ impl Window<'_> {
             layout.add_prose(Part::Verdict, &format!("    at {place}\n"));
         }
         layout.add_prose(Part::Verdict, &costs::table(&test.costs, false));
-        layout.add_verbatim(Part::Backtrace, &indented(&screen::backtrace(test)));
+        layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
         layout.add_verbatim(Part::Remarks, &indented(&screen::remarks(test)));
         add_printed(layout, test);
         let questions = self.lab.questions.get(&screen::invariant(test));
@@ -182,5 +182,5 @@ fn add_printed(layout: &mut Layout, test: &TestResult) {
 }
 
 fn indented(text: &str) -> String {
-    text.lines().map(|line| format!("    {line}\n")).collect()
+    lab::wrap::indented("    ", text)
 }
