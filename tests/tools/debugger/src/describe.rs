@@ -58,6 +58,12 @@ pub struct Line {
     pub kind: Kind,
     /// Long values are cut down.
     pub text: String,
+    /// The message, operation, answer or timer in `text`, which the page shows in bold; empty if it has none.
+    pub value: String,
+    /// The beginning of `text`, up to `value`.
+    pub lead: String,
+    /// A part of `text` that the page's list of steps leaves out; empty if it has none.
+    pub aside: String,
     /// Its message, operation, answer or saved changes in full; empty if it has none.
     pub whole: String,
     /// `file:line` of the code that has asked for it, or has set the timer that fires; empty if that is not known.
@@ -72,6 +78,9 @@ impl Line {
         Line {
             kind,
             text,
+            value: String::new(),
+            lead: String::new(),
+            aside: String::new(),
             whole: String::new(),
             at: String::new(),
             is_unusual: false,
@@ -211,11 +220,21 @@ impl<'r> Describer<'r> {
             _ => "",
         };
         Line {
-            kind,
-            text,
             whole: self.named(value),
             at: event.details().at.clone(),
             is_unusual: matches!(kind, Kind::Crash | Kind::Loss | Kind::Pause | Kind::Part),
+            ..Line::plain(kind, text)
+        }
+    }
+
+    /// A line that has the event's message, operation, answer or timer between `lead` and `rest`.
+    fn value_line(&self, event: &Event, lead: &str, rest: &str) -> Line {
+        let value = self.short(self.run.source(event).label());
+        let text = format!("{lead}{value}{rest}");
+        Line {
+            value,
+            lead: lead.to_string(),
+            ..self.line(event, text)
         }
     }
 

@@ -36,7 +36,9 @@ impl Describer<'_> {
             _ => self.other_line(first),
         };
         if let Some(earlier) = self.deferred_from(step, first) {
-            line.text = format!("only now, for #{}: {}", earlier + 1, line.text);
+            let when = format!("only now, for #{}: ", earlier + 1);
+            line.text.insert_str(0, &when);
+            line.lead.insert_str(0, &when);
         }
         line
     }
@@ -60,11 +62,10 @@ impl Describer<'_> {
                 is_unusual |= message.is_lost() || message.is_late || !message.copies.is_empty();
             }
         }
-        let message = self.short(sendings[0].label());
-        let text = format!("sends {message} to {}", receivers.join(", "));
+        let to = format!(" to {}", receivers.join(", "));
         Line {
             is_unusual,
-            ..self.line(sendings[0], text)
+            ..self.value_line(sendings[0], "sends ", &to)
         }
     }
 
@@ -88,19 +89,31 @@ impl Describer<'_> {
     }
 
     fn other_line(&self, event: &Event) -> Line {
-        let label = self.short(event.label());
-        let file = event.file().unwrap_or_default();
-        let text = match event.kind() {
+        let mut line = match event.kind() {
             Kind::Ret => {
                 let client = self.client(event.id);
                 let request = self.request(event.id);
-                format!("answers {label} to {client}, who asked {request}")
+                let to = format!(" to {client}, who asked {request}");
+                self.value_line(event, "answers ", &to)
             }
-            Kind::Sync => format!("syncs {file:?}"),
             Kind::Set => {
                 let duration = time(event.details().time.unwrap_or_default());
-                format!("sets the timer {label} to {duration}")
+                self.value_line(event, "sets the timer ", &format!(" to {duration}"))
             }
+            _ => self.line(event, self.effect_text(event)),
+        };
+        if let Some(remark) = event.remark() {
+            line.text += &format!(", but {remark}");
+            line.is_unusual = true;
+        }
+        line
+    }
+
+    fn effect_text(&self, event: &Event) -> String {
+        let label = self.short(event.label());
+        let file = event.file().unwrap_or_default();
+        match event.kind() {
+            Kind::Sync => format!("syncs {file:?}"),
             Kind::Unset => format!("cancels the timer {label}"),
             Kind::Found => {
                 let value = self.within(CRASH_WIDTH, event.label());
@@ -112,13 +125,7 @@ impl Describer<'_> {
                 format!("the crash {}", self.named(&loss))
             }
             _ => format!("notes: {label}"),
-        };
-        let mut line = self.line(event, text);
-        if let Some(remark) = event.remark() {
-            line.text += &format!(", but {remark}");
-            line.is_unusual = true;
         }
-        line
     }
 }
 

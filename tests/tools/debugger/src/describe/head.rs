@@ -9,10 +9,9 @@ impl Describer<'_> {
     pub(super) fn head(&self, step: usize) -> Line {
         let run = self.run;
         let event = run.head(step);
-        let Some(text) = self.cause_text(step) else {
+        let Some(mut line) = self.cause(step) else {
             return Line::plain(Kind::Send, format!("{} continues", run.name(event.node())));
         };
-        let mut line = self.line(event, text);
         if let Some(message) = run.message(event) {
             line.is_unusual = message.is_late_or_copy();
         }
@@ -29,20 +28,20 @@ impl Describer<'_> {
     }
 
     /// `None` if the step has only effects, because the trace leaves out their cause.
-    fn cause_text(&self, step: usize) -> Option<String> {
+    fn cause(&self, step: usize) -> Option<Line> {
         let run = self.run;
+        let event = run.head(step);
+        let line = |text: String| self.line(event, text);
         if let Some(cut) = &run.steps[step].cut_links {
             let links = links_text(cut, &run.trace().nodes);
-            return Some(format!("from here on, {links}"));
+            return Some(line(format!("from here on, {links}")));
         }
-        let event = run.head(step);
         let node = run.name(event.node());
         if let call @ Some(_) = event.abandoned_call() {
             let client = self.client(call);
             let request = self.request(call);
-            return Some(format!(
-                "{client} stops waiting for {node} to answer {request}"
-            ));
+            let text = format!("{client} stops waiting for {node} to answer {request}");
+            return Some(line(text));
         }
         let label = self.short(event.label());
         let tail = if label.is_empty() {
@@ -51,28 +50,27 @@ impl Describer<'_> {
             format!(": {label}")
         };
         Some(match event.kind() {
-            Kind::Recv => self.receipt_text(event),
-            Kind::Timer => format!("{node}: the timer {label} fires"),
+            Kind::Recv => self.receipt_line(event),
+            Kind::Timer => self.value_line(event, &format!("{node}: the timer "), " fires"),
             Kind::Op => {
-                let client = self.client(event.id);
-                let call = self.call_suffix(event.id);
-                format!("{client} asks {node}: {label}{call}")
+                let asks = format!("{} asks {node}: ", self.client(event.id));
+                self.value_line(event, &asks, &self.call_suffix(event.id))
             }
-            Kind::Up => self.start_text(step),
-            Kind::Crash => format!("{node} crashes{tail}"),
-            Kind::Pause => format!("{node} is paused{tail}"),
-            Kind::Resume => format!("{node} resumes"),
-            Kind::Clock => format!("the clock of {node}{tail}"),
-            _ if event.begins_step() => format!("{node}{tail}"),
+            Kind::Up => self.start_line(step),
+            Kind::Crash => line(format!("{node} crashes{tail}")),
+            Kind::Pause => line(format!("{node} is paused{tail}")),
+            Kind::Resume => line(format!("{node} resumes")),
+            Kind::Clock => line(format!("the clock of {node}{tail}")),
+            _ if event.begins_step() => line(format!("{node}{tail}")),
             _ => return None,
         })
     }
 
-    fn receipt_text(&self, event: &Event) -> String {
+    fn receipt_line(&self, event: &Event) -> Line {
         let run = self.run;
         let node = run.name(event.node());
         let Some(message) = run.message(event) else {
-            return format!("{node} receives a message");
+            return self.line(event, format!("{node} receives a message"));
         };
         let sent = run.event(message.send_event);
         let delay = time(event.time().saturating_sub(sent.time()));
@@ -84,25 +82,34 @@ impl Describer<'_> {
         } else {
             format!("sent in #{number}")
         };
-        let text = self.short(sent.label());
-        let sender = run.name(sent.node());
-        format!("{node} receives {text} from {sender} ({how})")
+        let from = format!(" from {} ({how})", run.name(sent.node()));
+        let mut line = self.value_line(event, &format!("{node} receives "), &from);
+        if !message.is_late_or_copy() {
+            line.aside = format!(" ({how})");
+        }
+        line
     }
 
-    fn start_text(&self, step: usize) -> String {
+    fn start_line(&self, step: usize) -> Line {
         let start = self.run.head(step);
         let node = self.run.name(start.node());
         let is_own_crash =
             |event: &Event| event.kind() == Kind::Crash && event.node() == start.node();
         let is_restart = self.run.events_before(step).iter().any(is_own_crash);
-        if is_restart && start.changes().is_empty() {
+        let aside = match start.initial_fields() {
+            Some(fields) if !is_restart => format!(" as {}", self.short(fields)),
+            _ => String::new(),
+        };
+        let text = if !is_restart {
+            format!("{node} starts{aside}")
+        } else if start.changes().is_empty() {
             format!("{node} restarts")
-        } else if is_restart {
-            format!("{node} restarts; these fields differ from before the crash")
-        } else if let Some(fields) = start.initial_fields() {
-            format!("{node} starts as {}", self.short(fields))
         } else {
-            format!("{node} starts")
+            format!("{node} restarts; these fields differ from before the crash")
+        };
+        Line {
+            aside,
+            ..self.line(start, text)
         }
     }
 

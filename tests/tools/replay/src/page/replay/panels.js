@@ -16,7 +16,7 @@ const told = (line, at) => {
     html`<button type="button" class="rp-at" data-at="${line.at}"
       aria-pressed="${String(line.at === at)}">${line.at.split('/').at(-1)}</button>`;
   return html`<li class="${line.is_unusual && 'rp-unusual'}">${place}
-  ${sentence(line.text)}${line.whole && !line.text.includes(line.whole) && html`<samp>${line.whole}</samp>`}</li>`;
+  ${sentence(line)}${line.whole && !line.text.includes(line.whole) && html`<samp>${line.whole}</samp>`}</li>`;
 };
 
 /** @param {Selected} selected @param {string} at @param {boolean} canTakeOver */

@@ -6,18 +6,9 @@ import { precedes } from './diagram.js';
 /** @typedef {import('./types.js').Story} Story */
 /** @typedef {import('./types.js').Step} Step */
 
-/** A sentence, with its message, operation, answer or timer in bold. @param {string} text */
-export const sentence = (text) => {
-  const forms = [
-    /^(answers )(.*)( to .*, who asked .*)$/s,
-    /^(sends )(.*)( to .*)$/s,
-    /^(.*? receives )(.*)( from .*)$/s,
-    /^(.*? asks [^:]*: )(.*)( \(call#.*)$/s,
-    /^(.*?the timer )(.*)( (?:fires|to).*)$/s,
-  ];
-  const [, before, value, after] = forms.map((form) => text.match(form)).find(Boolean) ?? [];
-  return value ? html`${before}<b>${value}</b>${after}` : html`${text}`;
-};
+/** A sentence, with its message, operation, answer or timer in bold. @param {import('./types.js').Line} line */
+export const sentence = ({ text, lead, value }) =>
+  value ? html`${lead}<b>${value}</b>${text.slice(lead.length + value.length)}` : html`${text}`;
 
 /** @param {Story} story @param {number} number */
 const parting = ({ parting: it }, number) => {
@@ -37,20 +28,21 @@ export const steps = (story, selected, isDetailed) => {
     if (row.row === 'fold')
       return html`<button type="button" class="rp-row rp-fold" tabindex="-1"
       data-from="${row.from}" data-to="${row.to}">⋮ ${row.text}</button>`;
-    const isSelected = row.number === selected?.number,
-      isBare = row.head.text.endsWith(' continues');
+    const isSelected = row.number === selected?.number;
+    // The trace leaves out the cause of such a step, so its effects are all that it has.
+    const isBare = row.head.kind === 'send';
     const lines = row.lines.filter(
       (it) => isDetailed || isBare || it.is_unusual || ['ret', 'print', 'note'].includes(it.kind),
     );
     const named = story.verdict?.steps.includes(row.number) && 'rp-named';
     const past = precedes(story, selected, row.node, row.number) && 'rp-past';
-    const head = sentence(row.head.text.replace(/ \(sent in #\d+\)|(?<=^[^:(]* starts) as .*/, ''));
+    const head = sentence({ ...row.head, text: row.head.text.replace(row.head.aside, '') });
     const more = !isDetailed && row.changes.length > 1 && ` (and ${row.changes.length - 1} more)`;
     const changes = (isDetailed ? row.changes : row.changes.slice(0, 1)).map(
       (it) => html`<span class="rp-below rp-change">${it}${more}</span>`,
     );
     const effects = lines.map(
-      (it) => html`<span class="rp-below ${it.is_unusual && 'rp-unusual'}">${sentence(it.text)}</span>`,
+      (it) => html`<span class="rp-below ${it.is_unusual && 'rp-unusual'}">${sentence(it)}</span>`,
     );
     return html`${parting(story, row.number)}<button type="button" data-step="${row.number}"
     tabindex="${isSelected ? 0 : -1}" aria-current="${String(isSelected)}"

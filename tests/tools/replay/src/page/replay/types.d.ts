@@ -3,6 +3,9 @@
 export interface Line {
   kind: string;
   text: string;
+  value: string;
+  lead: string;
+  aside: string;
   whole: string;
   at: string;
   is_unusual: boolean;
