@@ -119,9 +119,8 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
                 .expect("standard error is open");
         }
         None if passed => {}
-        // The backtrace of a `panic!` here would only hide that of the code under test.
-        None if backtrace.is_some() => eprintln!("{text}"),
-        None => panic!("{text}"),
+        // A `panic!` here would print a backtrace without any frame of the code under test.
+        None => eprintln!("{text}"),
     }
     if let Some(backtrace) = backtrace {
         eprintln!("\n{BACKTRACE}\n{backtrace}");

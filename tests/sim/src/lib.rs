@@ -40,6 +40,7 @@ mod erased;
 pub mod example;
 pub mod explore;
 pub mod fault;
+mod files;
 pub mod grade;
 pub mod history;
 pub mod interactive;

@@ -62,8 +62,7 @@ impl Regressions {
         let written = path
             .parent()
             .map_or(Ok(()), fs::create_dir_all)
-            .and_then(|()| fs::write(&aside, text + "\n"))
-            .and_then(|()| fs::rename(&aside, path));
+            .and_then(|()| crate::files::replace(path, &aside, &(text + "\n")));
         written.map_err(|why| format!("{} could not be written: {why}", path.display()))
     }
 

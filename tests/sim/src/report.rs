@@ -84,7 +84,7 @@ impl Channel {
             return;
         };
         let aside = self.path.with_extension("part");
-        let written = fs::write(&aside, line + "\n").and_then(|()| fs::rename(&aside, &self.path));
+        let written = crate::files::replace(&self.path, &aside, &(line + "\n"));
         if let Err(why) = written {
             eprintln!(
                 "the report could not be written to {}: {why}",

@@ -29,10 +29,12 @@ pub use narrate::{Narrator, ViewChange, clock_text, in_words, value_text};
 #[expect(deprecated)]
 pub use text::text;
 
+/// What a fault's text calls a message without a label. A lab that labels its messages after the run replaces these words.
+pub const UNLABELLED_MESSAGE: &str = "a message";
+
 /// A place in the code as [`Detail::at`] has it.
 pub fn line_of(place: &std::panic::Location<'_>) -> String {
-    let file = place.file().replace('\\', "/");
-    crate::panics::tidy(format!("{file}:{}", place.line()))
+    crate::panics::tidy(format!("{}:{}", place.file(), place.line()))
 }
 
 #[cfg(test)]

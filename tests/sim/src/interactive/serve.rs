@@ -82,8 +82,7 @@ pub fn serve(scenes: &[impl AsRef<dyn AnyScene>]) {
     };
     let text = serde_json::to_string(&answer).expect("an answer is plain data");
     let aside = file.with_extension("part");
-    let written =
-        fs::write(&aside, text).and_then(|()| fs::rename(&aside, file.with_extension("answer")));
+    let written = crate::files::replace(&file.with_extension("answer"), &aside, &text);
     if let Err(why) = written {
         panic!(
             "the answer could not be written beside {}: {why}",

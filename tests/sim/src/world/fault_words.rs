@@ -258,7 +258,7 @@ impl Lines {
 
     fn message(&self, sent: &Event) -> String {
         let text = match sent.m.len() {
-            0 => "a message".to_string(),
+            0 => crate::trace::UNLABELLED_MESSAGE.to_string(),
             1..=LONGEST => sent.m.clone(),
             _ => format!("{}…", &sent.m[..sent.m.floor_char_boundary(LONGEST)]),
         };

@@ -58,7 +58,8 @@ pub(crate) fn draw(recording: &Recording<'_, Machine>, trace: &mut Trace) {
     for fault in &mut trace.faults {
         let is_it = |it: &&Event| it.k == Kind::Send && it.id == fault.messages.first().copied();
         if let Some(sent) = trace.events.iter().find(is_it) {
-            fault.text = fault.text.replacen("a message", &format!("“{:.60}”", sent.m), 1);
+            let label = format!("“{:.60}”", sent.m);
+            fault.text = fault.text.replacen(sim::trace::UNLABELLED_MESSAGE, &label, 1);
         }
     }
     let ends = trace.events.iter().flat_map(|event| [Some(event.n), event.to]);
