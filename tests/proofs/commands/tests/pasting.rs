@@ -23,7 +23,9 @@ fn fault(line: &str, introduction: &str) -> Option<&'static str> {
         .iter()
         .any(|it| introduction.contains(it));
     let unquoted: String = line.split(['"', '\'']).step_by(2).collect();
-    if unquoted.split(' ').any(|word| word.starts_with('#')) {
+    if line.starts_with("$ ") {
+        Some("a shell takes the prompt for a command: remove it")
+    } else if unquoted.split(' ').any(|word| word.starts_with('#')) {
         Some("zsh and cmd take a comment for arguments: move it into the text")
     } else if unquoted
         .split(' ')
@@ -51,7 +53,8 @@ fn faults(page: &str) -> Vec<String> {
     let pieces: Vec<&str> = page.split("```").collect();
     let mut found = Vec::new();
     for pair in pieces.chunks_exact(2) {
-        let Some(("sh" | "bash" | "zsh" | "shell", block)) = pair[1].split_once('\n') else {
+        let Some(("sh" | "bash" | "zsh" | "shell" | "console", block)) = pair[1].split_once('\n')
+        else {
             continue;
         };
         let paragraph = pair[0].trim_end().rsplit("\n\n").next();
@@ -86,6 +89,7 @@ fn what_a_shell_would_misread_is_found() {
     for (line, faults_with_shell_named) in [
         ("cargo lab  # starts", 1),
         ("curl localhost:8500/web?passing=1", 1),
+        ("$ cargo test", 1),
         ("members+=($!)", 1),
         ("LAB_SEEDS=9 cargo test", 0),
         ("cargo test --test 's1_*'", 0),
