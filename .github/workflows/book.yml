@@ -10,6 +10,7 @@ permissions:
 concurrency: pages
 jobs:
   build:
+    if: ${{ !github.event.repository.private || vars.RUN_WORKFLOWS == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:

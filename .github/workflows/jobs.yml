@@ -18,6 +18,7 @@ defaults:
     shell: bash
 jobs:
   choose:
+    if: ${{ !github.event.repository.private || vars.RUN_WORKFLOWS == 'true' }}
     runs-on: ubuntu-24.04
     timeout-minutes: 15
     outputs:
@@ -64,7 +65,7 @@ jobs:
   # The one check that a branch rule can require, whichever jobs were chosen.
   passed:
     needs: [choose, job]
-    if: always()
+    if: always() && needs.choose.result != 'skipped'
     runs-on: ubuntu-24.04
     steps:
       - if: needs.job.result != 'success' && needs.choose.outputs.names != '[]'

@@ -12,6 +12,7 @@ concurrency:
   cancel-in-progress: true
 jobs:
   test:
+    if: ${{ !github.event.repository.private || vars.RUN_WORKFLOWS == 'true' }}
     strategy:
       fail-fast: false
       matrix:
