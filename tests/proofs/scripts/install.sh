@@ -1,22 +1,24 @@
 #!/usr/bin/env bash
-# The workbook as its users get it and keep it. With `install.sh LAB…`, only these labs are graded at the end.
+# The workbook as its users get it and keep it.
 #
 # Install: the program from the package and from the repository, then `lab new` in an empty folder.
 # Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file of the old
-# release is left, and the points stay. A finished lab earns every point of its stages. It consists of that commit's reference and of
-# `install/LAB.rs`, the own tests of a learner of the first release that had the lab.
+# release is left, and the points stay. A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
+# learner of the first release that had the lab. The updated labs are kept for `updated-labs.sh`, which grades them.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 repository=$PWD
 . tests/proofs/scripts/clone.sh
 # Cargo's folders are kept from run to run.
 target=${CARGO_TARGET_DIR:-$PWD/target}
+updated=$target/install/updated
+rm -rf "$updated"
 place=$(mktemp -d)
 trap 'rm -rf "$place"' EXIT
 fail() { printf 'FAILED  %s\n' "$1"; exit 1; }
 mapfile -t releases < <(grep -o '^[0-9a-f]\+' tests/releases.txt)
 [ ${#releases[@]} -gt 0 ] || fail "tests/releases.txt names no commit"
-# Asked first: without them the minutes until the update would be in vain. 77 tells .ci/run that the part cannot run here.
+# Asked first: without them the minutes until the update would be in vain. 77 tells `cargo jobs` that the job cannot run here.
 for commit in "${releases[@]}"; do
   git cat-file -e "$commit^{tree}" 2>/dev/null && continue
   echo "NOT RUN this clone's history has no commit $commit, where an old workbook comes from: \`git fetch --unshallow\` completes a shallow clone"
@@ -104,14 +106,6 @@ runner() {
   CARGO_TARGET_DIR=$clone_target CARGO_BUILD_BUILD_DIR=$clone_target \
     cargo run --quiet --profile runner --manifest-path "$clone/Cargo.toml" --package lab -- "$@"
 }
-with_lab() { # NAME FOLDER WORDS…: `cargo lab WORDS` in that clone, with the lab in this folder. Outside of the labs it has the same files.
-  local said examples
-  rm -rf "$clone/labs/${2##*/}" && cp -r "$2" "$clone/labs/"
-  # With today's first examples of own tests, which must pass on the reference too.
-  examples=$clone/tests/graded/${2##*/}/mine.rs
-  [ ! -f "$examples" ] || printf 'mod examples {\n%s\n}\n' "$(cat "$examples")" >>"$clone/labs/${2##*/}/tests/mine.rs"
-  said=$(enter_clone && cargo lab "${@:3}" 2>&1) || fail "$1: cargo lab ${*:3}: $said"
-}
 
 # The progress of a learner who has passed every test of these labs up to this stage, caught every bug, and read each first hint.
 write_progress() { # STAGE LAB…
@@ -144,16 +138,17 @@ sed -i 's/^mod client;/mod client;\nmod helper;/' labs/lock/src/lib.rs
 write_progress 1 lock
 update half-finished "$lab" update
 said=$(runner list) && [[ $said == "1 of "*" done · 15/"* ]] || fail "half-finished: the points are not as before: $said"
-mkdir "$place/half-finished" && cp -r labs/lock "$place/half-finished"
+mkdir -p "$place/updated/half-finished" && cp -r labs/lock "$place/updated/half-finished"
 "$lab" update --undo >/dev/null
 diff -r --exclude=.lab "$before" . || fail "half-finished: the undone update has left something"
 echo "ok      half-finished: no line and no point is lost, and the update can be taken back"
 
-finish_and_update() { # NAME COMMIT COMMAND…: the labs are kept in $place/finished/NAME, to be graded
+finish_and_update() { # NAME COMMIT COMMAND…
   local name labs stages withheld points said
   mapfile -t labs < <(printf '%s\n' tests/graded/*/lab.toml | cut -d / -f 3)
+  mkdir -p "$place/updated/finished/$1"
   for name in "${labs[@]}"; do
-    stages_of[$1/$name]=$(grep -cx '\[\[stage\]\]' "tests/graded/$name/lab.toml")
+    grep -cx '\[\[stage\]\]' "tests/graded/$name/lab.toml" >"$place/updated/finished/$1/$name.stages"
     cp -r "$place/$2/solutions/$name/src/." "labs/$name/src/"
     ! grep -q '^own_tests = true' "tests/graded/$name/lab.toml" || cp "$repository/tests/proofs/scripts/install/$name.rs" "labs/$name/tests/mine.rs"
   done
@@ -168,12 +163,9 @@ finish_and_update() { # NAME COMMIT COMMAND…: the labs are kept in $place/fini
   update "$1" "${@:3}"
   said=$(runner list) && [[ $said == "$stages of "*" done · $points/"* ]] || fail "$1: $stages stages and $points points were earned: $said"
   [ "$(grep -c '"hints_used": 1' .lab/progress.json)" -eq "$stages" ] || fail "$1: the hints that were read are forgotten"
-  mkdir -p "$place/finished/$1" && cp -r "${labs[@]/#/labs/}" "$place/finished/$1"
-  finished+=("${labs[@]/#/$1/}")
+  cp -r "${labs[@]/#/labs/}" "$place/updated/finished/$1"
   echo "ok      $1: $stages stages and $points points stay, nothing is lost, and nothing old is left"
 }
-finished=()
-declare -A stages_of
 for commit in "${releases[@]}"; do
   begin "$place/$commit"
   finish_and_update "workbook-${commit:0:8}" "$commit" "$lab" update
@@ -211,28 +203,4 @@ for commit in "${handed_out[@]}"; do
   finish_and_update "handout-${commit:0:8}" "$commit" in_new_handout cargo lab update "$PWD"
 done
 
-# Grading takes the most time, so it comes last, and no code is graded twice.
-wanted=" $* "
-is_wanted() { [[ $wanted == "  " || $wanted == *" $1 "* ]]; }
-code_of() { (cd "$1" && find "${@:2}" -type f | LC_ALL=C sort | xargs grep -HvE '^\s*(//|$)' | sha256sum); } # FOLDER PLACE…: without comments
-! is_wanted lock || with_lab half-finished "$place/half-finished/lock" test lock 1
-declare -A graded
-for one in "${finished[@]}"; do
-  name=${one#*/} folder=$place/finished/$one start=$SECONDS
-  code=$(code_of "$folder" . -name '*.rs')
-  if ! is_wanted "$name"; then
-    echo "not graded: $one"
-  elif [ -n "${graded[$code]-}" ]; then
-    echo "ok      $one has the code of ${graded[$code]}"
-  elif [ "$(code_of "$folder" src)" = "$(code_of "$clone/solutions/$name" src)" ]; then
-    # `cargo test` and `cargo lab check` run all stages on the reference. The stages with own tests remain, or else the first.
-    stages=$(awk '/^number = / { stage = $3 } /^own_tests = true/ { print stage }' "$clone/tests/graded/$name/lab.toml" | paste -sd,)
-    with_lab "$one" "$folder" grade "$name" --stages "${stages:-1}"
-    echo "ok      $one has the code of today's reference, and earns all points of stage ${stages:-1}, $((SECONDS - start)) s"
-  else
-    # The update may have added stages, whose skeletons are untouched.
-    with_lab "$one" "$folder" grade "$name" --stages "1-${stages_of[$one]}"
-    echo "ok      $one earns all points, with the learner's own tests, $((SECONDS - start)) s"
-  fi
-  graded[$code]=${graded[$code]-$one}
-done
+mv "$place/updated" "$updated"
