@@ -1,9 +1,10 @@
 // What a browser sees of the book. Builds nothing: ./run.sh builds and serves, then calls this.
 //
-//   node check.mjs --fixture BUILT --book BUILT --stock BUILT --url URL --site FOLDER
+//   node check.mjs --fixture BUILT --book BUILT --stock BUILT --url URL --site FOLDER [--pages PREFIX]
 //
 // --fixture: the small book with every kind of figure; --book: the real one; --stock: the real one by the stock mdbook;
 // --url: the fixture, served; --site: the folder of the served book, its results and its traces.
+// --pages: the checks that open page after page take only these pages of the real book, such as `lock/`.
 import fs from 'node:fs';
 import http from 'node:http';
 import path from 'node:path';
@@ -16,6 +17,11 @@ const given = {};
 for (let i = 2; i < process.argv.length; i += 2) given[process.argv[i].replace(/^--/, '')] = process.argv[i + 1];
 const pageOf = (folder, name) => pathToFileURL(path.resolve(folder, name)).href;
 const pagesOf = (folder) => fs.readdirSync(folder, { recursive: true }).map(String).filter((name) => name.endsWith('.html') && !['404.html', 'toc.html', 'print.html', 'index.html'].includes(path.basename(name))).sort();
+const pagesToOpen = (folder) => {
+  const pages = pagesOf(folder).filter((name) => folder !== given.book || name.startsWith(given.pages ?? ''));
+  must(pages.length > 0, `${folder} has no page to open`);
+  return pages;
+};
 const figuresIn = (folder, name) => /<(trace-player|lab-chart|lab-quiz|lab-history)/.test(fs.readFileSync(path.join(folder, name), 'utf8'));
 const at = (page) => page.locator('.tp-when').first().textContent().then((text) => parseInt(text.match(/\d+/)[0], 10));
 const figures = pageOf(given.fixture, 'lock/1-figures.html');
@@ -45,7 +51,7 @@ async function leafThrough(folder, names, work, options) {
 async function accessibility() {
   for (const [label, folder] of [['fixture', given.fixture], ['book', given.book]]) {
     if (!folder) continue;
-    const pages = pagesOf(folder), plain = pages.filter((name) => !figuresIn(folder, name));
+    const pages = pagesToOpen(folder), plain = pages.filter((name) => !figuresIn(folder, name));
     await inPairs(pages.filter((name) => figuresIn(folder, name)), async (name) => {
       // The fixture has every kind of figure in every theme. A long page of the book takes axe seconds a theme: its themes
       // take turns, and what stands far below is left out, as are the lines of drawings and what lists repeat.
@@ -228,15 +234,15 @@ async function otherWays() {
   });
   for (const [label, folder] of [['fixture', given.fixture], ['book', given.book]]) {
     if (!folder) continue;
-    await check(`360 px: no page of the ${label} scrolls sideways`, () =>
-      leafThrough(folder, pagesOf(folder), async (page) => {
+    await check(`360 px: none of ${pagesToOpen(folder).length} pages of the ${label} scrolls sideways`, () =>
+      leafThrough(folder, pagesToOpen(folder), async (page) => {
         const wide = await page.evaluate(() => document.documentElement.scrollWidth);
         must(wide <= 360, `${wide} px wide`);
       }, { viewport: { width: 360, height: 740 } }));
   }
   if (given.book) {
-    await check('file://: every figure of the book comes to life', () =>
-      leafThrough(given.book, pagesOf(given.book).filter((name) => figuresIn(given.book, name)), async (page) => {
+    await check(`file://: every figure on ${pagesToOpen(given.book).length} pages comes to life`, () =>
+      leafThrough(given.book, pagesToOpen(given.book).filter((name) => figuresIn(given.book, name)), async (page) => {
         const dead = await page.evaluate(async () => {
           await Promise.all([...document.querySelectorAll('trace-player')].map((one) => one.draw()));
           return [...document.querySelectorAll('trace-player, lab-chart, lab-quiz, lab-history')].filter((one) => one.dataset.ready !== 'yes').map((one) => one.outerHTML.slice(0, 120));

@@ -2,7 +2,7 @@
 # Builds the book and the fixture, serves the fixture, and lets a browser look at all of it.
 # Needs node, npm and chromium (CHROMIUM=path). With MDBOOK=path of the stock mdbook the two books are compared too,
 # and the stock book is crawled.
-# LAB_BOOK=path names a lab-book that is built already.
+# LAB_BOOK=path names a lab-book that is built already. Options go to check.mjs.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../../.." && pwd)
@@ -38,4 +38,4 @@ url=$(address "$work/serve.log" "$server")
 
 node --test "$here/crawl.test.mjs" "$here/history.test.mjs" "$here/term.test.mjs"
 [ -z "${MDBOOK:-}" ] || node "$here/links.mjs" --name stock --site "$work/stock"
-node "$here/check.mjs" --fixture "$work/fixture" --book "$work/book" "${stock[@]}" --url "$url" --site "$work/site"
+node "$here/check.mjs" --fixture "$work/fixture" --book "$work/book" "${stock[@]}" --url "$url" --site "$work/site" "$@"
