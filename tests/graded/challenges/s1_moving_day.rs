@@ -37,8 +37,8 @@ pub fn moving_day_works_with_a_lossy_network() {
 #[test]
 pub fn moving_day_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| {
-        let scenes = under(&with_clients(SEARCHING, 8, 100), beside_crashes());
-        t.search(&scenes, JUDGE, search().with_crashes(), 600_000);
+        let scenarios = under(&with_clients(SEARCHING, 8, 100), beside_crashes());
+        t.search(&scenarios, JUDGE, search().with_crashes(), 600_000);
         let mut mixes = crashing();
         let hasty = || Faults { down_for: ms(1)..ms(30), ..Faults::none() };
         mixes.push(Faults { crash_in_handler: 0.1, ..hasty() });

@@ -13,8 +13,8 @@ fn judge(t: &mut Test, mixes: Vec<Faults<Shop>>, runs: u64) {
 }
 
 fn find(t: &mut Test, search: Search<Shop>, mixes: Vec<Faults<Shop>>, handlers: u64) {
-    let scenes = few_items().map(|it| under(&it, mixes.clone())).concat();
-    t.search(&scenes, (Promises::default(), PROGRESS), search, handlers);
+    let scenarios = few_items().map(|it| under(&it, mixes.clone())).concat();
+    t.search(&scenarios, (Promises::default(), PROGRESS), search, handlers);
 }
 
 /// Two fronts cannot reach each other, so a change must wait for a lease. `faults` come on top.

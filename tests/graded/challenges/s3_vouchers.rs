@@ -22,8 +22,8 @@ fn judge(t: &mut Test, mixes: Vec<Faults<Office>>, runs: u64) -> Costs {
 
 /// With so few vouchers, the offices hand them over again and again, and a probe can take them all.
 fn find(t: &mut Test, search: Search<Office>, mixes: Vec<Faults<Office>>, handlers: u64) {
-    let scenes = under(&with_queues(offices(6), 6, 250), mixes);
-    t.search(&scenes, (Promises(6), PROGRESS), search, handlers);
+    let scenarios = under(&with_queues(offices(6), 6, 250), mixes);
+    t.search(&scenarios, (Promises(6), PROGRESS), search, handlers);
 }
 
 /// Large handovers, and many customers who wait at once.

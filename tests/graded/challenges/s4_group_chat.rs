@@ -56,8 +56,9 @@ pub fn group_chat_works_with_a_lossy_network() {
 pub fn group_chat_works_with_crashes_and_power_cuts() {
     grade("NothingVanishes", |t| {
         let promises = (Promises::default(), PROGRESS, AFTER_FAULTS);
-        let scenes = [WRITERS, Users { tries: 1, ..WRITERS }].map(|it| chat(it, beside_crashes()));
-        t.search(&scenes.concat(), promises.clone(), search().with_crashes(), 500_000);
+        let scenarios =
+            [WRITERS, Users { tries: 1, ..WRITERS }].map(|it| chat(it, beside_crashes()));
+        t.search(&scenarios.concat(), promises.clone(), search().with_crashes(), 500_000);
         let mut mixes = crashing();
         mixes.push(Faults { node_gone: 1.0, drop: 0.3, ..Faults::network() });
         t.judge(&chat(USERS, mixes), promises.clone(), 1_500);

@@ -36,8 +36,8 @@ pub fn first_come_works_with_a_lossy_network() {
 #[test]
 pub fn first_come_works_with_crashes_and_power_cuts() {
     grade("Linearizable", |t| {
-        let scenes = under(&one_name_at_a_time(), beside_crashes());
-        t.search(&scenes, JUDGE, search().with_crashes(), 2_500_000);
+        let scenarios = under(&one_name_at_a_time(), beside_crashes());
+        t.search(&scenarios, JUDGE, search().with_crashes(), 2_500_000);
         let mut mixes = crashing();
         let hasty = Faults {
             drop: 0.15,

@@ -49,18 +49,18 @@ pub fn crashing<N: Node>() -> Vec<Faults<N>> {
     ]
 }
 
-/// Short delays, so that the messages of one scene overtake each other.
+/// Short delays, so that the messages of one phase overtake each other.
 fn jitter<N: Node>() -> Faults<N> {
     Faults { late: 0.25, late_by: ms(1)..ms(25), duplicate: 0.05, drift: 1.0, ..Faults::none() }
 }
 
-/// What happens beside the scenes of a search without crashes.
+/// What happens beside the phases of a search without crashes.
 pub fn beside_scenes<N: Node>() -> Vec<Faults<N>> {
     let stalls = Faults { pause_in_handler: 0.02, pause_for: ms(1)..ms(700), ..jitter() };
     vec![Faults { drift: 1.0, ..Faults::none() }, jitter(), Faults::none(), jitter(), stalls]
 }
 
-/// What happens beside the scenes of a search with crashes.
+/// What happens beside the phases of a search with crashes.
 pub fn beside_crashes<N: Node>() -> Vec<Faults<N>> {
     let late_syncs = |faults| Faults { postponed_syncs: 1.0, down_for: ms(1)..ms(3), ..faults };
     vec![

@@ -111,7 +111,7 @@ fn with_many<N: Store>(
 }
 
 /// The runs of a search, all on one key.
-fn scenes<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
+fn scenarios<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
     let of_size = |size| super::support::under(&with_many(size, (6, 1), 300, 100), mixes.clone());
     [3, 3, 3, 3, 3, 5].map(of_size).concat()
 }
@@ -159,7 +159,7 @@ pub fn check_without_faults<N: Store>(t: &mut Test, vary: Vary<N>) {
 }
 
 pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
-    t.search(&vary(scenes(beside_scenes())), PROMISES, search(), 2_600_000);
+    t.search(&vary(scenarios(beside_scenes())), PROMISES, search(), 2_600_000);
     let mut mixes = lossy();
     mixes.extend([sluggish(), stormy(), echoing(), echoing()]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 360);
@@ -167,7 +167,7 @@ pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
 }
 
 pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
-    t.search(&vary(scenes(beside_crashes())), PROMISES, search().with_crashes(), 2_600_000);
+    t.search(&vary(scenarios(beside_crashes())), PROMISES, search().with_crashes(), 2_600_000);
     let short = |faults| Faults { down_for: ms(1)..ms(100), postponed_syncs: 1.0, ..faults };
     let mut mixes = crashing();
     mixes.extend([
