@@ -102,3 +102,21 @@ fn an_update_from_a_handout_of_one_lab_keeps_the_other_labs() {
             .contains("not assigned")
     );
 }
+
+#[test]
+fn a_mistyped_command_option_or_assignment_gets_a_suggestion() {
+    let copy = Copy::of_the_workbook("term_typos");
+    copy.write("course.toml", COURSE);
+    for (words, meant) in [
+        ("garde in week-1 --rooster list", "grade"),
+        ("hand-out", "handout"),
+        ("grade in week-1 --rooster list", "--roster"),
+        ("grade in week-1 --dryrun", "--dry-run"),
+        ("merge part --reprot=canvas", "--report"),
+        ("grade in weak-2", "week-2"),
+    ] {
+        copy.lab(&format!("course {words}"))
+            .ends_with(2)
+            .has(&format!("did you mean `{meant}`?"));
+    }
+}

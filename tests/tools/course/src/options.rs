@@ -4,6 +4,7 @@ use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
 use crate::syllabus::{Assignment, Syllabus};
 use lab::error::Error;
+use lab::spelling::suggestion;
 use lab::{notes, style};
 use lab_core::names;
 use lab_core::workbook::Workbook;
@@ -89,6 +90,8 @@ Writes a small working lab into this workbook: a solution, tests, one bug and a 
 
 exit     0 done   2 usage   3 environment
 ";
+
+const COMMANDS: [&str; 5] = ["handout", "grade", "merge", "new-lab", "help"];
 
 /// The options of all subcommands. An option of another subcommand is ignored with a warning, and any other is an error.
 const WITH_VALUE: [&str; 13] = [
@@ -194,9 +197,13 @@ impl Command {
         let mut line = Line::default();
         let read = line.read(arguments);
         let name = line.name.clone();
-        let advice = format!("cargo lab course {name} --help").replace("  ", " ");
-        let usage =
-            |error: lexopt::Error| Error::Usage(format!("{error}; `{advice}` lists the options"));
+        if !name.is_empty() && !COMMANDS.contains(&name.as_str()) {
+            return Err(Error::Usage(format!(
+                "`course` has no command `{name}`: `cargo lab course` lists them{}",
+                suggestion(&name, COMMANDS)
+            )));
+        }
+        let usage = |error| usage_error(&name, error);
         read.map_err(usage)?;
         if matches!(name.as_str(), "grade" | "handout") && !line.wants_help {
             let workbook = Workbook::open()?;
@@ -204,7 +211,6 @@ impl Command {
             line.use_exact_names(&workbook)?;
         }
         let command = match (name.as_str(), line.wants_help) {
-            ("" | "help", _) => return Ok(Command::Help(HELP)),
             ("grade", true) => return Ok(Command::Help(GRADE_HELP)),
             ("merge", true) => return Ok(Command::Help(MERGE_HELP)),
             ("handout", true) => return Ok(Command::Help(HANDOUT_HELP)),
@@ -213,11 +219,7 @@ impl Command {
             ("grade", _) => line.grade().map(Box::new).map(Command::Grade),
             ("merge", _) => line.merge().map(Command::Merge),
             ("handout", _) => line.handout().map(Command::Handout),
-            (other, _) => {
-                return Err(Error::Usage(format!(
-                    "`course` has no command `{other}`: `cargo lab course` lists them"
-                )));
-            }
+            _ => return Ok(Command::Help(HELP)),
         };
         let command = command.map_err(usage)?;
         for (option, _) in &line.options {
@@ -225,6 +227,18 @@ impl Command {
         }
         Ok(command)
     }
+}
+
+fn usage_error(command: &str, error: lexopt::Error) -> Error {
+    let help = format!("cargo lab course {command} --help").replace("  ", " ");
+    let meant = match &error {
+        lexopt::Error::UnexpectedOption(typed) => {
+            let options = WITH_VALUE.iter().chain(&FLAGS).chain(&["help", "plain"]);
+            suggestion(typed, options.map(|name| format!("--{name}")))
+        }
+        _ => String::new(),
+    };
+    Error::Usage(format!("{error}; `{help}` lists the options{meant}"))
 }
 
 /// A command line. A subcommand takes its options out, and the ignored ones remain.
@@ -287,8 +301,9 @@ impl Line {
         let option = self.take("stages");
         let option = option.as_ref().map(|text| text.to_string_lossy());
         for word in self.words.iter_mut().skip(1) {
-            let named = names::find(workbook, &word.to_string_lossy())
-                .map_err(|error| self.syllabus.with_names(error))?;
+            let typed = word.to_string_lossy().into_owned();
+            let named = names::find(workbook, &typed)
+                .map_err(|error| self.syllabus.with_names(&typed, error))?;
             *word = named.lab.name.clone().into();
             if let Some(stages) = named.stages(option.as_deref())? {
                 self.options
@@ -343,7 +358,7 @@ impl Line {
 
     fn grade(&mut self) -> Parsed<Grade> {
         let Ok([submissions, lab]) = <[OsString; 2]>::try_from(self.words.clone()) else {
-            return Err("`grade` needs the folder with what was handed in, and the lab: `cargo lab course grade handed-in lock`".into());
+            return Err("`grade` needs the folder with what was handed in, and an assignment or a lab: `cargo lab course grade handed-in week-2`".into());
         };
         let tries = self.parsed("tries", |word| match word {
             "last" => Ok(Tries::Last),
@@ -399,7 +414,7 @@ impl Line {
 
     fn handout(&mut self) -> Parsed<Handout> {
         if self.words.len() < 2 {
-            return Err("`handout` needs a new folder and the labs: `cargo lab course handout ../for-students lock raft`".into());
+            return Err("`handout` needs a new folder, and an assignment or labs: `cargo lab course handout ../for-students week-2`".into());
         }
         let hints = self.parsed("hints", |word| match word.parse() {
             Ok(hints @ 1..=3) => Ok(hints),

@@ -2,6 +2,7 @@
 
 use crate::roster::{encoding, matching::folded};
 use lab::error::Error;
+use lab::spelling::suggestion;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::stage_set::StageSet;
 use serde::{Deserialize, Deserializer, de};
@@ -133,14 +134,15 @@ impl Syllabus {
     }
 
     /// Adds the names of the assignments to an error about an unknown lab.
-    pub fn with_names(&self, error: Error) -> Error {
+    pub fn with_names(&self, typed: &str, error: Error) -> Error {
         let names: Vec<&str> = self.assignments.iter().map(|it| it.name.as_str()).collect();
         match names.is_empty() {
             true => error,
             false => Error::Usage(format!(
-                "{error}\nThe assignments of {} are: {}",
+                "{error}\nThe assignments of {} are: {}{}",
                 self.file.display(),
-                names.join(", ")
+                names.join(", "),
+                suggestion(typed, &names)
             )),
         }
     }
