@@ -1,9 +1,10 @@
 //! `cargo lab course`: a class is handed in in every way that students find, and each is judged right.
 
 use crate::support::class::{Class, zip};
-use crate::support::formats;
+use crate::support::{Said, formats};
 use serde_json::Value;
 use std::collections::BTreeSet;
+use std::process::Command;
 
 fn told(
     name: &str,
@@ -169,7 +170,7 @@ fn without_a_sandbox_nothing_is_run() {
     class.hand_in("a/src/lib.rs", &class.reference());
     let mut command = class.copy.command("course grade in toy");
     let output = command.env("PATH", "/nowhere").output().unwrap();
-    crate::support::Said::of(output)
+    Said::of(output)
         .ends_with(3)
         .has("the program `bwrap` is not on the path")
         .has("--no-sandbox");
@@ -199,4 +200,36 @@ fn each_subcommand_has_its_own_help_and_names_what_it_ignores() {
         .grade("--hnits 2")
         .ends_with(2)
         .has("`cargo lab course grade --help` lists the options");
+}
+
+#[test]
+fn the_compiled_reference_is_removed_also_with_a_build_target() {
+    let class = Class::new("course_build_target");
+    let host = Command::new("rustc")
+        .args(["--print", "host-tuple"])
+        .output()
+        .unwrap();
+    let host = str::from_utf8(&host.stdout).unwrap().trim();
+    class.hand_in("ann/src/lib.rs", &class.reference());
+    let mut command = class
+        .copy
+        .command("course grade in toy --no-sandbox --stages 1");
+    command.env("CARGO_BUILD_TARGET", host);
+    Said::of(command.output().unwrap())
+        .ends_with(0)
+        .has("ann  10 of 10 points");
+
+    let build_folder = class.copy.root.join(class.copy.build_folder());
+    let template = build_folder.join("course/toy-1/clean/target/lab");
+    let built = template.read_dir().unwrap().next().unwrap().unwrap().path();
+    let files = built.join(host).join("runner/deps").read_dir().unwrap();
+    let mut names: Vec<String> = files
+        .map(|file| file.unwrap().file_name().into_string().unwrap())
+        .collect();
+    names.retain(|name| name.starts_with("submission-") || name.starts_with("libtoy"));
+    // Cargo's list of the sources stays, and shows that the reference was compiled here.
+    assert!(
+        matches!(&names[..], [list] if list.ends_with(".d")),
+        "{names:?}"
+    );
 }
