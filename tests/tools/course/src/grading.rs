@@ -175,7 +175,9 @@ fn chosen(course: &Course, class: &[Student], options: &Grade) -> Result<BTreeSe
             .cloned()
             .collect());
     }
-    let identities: Vec<Identity> = course.identities.values().cloned().collect();
+    let mut identities: Vec<Identity> = course.identities.values().cloned().collect();
+    // `--student 2` never means group 2.
+    identities.iter_mut().for_each(|it| it.group.clear());
     let index = Index::new(&identities, &course.lab, "");
     let mut names = BTreeSet::new();
     for word in &options.students {

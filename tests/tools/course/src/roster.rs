@@ -31,6 +31,13 @@ pub struct Roster {
     pub worksheet: Option<Worksheet>,
 }
 
+impl Roster {
+    /// Moodle's words in the roster's language, or else in English.
+    pub fn words(&self) -> Worksheet {
+        self.worksheet.clone().unwrap_or_default()
+    }
+}
+
 /// `Lab 1` for Canvas's column `Lab 1 (551)`.
 pub fn without_assignment_id(title: &str) -> Option<&str> {
     let (name, id) = title.strip_suffix(')')?.rsplit_once(" (")?;
@@ -346,7 +353,7 @@ impl Table {
             email: id(Column::Email)?,
             section: cell(Column::Section).to_string(),
             graded_at: cell(Column::GradedAt).to_string(),
-            group: cell(Column::Group).trim_matches('-').to_string(),
+            group: group(cell(Column::Group)),
             grades: self.grades(row),
             ..Identity::default()
         };
@@ -370,6 +377,15 @@ impl Table {
         let is_empty =
             (self.is_canvas || student.name.is_empty()) && student.ids().next().is_none();
         Ok((!is_empty).then_some(student))
+    }
+}
+
+/// The name of a group. It is empty if the cell says that the student has none, because such students share no work.
+fn group(cell: &str) -> String {
+    let placeholders = ["", "na", "none", "null", "nan", "nogroup", "noteam", "tbd"];
+    match placeholders.contains(&matching::folded(cell).as_str()) {
+        true => String::new(),
+        false => cell.to_string(),
     }
 }
 

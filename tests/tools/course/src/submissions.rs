@@ -92,6 +92,14 @@ pub struct Student {
     pub waits_for: Option<String>,
 }
 
+impl Student {
+    /// Makes the row need a look, because the upload with this label may be the student's work. `advice` ends that sentence.
+    pub fn wait_for(&mut self, label: &str, advice: &str) {
+        self.doubt = Some(format!("{label} may be this student's work{advice}"));
+        self.waits_for = Some(label.to_string());
+    }
+}
+
 /// A file or folder that a student has handed in.
 #[derive(Clone)]
 pub struct Upload {

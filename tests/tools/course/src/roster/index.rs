@@ -14,6 +14,8 @@ pub struct Index<'a> {
     by_id: Lookup,
     by_name: Lookup,
     by_group: Lookup,
+    /// See [`Index::group_of`].
+    groups: Vec<usize>,
     /// The words of the lab's name, which a student may have added to a file's name.
     lab: Vec<String>,
     /// What Moodle writes in place of a name with blind marking.
@@ -70,9 +72,11 @@ impl<'a> Index<'a> {
             by_id: Lookup::default(),
             by_name: Lookup::default(),
             by_group: Lookup::default(),
+            groups: Vec::new(),
             lab: words(lab),
             participant: folded(participant),
         };
+        let mut first_members = BTreeMap::new();
         for (row, student) in students.iter().enumerate() {
             let mailbox = student.email.split_once('@').map(|(mailbox, _)| mailbox);
             for id in student.ids().chain(mailbox) {
@@ -82,6 +86,10 @@ impl<'a> Index<'a> {
                 index.by_name.add(folded(&spelling), row);
             }
             index.by_group.add(folded(&student.group), row);
+            index.groups.push(match words(&student.group) {
+                name if name.is_empty() => row,
+                name => *first_members.entry(name).or_insert(row),
+            });
         }
         index
     }
@@ -92,11 +100,16 @@ impl<'a> Index<'a> {
             .unwrap_or_else(|| self.find_by_name(sender))
     }
 
-    /// All members of this student's group. It is empty if the student has no group.
-    pub fn group_of(&self, row: usize) -> Rows {
-        let group = &self.students[row].group;
-        let mut rows = self.by_group.get(&folded(group));
-        rows.retain(|other| words(&self.students[*other].group) == words(group));
+    /// The student's group, as the row of its first member. A student without a group is a group of one.
+    pub fn group_of(&self, row: usize) -> usize {
+        self.groups[row]
+    }
+
+    /// The student, and the other members of the student's group.
+    pub fn members(&self, row: usize) -> Rows {
+        let mut rows = self.by_group.get(&folded(&self.students[row].group));
+        rows.retain(|other| self.groups[*other] == self.groups[row]);
+        rows.insert(row);
         rows
     }
 
@@ -116,9 +129,13 @@ impl<'a> Index<'a> {
         let names = [sender.name.clone(), self.own_words(sender).concat()];
         let mut groups = names.iter().map(|name| self.by_group.get(&folded(name)));
         let named = groups.find(|rows| !rows.is_empty())?;
-        let owner = self.with_same(sender, |it| &it.canvas_id);
+        let owner = match sender.ids().next() {
+            Some(_) => self.with_same(sender, |it| &it.canvas_id),
+            // The folder `12` may come from group 12, or from the student with this id.
+            None => &self.with_id(&sender.name) | &self.by_name.get(&folded(&sender.name)),
+        };
         Some(
-            match self.group_of(*named.first()?) == named && owner.is_subset(&named) {
+            match self.members(*named.first()?) == named && owner.is_subset(&named) {
                 true => Match::by(Evidence::Group, named),
                 false => Match::by(Evidence::Conflict, &named | &owner),
             },

@@ -14,8 +14,7 @@ pub fn merge(
     lab: &str,
     is_group_work: bool,
 ) -> Vec<Student> {
-    let participant = roster.worksheet.clone().unwrap_or_default().participant;
-    let index = Index::new(&roster.students, lab, &participant);
+    let index = Index::new(&roster.students, lab, &roster.words().participant);
     let matches: Vec<Match> = senders.iter().map(|it| index.find(&it.identity)).collect();
     let rivals = rivals(&senders, &matches);
     let row = |identity| Student {
@@ -23,7 +22,7 @@ pub fn merge(
         ..Student::default()
     };
     let mut class: Vec<Student> = roster.students.iter().cloned().map(row).collect();
-    // By row: an upload that may be this student's work, and why.
+    // By group: an upload that may be its members' work, and why.
     let mut suspected: BTreeMap<usize, (String, &str)> = BTreeMap::new();
     let mut of_unknown_group = None;
     let has_canvas_ids = roster.students.iter().any(|it| !it.canvas_id.is_empty());
@@ -33,21 +32,14 @@ pub fn merge(
             .first()
             .map(|upload| upload.label.clone())
             .unwrap_or_default();
-        let mut related: Rows = found
-            .rows
-            .iter()
-            .flat_map(|row| index.group_of(*row))
-            .collect();
-        related.extend(&found.rows);
         let mut advice = "";
         match found.student() {
             Some(row) if !has_rival => {
                 class[row].identity.complete(&sender.identity);
-                add(
-                    &mut class,
-                    if is_group_work { &related } else { &found.rows },
-                    &sender,
-                );
+                match is_group_work {
+                    true => add(&mut class, &index.members(row), &sender),
+                    false => add(&mut class, &found.rows, &sender),
+                }
                 advice = ", because both are in one group. Add --groups if it is, and else remove the roster's column of groups";
             }
             None if !has_rival && found.evidence == Evidence::Group => {
@@ -62,11 +54,9 @@ pub fn merge(
                 class.push(sender);
             }
         }
-        suspected.extend(
-            related
-                .into_iter()
-                .map(|row| (row, (label.clone(), advice))),
-        );
+        for row in found.rows {
+            suspected.insert(index.group_of(row), (label.clone(), advice));
+        }
     }
     let of_unknown_group = of_unknown_group.map(|label| {
         (
@@ -74,12 +64,13 @@ pub fn merge(
             ", if it comes from a group. Name the groups in the roster's column `Group`",
         )
     });
-    for (row, student) in class.iter_mut().enumerate() {
+    for (row, student) in class[..roster.students.len()].iter_mut().enumerate() {
         if student.uploads.is_empty()
-            && let Some((label, advice)) = suspected.get(&row).or(of_unknown_group.as_ref())
+            && let Some((label, advice)) = suspected
+                .get(&index.group_of(row))
+                .or(of_unknown_group.as_ref())
         {
-            student.doubt = Some(format!("{label} may be this student's work{advice}"));
-            student.waits_for = Some(label.clone());
+            student.wait_for(label, advice);
         }
     }
     class
