@@ -149,3 +149,22 @@ fn results_hold_at_another_path_and_after_an_edit_of_another_lab() {
     arrive(&other, &[], "").has("graded with earlier tests or options: ann");
     assert_eq!(grades(&other), "1=11");
 }
+
+#[test]
+fn the_gradebook_gets_the_rosters_title_and_loses_no_entry_without_a_note() {
+    let class = class("results_column");
+    let roster =
+        "Student,ID,Section,Lab1.1 (5),Lab11 (6),Week 2 (7)\nAnn,1,A,11.00,9.50,\nBo,2,A,EX,,\n";
+    class.copy.write("roster", roster);
+    arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");
+    arrive(&class, &[], "").has("without Bo (nothing handed in, and excused in a column");
+    arrive(&class, &[], "--assignment Lab11").has("in the gradebook: Ann (9.50 -> 11)");
+    assert_eq!(grades(&class), "1=11 2=0");
+    assert!(
+        !arrive(&class, &[], "--assignment Lab1.1")
+            .out
+            .contains("note:")
+    );
+    arrive(&class, &[], "--assignment week-2");
+    assert!(class.copy.read("results/canvas.csv").contains(",Week 2\n"));
+}

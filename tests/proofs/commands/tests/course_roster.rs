@@ -156,6 +156,21 @@ fn the_id_of_a_moodle_group_is_no_participant() {
     class.hand_in("Team A_12_assignsubmission_file/lib.rs", &class.skeleton());
     class.grade("--no-sandbox --report moodle").ends_with(1);
     assert!(!class.copy.read("results/moodle.csv").contains("12"));
+    std::fs::create_dir(class.copy.path("late")).unwrap();
+    class.copy.write(
+        "roster",
+        "Identifier,Full name,Group\nParticipant 11,Ann Lee,Team A\nParticipant 13,Bo Kim,Team B\n",
+    );
+    class
+        .copy
+        .lab("course grade late toy --no-sandbox --roster roster --report moodle")
+        .ends_with(1);
+    assert!(
+        class
+            .copy
+            .read("results/moodle.csv")
+            .ends_with(")\nParticipant 13,Bo Kim,,,,0,\n")
+    );
 }
 
 #[test]

@@ -257,7 +257,7 @@ impl Course {
             for student in &book.untouched {
                 style::put(&style::visible(&format!("  without {student}\n")));
             }
-            if let Some(warning) = &book.warning {
+            for warning in &book.warnings {
                 style::put(&style::visible(&format!("note: {warning}\n")));
             }
             if !book.left_out.is_empty() {

@@ -3,11 +3,13 @@
 //! Canvas takes an empty cell for a change (`lib/gradebook_importer.rb`), so a student whose grade must stay has no row.
 
 use super::Course;
+use super::feedback::score;
 use super::record::{Record, Status};
 use super::table::without_formula;
-use crate::roster::{self, matching::folded};
+use crate::roster::{self, Roster, matching::folded};
 use crate::submissions::Identity;
 use lab::error::Error;
+use std::collections::BTreeSet;
 
 pub struct Gradebook {
     pub csv: Vec<u8>,
@@ -15,11 +17,72 @@ pub struct Gradebook {
     pub left_out: Vec<String>,
     /// The students whose entry in the gradebook stays as it is, each with the reason.
     pub untouched: Vec<String>,
-    pub warning: Option<String>,
+    pub warnings: Vec<String>,
+}
+
+/// The assignment's column in the gradebook, as far as the roster shows it.
+struct Column<'a> {
+    /// The roster's spelling, because Canvas takes any other one for a new assignment.
+    title: &'a str,
+    /// Its keys in [`Identity::grades`]. Canvas allows two assignments with one title.
+    keys: Vec<&'a String>,
+    /// Whether the roster has only other assignments. One of them may be this one, under another title.
+    is_missing: bool,
+}
+
+impl<'a> Column<'a> {
+    fn find(course: &'a Course, title: &'a str) -> Column<'a> {
+        let exported = course.roster.iter().flat_map(|it| &it.assignments);
+        let filled = course.identities.values().flat_map(|who| who.grades.keys());
+        let all: BTreeSet<&String> = exported.chain(filled).collect();
+        let bare = |key: &'a String| roster::without_assignment_id(key).unwrap_or(key);
+        let mut keys = Vec::from_iter(all.iter().copied());
+        let is_exact = |key: &&'a String| *key == title || bare(key) == title;
+        let has_exact = keys.iter().any(is_exact);
+        match has_exact {
+            true => keys.retain(is_exact),
+            false => keys.retain(|key| folded(bare(key)) == folded(title)),
+        }
+        Column {
+            title: match keys[..] {
+                [only] if !has_exact => bare(only),
+                _ => title,
+            },
+            is_missing: keys.is_empty() && !all.is_empty(),
+            keys,
+        }
+    }
+
+    fn cells(&self, who: &'a Identity) -> impl Iterator<Item = &'a String> {
+        self.keys.iter().filter_map(|key| who.grades.get(*key))
+    }
+
+    /// The student's entry, unless it is empty or 0.
+    fn entry(&self, who: &'a Identity) -> Option<&'a String> {
+        self.cells(who)
+            .find(|cell| !cell.chars().all(|letter| "0.,-".contains(letter)))
+    }
+
+    /// Why the student's entry must stay as it is.
+    fn reason_to_leave(&self, record: &Record, who: &'a Identity) -> Option<&'static str> {
+        let is_excuse = |cell: &String| roster::is_excuse(cell);
+        match record.status {
+            _ if self.cells(who).any(is_excuse) => Some("excused"),
+            Status::NeedsALook => Some("needs a look"),
+            Status::NothingHandedIn if self.entry(who).is_some() => {
+                Some("nothing handed in, but the gradebook has an entry")
+            }
+            Status::NothingHandedIn if self.is_missing && who.grades.values().any(is_excuse) => {
+                Some("nothing handed in, and excused in a column that may be this assignment's")
+            }
+            _ => None,
+        }
+    }
 }
 
 /// Canvas wants these five columns in this order. It finds a student by any of the three ids, and the assignment by its title.
 pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradebook, Error> {
+    let column = Column::find(course, title);
     let max = records
         .iter()
         .map(|record| record.max)
@@ -32,7 +95,7 @@ pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradeb
             "SIS User ID",
             "SIS Login ID",
             "Section",
-            title,
+            column.title,
         ],
         vec![
             "Points Possible",
@@ -43,7 +106,7 @@ pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradeb
             max.as_deref().unwrap_or_default(),
         ],
     ];
-    let mut book = write(course, records, &head, title, |who, grade| {
+    let mut book = write(course, records, &head, &column, |who, grade| {
         let login = if who.login.is_empty() {
             &who.email
         } else {
@@ -55,9 +118,8 @@ pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradeb
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
     })?;
-    let columns = course.roster.as_ref().map_or(&[][..], |it| &it.assignments);
-    if !columns.is_empty() && !columns.iter().any(|column| is_column_of(column, title)) {
-        book.warning = Some(format!(
+    if column.is_missing {
+        book.warnings.push(format!(
             "the roster has no assignment `{title}`, so its excuses are not known. If Canvas has the assignment, give its title with --assignment"
         ));
     }
@@ -70,16 +132,12 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
     let words = course
         .roster
         .as_ref()
-        .and_then(|it| it.worksheet.clone())
+        .map(Roster::words)
         .unwrap_or_default();
+    let column = Column::find(course, &words.grade);
     // A download has either groups or students, and a group's id would be read as some student's number.
-    let unchecked = || {
-        course
-            .identities
-            .values()
-            .filter(|who| !course.has_roster() && !who.moodle_id.is_empty())
-    };
-    let has_groups = unchecked().any(|who| may_be_group(&who.name));
+    let unchecked = unchecked_participants(course);
+    let has_groups = unchecked.iter().any(|name| may_be_group(name));
     let head = [vec![
         words.identifier.as_str(),
         "Full name",
@@ -89,10 +147,10 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         &words.grade,
         &words.graded_at,
     ]];
-    let mut book = write(course, records, &head, &words.grade, |who, grade| {
+    let mut book = write(course, records, &head, &column, |who, grade| {
         let participant = match who.moodle_id.as_str() {
             "" => String::new(),
-            _ if has_groups => String::new(),
+            _ if has_groups && unchecked.contains(&who.name) => String::new(),
             number => format!("{}{number}", words.participant),
         };
         let ids = [&participant, &who.number, &who.login, &who.email];
@@ -109,10 +167,36 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
     })?;
-    if unchecked().next().is_some() {
-        book.warning = Some("the download does not say whether its numbers are students' or groups'. For group work, give the grading worksheet as --roster".into());
+    if !unchecked.is_empty() {
+        book.warnings.push("the download does not say whether its numbers are students' or groups'. For group work, give the grading worksheet as --roster".into());
     }
     Ok(book)
+}
+
+/// The names that have a number from Moodle's download, and that no roster confirms as students.
+fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
+    // Results of release 0.2.0 were checked against their roster, but do not store it.
+    if course.roster.is_none() && course.has_roster() {
+        return BTreeSet::new();
+    }
+    let students = course.roster.iter().flat_map(|it| &it.students);
+    // With blind marking, the roster has only numbers.
+    let known: BTreeSet<&String> = students
+        .map(|who| {
+            if who.name.is_empty() {
+                &who.moodle_id
+            } else {
+                &who.name
+            }
+        })
+        .collect();
+    course
+        .identities
+        .values()
+        .filter(|who| !who.moodle_id.is_empty() && !who.is_unmatched)
+        .filter(|who| !known.contains(&who.name) && !known.contains(&who.moodle_id))
+        .map(|who| &who.name)
+        .collect()
 }
 
 /// Whether a name is unlike a person's: it is one word, or has a digit, a final single letter or a word for "group".
@@ -129,31 +213,10 @@ fn may_be_group(name: &str) -> bool {
         || words.iter().any(means_group)
 }
 
-fn is_column_of(column: &str, title: &str) -> bool {
-    let names = [Some(column), roster::without_assignment_id(column)];
-    names
-        .into_iter()
-        .flatten()
-        .any(|name| folded(name) == folded(title))
-}
-
-/// Why the student's entry in the gradebook's column `title` must stay as it is.
-fn reason_to_leave(record: &Record, who: &Identity, title: &str) -> Option<&'static str> {
-    let cells = || {
-        who.grades
-            .iter()
-            .filter(|(column, _)| is_column_of(column, title))
-            .map(|(_, cell)| cell)
-    };
-    let is_zero = |cell: &String| cell.chars().all(|letter| "0.,-".contains(letter));
-    match record.status {
-        _ if cells().any(|cell| roster::is_excuse(cell)) => Some("excused"),
-        Status::NeedsALook => Some("needs a look"),
-        Status::NothingHandedIn if !cells().all(is_zero) => {
-            Some("nothing handed in, but the gradebook has an entry")
-        }
-        _ => None,
-    }
+/// Whether a gradebook's cell has the record's points. The gradebooks show two decimals.
+fn has_points_of(cell: &str, record: &Record) -> bool {
+    let entry = cell.replace(',', ".").parse::<f64>();
+    entry.is_ok_and(|entry| (entry - score(record.points)).abs() < 0.01)
 }
 
 /// `row` returns the cells of a student with this grade, or `None` if the system could not find the student.
@@ -161,7 +224,7 @@ fn write(
     course: &Course,
     records: &[Record],
     head: &[Vec<&str>],
-    title: &str,
+    column: &Column,
     row: impl Fn(&Identity, String) -> Option<Vec<String>>,
 ) -> Result<Gradebook, Error> {
     let failed = |why: String| Error::Environment(format!("cannot write the gradebook: {why}"));
@@ -169,11 +232,17 @@ fn write(
     let mut rows: Vec<Vec<String>> = head.iter().map(owned).collect();
     let mut left_out = Vec::new();
     let mut untouched = Vec::new();
+    let mut replaced = Vec::new();
     for record in records {
         let identity = course.identities.get(&record.student);
-        if let Some(why) = identity.and_then(|who| reason_to_leave(record, who, title)) {
+        if let Some(why) = identity.and_then(|who| column.reason_to_leave(record, who)) {
             untouched.push(format!("{} ({why})", record.student));
             continue;
+        }
+        if let Some(entry) = identity.and_then(|who| column.entry(who))
+            && !has_points_of(entry, record)
+        {
+            replaced.push(format!("{} ({entry} -> {})", record.student, record.points));
         }
         match identity.and_then(|who| row(who, record.points.to_string())) {
             Some(cells) => rows.push(cells),
@@ -196,10 +265,17 @@ fn write(
     let csv = writer
         .into_inner()
         .map_err(|error| failed(error.to_string()))?;
+    let mut warnings = Vec::new();
+    if !replaced.is_empty() {
+        warnings.push(format!(
+            "the import replaces other points in the gradebook: {}. Delete the rows whose points you have changed by hand",
+            replaced.join(", ")
+        ));
+    }
     Ok(Gradebook {
         csv,
         left_out,
         untouched,
-        warning: None,
+        warnings,
     })
 }
