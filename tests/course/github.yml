@@ -80,7 +80,7 @@ jobs:
           path: parts
       - name: Merge the parts
         run: |
-          cargo lab course merge parts/* ${REPORT:+--report "$REPORT"} || [ $? -eq 1 ]
+          cargo lab course merge parts/* --out results ${REPORT:+--report "$REPORT"} || [ $? -eq 1 ]
       - uses: actions/upload-artifact@v7
         with:
           name: results

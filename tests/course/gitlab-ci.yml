@@ -36,7 +36,7 @@ merge:
   stage: merge
   when: always
   script:
-    - cargo lab course merge parts/* ${REPORT:+--report "$REPORT"}
+    - cargo lab course merge parts/* --out results ${REPORT:+--report "$REPORT"}
   allow_failure:
     exit_codes: 1
   artifacts:

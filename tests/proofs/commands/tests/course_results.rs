@@ -168,3 +168,29 @@ fn the_gradebook_gets_the_rosters_title_and_loses_no_entry_without_a_note() {
     arrive(&class, &[], "--assignment week-2");
     assert!(class.copy.read("results/canvas.csv").contains(",Week 2\n"));
 }
+
+#[test]
+fn the_summary_has_the_changes_of_a_run_that_was_stopped() {
+    let class = class("results_stopped");
+    arrive(&class, &["ann_1_20_11.pdf", "bo_2_21_12.pdf"], "");
+    let again = ["ann_1_30_report.pdf", "bo_2_31_report.pdf"];
+    class
+        .copy
+        .write("results/history/bo", "a file in place of a folder");
+    arrive(&class, &again, "").ends_with(3);
+    fs::remove_file(class.copy.path("results/history/bo")).unwrap();
+    arrive(&class, &again, "").has("changed: ann: 11 of 30 points -> needs a look");
+    arrive(&class, &again, "").has("no points have changed");
+}
+
+#[test]
+fn an_unchanged_skeleton_counts_before_and_after_an_unknown_groups_hand_in() {
+    let (own, unknown) = ("ed_5_10_lib.rs", "larks_1_11_lib.rs");
+    for order in [[own, unknown], [unknown, own]] {
+        let class = class("results_skeleton");
+        for file in order {
+            arrive(&class, &[file], "--roster roster");
+        }
+        assert_eq!(grades(&class), "5=0");
+    }
+}

@@ -120,3 +120,27 @@ fn a_mistyped_command_option_or_assignment_gets_a_suggestion() {
             .has(&format!("did you mean `{meant}`?"));
     }
 }
+
+#[test]
+fn a_merge_adds_to_the_results_of_its_assignment() {
+    let copy = Copy::of_the_workbook("term_merge");
+    copy.write("course.toml", COURSE);
+    copy.write(
+        "roster",
+        "Student,ID,Section,Sums (5)\nAnn,1,A,EX\nBo,2,A,\n",
+    );
+    fs::create_dir(copy.path("in")).unwrap();
+    let grade = "course grade in week-1 --no-sandbox --out part";
+    copy.lab(&format!("{grade} --roster roster")).ends_with(0);
+    copy.lab("course merge part --report canvas --assignment Sums")
+        .ends_with(0);
+    copy.lab("course merge part --report canvas")
+        .ends_with(0)
+        .has("without Ann (excused)");
+    assert!(copy.read("results-week-1/canvas.csv").contains(",Sums\n"));
+    copy.write("in/ann/report.pdf", "%PDF");
+    copy.lab(&format!("{grade}-late")).ends_with(1);
+    copy.lab("course merge part-late")
+        .ends_with(2)
+        .has("with --roster too");
+}

@@ -143,8 +143,7 @@ fn continued(
         .assignment
         .as_ref()
         .or_else(|| options.assignment.as_ref()?.title.as_ref())
-        .or_else(|| earlier?.title.as_ref())
-        .or(name);
+        .or_else(|| earlier?.title.as_ref());
     Ok(Course {
         version: 1,
         lab: options.lab.clone(),

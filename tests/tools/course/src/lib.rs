@@ -35,7 +35,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             true
         }
         Command::Grade(options) => grading::command(&Workbook::open()?, &options)?,
-        Command::Merge(options) => results::merge::command(&options)?,
+        Command::Merge(options) => results::merge::command(options)?,
         Command::NewLab(name) => {
             new_lab::command(&Workbook::open()?, &name)?;
             true

@@ -38,7 +38,7 @@ Blackboard or Gradescope. It may also be that download's zip file. A run adds to
   --course FILE       the course file (default: course.toml, or else the book's twelve weeks)
   --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
   --student WHO       grade only this student, even if nothing has changed; a name or an id; may be repeated
-  --replace           let an older or a missing hand-in replace a stored result
+  --replace           let an older or a missing hand-in replace a stored result; without --student, for the whole class
   --stages 1-3        count only these stages of the lab
   --seed-key FILE     run the random tests with seeds that no student has seen
   --names PATTERN     how other file names are made: {student}, {try} for a number, {} for anything
@@ -58,7 +58,7 @@ cargo lab course merge FOLDER...
 
 Puts the results of several shards together, and names the shards and students that are missing.
 
-  --out FOLDER        where the results go (default: results)
+  --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
 
@@ -153,6 +153,8 @@ pub struct Grade {
 
 pub struct Merge {
     pub parts: Vec<PathBuf>,
+    /// Without `--out`, the parts' assignment names the folder.
+    pub is_folder_named: bool,
     pub output: Output,
 }
 
@@ -174,6 +176,13 @@ pub struct Output {
     pub folder: PathBuf,
     pub reports: Vec<ReportKind>,
     pub assignment: Option<String>,
+}
+
+impl Output {
+    /// The folder without `--out`.
+    pub fn usual_folder(assignment: Option<&str>) -> PathBuf {
+        assignment.map_or("results".into(), |name| format!("results-{name}").into())
+    }
 }
 
 /// A system for which the results are written too.
@@ -345,12 +354,9 @@ impl Line {
         let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
         let for_canvas = reports.contains(&ReportKind::Canvas);
         let assignment = for_canvas.then(|| self.take("assignment")).flatten();
-        let usual = self
-            .so_far
-            .last()
-            .map_or("results".into(), |it| format!("results-{}", it.name));
+        let usual = Output::usual_folder(self.so_far.last().map(|it| it.name.as_str()));
         Ok(Output {
-            folder: self.take("out").unwrap_or(usual.into()).into(),
+            folder: self.take("out").map_or(usual, PathBuf::from),
             assignment: assignment.map(ValueExt::string).transpose()?,
             reports,
         })
@@ -397,10 +403,14 @@ impl Line {
 
     fn merge(&mut self) -> Parsed<Merge> {
         if self.words.is_empty() {
-            return Err("`merge` needs the folders of the parts: `cargo lab course merge results-* --out results`".into());
+            return Err(
+                "`merge` needs the folders of the parts: `cargo lab course merge part-1 part-2`"
+                    .into(),
+            );
         }
         Ok(Merge {
             parts: self.words.iter().map(PathBuf::from).collect(),
+            is_folder_named: self.options.iter().any(|(name, _)| name == "out"),
             output: self.output()?,
         })
     }

@@ -245,6 +245,7 @@ impl Course {
                 .assignment
                 .as_ref()
                 .or(self.title.as_ref())
+                .or(self.assignment.as_ref())
                 .unwrap_or(&self.lab);
             let (name, book) = match kind {
                 ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, &records, title)?),

@@ -73,7 +73,7 @@ impl<'a> Run<'a> {
             self.step(student, class.len())?;
         }
         self.course.write(out)?;
-        self.store.print_changes();
+        self.store.print_changes()?;
         self.course.finish(&self.options.output)
     }
 
@@ -109,7 +109,7 @@ impl<'a> Run<'a> {
         };
         match &stored {
             _ if self.options.replace => {}
-            Ok(old) if uploads.is_empty() && old.has_work() && self.store.has_uploads_of(old) => {
+            Ok(old) if self.store.is_reassigned(old, &arrival) => {
                 selection.doubt = Some(REASSIGNED.into())
             }
             Ok(old) => {

@@ -10,24 +10,25 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// Returns true if every student of every shard has a result, and none needs a look.
-pub fn command(options: &Merge) -> Result<bool, Error> {
-    let (parts, out) = (&options.parts, &options.output.folder);
+pub fn command(mut options: Merge) -> Result<bool, Error> {
+    let parts = &options.parts;
     let courses = parts.iter().map(|part| Course::read(part));
     let courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
     let first = &courses[0];
+    if !options.is_folder_named {
+        options.output.folder = Output::usual_folder(first.assignment.as_deref());
+    }
+    let out = &options.output.folder;
     let shards = parts.iter().zip(&courses);
     let shards: Vec<Part> = shards
         .map(|(folder, course)| Part::read(folder, course))
         .collect();
     refuse_unlike_parts(&shards)?;
     let earlier = Course::earlier(out)?;
+    let mut whole = joined(&courses);
+    whole.title = options.output.assignment.clone().or(whole.title);
     if let Some(earlier) = &earlier {
-        earlier.refuse_another(
-            out,
-            first.assignment.as_ref(),
-            &first.lab,
-            first.stages.as_ref(),
-        )?;
+        continue_from(earlier, &mut whole, out)?;
     }
     let records = shards
         .iter()
@@ -39,7 +40,6 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
         &sources::skeleton_folder(out),
     )?;
     let mut missing = missing_parts(&courses);
-    let mut whole = joined(&courses);
     let mut class = whole.rows();
     let names_in_parts = whole.students.clone();
     let absent = earlier.as_ref().map_or(Vec::new(), |it| {
@@ -74,12 +74,32 @@ pub fn command(options: &Merge) -> Result<bool, Error> {
         }
     }
     whole.write(out)?;
-    store.print_changes();
+    store.print_changes()?;
     let is_decided = whole.finish(&options.output)?;
     for one in &missing {
         style::put(&format!("missing: {}\n", style::visible(one)));
     }
     Ok(missing.is_empty() && is_decided)
+}
+
+/// Adds to `whole` what only the stored results know. Fails if the parts cannot be added to them.
+fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(), Error> {
+    earlier.refuse_another(
+        out,
+        whole.assignment.as_ref(),
+        &whole.lab,
+        whole.stages.as_ref(),
+    )?;
+    if earlier.roster.is_some() && !whole.has_roster() {
+        return Err(Error::Usage(format!(
+            "{} was graded with a roster, which names the groups and the excuses: grade the parts with --roster too",
+            out.display()
+        )));
+    }
+    whole.assignment = whole.assignment.take().or(earlier.assignment.clone());
+    whole.title = whole.title.take().or(earlier.title.clone());
+    whole.handed_in.extend(earlier.handed_in.iter().cloned());
+    Ok(())
 }
 
 fn refuse_unlike_parts(shards: &[Part]) -> Result<(), Error> {
@@ -229,7 +249,7 @@ fn take(
         is_nothing: new.status == Status::NothingHandedIn,
     };
     if let Some(stored) = &stored {
-        if new.uploads.is_empty() && stored.has_work() && store.has_uploads_of(stored) {
+        if store.is_reassigned(stored, &arrival) {
             new.status = Status::NeedsALook;
             new.note = super::store::REASSIGNED.into();
         } else if let Some(why) = store.reason_to_keep(stored, &arrival) {

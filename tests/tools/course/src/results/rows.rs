@@ -63,7 +63,11 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
     for (at, student) in class.iter_mut().enumerate() {
         if let Some(old) = pairs.found.remove(&at) {
             student.name = old.name;
-            if !old.identity.is_unmatched {
+            if roster.is_none() && earlier.has_roster() {
+                // Results of release 0.2.0 have the roster's ids only in their rows.
+                let sender = std::mem::replace(&mut student.identity, old.identity);
+                student.identity.complete(&sender);
+            } else if !old.identity.is_unmatched {
                 student.identity.complete(&old.identity);
                 // A list without Canvas's columns does not take back the excuses that an earlier export had.
                 if roster.is_none_or(|it| it.assignments.is_empty()) {

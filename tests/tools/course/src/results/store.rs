@@ -10,10 +10,14 @@ use lab::style;
 use lab_core::workbook::durable::{self, Claim};
 use std::collections::BTreeSet;
 use std::fs::{self, File};
+use std::io::Write;
 use std::path::Path;
 
 /// The note of a row whose hand-in has gone to another row, for example because the roster's groups were corrected.
-pub const REASSIGNED: &str = "the hand-in that was graded for this student now belongs to another row; --replace confirms that";
+pub const REASSIGNED: &str = "the hand-in that was graded for this student now belongs to another row; --student with --replace confirms that";
+
+/// The changes that no summary has listed yet. A run that is stopped leaves them for the next one.
+const CHANGES: &str = ".changes";
 
 /// What a run has found for one student.
 pub struct Arrival<'a> {
@@ -29,8 +33,7 @@ pub struct Store<'a> {
     uploads: BTreeSet<String>,
     /// [`Record::code`] of the results that this run has written for known students.
     new_code: BTreeSet<String>,
-    /// One line for each student whose points have changed. `None` in an assignment's first run.
-    changes: Option<Vec<String>>,
+    is_first_run: bool,
     _claim: Option<File>,
 }
 
@@ -62,7 +65,7 @@ impl<'a> Store<'a> {
             folder,
             uploads,
             new_code: BTreeSet::new(),
-            changes: earlier.map(|_| Vec::new()),
+            is_first_run: earlier.is_none(),
             _claim: claim,
         })
     }
@@ -70,7 +73,8 @@ impl<'a> Store<'a> {
     /// Why the stored result stays. `None` if the arrival replaces it.
     pub fn reason_to_keep(&self, stored: &Record, new: &Arrival) -> Option<&'static str> {
         if stored.status == Status::NothingHandedIn {
-            return None;
+            let is_own = !stored.uploads.is_empty() && !self.has_uploads_of(stored);
+            return (is_own && new.uploads.is_empty()).then_some("no hand-in in this run");
         }
         if new.uploads.is_empty() {
             let is_answered = stored
@@ -94,6 +98,11 @@ impl<'a> Store<'a> {
         }
     }
 
+    /// Whether the work that the stored result was given for now belongs to another row.
+    pub fn is_reassigned(&self, stored: &Record, new: &Arrival) -> bool {
+        new.uploads.is_empty() && stored.has_work() && self.has_uploads_of(stored)
+    }
+
     /// Whether this run has all uploads that the result was given for.
     pub fn has_uploads_of(&self, stored: &Record) -> bool {
         !stored.uploads.is_empty()
@@ -109,7 +118,7 @@ impl<'a> Store<'a> {
         let before = stored.map_or("no result".into(), Record::outcome);
         let has_changed = before != new.outcome();
         if has_changed {
-            self.note(&new.student, &before, &new.outcome());
+            self.note(&new.student, &before, &new.outcome())?;
         }
         if has_changed
             || stored.is_some_and(|old| old.inputs != new.inputs && !old.uploads.is_empty())
@@ -139,7 +148,7 @@ impl<'a> Store<'a> {
     pub fn remove(&mut self, course: &mut Course, stored: &Record) -> Result<(), Error> {
         let student = &stored.student;
         self.archive(student)?;
-        self.note(student, &stored.outcome(), "no row");
+        self.note(student, &stored.outcome(), "no row")?;
         self.uploads.extend(stored.uploads.iter().cloned());
         course.identities.remove(student);
         course.students.retain(|name| name != student);
@@ -148,10 +157,15 @@ impl<'a> Store<'a> {
         fs::remove_dir_all(&folder).map_err(Error::file("remove", &folder))
     }
 
-    fn note(&mut self, student: &str, before: &str, after: &str) {
-        if let Some(changes) = &mut self.changes {
-            changes.push(format!("changed: {student}: {before} -> {after}\n"));
+    fn note(&self, student: &str, before: &str, after: &str) -> Result<(), Error> {
+        if self.is_first_run {
+            return Ok(());
         }
+        let path = self.folder.join(CHANGES);
+        let line = format!("changed: {student}: {before} -> {after}\n");
+        let file = File::options().create(true).append(true).open(&path);
+        file.and_then(|mut file| file.write_all(line.as_bytes()))
+            .map_err(Error::file("write", &path))
     }
 
     fn archive(&self, student: &str) -> Result<(), Error> {
@@ -169,12 +183,16 @@ impl<'a> Store<'a> {
         copy(&sources::folder(self.folder, student), &to.join("sources"))
     }
 
-    pub fn print_changes(&self) {
-        match self.changes.as_deref() {
-            None => {}
-            Some([]) => style::put("no points have changed\n"),
-            Some(changes) => style::put(&style::visible(&changes.concat())),
+    /// Lists whose points have changed since the last summary.
+    pub fn print_changes(&self) -> Result<(), Error> {
+        let path = self.folder.join(CHANGES);
+        if path.exists() {
+            let changes = fs::read(&path).map_err(Error::file("read", &path))?;
+            style::put(&style::visible(&String::from_utf8_lossy(&changes)));
+        } else if !self.is_first_run {
+            style::put("no points have changed\n");
         }
+        record::remove(&path)
     }
 }
 
