@@ -194,3 +194,20 @@ fn an_unchanged_skeleton_counts_before_and_after_an_unknown_groups_hand_in() {
         assert_eq!(grades(&class), "5=0");
     }
 }
+
+#[test]
+fn a_student_who_joins_the_roster_or_a_group_late_gets_no_zero_for_stored_work() {
+    let class = class("results_joined");
+    let download = ["owls_3_11_13.pdf", "wufay_8_12_lib.rs"];
+    arrive(&class, &download, "--roster roster");
+    class
+        .copy
+        .edit("roster", "Ed,5,A,", "Ed,5,A,Owls\nFay Wu,8,A,");
+    arrive(&class, &[], "--roster roster")
+        .ends_with(1)
+        .has("Ed  needs a look: owls_3_11_13.pdf may be")
+        .has("Fay Wu  needs a look: wufay_8_12_lib.rs may be");
+    assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 6=0 7=0");
+    arrive(&class, &download, "").ends_with(0);
+    assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 5=13 6=0 7=0 8=0");
+}

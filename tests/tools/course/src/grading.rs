@@ -109,7 +109,7 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
         course.write(out)?;
         grader.prepare()?;
     }
-    Run::new(&grader, options, course, store).grade(&class, &absent)
+    Run::new(&grader, options, course, store).grade(class, &absent)
 }
 
 /// The course of this run, without its rows. What the options do not say comes from the earlier run.

@@ -47,18 +47,19 @@ impl<'a> Run<'a> {
     }
 
     /// Grades `class`. `absent` are earlier rows that are not in it. Returns true if no row needs a look.
-    pub fn grade(mut self, class: &[Student], absent: &[Student]) -> Result<bool, Error> {
+    pub fn grade(mut self, class: Vec<Student>, absent: &[Student]) -> Result<bool, Error> {
         let out = &self.options.output.folder;
-        let (without_uploads, with_uploads): (Vec<_>, Vec<_>) =
-            class.iter().partition(|it| it.uploads.is_empty());
+        let size = class.len();
+        let (mut without_uploads, with_uploads): (Vec<_>, Vec<_>) =
+            class.into_iter().partition(|it| it.uploads.is_empty());
         // If this run is stopped, `merge` must name these rows as missing.
         for student in &with_uploads {
             self.course.kept.remove(&student.name);
         }
         self.course.write(out)?;
         // The uploads come first, because they can answer the questions about the other rows.
-        for student in with_uploads {
-            self.step(student, class.len())?;
+        for student in &with_uploads {
+            self.step(student, size)?;
         }
         for row in absent {
             match Record::read(out, &row.name) {
@@ -69,8 +70,12 @@ impl<'a> Run<'a> {
                 Err(_) => drop(self.decide(row)?),
             }
         }
-        for student in without_uploads {
-            self.step(student, class.len())?;
+        if !self.options.replace {
+            self.store
+                .wait_for_stored_work(&self.course, &mut without_uploads, absent);
+        }
+        for student in &without_uploads {
+            self.step(student, size)?;
         }
         self.course.write(out)?;
         self.store.print_changes()?;
