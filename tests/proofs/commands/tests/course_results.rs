@@ -1,7 +1,7 @@
 //! A run of `cargo lab course grade` adds to the results of earlier runs. These tests compile nothing.
 
 use crate::support::Said;
-use crate::support::class::Class;
+use crate::support::class::{Class, zip};
 use serde_json::Value;
 use std::fs;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -210,4 +210,31 @@ fn a_student_who_joins_the_roster_or_a_group_late_gets_no_zero_for_stored_work()
     assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 6=0 7=0");
     arrive(&class, &download, "").ends_with(0);
     assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 5=13 6=0 7=0 8=0");
+}
+
+#[test]
+fn only_a_changed_upload_is_unpacked_again_even_if_it_keeps_its_size_and_time() {
+    for path in ["ann.zip", "ann/inner/work.zip"] {
+        let class = class("results_digest");
+        let upload = |name: &str| {
+            let file = class.copy.path("in").join(path);
+            fs::create_dir_all(file.parent().unwrap()).unwrap();
+            fs::write(&file, zip(&[(name, class.skeleton())], false)).unwrap();
+            let file = fs::File::options().write(true).open(file).unwrap();
+            file.set_modified(std::time::UNIX_EPOCH).unwrap();
+        };
+        upload("lib.rs");
+        class.grade("--no-sandbox").ends_with(0);
+        // A run that unpacked the upload would find that this hash is wrong.
+        class.copy.edit(
+            "results/students/ann/result.json",
+            r#""inputs":""#,
+            r#""inputs":"0"#,
+        );
+        class.grade("--no-sandbox").ends_with(0).has("(as before)");
+        upload("lib.md");
+        class
+            .grade("--no-sandbox")
+            .has("changed: ann: nothing handed in -> needs a look");
+    }
 }

@@ -50,13 +50,13 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
     let earlier = Course::earlier(out)?;
     let mut course = continued(workbook, earlier.as_ref(), some_stages, options)?;
-    let mut inventory = take_inventory(options)?;
+    let skeleton = Skeleton::of(workbook, &lab.name)?;
+    let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
     if let Some(roster) = &course.roster {
         class = matching::merge(roster, class, &lab.name, course.is_group_work);
     }
     submissions::name_rows(&mut class);
-    let skeleton = Skeleton::of(workbook, &lab.name)?;
     if options.stages.is_none()
         && !workbook
             .catalogue
@@ -69,11 +69,11 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
             .unwrap_or_else(|| handed_out(lab, &class, &skeleton, options))
             .within(lab)?;
     }
-    let uploads = class
-        .iter()
-        .flat_map(|it| &it.uploads)
-        .map(|it| it.label.clone())
-        .collect();
+    let mut uploads = BTreeSet::new();
+    for upload in class.iter().flat_map(|it| &it.uploads) {
+        uploads.insert(upload.label.clone());
+        course.digests.extend(upload.digest.clone());
+    }
     let mut absent = earlier.as_ref().map_or(Vec::new(), |it| {
         rows::join(it, &mut class, course.roster.as_ref())
     });
@@ -160,6 +160,7 @@ fn continued(
         is_group_work: options.groups
             || (options.roster.is_none() && earlier.is_some_and(|it| it.is_group_work)),
         kept: earlier.iter().flat_map(|it| it.students.clone()).collect(),
+        digests: earlier.map(|it| it.digests.clone()).unwrap_or_default(),
         handed_in: earlier.map(|it| it.handed_in.clone()).unwrap_or_default(),
     })
 }
@@ -242,7 +243,11 @@ fn handed_out(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Grade
 }
 
 /// Reads the folder of the class, without the instructor's own files in it.
-fn take_inventory(options: &Grade) -> Result<inventory::Inventory, Error> {
+fn take_inventory(
+    options: &Grade,
+    skeleton: &Skeleton,
+    known: &BTreeSet<String>,
+) -> Result<inventory::Inventory, Error> {
     let own_files = [
         (
             Some(&options.output.folder),
@@ -255,7 +260,13 @@ fn take_inventory(options: &Grade) -> Result<inventory::Inventory, Error> {
         .into_iter()
         .filter_map(|(path, why)| Some((path?.as_path(), why)));
     let own_files: Vec<(&Path, &str)> = own_files.collect();
-    inventory::take(&options.submissions, options.names.as_ref(), &own_files)
+    inventory::take(
+        &options.submissions,
+        options.names.as_ref(),
+        &own_files,
+        skeleton,
+        known,
+    )
 }
 
 fn print_skipped(entries: &[inventory::Skipped]) {

@@ -67,6 +67,9 @@ pub struct Course {
     /// The rows for which any run has found an upload, even if it was stopped before it graded them.
     #[serde(default)]
     pub handed_in: BTreeSet<String>,
+    /// The digests of these uploads. A later run need not open one to see whether it is the download of a class.
+    #[serde(default)]
+    pub digests: BTreeSet<String>,
 }
 
 impl Course {
@@ -189,11 +192,15 @@ impl Course {
         })
     }
 
-    /// The records of the students who have a result so far.
-    pub fn records(&self, results: &Path) -> Vec<Record> {
+    /// The records of the students who have a result so far. Those in `loaded` are not read again.
+    pub fn records(&self, results: &Path, mut loaded: BTreeMap<String, Record>) -> Vec<Record> {
         let students = self.students.iter();
         students
-            .filter_map(|name| self.record(results, name).ok())
+            .filter_map(|name| {
+                loaded
+                    .remove(name)
+                    .or_else(|| self.record(results, name).ok())
+            })
             .collect()
     }
 
@@ -210,8 +217,7 @@ impl Course {
 
     /// Writes the table and the gradebooks, and prints the totals. Returns true if no row needs a look, and if each gradebook has
     /// all students.
-    pub fn finish(&self, output: &Output) -> Result<bool, Error> {
-        let mut records = self.records(&output.folder);
+    pub fn finish(&self, output: &Output, mut records: Vec<Record>) -> Result<bool, Error> {
         let groups = sources::equal(&output.folder, &records)?;
         for group in &groups {
             style::put(&style::visible(&format!(

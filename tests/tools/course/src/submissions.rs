@@ -3,10 +3,11 @@
 //! [`inventory`] assigns each entry of the folder to a sender, by the names that a course system ([`download`], [`gradescope`])
 //! or a [`pattern`] gives to files. This module groups the entries by student. For one student, [`tree`] reads the files,
 //! [`copies`] and [`loose`] find each copy of the lab in them, and [`selection`] decides by their [`order`] which copy counts.
-//! [`left_out`] accounts for the code that is then not compiled.
+//! [`left_out`] accounts for the code that is then not compiled. An upload with a known [`digest`] needs none of these steps.
 
 mod archive;
 mod copies;
+pub mod digest;
 mod download;
 mod gradescope;
 pub mod inventory;
@@ -110,6 +111,7 @@ pub struct Upload {
     pub file_name: String,
     pub sequence: Sequence,
     pub is_late: bool,
+    pub digest: Option<String>,
 }
 
 /// What the name of an upload says about its time.

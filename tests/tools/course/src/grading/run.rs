@@ -5,8 +5,8 @@ use crate::options::Grade;
 use crate::results::record::{self, Graded, Record, Status};
 use crate::results::store::{Arrival, REASSIGNED, Store};
 use crate::results::{Course, sources};
-use crate::submissions::Student;
 use crate::submissions::selection::{self, Outcome, Selection};
+use crate::submissions::{Student, Upload, digest};
 use lab::error::Error;
 use lab::style;
 use lab_core::source::learner_sources::Files;
@@ -24,6 +24,8 @@ pub struct Run<'a> {
     store: Store<'a>,
     /// A student who has the result for these inputs. The other members of a group share it.
     by_inputs: BTreeMap<String, String>,
+    /// The stored records that this run has read and left as they are, by student.
+    unchanged: BTreeMap<String, Record>,
     done: usize,
     table_written: Instant,
 }
@@ -41,6 +43,7 @@ impl<'a> Run<'a> {
             course,
             store,
             by_inputs: BTreeMap::new(),
+            unchanged: BTreeMap::new(),
             done: 0,
             table_written: Instant::now(),
         }
@@ -66,7 +69,7 @@ impl<'a> Run<'a> {
                 Ok(stored) if self.options.replace || self.store.is_superseded(row, &stored) => {
                     self.store.remove(&mut self.course, &stored)?
                 }
-                Ok(stored) => stored.write_reports(&self.options.output)?,
+                Ok(stored) => self.leave(stored)?,
                 Err(_) => drop(self.decide(row)?),
             }
         }
@@ -79,7 +82,8 @@ impl<'a> Run<'a> {
         }
         self.course.write(out)?;
         self.store.print_changes()?;
-        self.course.finish(&self.options.output)
+        let records = self.course.records(out, self.unchanged);
+        self.course.finish(&self.options.output, records)
     }
 
     fn step(&mut self, student: &Student, of: usize) -> Result<(), Error> {
@@ -91,7 +95,8 @@ impl<'a> Run<'a> {
         )));
         if self.table_written.elapsed() > TABLE_INTERVAL {
             let out = &self.options.output.folder;
-            self.course.write_table(out, &self.course.records(out))?;
+            let records = self.course.records(out, BTreeMap::new());
+            self.course.write_table(out, &records)?;
             self.table_written = Instant::now();
         }
         Ok(())
@@ -99,8 +104,11 @@ impl<'a> Run<'a> {
 
     /// Keeps or replaces the student's result, and returns it as a line for the screen.
     fn decide(&mut self, student: &Student) -> Result<String, Error> {
+        let stored = match Record::read(&self.options.output.folder, &student.name) {
+            Ok(old) if self.has_same_uploads(student, &old) => return self.reuse(old),
+            stored => stored,
+        };
         let mut selection = selection::select(student, self.grader.skeleton, self.options.tries);
-        let stored = Record::read(&self.options.output.folder, &student.name);
         let uploads: Vec<String> = student.uploads.iter().map(|it| it.label.clone()).collect();
         let arrival = Arrival {
             uploads: &uploads,
@@ -112,27 +120,67 @@ impl<'a> Run<'a> {
                 .unwrap_or_default(),
             is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
         };
-        match &stored {
+        match stored {
             _ if self.options.replace => {}
-            Ok(old) if self.store.is_reassigned(old, &arrival) => {
+            Ok(ref old) if self.store.is_reassigned(old, &arrival) => {
                 selection.doubt = Some(REASSIGNED.into())
             }
-            Ok(old) => {
-                if let Some(why) = self.store.reason_to_keep(old, &arrival) {
-                    old.write_reports(&self.options.output)?;
-                    self.course.kept.insert(student.name.clone());
-                    return Ok(format!("{} (kept: {why})", line(old)));
-                }
+            Ok(old) if let Some(why) = self.store.reason_to_keep(&old, &arrival) => {
+                let line = format!("{} (kept: {why})", line(&old));
+                self.course.kept.insert(student.name.clone());
+                self.leave(old)?;
+                return Ok(line);
             }
-            Err(why) if uploads.is_empty() && self.course.handed_in.contains(&student.name) => {
+            Err(ref why) if uploads.is_empty() && self.course.handed_in.contains(&student.name) => {
                 selection.doubt = Some(format!(
                     "an earlier run had a hand-in of this student ({why}): grade it again"
                 ));
             }
-            Err(_) => {}
+            _ => {}
         }
         self.course.kept.remove(&student.name);
         self.write(student, selection, &arrival, stored.ok())
+    }
+
+    /// Whether the stored result is complete, and was given for exactly these uploads under this run's conditions.
+    fn has_same_uploads(&self, student: &Student, stored: &Record) -> bool {
+        let sources = sources::folder(&self.options.output.folder, &student.name);
+        stored.stamp.is_some()
+            && stored.stamp == self.stamp(student)
+            && self.may_reuse(stored)
+            && (stored.code.is_none() || sources.exists())
+    }
+
+    /// The [`Record::stamp`] of a student who has uploads, all of which can be read.
+    fn stamp(&self, student: &Student) -> Option<String> {
+        let conditions = self.course.conditions.id(&self.course.seed_key_id)?;
+        let (stages, in_handout) = (&self.grader.stages, self.options.in_handout);
+        let mut all = format!("{conditions} {stages} {in_handout} {:?}", student.doubt);
+        for upload in &student.uploads {
+            let name = (&upload.file_name, upload.sequence, upload.is_late);
+            all += &format!("\n{name:?} {}", upload.digest.as_ref()?);
+        }
+        (!student.uploads.is_empty()).then(|| checksums::hash_of(all.as_bytes()))
+    }
+
+    fn may_reuse(&self, stored: &Record) -> bool {
+        self.options.students.is_empty() && stored.is_settled(self.options.time_limit)
+    }
+
+    /// Counts a stored result as this run's own, and returns it as a line for the screen.
+    fn reuse(&mut self, stored: Record) -> Result<String, Error> {
+        let line = format!("{} (as before)", line(&stored));
+        self.by_inputs
+            .insert(stored.inputs.clone(), stored.student.clone());
+        self.leave(stored)?;
+        Ok(line)
+    }
+
+    /// Leaves a stored result as it is, but writes the reports that this run asks for.
+    fn leave(&mut self, stored: Record) -> Result<(), Error> {
+        stored.write_reports(&self.options.output)?;
+        self.unchanged.insert(stored.student.clone(), stored);
+        Ok(())
     }
 
     /// A result for the same inputs is reused: the student's own, or that of another member of the group.
@@ -164,21 +212,22 @@ impl<'a> Run<'a> {
             let counted = record.counted.as_ref().and_then(|name| copies.get(name));
             sources::write(&folder, counted.unwrap_or(&Files::new()))
         };
-        if let Some(old) = &mut stored
-            && options.students.is_empty()
-            && old.inputs == inputs
-            && old.is_settled(options.time_limit)
-        {
+        // A run can take hours, so an upload may have changed since its digest was taken.
+        let is_current =
+            |it: &Upload| digest::of(&it.path, &it.label, self.grader.skeleton) == it.digest;
+        let stamp = self
+            .stamp(student)
+            .filter(|_| student.uploads.iter().all(is_current));
+        if let Some(mut old) = stored.take_if(|old| old.inputs == inputs && self.may_reuse(old)) {
             if !folder.exists() {
-                keep_sources(old)?;
+                keep_sources(&old)?;
             }
-            if old.conditions != conditions {
+            if old.conditions != conditions || old.stamp != stamp {
                 old.conditions = conditions;
+                old.stamp = stamp;
                 old.write(out)?;
             }
-            old.write_reports(&options.output)?;
-            self.by_inputs.insert(inputs, student.name.clone());
-            return Ok(format!("{} (as before)", line(old)));
+            return self.reuse(old);
         }
         let mut graded = match self
             .by_inputs
@@ -195,6 +244,7 @@ impl<'a> Run<'a> {
         record.waits_for.clone_from(&student.waits_for);
         record.inputs.clone_from(&inputs);
         record.conditions = conditions;
+        record.stamp = stamp;
         record.tests = tests;
         record.had_work = false;
         self.store.make_room(stored.as_ref(), record)?;

@@ -75,7 +75,7 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     }
     whole.write(out)?;
     store.print_changes()?;
-    let is_decided = whole.finish(&options.output)?;
+    let is_decided = whole.finish(&options.output, whole.records(out, BTreeMap::new()))?;
     for one in &missing {
         style::put(&format!("missing: {}\n", style::visible(one)));
     }
@@ -98,6 +98,7 @@ fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(),
     }
     whole.assignment = whole.assignment.take().or(earlier.assignment.clone());
     whole.title = whole.title.take().or(earlier.title.clone());
+    whole.digests.extend(earlier.digests.iter().cloned());
     whole.handed_in.extend(earlier.handed_in.iter().cloned());
     Ok(())
 }

@@ -62,6 +62,9 @@ pub struct Record {
     pub seconds: f64,
     /// A hash of everything that decides the result. While it is the same, the student is not graded again.
     pub inputs: String,
+    /// A hash of the conditions and of the uploads' digests. While it is the same, the uploads are not even unpacked.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stamp: Option<String>,
     /// The id of the [`Conditions`](super::conditions::Conditions) under which the student was graded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conditions: Option<String>,
@@ -115,6 +118,7 @@ impl Record {
             counted: None,
             seconds: 0.0,
             inputs: String::new(),
+            stamp: None,
             conditions: None,
             tests: None,
             sequence: Sequence::Unknown,

@@ -2,7 +2,10 @@
 
 use super::archive::{self, Parts, Visitor};
 use super::pattern::Pattern;
-use super::{Identity, Sender, Sequence, Student, Upload, download, gradescope, text_of, tree};
+use super::skeleton::Skeleton;
+use super::{
+    Identity, Sender, Sequence, Student, Upload, digest, download, gradescope, text_of, tree,
+};
 use lab::error::Error;
 use lab_core::run::process::PrivateFolder;
 use serde::{Deserialize, Serialize};
@@ -32,17 +35,21 @@ pub struct Inventory {
 }
 
 /// Reads `source`, which is a folder or an archive. `own_files` are the instructor's files that may lie in it, each with a
-/// description.
+/// description. `known` are the digests of the uploads that earlier runs have found.
 pub fn take(
     source: &Path,
     pattern: Option<&Pattern>,
     own_files: &[(&Path, &str)],
+    skeleton: &Skeleton,
+    known: &BTreeSet<String>,
 ) -> Result<Inventory, Error> {
     let resolved = own_files
         .iter()
         .filter_map(|(path, reason)| Some((fs::canonicalize(path).ok()?, reason.to_string())));
     let mut scan = Scan {
         pattern,
+        skeleton,
+        known,
         own_files: resolved.collect(),
         uploads: Vec::new(),
         skipped: Vec::new(),
@@ -71,6 +78,8 @@ pub fn take(
 
 struct Scan<'a> {
     pattern: Option<&'a Pattern>,
+    skeleton: &'a Skeleton,
+    known: &'a BTreeSet<String>,
     own_files: BTreeMap<PathBuf, String>,
     uploads: Vec<(Sender, Upload)>,
     skipped: Vec<Skipped>,
@@ -94,7 +103,10 @@ impl Scan<'_> {
                 self.skipped.push(Skipped { entry, reason });
                 continue;
             }
+            let digest = digest::of(&path, &label, self.skeleton);
+            let is_known = digest.as_ref().is_some_and(|it| self.known.contains(it));
             let upload = Upload {
+                digest,
                 path,
                 label,
                 file_name: name.clone(),
@@ -105,7 +117,11 @@ impl Scan<'_> {
             let parsed = parsed.filter(|it| !false_ids.contains(&it.sender.identity.canvas_id));
             if let Some(people) = submitters.get(&name).filter(|people| !people.is_empty()) {
                 self.add_submitters(people, upload);
-            } else if parsed.is_none() && depth < MAX_WRAPPERS && is_download(&name, &upload.path) {
+            } else if parsed.is_none()
+                && !is_known
+                && depth < MAX_WRAPPERS
+                && is_download(&name, &upload.path)
+            {
                 let inner = match upload.path.is_dir() {
                     true => upload.path,
                     false => self.unpack(&upload.path)?,

@@ -31,7 +31,7 @@ pub struct Skeleton {
     pub files: Files,
     other_labs: Vec<String>,
     /// The workbook's folders that hold no work on this lab, such as `tests/sim`.
-    kit: BTreeSet<String>,
+    pub kit: BTreeSet<String>,
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
 }

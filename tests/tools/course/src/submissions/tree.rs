@@ -8,7 +8,7 @@ use super::skeleton::Skeleton;
 use super::text_of;
 use std::fs::{self, File};
 use std::io::{BufReader, Cursor, Read, Seek};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 const MAX_FILE_BYTES: u64 = 4 << 20;
 const MAX_SOURCE_BYTES: u64 = 64 << 20;
@@ -57,6 +57,56 @@ pub fn is_rust(name: &str) -> bool {
     name.ends_with(".rs") || name.ends_with(".rs.txt")
 }
 
+/// Something in a folder that was handed in.
+pub struct Entry {
+    pub on_disk: PathBuf,
+    pub path: Parts,
+    pub kind: EntryKind,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub enum EntryKind {
+    File,
+    /// One of the workbook's own folders.
+    Kit,
+    /// A link or a device. It is not followed, because it could lead to the instructor's own files.
+    Link,
+}
+
+/// The entries at any depth below `root`, sorted, and without the generated ones.
+pub fn entries(root: &Path, skeleton: &Skeleton) -> Result<Vec<Entry>, String> {
+    let mut entries = Vec::new();
+    let mut open = vec![(root.to_path_buf(), Parts::new())];
+    while let Some((folder, parts)) = open.pop() {
+        let refused = |error| format!("the folder {}/ cannot be read ({error})", parts.join("/"));
+        for entry in fs::read_dir(&folder).map_err(refused)? {
+            let entry = entry.map_err(refused)?;
+            let file_type = entry.file_type().map_err(refused)?;
+            let name = text_of(entry.file_name().as_encoded_bytes());
+            let (on_disk, path) = (entry.path(), [&parts[..], &[name]].concat());
+            let kind = if is_generated(&path) {
+                continue;
+            } else if skeleton.is_kit(&path) {
+                EntryKind::Kit
+            } else if file_type.is_dir() {
+                open.push((on_disk, path));
+                continue;
+            } else if file_type.is_file() {
+                EntryKind::File
+            } else {
+                EntryKind::Link
+            };
+            entries.push(Entry {
+                on_disk,
+                path,
+                kind,
+            });
+        }
+    }
+    entries.sort_by(|a, b| a.path.cmp(&b.path));
+    Ok(entries)
+}
+
 /// Reads a folder or a file. A Rust file is read under the name `file_name`.
 pub fn read(path: &Path, file_name: &str, skeleton: &Skeleton) -> Tree {
     let mut reader = Reader {
@@ -97,29 +147,22 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// Reads the files below `root`. Links are not followed, because they could lead to the instructor's own files.
     fn folder(&mut self, root: &Path) -> Result<(), String> {
-        let mut open = vec![(root.to_path_buf(), Parts::new())];
-        while let Some((folder, parts)) = open.pop() {
-            let refused =
-                |error| format!("the folder {}/ cannot be read ({error})", parts.join("/"));
-            for entry in fs::read_dir(&folder).map_err(refused)? {
-                let entry = entry.map_err(refused)?;
-                let kind = entry.file_type().map_err(refused)?;
-                let name = text_of(entry.file_name().as_encoded_bytes());
-                let path = [&parts[..], &[name]].concat();
-                if is_generated(&path) {
-                    continue;
-                } else if self.skeleton.is_kit(&path) {
-                    self.other("", path);
-                } else if kind.is_dir() {
-                    open.push((entry.path(), path));
-                } else if !kind.is_file() {
-                    let name = format!("{}{}", path[parts.len()], archive::LINK);
-                    self.other(&name, [&parts[..], std::slice::from_ref(&name)].concat());
-                } else if self.wants(&path) {
-                    self.disk_file(&entry.path(), path)?;
+        for Entry {
+            on_disk,
+            mut path,
+            kind,
+        } in entries(root, self.skeleton)?
+        {
+            match kind {
+                EntryKind::Kit => self.other("", path),
+                EntryKind::Link => {
+                    let name = path.pop().unwrap_or_default() + archive::LINK;
+                    path.push(name.clone());
+                    self.other(&name, path);
                 }
+                EntryKind::File if self.wants(&path) => self.disk_file(&on_disk, path)?,
+                EntryKind::File => {}
             }
         }
         Ok(())

@@ -1,0 +1,39 @@
+//! Recognises an upload that an earlier run has seen, without unpacking it.
+//!
+//! The digest covers every byte that [`tree`] may read. File times are no part of it, so it is the same after another download or
+//! clone, and it changes with a file that has kept its time and its size.
+
+use super::skeleton::Skeleton;
+use super::tree::{self, EntryKind};
+use std::fs::File;
+use std::io::{self, BufRead, BufReader};
+use std::path::Path;
+use xxhash_rust::xxh3::Xxh3;
+
+/// The digest of the file or folder at `path`. `None` if a part cannot be read; the student's row then says why.
+pub fn of(path: &Path, label: &str, skeleton: &Skeleton) -> Option<String> {
+    let mut hash = Xxh3::new();
+    hash.update(format!("{label:?} {:?}", skeleton.kit).as_bytes());
+    if path.is_file() {
+        add_file(&mut hash, path).ok()?;
+    } else {
+        for entry in tree::entries(path, skeleton).ok()? {
+            hash.update(format!("{:?} {:?}", entry.path, entry.kind).as_bytes());
+            if entry.kind == EntryKind::File {
+                add_file(&mut hash, &entry.on_disk).ok()?;
+            }
+        }
+    }
+    Some(format!("{:032x}", hash.digest128()))
+}
+
+fn add_file(hash: &mut Xxh3, path: &Path) -> io::Result<()> {
+    let file = File::open(path)?;
+    hash.update(&file.metadata()?.len().to_le_bytes());
+    let mut reader = BufReader::with_capacity(64 << 10, file);
+    while !reader.fill_buf()?.is_empty() {
+        hash.update(reader.buffer());
+        reader.consume(reader.buffer().len());
+    }
+    Ok(())
+}
