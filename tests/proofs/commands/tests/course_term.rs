@@ -55,6 +55,8 @@ fn a_mistake_in_the_course_file_is_named() {
         ("week-3", "week-4", "week-1, week-2, week-4"),
         ("nasty", "nice", "assignment `week-2`: there is no lab"),
         ("stages = 1", "stages = 9", "has no stage 9"),
+        ("nasty", "nsaty", "did you mean `nasty`?"),
+        (", stages = 1", "", "add `stages = \"1\"`"),
         ("title", "titel", "unknown field `titel`"),
     ] {
         copy.write("own.toml", &COURSE.replace(from, to));
@@ -143,4 +145,22 @@ fn a_merge_adds_to_the_results_of_its_assignment() {
     copy.lab("course merge part-late")
         .ends_with(2)
         .has("with --roster too");
+}
+
+#[test]
+fn the_course_file_names_labs_and_stages_as_a_command_line_does() {
+    let copy = Copy::of_the_workbook("term_names");
+    for keys in [
+        "lab = 'Toy-Lab', stages = 'sum'",
+        "lab = 'toy', stages = ['s1']",
+        "lab = 'sum'",
+    ] {
+        copy.write(
+            "course.toml",
+            &format!("assignment = [{{ name = 'first', {keys} }}]"),
+        );
+        hand_out(&copy, "term_names_out", "first")
+            .lab("list")
+            .has("Due now: first, stage 1 of `toy`");
+    }
 }

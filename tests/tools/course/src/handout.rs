@@ -64,7 +64,9 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     let packages = Packages::read(&workbook.root)?;
     let served = packages.references_of_worlds(&chosen);
     let kept = &packages.references_of(&chosen) | &served;
-    style::put(&style::visible(&assigned::revealed(options, &kept)));
+    style::put(&style::visible(&assigned::revealed(
+        workbook, options, &kept,
+    )));
     if !served.is_empty() && !options.yes {
         ask_about(&served)?;
     }

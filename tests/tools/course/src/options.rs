@@ -161,8 +161,8 @@ pub struct Merge {
 pub struct Handout {
     pub folder: PathBuf,
     pub syllabus: Syllabus,
-    /// The assignments up to the named one. It is empty if the command names labs.
-    pub so_far: Vec<Assignment>,
+    /// `None` if the command names labs.
+    pub assignment: Option<Assignment>,
     pub labs: Vec<String>,
     pub stages: Option<StageSet>,
     pub hints: u8,
@@ -258,7 +258,7 @@ struct Line {
     options: Vec<(String, OsString)>,
     wants_help: bool,
     syllabus: Syllabus,
-    so_far: Vec<Assignment>,
+    assignment: Option<Assignment>,
 }
 
 type Parsed<T> = Result<T, lexopt::Error>;
@@ -288,8 +288,8 @@ impl Line {
         let Some(word) = self.words.get(1) else {
             return Ok(());
         };
-        self.so_far = self.syllabus.up_to(&word.to_string_lossy()).to_vec();
-        let Some(assignment) = self.so_far.last().cloned() else {
+        self.assignment = self.syllabus.named(workbook, &word.to_string_lossy())?;
+        let Some(assignment) = self.assignment.clone() else {
             return Ok(());
         };
         if self.words.len() > 2 || self.take("stages").is_some() {
@@ -298,7 +298,6 @@ impl Line {
                 assignment.name
             )));
         }
-        self.syllabus.check(workbook, &assignment)?;
         self.words[1] = assignment.lab.into();
         self.options
             .push(("stages".into(), assignment.stages.to_string().into()));
@@ -354,7 +353,7 @@ impl Line {
         let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
         let for_canvas = reports.contains(&ReportKind::Canvas);
         let assignment = for_canvas.then(|| self.take("assignment")).flatten();
-        let usual = Output::usual_folder(self.so_far.last().map(|it| it.name.as_str()));
+        let usual = Output::usual_folder(self.assignment.as_ref().map(|it| it.name.as_str()));
         Ok(Output {
             folder: self.take("out").map_or(usual, PathBuf::from),
             assignment: assignment.map(ValueExt::string).transpose()?,
@@ -376,7 +375,7 @@ impl Line {
         })?;
         Ok(Grade {
             submissions: submissions.into(),
-            assignment: self.so_far.last().cloned(),
+            assignment: self.assignment.clone(),
             students: self
                 .take_all("student")
                 .into_iter()
@@ -442,7 +441,7 @@ impl Line {
             folder: self.words.remove(0).into(),
             stages,
             syllabus: std::mem::take(&mut self.syllabus),
-            so_far: std::mem::take(&mut self.so_far),
+            assignment: self.assignment.take(),
             hints: hints.unwrap_or(3),
             free_hints: self.take("free-hints").is_some(),
             designs: self.take("designs").is_some(),

@@ -1,11 +1,12 @@
 //! The course file, `course.toml`: the assignments of a term, in their order.
 
-use crate::roster::{encoding, matching::folded};
+use crate::roster::encoding;
 use lab::error::Error;
-use lab::spelling::suggestion;
+use lab::spelling::{normalized, suggestion};
+use lab_core::names;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::stage_set::StageSet;
-use serde::{Deserialize, Deserializer, de};
+use serde::{Deserialize, Deserializer};
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,40 +19,70 @@ const PLACES: [&str; 2] = ["course.toml", "tests/course/course.toml"];
 #[serde(deny_unknown_fields)]
 pub struct Syllabus {
     #[serde(rename = "assignment")]
-    pub assignments: Vec<Assignment>,
+    entries: Vec<Entry>,
     #[serde(skip)]
-    pub file: PathBuf,
+    file: PathBuf,
 }
 
-#[derive(Clone, Deserialize)]
+/// An assignment as the instructor has typed it. Its lab is looked up when it is needed, because a handout has only some labs.
+#[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
+struct Entry {
+    name: String,
+    lab: String,
+    #[serde(default, deserialize_with = "text")]
+    stages: String,
+    title: Option<String>,
+    #[serde(default, deserialize_with = "text")]
+    due: String,
+}
+
+#[derive(Clone)]
 pub struct Assignment {
+    /// Its position in the course file, counted from 0.
+    pub position: usize,
     pub name: String,
     pub lab: String,
-    /// They are always named, so that a release with more stages changes no maximum.
-    #[serde(deserialize_with = "stages")]
     pub stages: StageSet,
     /// The title in the gradebook.
     pub title: Option<String>,
     /// The deadline as students read it. Nothing is computed from it.
-    #[serde(default, deserialize_with = "text")]
     pub due: String,
 }
 
 /// A string, or a date, number or list that was typed without quotes.
 fn text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
-    Ok(match Value::deserialize(from)? {
-        Value::String(text) => text,
-        Value::Datetime(date) => date.to_string(),
-        other => other.to_string(),
-    })
+    fn as_text(value: Value) -> String {
+        match value {
+            Value::String(text) => text,
+            Value::Datetime(date) => date.to_string(),
+            Value::Array(items) => Vec::from_iter(items.into_iter().map(as_text)).join(","),
+            other => other.to_string(),
+        }
+    }
+    Value::deserialize(from).map(as_text)
 }
 
-fn stages<'de, D: Deserializer<'de>>(from: D) -> Result<StageSet, D::Error> {
-    text(from)?
-        .trim_matches(['[', ']'])
-        .parse()
-        .map_err(de::Error::custom)
+impl Entry {
+    /// Reads the lab and the stages as a command line does.
+    fn resolve(&self, workbook: &Workbook, position: usize) -> Result<Assignment, Error> {
+        let named = names::find(workbook, &self.lab)?;
+        let typed = Some(self.stages.as_str()).filter(|text| !text.is_empty());
+        let stages = named.stages(typed)?.ok_or_else(|| {
+            Error::Usage(format!(
+                "add `stages = \"{}\"`, so that a release with more stages changes no maximum",
+                StageSet::all(named.lab)
+            ))
+        })?;
+        Ok(Assignment {
+            position,
+            name: self.name.clone(),
+            lab: named.lab.name.clone(),
+            stages,
+            title: self.title.clone(),
+            due: self.due.clone(),
+        })
+    }
 }
 
 impl Syllabus {
@@ -77,19 +108,10 @@ impl Syllabus {
         let text = encoding::decode(&bytes).map_err(|_| refused("it is not a text file".into()))?;
         let mut syllabus: Syllabus = toml::from_str(&text.replace('\u{a0}', " "))
             .map_err(|error| refused(format!("{error}{} is an example", PLACES[1])))?;
-        for assignment in &mut syllabus.assignments {
-            if let Some(lab) = workbook
-                .labs
-                .iter()
-                .find(|lab| folded(&lab.name) == folded(&assignment.lab))
-            {
-                assignment.lab.clone_from(&lab.name);
-            }
-        }
         syllabus.file = file.to_path_buf();
         let mut names = BTreeSet::new();
-        for Assignment { name, .. } in &syllabus.assignments {
-            if folded(name).is_empty() || name.contains(['/', '\\', ':']) {
+        for Entry { name, .. } in &syllabus.entries {
+            if normalized(name).is_empty() || name.contains(['/', '\\', ':']) {
                 return Err(refused(format!(
                     "`{name}` cannot be the name of a folder: take one such as `week-1`"
                 )));
@@ -97,45 +119,53 @@ impl Syllabus {
             if workbook
                 .labs
                 .iter()
-                .any(|lab| folded(&lab.name) == folded(name))
+                .any(|lab| normalized(&lab.name) == normalized(name))
             {
                 return Err(refused(format!(
                     "`{name}` is the name of a lab: give the assignment another one"
                 )));
             }
-            if !names.insert(folded(name)) {
+            if !names.insert(normalized(name)) {
                 return Err(refused(format!("two assignments have the name `{name}`")));
             }
         }
         Ok(syllabus)
     }
 
-    /// The assignments up to the one of this name. It is empty if none has the name.
-    pub fn up_to(&self, name: &str) -> &[Assignment] {
-        let at = self
-            .assignments
+    /// All assignments in their order. One is an error if the workbook lacks its lab or one of its stages.
+    pub fn assignments(
+        &self,
+        workbook: &Workbook,
+    ) -> impl Iterator<Item = Result<Assignment, Error>> {
+        self.entries
             .iter()
-            .position(|it| folded(&it.name) == folded(name));
-        &self.assignments[..at.map_or(0, |at| at + 1)]
+            .enumerate()
+            .map(move |(position, entry)| {
+                entry.resolve(workbook, position).map_err(|why| {
+                    let why = why.to_string().replace("--stages", "`stages`");
+                    Error::Usage(format!(
+                        "{}, assignment `{}`: {why}",
+                        self.file.display(),
+                        entry.name
+                    ))
+                })
+            })
     }
 
-    /// Fails if the workbook lacks the assignment's lab or one of its stages.
-    pub fn check(&self, workbook: &Workbook, assignment: &Assignment) -> Result<(), Error> {
-        let stages = workbook
-            .lab(&assignment.lab)
-            .and_then(|lab| assignment.stages.clone().within(lab));
-        stages.map(drop).map_err(|why| {
-            Error::Usage(format!(
-                "{}, assignment `{}`: {why}",
-                self.file.display(),
-                assignment.name
-            ))
-        })
+    /// The assignment of this name, if there is one.
+    pub fn named(&self, workbook: &Workbook, name: &str) -> Result<Option<Assignment>, Error> {
+        let position = self
+            .entries
+            .iter()
+            .position(|it| normalized(&it.name) == normalized(name));
+        position
+            .and_then(|at| self.assignments(workbook).nth(at))
+            .transpose()
     }
 
     /// Adds the names of the assignments to an error about an unknown lab.
     pub fn with_names(&self, typed: &str, error: Error) -> Error {
-        let names: Vec<&str> = self.assignments.iter().map(|it| it.name.as_str()).collect();
+        let names: Vec<&str> = self.entries.iter().map(|it| it.name.as_str()).collect();
         match names.is_empty() {
             true => error,
             false => Error::Usage(format!(
@@ -161,9 +191,11 @@ mod tests {
         if lab::root::is_handed_out(&workbook.root) {
             return;
         }
-        let weeks = Syllabus::read(&workbook, &workbook.root.join(PLACES[1]))
-            .unwrap()
-            .assignments;
+        let syllabus = Syllabus::read(&workbook, &workbook.root.join(PLACES[1])).unwrap();
+        let weeks: Vec<Assignment> = syllabus
+            .assignments(&workbook)
+            .map(Result::unwrap)
+            .collect();
         let references: Vec<_> = weeks
             .iter()
             .map(|it| references_of(&workbook, &it.lab).unwrap())

@@ -10,15 +10,19 @@ use std::collections::BTreeSet;
 /// The handout's labs, each with its stages.
 pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
     let mut all = Assignments::default();
-    for assignment in &options.so_far {
-        options.syllabus.check(workbook, assignment)?;
-        all.assign(&assignment.lab, assignment.stages.clone());
-    }
     let mut due = Due {
         lab: options.labs[0].clone(),
         ..Due::default()
     };
-    if let Some(last) = options.so_far.last() {
+    if let Some(last) = &options.assignment {
+        for assignment in options
+            .syllabus
+            .assignments(workbook)
+            .take(last.position + 1)
+        {
+            let assignment = assignment?;
+            all.assign(&assignment.lab, assignment.stages);
+        }
         due.name.clone_from(&last.name);
         due.date.clone_from(&last.due);
     } else {
@@ -34,12 +38,24 @@ pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> 
 }
 
 /// One line for each assignment whose solution is among these references.
-pub fn revealed(options: &Options, references: &BTreeSet<String>) -> String {
+pub fn revealed(workbook: &Workbook, options: &Options, references: &BTreeSet<String>) -> String {
     let mut lines = String::new();
-    for (at, assignment) in options.syllabus.assignments.iter().enumerate() {
-        let advice = match options.so_far.len() {
-            0 => "",
-            count if at + 1 < count => ": its extensions must end before you publish this handout",
+    if references.is_empty() {
+        return lines;
+    }
+    for assignment in options.syllabus.assignments(workbook) {
+        let assignment = match assignment {
+            Ok(assignment) => assignment,
+            Err(why) => {
+                lines += &format!("note: not checked for a revealed solution: {why}\n");
+                continue;
+            }
+        };
+        let advice = match &options.assignment {
+            None => "",
+            Some(due) if assignment.position < due.position => {
+                ": its extensions must end before you publish this handout"
+            }
             _ => {
                 ", which students have yet to hand in: move it to an earlier place in the course file"
             }
