@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../../.."
 repository=$PWD
 given=$repository/tests/proofs/scripts/term
 place=$(mktemp -d)
-trap 'rm -rf "$place"' EXIT
+trap 'if [ $? -eq 0 ]; then rm -rf "$place"; else echo "the workbooks stay in $place"; fi' EXIT
 git clone --quiet . "$place/instructor"
 cd "$place/instructor"
 
@@ -52,7 +52,18 @@ download() {
     cp -r "$place/$1" "$place/$student"
   done
 }
-updater_of() { find "$place/$1/target" -name lab-refresh -type f -printf '%T@\n'; }
+# updater_of FOLDER: the compiled updater and its libraries, with their times
+updater_of() { find "$place/$1/target" '(' -name lab-refresh -o -name '*.rlib' ')' -path '*/target/lab/*' -type f -printf '%p %T@\n' | sort; }
+# update_again STUDENT HANDOUT: the student's workbook has compiled its updater in an earlier week
+update_again() {
+  local before
+  before=$(updater_of "$1")
+  [[ $before == *lab-refresh* ]] || fail "$1 has no updater"
+  update "$1" "$2"
+  [ -z "$(updater_of "$2")" ] || fail "$2 has compiled an updater of its own"
+  updater_of "$1" | diff <(echo "$before") - || fail "$1 has compiled the updater again"
+  echo "ok      $2 needs no new updater"
+}
 
 # Ann hands in her whole workbook, Bo is late, Cy hands in twice, Di changes nothing, and Ed is excused.
 week_1() {
@@ -137,10 +148,7 @@ END
 week_3() {
   lab instructor course handout ../week-3 week-3
   download week-3 cy ed
-  local built
-  built=$(updater_of ann)
-  update ann week-3
-  [[ -n $built && $built == "$(updater_of ann)" && -z $(updater_of week-3) ]] || fail "the updater was compiled again"
+  update_again ann week-3
   lab ann list
   said "Due now: week-3"
   said " 5 of 5 points"
@@ -164,16 +172,27 @@ week_3() {
   expect "week 2" results/canvas.csv
 }
 
-# Prints the time of a second run. The class is one group, so its hand-in is compiled once, but it is read for each student.
+# time_again CLASS SIZE OPTION...: grades the class twice, and prints the time of the second run
+time_again() {
+  local TIMEFORMAT="        $2 students again, $1: %U s user, %S s system"
+  local grade=(cargo lab course grade "../$1" week-3 --out "../$1-$2" "${@:3}")
+  "${grade[@]}" >../said
+  time "${grade[@]}" >../said
+  [ "$(grep -cF '(as before)' ../said)" -eq "$2" ] || fail "a student was graded again"
+}
+
+# A second run reads each hand-in and each result. Compiling 2,000 hand-ins takes hours, so one class has a zipped workbook without
+# work from each student, and the other one is a single group with a full result for each member.
 measure() {
-  local size TIMEFORMAT
-  upload cy large/everyone.zip labs/rpc
+  local size number
+  upload di untouched.zip
+  upload cy group/everyone.zip labs/rpc
+  mkdir ../workbooks
   for size in 200 2000; do
-    { echo Name,ID,Group && seq "$size" | sed 's/.*/Student &,&,everyone/'; } >../large.csv
-    cargo lab course grade ../large week-3 --roster ../large.csv --out "../large-$size" >../said
-    TIMEFORMAT="        $size students again: %U s user, %S s system"
-    time cargo lab course grade ../large week-3 --roster ../large.csv --out "../large-$size" >../said
-    [ "$(grep -cF '(as before)' ../said)" -eq "$size" ] || fail "a student was graded again"
+    for number in $(seq "$size"); do ln -f ../untouched.zip "../workbooks/student-$number.zip"; done
+    time_again workbooks "$size"
+    { echo Name,ID,Group && seq "$size" | sed 's/.*/Student &,&,everyone/'; } >../group.csv
+    time_again group "$size" --roster ../group.csv
   done
 }
 
@@ -190,13 +209,16 @@ earlier() {
   local name
   for name in lock cache hash-ring; do
     lab instructor course handout "../$name" "$name" --stages 1
-    update ann "$name"
   done
+  # The first update brings this release, and the second one compiles its updater in Ann's workbook.
+  update ann lock
+  update ann cache
+  update_again ann hash-ring
   [ -f ../ann/labs/rpc/tests/mine.rs ] || fail "an update has removed a file of an earlier lab"
   lab ann test rpc 1
   lab instructor course handout ../week-8 week-8 --course tests/course/course.toml
   said "reveals the solution of week-6 (raft 3-4)"
-  update ann week-8
+  update_again ann week-8
 }
 
 cp "$given/course.toml" .
