@@ -10,7 +10,7 @@ use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
 
-const WHY: &str = "needs bubblewrap: tests/proofs/scripts/course.sh runs it";
+const WHY: &str = "needs bubblewrap: the job `sandbox` runs it";
 
 /// Grades the class in the sandbox and without one, and returns the points of the student `a`.
 fn points(class: &Class) -> [String; 2] {
@@ -22,7 +22,7 @@ fn points(class: &Class) -> [String; 2] {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_reads_no_file_of_others() {
     let class = Class::new("sandbox_read");
     class.copy.write("secret", "the others' grades");
@@ -34,7 +34,7 @@ fn it_reads_no_file_of_others() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_includes_no_part_of_the_reference() {
     let class = Class::new("sandbox_include");
     let place = "concat!(env!(\"CARGO_MANIFEST_DIR\"), \"/../../../solutions/toy/src/lib.rs\")";
@@ -48,7 +48,7 @@ fn it_includes_no_part_of_the_reference() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn its_own_tests_include_no_part_of_the_reference() {
     let class = Class::new("sandbox_include_own");
     class.hand_in("a/src/lib.rs", &class.reference());
@@ -61,7 +61,7 @@ fn its_own_tests_include_no_part_of_the_reference() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_includes_nothing_that_was_compiled_from_the_reference() {
     let class = Class::new("sandbox_compiled");
     // As in the real workbook.
@@ -89,7 +89,7 @@ fn it_includes_nothing_that_was_compiled_from_the_reference() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_includes_no_hidden_test() {
     let class = Class::new("sandbox_hidden");
     class.hide_tests();
@@ -103,7 +103,7 @@ fn it_includes_no_hidden_test() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_reaches_no_listener() {
     let class = Class::new("sandbox_connect");
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
@@ -119,7 +119,7 @@ fn it_reaches_no_listener() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn it_leaves_no_process_and_no_file_for_the_next_student() {
     let class = Class::new("sandbox_leave");
     let mark = class.copy.path("mark");
@@ -145,7 +145,7 @@ fn it_leaves_no_process_and_no_file_for_the_next_student() {
 }
 
 #[test]
-#[ignore = "needs bubblewrap: tests/proofs/scripts/course.sh runs it"]
+#[ignore = "needs bubblewrap: the job `sandbox` runs it"]
 fn a_crash_and_a_loop_have_their_names_in_the_sandbox() {
     let class = Class::new("sandbox_ends");
     class.copy.edit(
