@@ -213,3 +213,25 @@ fn a_placeholder_or_another_students_id_names_no_group() {
         .has("Cy [3]: needs a look")
         .has("Di [4]: needs a look");
 }
+
+#[test]
+fn points_and_groups_that_were_typed_into_a_spreadsheet_are_understood() {
+    for title in ["Sums", "Sums（55）"] {
+        let class = Class::new("roster_typed");
+        let rows = "Ann;11;1;\nBo;12;１;\nCy;13;;7,5\nDi;14;#REF!;\nEd;15;#REF!;\n";
+        class
+            .copy
+            .write("roster", &format!("Name;ID;Group;{title}\n{rows}"));
+        class.hand_in("ann/report.pdf", "%PDF");
+        class.hand_in("di/report.pdf", "%PDF");
+        class
+            .grade("--no-sandbox --roster roster --groups --report canvas --assignment Sums")
+            .ends_with(1);
+        assert!(
+            class
+                .copy
+                .read("results/canvas.csv")
+                .ends_with(",30\nEd,,15,,,0\n")
+        );
+    }
+}

@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::Path;
+use unicode_normalization::UnicodeNormalization;
 use worksheet::Worksheet;
 
 const MAX_BYTES: u64 = 16 << 20;
@@ -40,8 +41,13 @@ impl Roster {
 
 /// `Lab 1` for Canvas's column `Lab 1 (551)`.
 pub fn without_assignment_id(title: &str) -> Option<&str> {
-    let (name, id) = title.strip_suffix(')')?.rsplit_once(" (")?;
-    id.parse::<u64>().is_ok().then_some(name)
+    let (name, id) = title.strip_suffix([')', '）'])?.rsplit_once(['(', '（'])?;
+    id.parse::<u64>().is_ok().then_some(name.trim_end())
+}
+
+/// The value of a cell such as `7.50` or `7,50`.
+pub fn number(cell: &str) -> Option<f64> {
+    cell.replace(',', ".").parse().ok()
 }
 
 /// Whether a gradebook's cell says that the student is excused.
@@ -289,7 +295,11 @@ impl Table {
         let mut grades = BTreeMap::new();
         for ((title, column), cell) in self.titles.iter().zip(&self.columns).zip(&row.cells) {
             let is_grade = match column {
-                None => without_assignment_id(title).is_some() || is_excuse(cell),
+                None => {
+                    without_assignment_id(title).is_some()
+                        || is_excuse(cell)
+                        || number(cell).is_some()
+                }
                 Some(column) => *column == Column::Grade,
             };
             if is_grade && !cell.is_empty() {
@@ -383,9 +393,10 @@ impl Table {
 /// The name of a group. It is empty if the cell says that the student has none, because such students share no work.
 fn group(cell: &str) -> String {
     let placeholders = ["", "na", "none", "null", "nan", "nogroup", "noteam", "tbd"];
-    match placeholders.contains(&matching::folded(cell).as_str()) {
+    let is_spreadsheet_error = cell.starts_with('#') && cell.ends_with(['!', '?']);
+    match is_spreadsheet_error || placeholders.contains(&matching::folded(cell).as_str()) {
         true => String::new(),
-        false => cell.to_string(),
+        false => cell.nfkc().collect(),
     }
 }
 

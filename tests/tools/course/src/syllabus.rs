@@ -79,7 +79,7 @@ impl Entry {
             name: self.name.clone(),
             lab: named.lab.name.clone(),
             stages,
-            title: self.title.clone(),
+            title: self.title.clone().filter(|title| !title.trim().is_empty()),
             due: self.due.clone(),
         })
     }

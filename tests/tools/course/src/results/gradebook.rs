@@ -34,9 +34,14 @@ impl<'a> Column<'a> {
     fn find(course: &'a Course, title: &'a str) -> Column<'a> {
         let exported = course.roster.iter().flat_map(|it| &it.assignments);
         let filled = course.identities.values().flat_map(|who| who.grades.keys());
-        let all: BTreeSet<&String> = exported.chain(filled).collect();
+        let all: BTreeSet<&String> = exported.clone().chain(filled).collect();
+        let mut cells = course
+            .identities
+            .values()
+            .flat_map(|who| who.grades.values());
+        let has_assignments = exported.count() > 0 || cells.any(|cell| roster::is_excuse(cell));
         let bare = |key: &'a String| roster::without_assignment_id(key).unwrap_or(key);
-        let mut keys = Vec::from_iter(all.iter().copied());
+        let mut keys = Vec::from_iter(all);
         let is_exact = |key: &&'a String| *key == title || bare(key) == title;
         let has_exact = keys.iter().any(is_exact);
         match has_exact {
@@ -48,7 +53,7 @@ impl<'a> Column<'a> {
                 [only] if !has_exact => bare(only),
                 _ => title,
             },
-            is_missing: keys.is_empty() && !all.is_empty(),
+            is_missing: keys.is_empty() && has_assignments,
             keys,
         }
     }
@@ -215,8 +220,7 @@ fn may_be_group(name: &str) -> bool {
 
 /// Whether a gradebook's cell has the record's points. The gradebooks show two decimals.
 fn has_points_of(cell: &str, record: &Record) -> bool {
-    let entry = cell.replace(',', ".").parse::<f64>();
-    entry.is_ok_and(|entry| (entry - score(record.points)).abs() < 0.01)
+    roster::number(cell).is_some_and(|entry| (entry - score(record.points)).abs() < 0.01)
 }
 
 /// `row` returns the cells of a student with this grade, or `None` if the system could not find the student.

@@ -47,7 +47,7 @@ pub(super) fn recognise(table: &mut Table) -> Option<Worksheet> {
         2 * BTreeSet::from_iter(&names).len() > names.len() && table.titles[1] != "Status";
     let email = (1..width).find(|at| has_only(*at, |cell| cell.contains('@')));
     let maximum = (2..width).rfind(|at| has_only(*at, is_decimal));
-    let graded_at = (2..width).rfind(|at| table.titles[*at].ends_with([')', '）']));
+    let graded_at = (0..width).rfind(|at| table.titles[*at].ends_with([')', '）']));
     table.columns[identifier] = Some(Column::Participant);
     for (column, at) in [
         (Column::Email, email),
@@ -114,5 +114,5 @@ fn cells(table: &Table, at: usize) -> Vec<&str> {
 
 /// Whether the cell looks like the maximum grade, which follows the grade: `60.00` or `60,00`.
 fn is_decimal(cell: &str) -> bool {
-    cell.contains(['.', ',']) && cell.replace(',', ".").parse::<f64>().is_ok()
+    cell.contains(['.', ',']) && super::number(cell).is_some()
 }
