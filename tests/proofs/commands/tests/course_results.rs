@@ -165,6 +165,9 @@ fn the_gradebook_gets_the_rosters_title_and_loses_no_entry_without_a_note() {
             .out
             .contains("note:")
     );
+    arrive(&class, &[], "--assignment lab(5)").has("without Bo (excused)");
+    arrive(&class, &[], "--assignment lab-1-1").has("without Bo (excused)");
+    arrive(&class, &[], "--assignment lab-11").has("the roster's assignment `Lab11`");
     arrive(&class, &[], "--assignment week-2");
     assert!(class.copy.read("results/canvas.csv").contains(",Week 2\n"));
 }

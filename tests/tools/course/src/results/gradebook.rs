@@ -46,10 +46,11 @@ impl<'a> Column<'a> {
         let has_exact = keys.iter().any(is_exact);
         match has_exact {
             true => keys.retain(is_exact),
-            false => keys.retain(|key| folded(bare(key)) == folded(title)),
+            false => keys.retain(|key| is_respelt(bare(key), title) || has_same_id(key, title)),
         }
         Column {
             title: match keys[..] {
+                [only] if has_same_id(only, title) => only,
                 [only] if !has_exact => bare(only),
                 _ => title,
             },
@@ -83,6 +84,23 @@ impl<'a> Column<'a> {
             _ => None,
         }
     }
+}
+
+/// Whether two titles differ only in letter case and punctuation. `Lab 1.1` is not `Lab 11`.
+fn is_respelt(one: &str, other: &str) -> bool {
+    fn numbers(title: &str) -> impl Iterator<Item = &str> {
+        title
+            .split(|letter: char| !letter.is_numeric())
+            .filter(|digits| !digits.is_empty())
+    }
+    folded(one) == folded(other) && numbers(one).eq(numbers(other))
+}
+
+/// Whether both titles end with the same id of Canvas, as in `Lab 1 (551)`.
+fn has_same_id(one: &str, other: &str) -> bool {
+    let id =
+        |title: &str| roster::without_assignment_id(title).map(|name| folded(&title[name.len()..]));
+    id(one).is_some() && id(one) == id(other)
 }
 
 /// Canvas wants these five columns in this order. It finds a student by any of the three ids, and the assignment by its title.
@@ -123,6 +141,12 @@ pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradeb
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
     })?;
+    if column.title != title {
+        book.warnings.push(format!(
+            "`{title}` is taken for the roster's assignment `{}`",
+            column.title
+        ));
+    }
     if column.is_missing {
         book.warnings.push(format!(
             "the roster has no assignment `{title}`, so its excuses are not known. If Canvas has the assignment, give its title with --assignment"
