@@ -241,3 +241,25 @@ fn only_a_changed_upload_is_unpacked_again_even_if_it_keeps_its_size_and_time() 
             .has("changed: ann: nothing handed in -> needs a look");
     }
 }
+
+#[test]
+fn results_without_a_stored_roster_keep_its_ids_through_all_later_runs() {
+    let class = class("results_old_ids");
+    class
+        .copy
+        .write("roster", "Student,ID,SIS User ID,Section\nAnn,1,S1,A\n");
+    arrive(&class, &[], "--roster roster");
+    // Release 0.2.0 did not write this field.
+    class
+        .copy
+        .edit("results/course.json", r#""roster":"#, r#""unknown":"#);
+    for file in ["ann_1_10_lib.rs", "ann_1_11_lib.rs"] {
+        arrive(&class, &[file], "").ends_with(0);
+        assert!(
+            class
+                .copy
+                .read("results/canvas.csv")
+                .ends_with("Ann,1,S1,,A,0\n")
+        );
+    }
+}

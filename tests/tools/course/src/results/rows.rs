@@ -63,10 +63,13 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
     for (at, student) in class.iter_mut().enumerate() {
         if let Some(old) = pairs.found.remove(&at) {
             student.name = old.name;
-            if roster.is_none() && earlier.has_roster() {
+            if roster.is_none() {
                 // Results of release 0.2.0 have the roster's ids only in their rows.
                 let sender = std::mem::replace(&mut student.identity, old.identity);
                 student.identity.complete(&sender);
+                if !sender.email.is_empty() {
+                    student.identity.email = sender.email;
+                }
             } else if !old.identity.is_unmatched {
                 student.identity.complete(&old.identity);
                 // A list without Canvas's columns does not take back the excuses that an earlier export had.
