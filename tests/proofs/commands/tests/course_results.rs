@@ -263,3 +263,39 @@ fn results_without_a_stored_roster_keep_its_ids_through_all_later_runs() {
         );
     }
 }
+
+#[test]
+fn a_new_member_gets_the_groups_latest_result_or_a_look() {
+    let (early, late) = ("owls_3_11_10.pdf", "owls_3_40_30.pdf");
+    for (files, options) in [
+        (&[early][..], ""),
+        (&[], "--student Ed"),
+        (&[], "--out part"),
+    ] {
+        let class = class("results_new_member");
+        arrive(&class, &[late], "--roster roster");
+        class.copy.edit("roster", "Ed,5,A,", "Ed,5,A,Owls");
+        arrive(&class, files, &format!("--roster roster {options}"));
+        let part = options.strip_prefix("--out ").unwrap_or("results");
+        class
+            .copy
+            .lab(&format!("course merge {part} --report canvas"))
+            .ends_with(1)
+            .has("without Ed (needs a look)");
+        arrive(&class, &[late], "").ends_with(0);
+        assert!(grades(&class).contains("3=30 4=30 5=30"));
+    }
+}
+
+#[test]
+fn a_fresh_roster_leaves_no_member_with_outdated_points() {
+    let class = class("results_fresh_groups");
+    arrive(&class, &["cy_3_11_10.pdf"], "--roster roster --groups");
+    arrive(&class, &["cy_3_40_30.pdf"], "--roster roster");
+    arrive(&class, &[], "").ends_with(0);
+    assert!(grades(&class).contains("3=30 4=30"));
+    class.copy.edit("roster", "4,A,Owls", "4,A,Larks");
+    arrive(&class, &[], "--roster roster")
+        .ends_with(1)
+        .has("without Di (needs a look)");
+}

@@ -202,14 +202,16 @@ fn a_placeholder_or_another_students_id_names_no_group() {
     let class = Class::new("roster_false_groups");
     class.copy.write(
         "roster",
-        "Name,ID,Group\nAnn,1,#N/A\nBo,2,#N/A\nCy,3,4\nDi,4,5\n",
+        "Name,ID,Group\nAnn,1,#N/A\nBo,2,#N/A\nCy,3,4\nDi,4,5\nEd,6,Solo\nFay,7,solo\n",
     );
     class.hand_in("ann/lib.rs", &class.reference());
+    class.hand_in("ed/lib.rs", &class.reference());
     class.hand_in("4/lib.rs", &class.reference());
     class
         .grade("--dry-run --roster roster --groups")
         .has("Ann [1]: would grade")
         .has("Bo [2]: nothing handed in")
+        .has("Fay [7]: nothing handed in")
         .has("Cy [3]: needs a look")
         .has("Di [4]: needs a look");
 }

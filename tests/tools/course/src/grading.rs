@@ -144,6 +144,7 @@ fn continued(
         .as_ref()
         .or_else(|| options.assignment.as_ref()?.title.as_ref())
         .or_else(|| earlier?.title.as_ref());
+    let replaces_all = options.replace && options.students.is_empty();
     Ok(Course {
         version: 1,
         lab: options.lab.clone(),
@@ -158,7 +159,7 @@ fn continued(
         title: title.cloned(),
         roster,
         is_group_work: options.groups
-            || (options.roster.is_none() && earlier.is_some_and(|it| it.is_group_work)),
+            || (!replaces_all && earlier.is_some_and(|it| it.is_group_work)),
         kept: earlier.iter().flat_map(|it| it.students.clone()).collect(),
         digests: earlier.map(|it| it.digests.clone()).unwrap_or_default(),
         handed_in: earlier.map(|it| it.handed_in.clone()).unwrap_or_default(),

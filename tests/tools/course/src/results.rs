@@ -3,12 +3,13 @@
 //! `course.json` lists the class, and each student has a [`record`]. All other files are written from these two: the [`table`]
 //! and the [`gradebook`] for the instructor, and the [`feedback`] and the files of [`autograders`] for each student. The counted
 //! [`sources`] lie beside them. [`merge`] puts several such folders together, if their [`conditions`] are equal.
-//! A later run finds its students among the earlier [`rows`], and adds to the [`store`].
+//! A later run finds its students among the earlier [`rows`], and adds to the [`store`]. The sum must fit the roster's [`groups`].
 
 mod autograders;
 pub mod conditions;
 mod feedback;
 mod gradebook;
+mod groups;
 pub mod merge;
 pub mod record;
 pub mod rows;
@@ -58,7 +59,7 @@ pub struct Course {
     pub title: Option<String>,
     /// The whole roster, also in a shard. A later run without `--roster` uses it.
     pub roster: Option<Roster>,
-    /// Whether a run with this roster had `--groups`.
+    /// Whether a run had `--groups`. Only `--replace` for the whole class takes that back.
     #[serde(default)]
     pub is_group_work: bool,
     /// The rows whose results count although they come from an earlier run.
@@ -174,6 +175,21 @@ impl Course {
         }
     }
 
+    /// Makes rows need a look in the table and in the gradebooks. Their stored results stay.
+    fn note_changed_groups(&self, records: &mut [Record]) {
+        let why = "an earlier run's results do not fit the roster's groups: grade the group's latest hand-in again";
+        for at in groups::in_doubt(self, records) {
+            let record = &mut records[at];
+            style::put(&style::visible(&format!(
+                "{}: {} -> needs a look: {why}\n",
+                record.student,
+                record.outcome()
+            )));
+            record.status = Status::NeedsALook;
+            record.add_note(why);
+        }
+    }
+
     pub fn write(&self, results: &Path) -> Result<(), Error> {
         fs::create_dir_all(results).map_err(Error::file("create", results))?;
         let text = serde_json::to_string(self)
@@ -227,6 +243,7 @@ impl Course {
         }
         note_equal(&mut records, &groups);
         self.note_outdated(&mut records);
+        self.note_changed_groups(&mut records);
         self.write_table(&output.folder, &records)?;
         let table = output.folder.join("course.csv");
         style::put(&format!(

@@ -392,7 +392,20 @@ impl Table {
 
 /// The name of a group. It is empty if the cell says that the student has none, because such students share no work.
 fn group(cell: &str) -> String {
-    let placeholders = ["", "na", "none", "null", "nan", "nogroup", "noteam", "tbd"];
+    let placeholders = [
+        "",
+        "na",
+        "none",
+        "null",
+        "nan",
+        "nogroup",
+        "noteam",
+        "tbd",
+        "solo",
+        "alone",
+        "individual",
+        "unassigned",
+    ];
     let is_spreadsheet_error = cell.starts_with('#') && cell.ends_with(['!', '?']);
     match is_spreadsheet_error || placeholders.contains(&matching::folded(cell).as_str()) {
         true => String::new(),

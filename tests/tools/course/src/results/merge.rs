@@ -98,6 +98,7 @@ fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(),
     }
     whole.assignment = whole.assignment.take().or(earlier.assignment.clone());
     whole.title = whole.title.take().or(earlier.title.clone());
+    whole.is_group_work |= earlier.is_group_work;
     whole.digests.extend(earlier.digests.iter().cloned());
     whole.handed_in.extend(earlier.handed_in.iter().cloned());
     Ok(())

@@ -1,0 +1,58 @@
+//! Checks that results from different runs still fit the roster's groups, which may have changed in between.
+
+use super::Course;
+use super::record::{Record, Status};
+use crate::roster::index::Index;
+use crate::submissions::Identity;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The positions of the records that may not be their group's result.
+pub fn in_doubt(course: &Course, records: &[Record]) -> BTreeSet<usize> {
+    let identity = |record: &Record| {
+        course
+            .identities
+            .get(&record.student)
+            .cloned()
+            .unwrap_or_default()
+    };
+    let identities: Vec<Identity> = records.iter().map(identity).collect();
+    let index = Index::new(&identities, &course.lab, "");
+    let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
+    let mut owners: BTreeMap<&[String], Vec<usize>> = BTreeMap::new();
+    for (at, record) in records.iter().enumerate() {
+        groups.entry(index.group_of(at)).or_default().push(at);
+        if !record.uploads.is_empty() {
+            owners.entry(&record.uploads).or_default().push(at);
+        }
+    }
+    let has_kept = |rows: &&Vec<usize>| {
+        rows.iter()
+            .any(|at| course.kept.contains(&records[*at].student))
+    };
+    let mut doubts = BTreeSet::new();
+    for members in groups.values().filter(has_kept) {
+        let (without, with): (Vec<usize>, Vec<usize>) = members
+            .iter()
+            .partition(|at| records[**at].uploads.is_empty());
+        let Some(first) = with.first().map(|at| &records[*at]) else {
+            continue;
+        };
+        doubts.extend(without);
+        // The members of a group may also work alone, each with an own hand-in.
+        let is_shared = |at: &usize| owners[&records[*at].uploads[..]].len() > 1;
+        let differs = |at: &usize| records[*at].outcome() != first.outcome();
+        if (course.is_group_work || with.iter().any(is_shared)) && with.iter().any(differs) {
+            doubts.extend(with);
+        }
+    }
+    // One hand-in counts for students who are now in different groups.
+    for rows in owners.values().filter(has_kept) {
+        let has_group = |at: &usize| !identities[*at].group.is_empty();
+        let is_apart = |at: &usize| index.group_of(*at) != index.group_of(rows[0]);
+        if rows.iter().any(has_group) && rows.iter().any(is_apart) {
+            doubts.extend(rows);
+        }
+    }
+    doubts.retain(|at| records[*at].status != Status::NeedsALook);
+    doubts
+}
