@@ -299,3 +299,19 @@ fn a_fresh_roster_leaves_no_member_with_outdated_points() {
         .ends_with(1)
         .has("without Di (needs a look)");
 }
+
+#[test]
+fn a_student_who_enrols_late_gets_no_zero_from_a_part_or_a_single_run() {
+    for (options, part) in [("--student 8", "results"), ("--out part", "part")] {
+        let class = class("results_enrolled");
+        arrive(&class, &["wu-fay/lib.rs"], "--roster roster");
+        class.copy.edit("roster", "Ed,5,A,", "Ed,5,A,\nFay Wu,8,A,");
+        arrive(&class, &[], &format!("--roster roster {options}"));
+        class
+            .copy
+            .lab(&format!("course merge {part} --report canvas"))
+            .ends_with(1)
+            .has("Fay Wu: nothing handed in -> needs a look");
+        assert!(!grades(&class).contains("8="), "{options}");
+    }
+}

@@ -16,6 +16,7 @@ pub mod rows;
 pub mod sources;
 pub mod store;
 mod table;
+mod unclaimed;
 
 use crate::options::{Output, ReportKind, Shard};
 use crate::roster::Roster;
@@ -176,17 +177,14 @@ impl Course {
     }
 
     /// Makes rows need a look in the table and in the gradebooks. Their stored results stay.
-    fn note_changed_groups(&self, records: &mut [Record]) {
+    fn note_changed_roster(&self, records: &mut [Record]) {
         let why = "an earlier run's results do not fit the roster's groups: grade the group's latest hand-in again";
         for at in groups::in_doubt(self, records) {
-            let record = &mut records[at];
-            style::put(&style::visible(&format!(
-                "{}: {} -> needs a look: {why}\n",
-                record.student,
-                record.outcome()
-            )));
-            record.status = Status::NeedsALook;
-            record.add_note(why);
+            ask_for_a_look(&mut records[at], why);
+        }
+        let why = "an earlier run had a hand-in that may be this student's: grade it again with this roster";
+        for at in unclaimed::possible_owners(self, records) {
+            ask_for_a_look(&mut records[at], why);
         }
     }
 
@@ -243,7 +241,7 @@ impl Course {
         }
         note_equal(&mut records, &groups);
         self.note_outdated(&mut records);
-        self.note_changed_groups(&mut records);
+        self.note_changed_roster(&mut records);
         self.write_table(&output.folder, &records)?;
         let table = output.folder.join("course.csv");
         style::put(&format!(
@@ -294,6 +292,16 @@ impl Course {
         }
         Ok(is_complete && records.iter().all(|one| one.status != Status::NeedsALook))
     }
+}
+
+fn ask_for_a_look(record: &mut Record, why: &str) {
+    style::put(&style::visible(&format!(
+        "{}: {} -> needs a look: {why}\n",
+        record.student,
+        record.outcome()
+    )));
+    record.status = Status::NeedsALook;
+    record.add_note(why);
 }
 
 /// Names the others in the note of each student of a group. The note is only for the table: no student's own file gets it.
