@@ -15,6 +15,7 @@ const MAX_KINDS: usize = 4;
 /// A step that is shown, or several that are not.
 #[derive(Serialize)]
 #[serde(tag = "row", rename_all = "lowercase")]
+#[expect(clippy::large_enum_variant, reason = "most rows are steps")]
 pub enum Row {
     /// One step.
     Step(Description),
