@@ -208,8 +208,8 @@ fn a_student_who_joins_the_roster_or_a_group_late_gets_no_zero_for_stored_work()
         .edit("roster", "Ed,5,A,", "Ed,5,A,Owls\nFay Wu,8,A,");
     arrive(&class, &[], "--roster roster")
         .ends_with(1)
-        .has("Ed  needs a look: owls_3_11_13.pdf may be")
-        .has("Fay Wu  needs a look: wufay_8_12_lib.rs may be");
+        .has("Ed: nothing handed in -> needs a look: owls_3_11_13.pdf may be")
+        .has("Fay Wu: nothing handed in -> needs a look: wufay_8_12_lib.rs may be");
     assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 6=0 7=0");
     arrive(&class, &download, "").ends_with(0);
     assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 5=13 6=0 7=0 8=0");
@@ -298,6 +298,17 @@ fn a_fresh_roster_leaves_no_member_with_outdated_points() {
     arrive(&class, &[], "--roster roster")
         .ends_with(1)
         .has("without Di (needs a look)");
+    let own_files = || {
+        let read = |name| class.copy.read(&format!("results/students/Di/{name}"));
+        ["result.json", "feedback.html", "junit.xml"]
+            .map(|name| read(name).contains("do not fit the roster"))
+    };
+    assert_eq!(own_files(), [true; 3]);
+    class.copy.edit("roster", "4,A,Larks", "4,A,Owls");
+    arrive(&class, &[], "--roster roster")
+        .ends_with(0)
+        .has("Di: needs a look -> 30 of");
+    assert_eq!(own_files(), [false; 3]);
 }
 
 #[test]

@@ -176,16 +176,29 @@ impl Course {
         }
     }
 
-    /// Makes rows need a look in the table and in the gradebooks. Their stored results stay.
-    fn note_changed_roster(&self, records: &mut [Record]) {
-        let why = "an earlier run's results do not fit the roster's groups: grade the group's latest hand-in again";
-        for at in groups::in_doubt(self, records) {
-            ask_for_a_look(&mut records[at], why);
+    /// Makes the rows need a look whose stored results do not fit today's roster, and releases those that fit again.
+    fn note_changed_roster(&self, output: &Output, records: &mut [Record]) -> Result<(), Error> {
+        let in_changed_groups = groups::in_doubt(self, records);
+        let possible_owners = unclaimed::possible_owners(self, records);
+        for (at, record) in records.iter_mut().enumerate() {
+            let doubt = match possible_owners.get(&at) {
+                Some(label) => Some(format!(
+                    "{label} may be this student's work. An earlier run had it: grade it again with this roster"
+                )),
+                None => in_changed_groups
+                    .contains(&at)
+                    .then(|| groups::DOUBT.to_string()),
+            };
+            let (student, outcome) = (record.student.clone(), record.outcome());
+            if record.set_doubt(doubt.as_deref()) {
+                record.write_files(output)?;
+                style::put(&style::visible(&match doubt {
+                    Some(why) => format!("{student}: {outcome} -> needs a look: {why}\n"),
+                    None => format!("{student}: needs a look -> {outcome}\n"),
+                }));
+            }
         }
-        let why = "an earlier run had a hand-in that may be this student's: grade it again with this roster";
-        for at in unclaimed::possible_owners(self, records) {
-            ask_for_a_look(&mut records[at], why);
-        }
+        Ok(())
     }
 
     pub fn write(&self, results: &Path) -> Result<(), Error> {
@@ -239,9 +252,9 @@ impl Course {
                 group.join(", ")
             )));
         }
+        self.note_changed_roster(output, &mut records)?;
         note_equal(&mut records, &groups);
         self.note_outdated(&mut records);
-        self.note_changed_roster(&mut records);
         self.write_table(&output.folder, &records)?;
         let table = output.folder.join("course.csv");
         style::put(&format!(
@@ -292,16 +305,6 @@ impl Course {
         }
         Ok(is_complete && records.iter().all(|one| one.status != Status::NeedsALook))
     }
-}
-
-fn ask_for_a_look(record: &mut Record, why: &str) {
-    style::put(&style::visible(&format!(
-        "{}: {} -> needs a look: {why}\n",
-        record.student,
-        record.outcome()
-    )));
-    record.status = Status::NeedsALook;
-    record.add_note(why);
 }
 
 /// Names the others in the note of each student of a group. The note is only for the table: no student's own file gets it.

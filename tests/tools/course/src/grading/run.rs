@@ -53,7 +53,7 @@ impl<'a> Run<'a> {
     pub fn grade(mut self, class: Vec<Student>, absent: &[Student]) -> Result<bool, Error> {
         let out = &self.options.output.folder;
         let size = class.len();
-        let (mut without_uploads, with_uploads): (Vec<_>, Vec<_>) =
+        let (without_uploads, with_uploads): (Vec<_>, Vec<_>) =
             class.into_iter().partition(|it| it.uploads.is_empty());
         // If this run is stopped, `merge` must name these rows as missing.
         for student in &with_uploads {
@@ -72,10 +72,6 @@ impl<'a> Run<'a> {
                 Ok(stored) => self.leave(stored)?,
                 Err(_) => drop(self.decide(row)?),
             }
-        }
-        if !self.options.replace {
-            self.store
-                .wait_for_stored_work(&self.course, &mut without_uploads, absent);
         }
         for student in &without_uploads {
             self.step(student, size)?;

@@ -244,6 +244,7 @@ fn take(
         new.write_reports(output)?;
         return Ok(true);
     }
+    let mut is_edited = new.set_doubt(None);
     let stored = Record::read(out, row).ok();
     let arrival = Arrival {
         uploads: &new.uploads,
@@ -254,6 +255,7 @@ fn take(
         if store.is_reassigned(stored, &arrival) {
             new.status = Status::NeedsALook;
             new.note = super::store::REASSIGNED.into();
+            is_edited = true;
         } else if let Some(why) = store.reason_to_keep(stored, &arrival) {
             style::put(&style::visible(&format!(
                 "{row}  {} (kept: {why})\n",
@@ -271,8 +273,12 @@ fn take(
         copy(&folder(part, student), &folder(out, row))?;
     }
     copy_sources(&sources::folder(part, student), &sources::folder(out, row))?;
-    new.write_reports(output)?;
-    new.write(out)?;
+    if is_edited {
+        new.write_files(output)?;
+    } else {
+        new.write_reports(output)?;
+        new.write(out)?;
+    }
     Ok(true)
 }
 

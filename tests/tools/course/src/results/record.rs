@@ -83,6 +83,9 @@ pub struct Record {
     /// Whether this row needs a look, and has replaced a result for work.
     #[serde(default)]
     pub had_work: bool,
+    /// The status and the note that grading gave, if the row needs a look only because the roster has changed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    before_doubt: Option<(Status, String)>,
     /// False if the machine may have caused the result. The next run then grades the student again.
     #[serde(default)]
     pub is_final: bool,
@@ -125,6 +128,7 @@ impl Record {
             code: None,
             waits_for: None,
             had_work: false,
+            before_doubt: None,
             is_final: true,
             stopped_after: None,
             report: None,
@@ -195,7 +199,7 @@ impl Record {
         self.note += &format!("{separator}{more}");
     }
 
-    /// The student's record in `results`, or why there is none.
+    /// The student's record in `results`, or why there is none. It comes without the roster's doubt, which each run decides again.
     pub fn read(results: &Path, student: &str) -> Result<Record, String> {
         let bytes = fs::read(folder(results, student).join(RESULT)).map_err(|error| match error
             .kind()
@@ -203,7 +207,41 @@ impl Record {
             ErrorKind::NotFound => "not graded yet".to_string(),
             _ => format!("{RESULT} cannot be read: {error}"),
         })?;
-        serde_json::from_slice(&bytes).map_err(|error| format!("{RESULT} is damaged: {error}"))
+        let mut record: Record = serde_json::from_slice(&bytes)
+            .map_err(|error| format!("{RESULT} is damaged: {error}"))?;
+        if let Some(graded) = record.before_doubt.clone() {
+            (record.status, record.note) = graded;
+        }
+        Ok(record)
+    }
+
+    /// Says why the roster puts this result in doubt, or that it does not. Returns true if the student's files must be written again.
+    pub fn set_doubt(&mut self, why: Option<&str>) -> bool {
+        let had_doubt = self.before_doubt.take().is_some();
+        if let Some(why) = why {
+            self.before_doubt = Some((self.status, self.note.clone()));
+            self.status = Status::NeedsALook;
+            self.add_note(why);
+        }
+        had_doubt || why.is_some()
+    }
+
+    /// Writes the student's files but the log. `result.json` comes last, because it marks the student as done.
+    pub fn write_files(&self, output: &Output) -> Result<(), Error> {
+        let folder = folder(&output.folder, &self.student);
+        put(&folder, "feedback.html", &feedback::page(self))?;
+        let tests = match &self.report {
+            Some(report) if self.has_points() => junit::of_student(report, &self.student),
+            _ => {
+                let is_error = self.status == Status::NeedsALook;
+                let why = format!("{}: {}", self.status.words(), self.note);
+                junit::without_tests(&self.lab, &self.student, is_error, &why)
+            }
+        };
+        put(&folder, "junit.xml", &tests)?;
+        remove_reports(&folder)?;
+        self.write_reports(output)?;
+        self.write(&output.folder)
     }
 
     /// Writes the result for the autograders that `output` asks for.
@@ -253,7 +291,7 @@ impl Graded {
         })
     }
 
-    /// Writes all files of the student. `result.json` comes last, because it marks the student as done.
+    /// Writes all files of the student.
     pub fn write(&self, output: &Output) -> Result<(), Error> {
         let (record, student) = (&self.record, &self.record.student);
         let folder = folder(&output.folder, student);
@@ -267,19 +305,7 @@ impl Graded {
             remove(&private.join(LOG))?;
             put(&folder, LOG, &self.log)?;
         }
-        put(&folder, "feedback.html", &feedback::page(record))?;
-        let tests = match &record.report {
-            Some(report) if record.has_points() => junit::of_student(report, student),
-            _ => {
-                let is_error = record.status == Status::NeedsALook;
-                let why = format!("{}: {}", record.status.words(), record.note);
-                junit::without_tests(&record.lab, student, is_error, &why)
-            }
-        };
-        put(&folder, "junit.xml", &tests)?;
-        remove_reports(&folder)?;
-        record.write_reports(output)?;
-        record.write(&output.folder)
+        record.write_files(output)
     }
 }
 

@@ -4,12 +4,11 @@
 
 use super::record::{self, Record, Status};
 use super::{Course, sources};
-use crate::roster::index::Index;
-use crate::submissions::{Identity, Sequence, Student};
+use crate::submissions::{Sequence, Student};
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::durable::{self, Claim};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
@@ -111,52 +110,6 @@ impl<'a> Store<'a> {
                 .uploads
                 .iter()
                 .all(|label| self.uploads.contains(label))
-    }
-
-    /// Makes each of these `students`, who have no upload in this run, wait for an earlier run's upload that today's roster may give
-    /// them: that of a member of their group, or of an `absent` row. A student who has joined late would otherwise get 0.
-    pub fn wait_for_stored_work(
-        &self,
-        course: &Course,
-        students: &mut [Student],
-        absent: &[Student],
-    ) {
-        let Some(roster) = &course.roster else {
-            return;
-        };
-        let identities: Vec<Identity> = students.iter().map(|it| it.identity.clone()).collect();
-        let index = Index::new(&identities, &course.lab, &roster.words().participant);
-        let stored_upload = |row: &Student| {
-            let stored = Record::read(self.folder, &row.name).ok()?;
-            stored
-                .uploads
-                .first()
-                .filter(|_| !self.has_uploads_of(&stored))
-                .cloned()
-        };
-        let mut by_group = BTreeMap::new();
-        for row in absent {
-            if let Some(label) = stored_upload(row) {
-                let owners = index.find(&row.identity).rows.into_iter();
-                by_group.extend(owners.map(|at| (index.group_of(at), label.clone())));
-            }
-        }
-        for (at, student) in students.iter().enumerate() {
-            let group = index.group_of(at);
-            if !student.identity.group.is_empty() && !by_group.contains_key(&group) {
-                by_group.extend(stored_upload(student).map(|label| (group, label)));
-            }
-        }
-        for (at, student) in students.iter_mut().enumerate() {
-            if student.doubt.is_none()
-                && let Some(label) = by_group.get(&index.group_of(at))
-            {
-                student.wait_for(
-                    label,
-                    ". An earlier run had it: grade it again with this roster",
-                );
-            }
-        }
     }
 
     /// Keeps the stored result in the history, and notes the change. The caller then writes `new`.

@@ -1,32 +1,49 @@
-//! Finds the students who have joined the roster after their hand-in was stored without an owner.
+//! Finds the students who have joined the roster or a group after a hand-in was stored.
 
 use super::Course;
 use super::record::{Record, Status};
 use crate::roster::index::Index;
 use crate::submissions::Identity;
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 
-/// The positions of the records that say "nothing handed in", although such a hand-in may be the student's or the group's.
-pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeSet<usize> {
+/// The positions of the records that say "nothing handed in", each with the label of a stored upload that may be the student's.
+pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, String> {
     let Some(roster) = &course.roster else {
-        return BTreeSet::new();
+        return BTreeMap::new();
     };
-    let mut senders: Vec<&Identity> = Vec::new();
+    let participant = &roster.words().participant;
+    let on_roster = Index::new(&roster.students, &course.lab, participant);
+    // A run without a roster has marked no sender as unmatched.
+    let is_unknown = |it: &Identity| it.is_unmatched || on_roster.find(it).student().is_none();
+    let mut stored_work = Vec::new();
     let mut enrolled = vec![Identity::default(); records.len()];
     for (at, record) in records.iter().enumerate() {
-        let is_stored_work = !record.uploads.is_empty() && course.kept.contains(&record.student);
-        match course.identities.get(&record.student) {
-            Some(student) if !student.is_unmatched => enrolled[at] = student.clone(),
-            Some(sender) if is_stored_work => senders.push(sender),
-            _ => {}
+        let Some(identity) = course.identities.get(&record.student) else {
+            continue;
+        };
+        let label = record
+            .uploads
+            .first()
+            .filter(|_| course.kept.contains(&record.student));
+        let unknown_sender = label.and(Some(identity)).filter(|it| is_unknown(it));
+        stored_work.extend(label.map(|label| (at, unknown_sender, label)));
+        if unknown_sender.is_none() && !identity.is_unmatched {
+            enrolled[at] = identity.clone();
         }
     }
-    let index = Index::new(&enrolled, &course.lab, &roster.words().participant);
-    senders
-        .into_iter()
-        .flat_map(|sender| index.find(sender).rows)
-        .flat_map(|owner| index.members(owner))
+    let index = Index::new(&enrolled, &course.lab, participant);
+    let mut by_group = BTreeMap::new();
+    for (at, unknown_sender, label) in stored_work {
+        let owners = unknown_sender.map_or([at].into(), |sender| index.find(sender).rows);
+        by_group.extend(
+            owners
+                .into_iter()
+                .map(|owner| (index.group_of(owner), label)),
+        );
+    }
+    (0..records.len())
         .filter(|at| records[*at].uploads.is_empty())
         .filter(|at| records[*at].status == Status::NothingHandedIn)
+        .filter_map(|at| Some((at, by_group.get(&index.group_of(at))?.to_string())))
         .collect()
 }
