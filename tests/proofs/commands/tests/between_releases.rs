@@ -151,6 +151,19 @@ fn a_fetch_from_a_fork_does_not_forget_what_was_pulled_from_us() {
 }
 
 #[test]
+fn a_later_pull_from_a_stale_fork_does_not_make_our_change_the_learners() {
+    let main = main_branch("between_stale_main");
+    let fork = clone_of(&main, "between_stale_fork");
+    let clone = clone_of(&fork, "between_stale");
+    change_again(&main);
+    git(&clone, &["pull", "--ff-only", "../between_stale_main"]);
+    append(&fork, CHANGED_BY_LEARNER, "// Mine.");
+    fork.commit("From my other laptop");
+    git(&clone, &["pull", "--no-rebase"]);
+    assert_grade_names(&clone, "unknown", &[]);
+}
+
+#[test]
 fn a_fork_with_a_committed_list_can_take_our_later_commits() {
     for how in ["--no-rebase", "--rebase"] {
         let main = main_branch("between_listed_main");

@@ -6,6 +6,9 @@ use std::collections::HashSet;
 use std::path::Path;
 use std::process::Command;
 
+/// The newest pulls that are considered. Their commits must fit on a command line of Windows.
+const MAX_PULLS: usize = 200;
+
 /// Runs git in `root`, and returns the text that it prints.
 pub fn run(root: &Path, words: &[&str]) -> Result<String, Error> {
     let printed = output(root, words)?;
@@ -25,20 +28,21 @@ pub fn files(root: &Path, commit: &str, wanted: impl Fn(&str) -> bool) -> Result
     })
 }
 
-/// The newest commit in the history of `HEAD` that a remote has too; `None` if there is none, or no git.
+/// The newest commit in the history of `HEAD` that a remote has too; `None` if there is none, or no git. Also `None` after pulls
+/// from two repositories that have diverged, because git does not know which of them is ours.
 pub fn upstream_commit(root: &Path) -> Option<String> {
     if !is_repository(root) {
         return None;
     }
     let branches = run(root, &["rev-parse", "--remotes"]).ok()?;
-    let mut words = vec!["merge-base", "HEAD"];
+    let mut words = vec!["merge-base", "--all", "HEAD"];
     words.extend(branches.lines());
     // `git pull ADDRESS` moves no remote's branch, and the next fetch overwrites FETCH_HEAD.
     let fetched = run(root, &["rev-parse", "--verify", "FETCH_HEAD"]);
     words.extend(fetched.as_deref());
     let reflog = run(root, &["reflog", "--format=%H %P:%gs"]).unwrap_or_default();
-    words.extend(reflog.lines().find_map(pulled_commit));
-    run(root, &words).ok()
+    words.extend(reflog.lines().filter_map(pulled_commit).take(MAX_PULLS));
+    run(root, &words).ok().filter(|it| it.lines().count() == 1)
 }
 
 /// The other repository's commit, if this entry of the reflog is a pull. Git does not translate these entries.
