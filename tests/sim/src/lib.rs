@@ -40,7 +40,8 @@ mod erased;
 pub mod example;
 pub mod explore;
 pub mod fault;
-mod files;
+#[doc(hidden)]
+pub mod files;
 pub mod grade;
 pub mod history;
 pub mod interactive;

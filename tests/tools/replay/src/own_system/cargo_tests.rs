@@ -179,8 +179,7 @@ impl CargoTests {
         if is_shown && file.trace != *failed {
             fs::write(beside, earlier.to_json())?;
         }
-        fs::write(&new, file.to_json())?;
-        fs::rename(new, &self.trace)?;
+        sim::files::replace(&self.trace, &new, &file.to_json())?;
         Ok(file.trace.violation.is_some())
     }
 
