@@ -84,8 +84,7 @@ fn a_failure_in_a_copy_replays_from_its_keys_and_shrinks() {
         let at = |outcome: &Outcome<Highest>| outcome.failure.as_ref().map(|it| it.at);
         assert_eq!(at(&again), at(&outcome), "seed {seed}");
         let shrunk = shrink(&scenario, &JUDGE, seed, &outcome).unwrap();
-        let faults = shrunk.kept.iter().filter(|key| key.kind != FaultKind::Skip);
-        lengths.push(faults.count());
+        lengths.push(shrunk.faults());
         let trace = traced(&scenario, seed, Some(shrunk.kept)).trace.unwrap();
         assert!(trace.violation.is_some(), "seed {seed}");
     }

@@ -3,6 +3,8 @@
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
 use sim::explore::{Budget, Scope, explore};
+use sim::judge::Search;
+use sim::runs::{RunOptions, run_with};
 use sim::{Ask, Checker, Event, Faults, Scenario, Step, Violation, grade, ms};
 use std::time::Duration;
 
@@ -120,6 +122,70 @@ fn an_alarm_that_came_due_in_a_pause_is_stopped_by_what_waits_before_it() {
             w.expect_eq(w.view(N), Some(1), "it was first");
         });
     });
+}
+
+#[test]
+fn a_request_overtakes_a_late_alarm() {
+    grade("T-I1", |t| {
+        for is_stopped in [false, true] {
+            t.script(&scenario(), Obeys::default(), |w| {
+                w.op(N, Op::Set(10));
+                w.pause(N);
+                w.run_for(ms(20));
+                if is_stopped {
+                    w.op(N, Op::Stop);
+                }
+                w.resume_with_late_timers(N);
+                w.run_for(ms(2));
+                w.expect_eq(
+                    w.view(N),
+                    Some(u32::from(!is_stopped)),
+                    "the request was first",
+                );
+            });
+        }
+    });
+}
+
+/// No operation that was asked after the alarm was due is handled before it.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+struct AlarmIsFirst(Obeys);
+
+impl Checker<Clock> for AlarmIsFirst {
+    fn after(&mut self, step: &Step<'_, Clock>) -> Result<(), Violation> {
+        if let (Event::Op { id, .. }, Some(due)) = (&step.event, self.0.0)
+            && step.calls()[id.number() as usize].asked.as_micros() > due.as_micros()
+        {
+            return Err(Violation::new("AlarmIsFirst", "it is overtaken"));
+        }
+        self.0.after(step)
+    }
+}
+
+#[test]
+fn a_search_makes_timers_late_only_if_it_is_asked_to() {
+    let broken = |search| -> Vec<String> {
+        let faults = Faults {
+            pause: 0.8,
+            pause_for: ms(5)..ms(60),
+            ..Faults::none()
+        };
+        let scenario = Scenario {
+            search: Some(search),
+            ..scenario().with_faults(faults)
+        };
+        let run = |seed| run_with(&scenario, AlarmIsFirst::default(), &RunOptions::new(seed));
+        (0..100)
+            .filter_map(|seed| Some(run(seed).outcome.failure?.violation.invariant))
+            .collect()
+    };
+    let search = Search::probing(|_, _| Some(Op::Stop));
+    assert!(broken(search).is_empty());
+    let late = broken(search.with_late_timers());
+    assert!(
+        !late.is_empty() && late.iter().all(|it| it == "AlarmIsFirst"),
+        "{late:?}"
+    );
 }
 
 #[test]

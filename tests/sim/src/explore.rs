@@ -165,6 +165,7 @@ pub fn explore<N: Node, C: Checker<N>>(
     checker: C,
     scope: &Scope<N>,
 ) -> Result<Explored, BadPrefix> {
+    scope.budget.refuse_limits(scenario);
     match search::Search::fresh(scope, scenario, crate::erased::Erased::new(checker)) {
         Ok(search) => search.run(),
         Err(broken) => Ok(at_boot(*broken)),

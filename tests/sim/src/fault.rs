@@ -1,6 +1,6 @@
 //! [`Faults`]: how often each kind of fault happens in a random run.
 
-use crate::key::FaultKind;
+use crate::key::{FaultKey, FaultKind};
 use crate::time::ms;
 use node::{Addr, Node};
 use std::ops::Range;
@@ -258,7 +258,20 @@ impl<N: Node> Faults<N> {
     }
 
     /// Lets faults of `kind` strike these nodes only.
+    ///
+    /// - `Drop`, `Duplicate`, `Late` and `Partition` strike only the links from and to these nodes, and `LinkGone` those among them.
+    /// - `Cancel` strikes only the clients that ask them.
+    /// - The kind of an aimed or a triggered fault is `Aimed`, `AfterAnswer` or `AfterSync`, whatever its [`Strike`] is.
+    /// - In a search, `Crash` limits all crashes of the phases, and `Duplicate` limits the redeliveries too.
+    ///
+    /// # Panics
+    /// If `kind` is `Skip`, `Scene` or `Probe`, which strike no node.
+    #[track_caller]
     pub fn only(mut self, kind: FaultKind, nodes: &[Addr]) -> Self {
+        assert!(
+            FaultKey::node(kind, 0, 0).is_fault(),
+            "{kind:?} strikes no node, so `only` cannot limit it: limit Crash, Pause, Partition, Drop or Duplicate instead"
+        );
         self.only.push((kind, nodes.to_vec()));
         self
     }

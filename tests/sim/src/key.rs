@@ -7,9 +7,13 @@
 //! Architecture invariant: [`mix`] and the keys are frozen. A change to them requires a new [`KIT_VERSION`], and seeds that
 //! were recorded before it are then refused.
 
+mod tag;
+
 use crate::name::Name;
 use std::fmt;
 use std::str::FromStr;
+
+pub(crate) use tag::Tag;
 
 /// The version of everything that a recorded seed depends on.
 pub const KIT_VERSION: u32 = 2;
@@ -150,7 +154,7 @@ pub struct FaultKey {
     /// The receiver, for the faults of a link or of a message's handler; the index of a trigger; the first operation that
     /// is skipped; else 0.
     pub b: u32,
-    /// The handler, if it runs for no message.
+    /// The handler, if it runs for no message. A search names the parts of its phases here.
     pub name: Name,
     /// The n-th message, firing, operation, boot or sync, or the time slot; counted from 0.
     pub n: u64,
@@ -184,7 +188,11 @@ impl FaultKey {
             ..FaultKey::node(kind, a, n)
         }
     }
-    /// Whether it is a main phase of a search, or a step of a probe.
+    /// False for the keys that only say what the clients ask, and when: `skip`, `scene` and `probe`.
+    pub fn is_fault(&self) -> bool {
+        self.kind != FaultKind::Skip && !self.is_phase()
+    }
+    /// Whether it is a main phase of a search, a step of a probe, or an entry of their schedule.
     pub(crate) fn is_phase(&self) -> bool {
         matches!(self.kind, FaultKind::Scene | FaultKind::Probe)
     }
@@ -281,9 +289,9 @@ fn parse(text: &str) -> Option<FaultKey> {
     }
     let n = n.parse().ok()?;
     match place.split_once('.') {
-        Some((a, name)) if is_inside => {
-            let name = Name::parse(name)?;
-            Some(FaultKey::handler(kind, a.parse().ok()?, name, n))
+        Some((a, name)) => {
+            let key = FaultKey::handler(kind, a.parse().ok()?, Name::parse(name)?, n);
+            (is_inside || Tag::read(&key).is_some()).then_some(key)
         }
         _ if is_link || is_inside => None,
         _ => Some(FaultKey::node(kind, place.parse().ok()?, n)),
@@ -341,6 +349,8 @@ mod tests {
             "drop:1",
             "drop:1>2#3+",
             "cut:0.#1",
+            "scene:0.at.1#5",
+            "crash:1.timers@0",
             "cut:0.a b#1",
             "cut:0#17",
             "stall:1#2",

@@ -62,6 +62,8 @@ pub struct Finished<N: Node> {
     pub outcome: Outcome<N>,
     /// The facts beside the outcome's trace. They are empty if the run was not traced.
     pub facts: Facts,
+    /// If the run has replayed whole phases of a search: the keys of the same run as a schedule.
+    pub(crate) itemized: Option<Vec<FaultKey>>,
 }
 
 /// Why a run failed.

@@ -2,9 +2,10 @@
 //! change the other faults, so a replay answers exactly one question.
 
 use crate::check::{Checker, Violation};
-use crate::key::{FaultKey, FaultKind};
-use crate::runs::{Failure, Outcome, RunSpec, run_shared};
+use crate::key::{FaultKey, FaultKind, Tag};
+use crate::runs::{Failure, Outcome, RunSpec, run_shared_with};
 use crate::scenario::Scenario;
+use crate::small::Set;
 use node::Node;
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -28,10 +29,14 @@ pub struct Shrunk {
 }
 
 impl Shrunk {
-    /// The number of its faults. Leaving out operations is none, and neither is a phase of a search.
+    /// The number of its faults. Leaving out operations is none, and neither is a phase of a search. The links that one phase cuts
+    /// are one fault.
     pub fn faults(&self) -> usize {
-        let is_fault = |key: &&FaultKey| key.kind != FaultKind::Skip && !key.is_phase();
-        self.kept.iter().filter(is_fault).count()
+        let mut phases_with_cuts = Set::new();
+        let faults = self.kept.iter().filter(|key| key.is_fault());
+        faults
+            .filter(|key| !Tag::Cut.marks(key) || phases_with_cuts.insert(key.n))
+            .count()
     }
 }
 
@@ -46,6 +51,8 @@ const PARTS: usize = 16;
 struct Replay {
     failure: Option<Failure>,
     faults: Vec<FaultKey>,
+    /// The same run as a schedule, if it has whole phases of a search.
+    itemized: Option<Vec<FaultKey>>,
     /// The client of each call.
     calls: Vec<Option<u32>>,
     handlers: u64,
@@ -56,6 +63,7 @@ impl Replay {
         Replay {
             failure: outcome.failure.clone(),
             faults: outcome.faults.clone(),
+            itemized: None,
             calls: outcome.calls.iter().map(|call| call.client).collect(),
             handlers: outcome.handlers,
         }
@@ -74,6 +82,7 @@ struct Shrinker<'a> {
     calls: Vec<Option<u32>>,
     replays: usize,
     handlers: u64,
+    most_replays: usize,
     most_handlers: u64,
 }
 
@@ -98,7 +107,13 @@ pub fn shrink<N: Node, C: Checker<N>>(
     seed: u64,
     outcome: &Outcome<N>,
 ) -> Option<Shrunk> {
-    let run = |spec: &RunSpec| Replay::of(&run_shared(scenario, checker.clone(), spec));
+    let run = |spec: &RunSpec| {
+        let finished = run_shared_with(scenario, checker.clone(), &spec.clone().into());
+        Replay {
+            itemized: finished.itemized,
+            ..Replay::of(&finished.outcome)
+        }
+    };
     let clients = scenario.clients.len() as u32;
     shrink_with(&run, (clients, scenario.focused), seed, Replay::of(outcome))
 }
@@ -120,6 +135,7 @@ fn shrink_with(
         calls: first.calls,
         replays: 0,
         handlers: 0,
+        most_replays: BUDGET,
         most_handlers: if is_focused { HANDLERS } else { u64::MAX },
     };
     let of = shrinker.best.len();
@@ -129,6 +145,9 @@ fn shrink_with(
         shrinker.omit_operations();
     } else {
         shrinker.skip_operations();
+    }
+    if shrinker.best.iter().any(FaultKey::is_phase) {
+        shrinker.shrink_schedule();
     }
     Some(Shrunk {
         seed,
@@ -142,7 +161,19 @@ fn shrink_with(
 
 impl Shrinker<'_> {
     fn is_spent(&self) -> bool {
-        self.replays >= BUDGET || self.handlers >= self.most_handlers
+        self.replays >= self.most_replays || self.handlers >= self.most_handlers
+    }
+
+    fn replay(&mut self, kept: Vec<FaultKey>) -> Replay {
+        let spec = RunSpec {
+            seed: self.seed,
+            kept: Some(kept),
+            ..RunSpec::default()
+        };
+        let outcome = (self.run)(&spec);
+        self.replays += 1;
+        self.handlers += outcome.handlers;
+        outcome
     }
 
     /// Runs with these faults; if it fails in the same way, they are the best so far.
@@ -150,14 +181,7 @@ impl Shrinker<'_> {
         if self.is_spent() {
             return false;
         }
-        self.replays += 1;
-        let spec = RunSpec {
-            seed: self.seed,
-            kept: Some(kept),
-            ..RunSpec::default()
-        };
-        let outcome = (self.run)(&spec);
-        self.handlers += outcome.handlers;
+        let outcome = self.replay(kept);
         match outcome.failure {
             Some(failure) if kind(&failure) == self.like => {
                 self.failure = failure;
@@ -172,22 +196,49 @@ impl Shrinker<'_> {
         }
     }
 
-    /// Leaves out halves, quarters, … and at last single faults, until no single one can go.
+    /// Turns the phases of a search into a schedule, and shrinks its faults and its operations in turn. This has a budget of its own,
+    /// because until here a phase has kept all its cuts and crashes.
+    fn shrink_schedule(&mut self) {
+        self.most_replays = self.replays + BUDGET;
+        self.most_handlers = self.handlers + HANDLERS;
+        if let Some(itemized) = self.replay(self.best.clone()).itemized {
+            self.try_with(itemized);
+        }
+        loop {
+            self.drop_keys(&FaultKey::is_fault);
+            let before = self.best.len();
+            self.drop_keys(&|key| Tag::Operation.marks(key));
+            self.drop_keys(&|key| Tag::Start.marks(key));
+            if self.best.len() == before {
+                return;
+            }
+        }
+    }
+
     fn drop_faults(&mut self) {
-        let is_skip = |key: &FaultKey| key.kind == FaultKind::Skip;
-        let skips: Vec<FaultKey> = self.best.iter().copied().filter(is_skip).collect();
-        if self.best.len() == skips.len() || self.try_with(skips.clone()) {
+        self.drop_keys(&|key| key.kind != FaultKind::Skip && !Tag::End.marks(key));
+    }
+
+    /// Of the keys that `may_go`, leaves out all, halves, quarters, … and at last single ones, until no single one can go.
+    fn drop_keys(&mut self, may_go: &dyn Fn(&FaultKey) -> bool) {
+        let split = |keys: &[FaultKey]| -> (Vec<FaultKey>, Vec<FaultKey>) {
+            keys.iter().copied().partition(may_go)
+        };
+        let (candidates, others) = split(&self.best);
+        if candidates.is_empty() || self.try_with(others) {
             return;
         }
-        let mut size = (self.best.len() - skips.len()).div_ceil(2);
+        let mut size = candidates.len().div_ceil(2);
         loop {
             let mut from = 0;
             let mut dropped = false;
-            while from < self.best.len() - skips.len() {
-                let mut fewer = self.best.clone();
-                fewer.retain(|key| !is_skip(key));
+            loop {
+                let (mut fewer, others) = split(&self.best);
+                if from >= fewer.len() {
+                    break;
+                }
                 fewer.drain(from..(from + size).min(fewer.len()));
-                fewer.extend(&skips);
+                fewer.extend(others);
                 if self.try_with(fewer) {
                     dropped = true;
                 } else {

@@ -199,9 +199,10 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
 
     fn run_as(&mut self, spec: &RunSpec) -> Finished<N> {
         let scenario = self.scenario(spec.seed);
-        let Finished { outcome, facts } = self.run_uncounted(spec);
+        let finished = self.run_uncounted(spec);
+        let outcome = &finished.outcome;
         if scenario.focused {
-            self.swarm.costs.add(&scenario, &outcome);
+            self.swarm.costs.add(&scenario, outcome);
         }
         self.swarm.runs += 1;
         self.swarm.handlers += outcome.handlers;
@@ -214,7 +215,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 .filter(|c| c.answer().is_some_and(good));
             self.swarm.succeeded += good.count() as u64;
         }
-        Finished { outcome, facts }
+        finished
     }
 
     /// The `i`-th run; the first ones twice.
@@ -289,6 +290,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             let Finished {
                 outcome: traced,
                 facts,
+                ..
             } = self.run_uncounted(&spec);
             // A checker explains more in a traced run.
             found.failure = traced.failure.unwrap_or(found.failure);
@@ -307,7 +309,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             trace: true,
             hash: true,
         };
-        let Finished { outcome, facts } = self.run_as(&spec);
+        let Finished { outcome, facts, .. } = self.run_as(&spec);
         let second = self.run_uncounted(&spec).outcome;
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
             return self.not_deterministic(&spec, &outcome);
@@ -348,7 +350,7 @@ fn first_difference<N: Node, C: Checker<N>>(
         Arc::make_mut(&mut scenario).focused = false;
     }
     let run = || {
-        let Finished { outcome, facts } = run_shared_with(&scenario, checker.clone(), &options);
+        let Finished { outcome, facts, .. } = run_shared_with(&scenario, checker.clone(), &options);
         (outcome.trace.expect("a trace was wanted"), facts)
     };
     // Two runs of such code can be equal by chance.

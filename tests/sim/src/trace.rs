@@ -11,6 +11,7 @@ pub(crate) mod fields;
 mod figure;
 mod file;
 mod format;
+#[expect(dead_code, reason = "the debugger uses the rest")]
 pub(crate) mod links;
 mod narrate;
 mod parts;

@@ -90,6 +90,8 @@ struct Core<N: Node> {
     last_handler: (usize, Why),
     events_this_ms: u32,
     this_ms: u64,
+    /// The time of the last event, and the number of events at that time.
+    last_events: (u64, u32),
     /// The handler that just ran was paused between two of its effects.
     paused_in_handler: bool,
     chaos: Chaos,
@@ -153,6 +155,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             last_handler: (0, Why::Other),
             events_this_ms: 0,
             this_ms: 0,
+            last_events: (0, 0),
             paused_in_handler: false,
             chaos: Chaos::default(),
             clients: Vec::new(),
@@ -278,6 +281,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return false;
         };
         self.core.net.now = at;
+        self.core.last_events = (at, self.events_now() + 1);
         self.guard(at);
         match what {
             Scheduled::Deliver(place) => {
@@ -301,6 +305,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             other => self.scheduled(other),
         }
         true
+    }
+
+    /// The number of events that have happened in the present microsecond.
+    fn events_now(&self) -> u32 {
+        let (time, count) = self.core.last_events;
+        if time == self.now() { count } else { 0 }
     }
 
     fn guard(&mut self, at: u64) {

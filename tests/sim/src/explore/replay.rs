@@ -65,6 +65,7 @@ impl<N: Node> Script<N> {
     /// Only a counterexample ends the script.
     #[track_caller]
     pub(crate) fn explore_up_to_the_limit(&mut self, scope: &Scope<N>) -> Explored {
+        scope.budget.refuse_limits(self.world.scenario());
         if let Some(schedule) = self.told_schedule() {
             self.follow(scope, &schedule, |_| ());
             self.fail("the schedule of LAB_SCHEDULE breaks no invariant".to_owned());

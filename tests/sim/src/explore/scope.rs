@@ -1,5 +1,7 @@
 //! [`Scope`]: what an exploration may do, and how often.
 
+use crate::key::FaultKind;
+use crate::scenario::Scenario;
 use node::{Addr, Node};
 use std::fmt;
 use std::time::Duration;
@@ -201,5 +203,49 @@ impl<N: Node> Scope<N> {
     pub fn after<'s>(mut self, choices: impl IntoIterator<Item = &'s str>) -> Self {
         self.prefix.extend(choices.into_iter().map(str::to_owned));
         self
+    }
+}
+
+impl Budget {
+    /// The explorer strikes any node, as often as the budget allows.
+    ///
+    /// # Panics
+    /// If it could then break a limit that the scenario has set for its faults.
+    pub(crate) fn refuse_limits<N: Node>(&self, scenario: &Scenario<N>) {
+        let faults = &scenario.faults;
+        let refuse = |setting: String| {
+            panic!(
+                "the explorer cannot keep `{setting}`: lower the scope's budget, or explore the scenario with `Faults::none()`"
+            )
+        };
+        let stops = [self.crashes, self.crashes_in_handler, self.pauses].map(usize::from);
+        if scenario.places.len().min(stops.iter().sum()) > faults.max_down {
+            refuse(format!("max_down: {}", faults.max_down));
+        }
+        if usize::from(self.amnesias) > faults.max_amnesia {
+            refuse(format!("max_amnesia: {}", faults.max_amnesia));
+        }
+        for (kind, nodes) in &faults.only {
+            let spares_a_node = scenario.places.iter().any(|it| !nodes.contains(&it.addr));
+            if spares_a_node && self.of(*kind) > 0 {
+                refuse(format!("only({kind:?}, ..)"));
+            }
+        }
+    }
+
+    fn of(&self, kind: FaultKind) -> u8 {
+        match kind {
+            FaultKind::Drop => self.drops,
+            FaultKind::Duplicate => self.duplicates,
+            FaultKind::Late => self.late,
+            FaultKind::Crash => self.crashes,
+            FaultKind::CrashInHandler => self.crashes_in_handler,
+            FaultKind::Amnesia => self.amnesias,
+            FaultKind::Pause | FaultKind::PauseInHandler => self.pauses,
+            FaultKind::SlowSync => self.slow_syncs,
+            FaultKind::BadSync => self.failed_syncs,
+            FaultKind::Cancel => self.cancels,
+            _ => 0,
+        }
     }
 }

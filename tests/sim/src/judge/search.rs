@@ -28,6 +28,9 @@ type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -
 /// All of this happens within the scenario's time for faults, and in addition to its [`Faults`](crate::Faults). Clocks that drift do
 /// so as far as the scenario allows. The scenario's clients choose their operations as usual, but the phases decide when they ask.
 ///
+/// The phases obey [`Faults::max_down`](crate::Faults::max_down) and [`Faults::only`](crate::Faults::only()), and under
+/// [`Scenario::fifo`] nothing is redelivered. The rates and durations in `Faults` are not those of the phases.
+///
 /// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. Each
 /// phase, probe and redelivery has a [`FaultKey`](crate::FaultKey) (`scene`, `probe` and `echo`), so a failure is an ordinary run:
 /// a seed, and the faults to keep.
@@ -52,6 +55,10 @@ pub struct Search<N: Node> {
 pub(crate) struct SearchSettings {
     /// Whether nodes may crash.
     pub(crate) crashes: bool,
+    /// Whether input can overtake the timers that have come due in a pause.
+    pub(crate) late_timers: bool,
+    /// Whether each run is a comeback.
+    pub(crate) comebacks: bool,
     /// The age of the oldest message that may arrive again.
     pub(crate) max_redelivery_age: Duration,
     /// How often a step of a probe asks each of its nodes.
@@ -66,6 +73,8 @@ impl Default for SearchSettings {
     fn default() -> Self {
         SearchSettings {
             crashes: false,
+            late_timers: false,
+            comebacks: false,
             max_redelivery_age: Duration::MAX,
             questions_per_node: 1,
             share_to_end: 0.1,
@@ -94,6 +103,22 @@ impl<N: Node> Search<N> {
     /// Also crashes and restarts nodes. They lose what they have not synced.
     pub fn with_crashes(mut self) -> Self {
         self.settings.crashes = true;
+        self
+    }
+
+    /// After half of the pauses, the timers that have come due fire a millisecond after the node has resumed. So requests and messages
+    /// overtake them, as they can in a real process. This finds a lease that only a timer ends, without a look at the clock.
+    pub fn with_late_timers(mut self) -> Self {
+        self.settings.late_timers = true;
+        self
+    }
+
+    /// Aims every run at one mistake: a vote or an acknowledgement of an earlier term or ballot counts for the present one. A node
+    /// leads, loses to a rival, and leads again. It is then cut off and receives old messages, and the others go on without it.
+    ///
+    /// Use it beside a general search, with about ten clients. If the design elects a leader, some scenarios need five nodes.
+    pub fn aiming_at_old_answers(mut self) -> Self {
+        self.settings.comebacks = true;
         self
     }
 

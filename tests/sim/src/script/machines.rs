@@ -93,6 +93,14 @@ impl<N: Node> Script<N> {
         self.world.resume(i);
         self.go_on();
     }
+    /// As [`Script::resume`], but the timers that have come due fire a millisecond later. So the messages and operations that have
+    /// waited overtake them, as they can in a real process.
+    #[track_caller]
+    pub fn resume_with_late_timers(&mut self, addr: Addr) {
+        let i = self.up(addr);
+        self.world.delay_timers(i);
+        self.resume(addr);
+    }
     /// The node's next sync takes until [`Script::finish_sync`].
     #[track_caller]
     pub fn slow_sync(&mut self, addr: Addr) {

@@ -2,7 +2,7 @@
 //!
 //! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
 
-use super::format::Event;
+use super::format::{Event, Kind};
 use serde::{Deserialize, Serialize};
 
 /// Typed facts about one run. They travel beside its [`Trace`](super::format::Trace), and share its file.
@@ -19,6 +19,8 @@ pub struct Facts {
     pub faults: Vec<FaultImpact>,
     /// The writes that make a file shorter, in order.
     pub truncations: Vec<Truncation>,
+    /// The crashes that are no fault: the node is switched off, as the system has planned.
+    pub retirements: Vec<EventId>,
 }
 
 /// What one fault has done to nodes and links at its moment.
@@ -34,8 +36,12 @@ pub struct FaultImpact {
     pub crashed: Vec<u32>,
     /// The ids of the nodes that it has paused.
     pub paused: Vec<u32>,
-    /// Whether it has changed the links, and has left some of them cut.
+    /// Whether it has cut links.
     pub cuts_links: bool,
+    /// The ids of the messages that were lost on these links.
+    pub lost: Vec<u64>,
+    /// The event in which the fault shows first, if it does.
+    pub event: Option<(Kind, EventId)>,
 }
 
 /// A write that truncates a file.

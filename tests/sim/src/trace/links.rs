@@ -55,7 +55,8 @@ fn blocks<'n>(links: &[(u32, u32)], nodes: &'n [Lane]) -> Vec<Block<'n>> {
     blocks
 }
 
-fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
+/// `between hotel and the others`
+pub(crate) fn listed(links: &[(u32, u32)], nodes: &[Lane]) -> String {
     let blocks = blocks(links, nodes);
     let mut phrases = Vec::new();
     for (index, Block { senders, receivers }) in blocks.iter().enumerate() {

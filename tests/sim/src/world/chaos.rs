@@ -7,6 +7,7 @@ use crate::machine::Interruption;
 use crate::time::micros;
 use crate::trace::{Kind, clock_text};
 use crate::world::World;
+use crate::world::fault_words::Sequel;
 use crate::world::injector::draw_within;
 use crate::world::queue::Scheduled;
 use crate::world::stream;
@@ -21,6 +22,10 @@ pub(super) struct Chaos {
     pub(super) erased: usize,
     /// Whether a clock that drifts does so as far as the scenario allows.
     pub(super) drifts_to_the_bound: bool,
+    /// See [`Search::with_late_timers`](crate::judge::Search::with_late_timers).
+    pub(super) has_late_timers: bool,
+    /// What the fault that is being injected will do later.
+    sequel: Option<Sequel>,
 }
 
 /// An aimed fault interrupts a handler after fewer effects than this.
@@ -69,9 +74,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Scheduled::Fault(n) => {
                 let (key, host) = self.core.chaos.planned[n as usize];
                 let first_event = self.recorded_events();
+                let partitions = self.core.chaos.partitions.len();
                 if !self.core.net.injector.disabled && self.inject(key, host) {
                     self.core.net.injector.record(key);
                     self.trace_fault(key, first_event);
+                    if self.core.chaos.partitions.len() > partitions {
+                        self.trace_partition(&[]);
+                    }
                 }
             }
             Scheduled::Heal(n) => self.heal_partition(n as usize),
@@ -100,9 +109,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             Scheduled::Turn(client) => self.turn(client),
             Scheduled::Ask(client) => self.client_asks(client),
             Scheduled::GiveUp(call) => self.give_up(call as usize),
-            Scheduled::Retire(host) => {
-                self.switch_off(host.into(), "it is retired, and never restarts")
-            }
+            Scheduled::Retire(host) => self.retire(host.into()),
             Scheduled::Quiet => self.quiet(),
         }
     }
@@ -194,6 +201,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                 self.tell(i, Kind::Note, "its disk is full".to_string());
                 let at = self.core.net.now + micros(faults.slot);
                 self.core.net.queue.push(at, Scheduled::Room(i as u16));
+                self.core.chaos.sequel = Some(Sequel::EndsAt(at.min(self.horizon())));
                 true
             }
             _ => false,
@@ -208,7 +216,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let has_role = |i: &usize| {
             let host = &self.core.hosts[*i];
             let view = host.machine.view(host.clock.local(self.core.net.now));
-            view.is_some_and(|v| (aim.who)(&v))
+            view.is_some_and(|v| (aim.who)(&v)) && scenario.faults.may_strike(key.kind, host.addr())
         };
         let found = (0..n).map(|k| (start + k) % n).find(has_role);
         found.is_some_and(|i| self.strike(i, aim.with, draw))
@@ -247,6 +255,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
                     &scenario.faults.slow_for,
                 );
                 self.core.hosts[i].slow_next = Some(Some(time));
+                self.core.chaos.sequel = Some(Sequel::SlowSync(self.addr(i).0));
                 true
             }
             Strike::Step => self.step_drawn(i, draw),
@@ -257,6 +266,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     fn plan_interruption(&mut self, i: usize, interruption: Interruption) -> bool {
         self.core.hosts[i].planned_interruption = Some(interruption);
+        self.core.chaos.sequel = Some(match interruption {
+            Interruption::CrashAfter(_) => Sequel::Interruption(self.addr(i).0, Kind::Crash),
+            _ => Sequel::Interruption(self.addr(i).0, Kind::Pause),
+        });
         true
     }
 
@@ -309,8 +322,9 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     /// Notes in the trace that a fault has caused all events from `first_event` on.
     pub(super) fn trace_fault(&mut self, key: FaultKey, first_event: usize) {
         let now = self.now();
+        let sequel = self.core.chaos.sequel.take();
         if let Some(recorder) = self.recorder() {
-            recorder.lines.fault(key, now, Some(first_event));
+            recorder.lines.fault(key, now, Some(first_event)).sequel = sequel;
         }
     }
 
@@ -340,6 +354,6 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
 fn rate_text(ppm: i32) -> String {
     let way = if ppm < 0 { "slow" } else { "fast" };
-    let by = ppm.unsigned_abs();
-    format!("it runs {by} millionths too {way} from here on")
+    let percent = f64::from(ppm.unsigned_abs()) / 10_000.0;
+    format!("it runs {percent} % too {way} from here on")
 }

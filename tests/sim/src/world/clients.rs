@@ -137,6 +137,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// A client leaves out its operations before this one.
+    pub(super) fn skip_to_turn(&mut self, client: u32, turn: u32) {
+        let process = &mut self.core.clients[client as usize];
+        process.nth = process.nth.max(turn.into());
+    }
+
+    /// The number of a client's next operation.
+    pub(super) fn turn_of(&self, client: u32) -> u32 {
+        self.core.clients[client as usize].nth as u32
+    }
+
     /// An idle client begins this operation at once.
     pub(super) fn prompt(&mut self, client: u32, ask: Ask<N>) {
         let process = &mut self.core.clients[client as usize];
@@ -202,12 +213,12 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         let number = self.core.clients[client as usize].number;
         let call = self.core.net.calls.len();
         self.core.clients[client as usize].open = Some(call);
-        self.plan_giving_up(client, call);
+        self.plan_giving_up(client, call, ask.node);
         let nth = self.core.clients[client as usize].nth - 1;
         self.ask(i, ask.op, Some((client, nth as u32)), number);
     }
 
-    fn plan_giving_up(&mut self, client: u32, call: usize) {
+    fn plan_giving_up(&mut self, client: u32, call: usize, node: Addr) {
         let (now, nth) = (self.core.net.now, self.core.clients[client as usize].nth);
         let Client {
             patience, retries, ..
@@ -217,12 +228,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             self.core.net.queue.push(at, Scheduled::GiveUp(call as u32));
         }
         let key = FaultKey::node(FaultKind::Cancel, client, nth - 1);
-        if self
-            .core
-            .net
-            .injector
-            .injects(key, self.core.scenario.faults.cancel)
-        {
+        let faults = &self.core.scenario.faults;
+        if self.core.net.injector.injects(key, faults.cancel) && faults.may_strike(key.kind, node) {
             self.core.net.inject(key);
             let draw = key
                 .draw(self.core.net.injector.seed)

@@ -2,7 +2,7 @@
 
 use crate::check::{Checker, Event};
 use crate::disk::{Kept, size};
-use crate::key::{Draw, FaultKind};
+use crate::key::{Draw, FaultKind, Tag};
 use crate::machine::{Interruption, count_effects};
 use crate::trace::Kind;
 use crate::world::World;
@@ -13,6 +13,12 @@ use crate::world::random::HANDLER;
 use crate::world::stream;
 use node::Node;
 use node::driver::{DiskOp, Effect};
+use std::time::Duration;
+
+/// How long after a pause a late timer fires.
+pub(super) const TIMER_LAG: Duration = Duration::from_millis(1);
+/// The share of the pauses after which timers are late, if the test asks for that.
+const LATE_TIMERS_SHARE: f64 = 0.5;
 
 impl<N: Node, C: Checker<N>> World<N, C> {
     /// True if one more node may be down or paused: see [`crate::Faults::max_down`].
@@ -82,7 +88,27 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// Lets the input that waits for a paused node overtake its due timers.
+    pub(crate) fn delay_timers(&mut self, i: usize) {
+        let net = &mut self.core.net;
+        self.core.hosts[i].delay_overdue_timers(i as u16, net.now, TIMER_LAG, &mut net.queue);
+    }
+
+    fn draw_late_timers(&mut self, i: usize) {
+        let host = &mut self.core.hosts[i];
+        if !self.core.chaos.has_late_timers || !host.has_overdue_timers() {
+            return;
+        }
+        host.overdue_pauses += 1;
+        let key = Tag::LateTimers.key(host.addr().0, &[], host.overdue_pauses);
+        if self.core.net.injector.injects(key, LATE_TIMERS_SHARE) {
+            self.core.net.inject(key);
+            self.delay_timers(i);
+        }
+    }
+
     pub(crate) fn resume(&mut self, i: usize) {
+        self.draw_late_timers(i);
         let (now, addr) = (self.core.net.now, self.addr(i));
         if let Some(recorder) = self.recorder() {
             recorder.lines.begin(Kind::Resume, now, addr);

@@ -40,7 +40,8 @@ impl<N: Node> Network<N> {
         );
         let inject = |net: &mut Self, kind, hit: bool| {
             let key = FaultKey::link(kind, a, b, nth);
-            let hit = hit && net.injector.allows(key);
+            let hit =
+                hit && net.injector.allows(key) && net.may_strike(kind, packet.from, packet.to);
             if hit {
                 net.inject(key);
             }

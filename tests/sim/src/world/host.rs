@@ -61,6 +61,8 @@ pub(crate) struct Host<N: Node> {
     firings: Map<u32, u64>,
     /// The number at which these counts begin.
     first_firing: u64,
+    /// The pauses so far in which a timer has come due, if such timers can be late.
+    pub(super) overdue_pauses: u64,
     /// Syncs asked for so far.
     pub(super) syncs: u64,
     /// Applies to the next handler that has more effects than the interruption's count.
@@ -99,6 +101,7 @@ impl<N: Node> Host<N> {
             handler_key: HandlerKey::default(),
             firings: Map::new(),
             first_firing: 0,
+            overdue_pauses: 0,
             syncs: 0,
             planned_interruption: None,
             mid_update_crash_rate: 0.0,
@@ -132,10 +135,11 @@ impl<N: Node> Host<N> {
         }
     }
 
-    /// The next firing of each timer, the next boot and the next sync get at least this number.
+    /// The next firing of each timer, and the next boot, sync and pause get at least this number.
     pub(super) fn count_from(&mut self, first: u64) {
         self.first_firing = first;
         self.syncs = self.syncs.max(first);
+        self.overdue_pauses = self.overdue_pauses.max(first);
     }
 
     #[inline]
@@ -284,6 +288,26 @@ impl<N: Node> Host<N> {
         let input = self.waiting.pop_front()?;
         self.late -= usize::from(matches!(input, Waiting::Timer(_)));
         Some(input)
+    }
+
+    pub(super) fn has_overdue_timers(&self) -> bool {
+        self.late > 0
+    }
+
+    /// The timers that have come due in a pause fire only `after` this time, and in the same order.
+    pub(super) fn delay_overdue_timers(
+        &mut self,
+        place: u16,
+        now: u64,
+        after: Duration,
+        queue: &mut Queue,
+    ) {
+        for input in self.take_waiting() {
+            match input {
+                Waiting::Timer(timer) => self.set_timer(place, now, timer, after, queue),
+                other => self.wait(other),
+            }
+        }
     }
 
     /// Removes all waiting input and returns it.

@@ -12,6 +12,8 @@ pub(super) struct FaultInjector {
     /// Sorted. `None`: all that the seed has.
     pub(super) kept: Option<Vec<FaultKey>>,
     pub(super) injected: Vec<FaultKey>,
+    /// In a replay of whole phases of a search: the keys that can replace those of the phases.
+    pub(super) schedule: Vec<FaultKey>,
     /// True when no fault may happen any more, and always in a script.
     pub(super) disabled: bool,
 }
@@ -51,6 +53,12 @@ impl FaultInjector {
     }
     pub(super) fn record(&mut self, key: FaultKey) {
         self.injected.push(key);
+    }
+
+    /// The keys of the same run, in which each fault has a key of its own. `None` if that holds for `injected`.
+    pub(super) fn itemized(&self) -> Option<Vec<FaultKey>> {
+        let others = self.injected.iter().filter(|key| !key.is_phase());
+        (!self.schedule.is_empty()).then(|| others.chain(&self.schedule).copied().collect())
     }
 }
 

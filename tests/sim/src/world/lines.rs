@@ -45,7 +45,7 @@ pub(super) struct Lines {
     /// The indices of the crashes that a power cut has caused.
     pub(super) power_cuts: Vec<usize>,
     /// The facts so far. Those of the faults are added at the end.
-    facts: Facts,
+    pub(super) facts: Facts,
     /// Until the reader has taken over.
     takeover: Option<Takeover>,
     /// The number of the lines that belong to the trace. A script or a search can add more before it notices the run's end.

@@ -6,7 +6,7 @@ use crate::check::Violation;
 use crate::digest::Digest;
 use crate::fault::Faults;
 use crate::judge::Counts;
-use crate::key::{Draw, FaultKey};
+use crate::key::{Draw, FaultKey, FaultKind};
 use crate::scenario::Scenario;
 use crate::time::{SimTime, micros};
 use crate::world::cause::COPY;
@@ -94,6 +94,8 @@ pub(crate) struct Network<N: Node> {
     pub(super) outbox: Option<Vec<(u64, Packet<N::Msg>)>>,
     pub(super) injector: FaultInjector,
     pub(super) rates: Rates,
+    /// See [`Faults::only`].
+    only: Vec<(FaultKind, Vec<Addr>)>,
     pub(super) delay_from: u64,
     delay_span: u64,
     pub(super) late_from: u64,
@@ -163,6 +165,7 @@ impl<N: Node> Network<N> {
             outbox: None,
             injector,
             rates: Rates::of(&scenario.faults),
+            only: scenario.faults.only.clone(),
             delay_from,
             delay_span,
             late_from,
@@ -190,6 +193,13 @@ impl<N: Node> Network<N> {
     pub(super) fn link(&mut self, from: u16, to: u16) -> &mut Link<N::Msg> {
         let n = self.addrs.len();
         &mut self.links[usize::from(from) * n + usize::from(to)]
+    }
+
+    /// Whether faults of this kind may strike the link.
+    pub(super) fn may_strike(&self, kind: FaultKind, from: u16, to: u16) -> bool {
+        let ends = [from, to].map(|end| self.addrs[usize::from(end)]);
+        let listed = self.only.iter().find(|(limited, _)| *limited == kind);
+        listed.is_none_or(|(_, nodes)| ends.iter().any(|end| nodes.contains(end)))
     }
 
     /// Sets the chance that a message is lost, and the draw that chooses the kinds of messages that are always lost.

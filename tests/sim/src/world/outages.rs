@@ -110,6 +110,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         crashed
     }
 
+    /// Switches off a node that the system no longer needs.
+    pub(super) fn retire(&mut self, i: usize) {
+        let first_event = self.recorded_events();
+        self.switch_off(i, "it is retired, and never restarts");
+        if let Some(recorder) = self.recorder() {
+            recorder.lines.retired_since(first_event);
+        }
+    }
+
     /// Stops a node forever. `why` is for the trace.
     pub(super) fn switch_off(&mut self, i: usize, why: &str) {
         if std::mem::replace(&mut self.core.hosts[i].gone, true) {

@@ -1,7 +1,7 @@
 //! Partitions and links that are cut, in random runs and scripts.
 
 use crate::check::{Checker, Event};
-use crate::key::Draw;
+use crate::key::{Draw, FaultKey, FaultKind};
 use crate::trace::Kind;
 use crate::world::World;
 use crate::world::queue::Scheduled;
@@ -48,12 +48,29 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             for b in 0..n {
                 let (from, to) = (sides[usize::from(a)], sides[usize::from(b)]);
                 let spared = shape == Shape::Bridged && n > 2 && (a == bridge || b == bridge);
-                if from != to && (shape != Shape::OneWay || from) && !spared {
+                if from != to && (shape != Shape::OneWay || from) && !spared && self.may_cut((a, b))
+                {
                     links.push((a, b));
                 }
             }
         }
         links
+    }
+
+    pub(super) fn may_cut(&self, (from, to): (u16, u16)) -> bool {
+        self.core.net.may_strike(FaultKind::Partition, from, to)
+    }
+
+    /// Notes in the trace that the last fault has made the last partition, together with the faults of `further_keys`.
+    pub(super) fn trace_partition(&mut self, further_keys: &[FaultKey]) {
+        let net = &mut self.core.net;
+        if let Some(recorder) = &mut net.recorder {
+            let index = self.core.chaos.partitions.len() - 1;
+            let id = |node: u16| net.addrs[usize::from(node)].0;
+            let links = self.core.chaos.partitions[index].iter();
+            let links = links.map(|(from, to)| (id(*from), id(*to))).collect();
+            recorder.lines.fault_cuts(index, links, further_keys);
+        }
     }
 
     pub(super) fn partition_for(&mut self, links: Vec<(u16, u16)>, time: u64) -> bool {
@@ -76,6 +93,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     }
 
     pub(super) fn heal_partition(&mut self, n: usize) {
+        let now = self.now();
+        if let Some(recorder) = self.recorder() {
+            recorder.lines.partition_heals(n, now);
+        }
         for (from, to) in std::mem::take(&mut self.core.chaos.partitions[n]) {
             self.heal_link(from, to);
         }

@@ -61,9 +61,15 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn into_finished(mut self, options: &RunOptions) -> Finished<N> {
         let spec = options.spec();
         let failure = self.take_failure();
+        let itemized = self.core.net.injector.itemized();
         let faults = std::mem::take(&mut self.core.net.injector.injected);
         let kept = match spec.trace && (spec.kept.is_some() || self.core.scenario.detailed) {
-            true => faults.iter().map(FaultKey::to_string).collect(),
+            true => itemized
+                .as_ref()
+                .unwrap_or(&faults)
+                .iter()
+                .map(FaultKey::to_string)
+                .collect(),
             false => Vec::new(),
         };
         let (trace, facts) = self.take_trace(failure.as_ref(), kept).unzip();
@@ -80,6 +86,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             trace,
         };
         let facts = facts.unwrap_or_default();
-        Finished { outcome, facts }
+        Finished {
+            outcome,
+            facts,
+            itemized,
+        }
     }
 }

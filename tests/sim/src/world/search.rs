@@ -9,6 +9,7 @@
 //! | `plan.rs`, `node_set.rs` | what a phase does, as plain data |
 //! | `planner.rs`, `rng.rs` | draws each plan from the seed |
 //! | `play.rs` | plays a plan, event by event |
+//! | `schedule.rs` | the same run with fixed moments, from which single faults can be removed |
 //! | `faults.rs` | cuts links, and pauses, crashes and restarts nodes |
 //! | `operations.rs` | chooses the client that asks next |
 //! | `redelivery.rs` | the messages so far, and the one that arrives again |
@@ -22,6 +23,7 @@ mod planner;
 mod play;
 mod redelivery;
 mod rng;
+mod schedule;
 
 use crate::erased::Erased;
 use crate::judge::Search;
@@ -34,6 +36,7 @@ use node::Node;
 use phase::Phase;
 use planner::{Activity, Planner};
 use redelivery::MessageLog;
+use schedule::{Entry, Mode, Schedule};
 use std::sync::Arc;
 
 /// Runs one seed of a scenario under the direction of `search`.
@@ -75,6 +78,8 @@ struct SearchRun<N: Node> {
     decisions: Vec<u64>,
     /// What the planner knows about the run so far.
     activity: Activity,
+    /// Whether it writes or follows a schedule.
+    mode: Mode,
 }
 
 impl<N: Node> SearchRun<N> {
@@ -87,6 +92,7 @@ impl<N: Node> SearchRun<N> {
         let mut world = World::of_run(scenario, checker, options);
         world.core.net.outbox = Some(Vec::new());
         world.core.chaos.drifts_to_the_bound = true;
+        world.core.chaos.has_late_timers = search.settings.late_timers;
         let addrs = world.addrs();
         SearchRun {
             search,
@@ -96,13 +102,15 @@ impl<N: Node> SearchRun<N> {
             stopped: Vec::new(),
             decisions: vec![0; addrs.len()],
             activity: Activity::default(),
+            mode: Mode::Searching,
             world,
         }
     }
 
     /// Plays all phases of the seed. Returns the first copy of the world that fails in a probe, or else the world itself.
     fn search(mut self) -> World<N, Erased<N>> {
-        self.boot(Phase::main(0));
+        let series = self.planner.series();
+        self.boot(Phase::main(series, 0));
         // The last quarter of the time for faults is left to the final probe.
         let last_start = self.world.horizon() / 4 * 3;
         let mut handlers_in_probes = 0;
@@ -111,7 +119,7 @@ impl<N: Node> SearchRun<N> {
                 break;
             }
             let progress_before = self.activity.progress;
-            self.play(Phase::main(number));
+            self.play(Phase::main(series, number));
             let has_progressed = self.activity.progress > progress_before;
             if self.world.failed() || !has_progressed || !self.planner.has_probe(number) {
                 continue;
@@ -129,12 +137,20 @@ impl<N: Node> SearchRun<N> {
         self.world
     }
 
-    /// Plays only the phases that are among the `kept` faults.
+    /// Plays only the schedule, or else the phases, among the `kept` faults.
     fn replay(mut self, kept: &[FaultKey]) -> World<N, Erased<N>> {
         let phases = Phase::all_among(kept);
-        if let Some(first) = phases.first() {
+        let schedule = Schedule::among(kept);
+        if !schedule.is_empty() {
+            self.mode = Mode::Following;
+            self.follow(&schedule);
+            self.world.check_so_far();
+            self.run_to_end();
+        } else if let Some(first) = phases.first() {
+            self.mode = Mode::Writing;
             self.boot(*first);
             self.play_and_check(&phases);
+            self.write_down(Entry::End);
             self.run_to_end();
         }
         self.world
@@ -146,8 +162,8 @@ impl<N: Node> SearchRun<N> {
         self.bias_timeouts(plan.short_timeouts);
         self.world.begin();
         self.world.rest_clients();
-        if self.world.failed() {
-            self.world.core.net.injector.record(first.key());
+        if self.world.failed() && self.mode != Mode::Following {
+            self.record_phase(first);
         }
     }
 

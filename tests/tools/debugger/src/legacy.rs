@@ -12,6 +12,7 @@ pub(crate) fn facts_of(trace: &Trace) -> Facts {
     Facts {
         faults: impacts.collect(),
         truncations: truncations.collect(),
+        ..Facts::default()
     }
 }
 

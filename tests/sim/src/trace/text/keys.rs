@@ -1,6 +1,6 @@
 //! The key of a fault in words, for [`text`](super::text).
 
-use crate::key::{FaultKey, FaultKind as Kind};
+use crate::key::{FaultKey, FaultKind as Kind, Tag};
 
 /// `message 3 from client A to server is lost`; `name` says what a reader calls a node.
 pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String {
@@ -16,6 +16,7 @@ pub(super) fn fault_text(key: FaultKey, name: impl Fn(u32) -> String) -> String 
         false => format!("{node} handles {} {n}", key.name),
     };
     match key.kind {
+        _ if Tag::read(&key).is_some() => "a part of the search's schedule".to_string(),
         Kind::Drop => format!("{} is lost", message()),
         Kind::Duplicate => format!("{} arrives twice", message()),
         Kind::Late => format!("{} is late", message()),

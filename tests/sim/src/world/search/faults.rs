@@ -6,7 +6,7 @@ use super::phase::Phase;
 use super::plan::Plan;
 use crate::check::Event;
 use crate::disk::Kept;
-use crate::key::Draw;
+use crate::key::{Draw, FaultKind, Tag};
 use crate::trace::Kind;
 use crate::world::outages::RESTART_MICROS;
 use crate::world::queue::Scheduled;
@@ -18,21 +18,20 @@ use node::Node;
 const LOSES_UNSYNCED_SHARE: f64 = 0.7;
 
 impl<N: Node> SearchRun<N> {
-    /// Replaces the faults of the previous phase with those of `plan`. A trace lists them as one fault.
+    /// Replaces the faults of the previous phase with those of `plan`.
     pub(super) fn begin_faults(&mut self, phase: Phase, plan: &Plan) {
-        let first_event = self.world.recorded_events();
-        self.world.core.net.injector.record(phase.key());
         self.set_rates(plan);
         self.bias_timeouts(plan.short_timeouts);
         if let Some(links) = plan.cut_links(self.world.addrs().len()) {
-            self.replace_partition(links);
+            self.cut(phase, links);
         }
         if plan.loses_in_flight {
             self.world.core.net.lose_on_cut_links();
         }
         self.start_stopped_nodes();
-        self.stop_nodes(phase, plan);
-        self.world.trace_fault(phase.key(), first_event);
+        for node in 0..self.world.addrs().len() {
+            self.stop_node(phase, plan, node);
+        }
     }
 
     /// Ends the faults of the last phase, and allows no further ones.
@@ -50,7 +49,13 @@ impl<N: Node> SearchRun<N> {
         let loss_rate = plan.loss_rate.max(core.scenario.faults.drop);
         core.net.set_drop(loss_rate, plan.lost_kinds);
         for (node, host) in core.hosts.iter_mut().enumerate() {
-            host.mid_update_crash_rate = if plan.crash_prone.contains(node) {
+            host.mid_update_crash_rate = if !core
+                .scenario
+                .faults
+                .may_strike(FaultKind::Crash, host.addr())
+            {
+                0.0
+            } else if plan.crash_prone.contains(node) {
                 plan.mid_update_crash_rate.max(plan.crash_rate)
             } else {
                 plan.mid_update_crash_rate
@@ -66,6 +71,35 @@ impl<N: Node> SearchRun<N> {
                 Some(nodes) if nodes.contains(node) => TimeoutBias::Short,
                 Some(_) => TimeoutBias::Long,
             };
+        }
+    }
+
+    /// Cuts those of the `planned` links, which are sorted, that the run keeps. Both directions of a link have one key.
+    fn cut(&mut self, phase: Phase, mut planned: Vec<(u16, u16)>) {
+        planned.retain(|link| self.world.may_cut(*link));
+        let mut links = Vec::new();
+        let mut keys = Vec::new();
+        for &(from, to) in &planned {
+            if from > to && planned.binary_search(&(to, from)).is_ok() {
+                if links.binary_search(&(to, from)).is_ok() {
+                    links.push((from, to));
+                }
+                continue;
+            }
+            let [one, other] = [from, to].map(|node| self.world.addr(node.into()).0);
+            let key = || Tag::Cut.key(one, &[other], phase.code().into());
+            if self.keeps(&key) {
+                links.push((from, to));
+                if self.world.recorder().is_some() {
+                    keys.push(key());
+                }
+            }
+        }
+        let first_event = self.world.recorded_events();
+        self.replace_partition(links);
+        if let Some((first, others)) = keys.split_first() {
+            self.world.trace_fault(*first, first_event);
+            self.world.trace_partition(others);
         }
     }
 
@@ -90,20 +124,55 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
-    fn stop_nodes(&mut self, phase: Phase, plan: &Plan) {
-        for node in 0..self.world.addrs().len() {
-            let draw = self.draw(phase.key()).again(stream::phase::crash_of(node));
-            if plan.down.contains(node) {
-                if self.crash(node, draw) {
-                    self.stopped.push(node);
-                }
-            } else if plan.restarted.contains(node) {
-                self.restart(node, draw);
-            } else if plan.paused.contains(node) && self.world.host(node).is_ready() {
-                self.world.pause(node);
-                self.stopped.push(node);
-            }
+    /// Crashes or pauses the node, if the plan says so and the scenario allows it.
+    fn stop_node(&mut self, phase: Phase, plan: &Plan, node: usize) {
+        let host = self.world.host(node);
+        let (tag, is_possible) = if plan.down.union(plan.restarted).contains(node) {
+            (
+                Tag::Crash,
+                host.machine.is_up() && self.may_stop(node, FaultKind::Crash),
+            )
+        } else if plan.paused.contains(node) {
+            (
+                Tag::Pause,
+                host.is_ready() && self.may_stop(node, FaultKind::Pause),
+            )
+        } else {
+            return;
+        };
+        let addr = self.world.addr(node);
+        let key = || tag.key(addr.0, &[], phase.code().into());
+        if !is_possible || !self.keeps(&key) {
+            return;
         }
+        let first_event = self.world.recorded_events();
+        let draw = self.draw(phase.key()).again(stream::phase::crash_of(node));
+        if tag == Tag::Pause {
+            self.world.pause(node);
+            self.stopped.push(node);
+        } else if plan.down.contains(node) {
+            self.crash(node, draw);
+            self.stopped.push(node);
+        } else {
+            self.restart(node, draw);
+        }
+        if self.world.recorder().is_some() {
+            self.world.trace_fault(key(), first_event);
+        }
+    }
+
+    /// Whether [`Faults::only`](crate::Faults::only) allows this fault on the node.
+    pub(super) fn may_strike(&self, node: usize, kind: FaultKind) -> bool {
+        self.world
+            .scenario()
+            .faults
+            .may_strike(kind, self.world.addr(node))
+    }
+
+    /// Whether `max_down` allows it too.
+    pub(super) fn may_stop(&self, node: usize, kind: FaultKind) -> bool {
+        let is_counted = !self.world.host(node).is_ready();
+        self.may_strike(node, kind) && (is_counted || self.world.may_take_down())
     }
 
     /// Returns false if the node is down already.

@@ -17,6 +17,16 @@ impl NodeSet {
         NodeSet(1 << node)
     }
 
+    /// A set of at most one node as a number for a key: 0 if it is empty.
+    pub(super) fn code(self) -> u32 {
+        u64::BITS - self.0.leading_zeros()
+    }
+
+    pub(super) fn from_code(code: u32) -> NodeSet {
+        let bit = code.checked_sub(1).and_then(|node| 1_u64.checked_shl(node));
+        NodeSet(bit.unwrap_or(0))
+    }
+
     pub(super) fn contains(self, node: usize) -> bool {
         self.0 & (1 << node) != 0
     }

@@ -10,7 +10,20 @@ use node::{Addr, Node};
 use std::time::Duration;
 
 /// How many turns of clients a main phase draws, at most, to find one that asks the target.
-const ATTEMPTS: u64 = 8;
+const ATTEMPTS: u32 = 8;
+
+/// The choices from which one operation of a phase follows.
+#[derive(Clone, Copy)]
+pub(super) struct Operation {
+    /// Its number in the phase.
+    pub(super) nth: u32,
+    /// The client that asks.
+    pub(super) client: u32,
+    /// Its number among the operations of this client.
+    pub(super) turn: u32,
+    /// Which of the [`ATTEMPTS`] has found it.
+    pub(super) attempt: u32,
+}
 
 impl<N: Node> SearchRun<N> {
     /// The node that should get the `nth` operation of a phase. The targets take turns, so that they compete.
@@ -24,53 +37,72 @@ impl<N: Node> SearchRun<N> {
         Some(self.world.addr(node))
     }
 
-    /// One of the `idle` clients with its operation; `None` if none was found. `idle` is not empty.
+    /// An operation of one of the `idle` clients, if possible for `target`; `None` if none was found. `idle` is not empty.
+    ///
+    /// A main phase draws clients. A probe tries them in a circle from a random one, until one has a question.
     pub(super) fn choose_operation(
         &self,
         phase: Phase,
+        nth: u32,
         target: Addr,
         idle: &[u32],
-        draw: Draw,
-    ) -> Option<(u32, Ask<N>)> {
-        if phase.is_main() {
-            self.workload_operation(target, idle, draw)
+    ) -> Option<(Operation, Ask<N>)> {
+        let attempts = if phase.is_main() {
+            ATTEMPTS
         } else {
-            self.probe_question(target, idle, draw)
-        }
-    }
-
-    /// An operation that a client chooses itself, if possible for `target`.
-    fn workload_operation(&self, target: Addr, idle: &[u32], draw: Draw) -> Option<(u32, Ask<N>)> {
+            idle.len() as u32
+        };
         let mut fallback = None;
-        for attempt in 0..ATTEMPTS {
-            let draw = draw.again(stream::operation::attempt(attempt));
-            let client = idle[draw.below(idle.len() as u64) as usize];
-            let turn = self
-                .world
-                .next_turn(client, draw.again(stream::operation::TURN));
-            let next_operation = &self.world.scenario().clients[client as usize].next;
-            match next_operation(&turn) {
-                Some(ask) if ask.node == target => return Some((client, ask)),
-                Some(ask) => fallback = Some((client, ask)),
+        for attempt in 0..attempts {
+            let drawn = self
+                .attempt_draw(phase, nth, attempt)
+                .below(idle.len() as u64);
+            let shift = if phase.is_main() { 0 } else { attempt };
+            let client = idle[(drawn as usize + shift as usize) % idle.len()];
+            let turn = self.world.turn_of(client);
+            let operation = Operation {
+                nth,
+                client,
+                turn,
+                attempt,
+            };
+            match self.request(phase, target, operation) {
+                Some(ask) if ask.node == target => return Some((operation, ask)),
+                Some(ask) => fallback = Some((operation, ask)),
                 None => {}
             }
         }
         fallback
     }
 
-    /// The search's question to `target`. The clients are tried in a circle from a random one, until one has a question.
-    fn probe_question(&self, target: Addr, idle: &[u32], draw: Draw) -> Option<(u32, Ask<N>)> {
-        let start = draw.below(idle.len() as u64) as usize;
-        let turn_draw = draw.again(stream::operation::TURN);
-        let mut clients = idle[start..].iter().chain(&idle[..start]);
-        clients.find_map(|&client| {
-            let turn = self.world.next_turn(client, turn_draw);
-            let ask = Ask {
-                node: target,
-                op: (self.search.question)(&turn, target)?,
-                after: Duration::ZERO,
-            };
-            Some((client, ask))
+    /// What the client asks: in a main phase what it chooses itself, and in a probe the search's question to `target`.
+    pub(super) fn request(
+        &self,
+        phase: Phase,
+        target: Addr,
+        operation: Operation,
+    ) -> Option<Ask<N>> {
+        let draw = self.attempt_draw(phase, operation.nth, operation.attempt);
+        let turn = self
+            .world
+            .next_turn(operation.client, draw.again(stream::operation::TURN));
+        if phase.is_main() {
+            return (self.world.scenario().clients[operation.client as usize].next)(&turn);
+        }
+        Some(Ask {
+            node: target,
+            op: (self.search.question)(&turn, target)?,
+            after: Duration::ZERO,
         })
+    }
+
+    /// All attempts of a probe share one draw.
+    fn attempt_draw(&self, phase: Phase, nth: u32, attempt: u32) -> Draw {
+        let draw = self.draw(phase.key()).again(stream::phase::operation(nth));
+        if phase.is_main() {
+            draw.again(stream::operation::attempt(attempt.into()))
+        } else {
+            draw
+        }
     }
 }

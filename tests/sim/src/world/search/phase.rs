@@ -8,6 +8,21 @@ pub(super) const PHASE_LIMIT: u64 = 16;
 pub(super) const FINAL_PROBE: u64 = PHASE_LIMIT;
 /// The distance between the [first counters](Phase::first_counter) of two phases.
 const COUNTERS_PER_PHASE: u64 = 10_000;
+/// The distance between the [codes](Phase::code) of two series, or of two probes.
+const CODES_PER_GROUP: u32 = 100;
+/// The code of the first step of the first probe.
+const FIRST_PROBE_CODE: u32 = 2_000;
+
+/// The rules by which the main phases of a run are planned. Stored keys keep their meaning, so new rules are a new series.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Series {
+    /// The seed chooses a strategy. The hub of a star is drawn as if the shared node were the last one.
+    Original = 0,
+    /// As the original, and the hub is a peer wherever the shared node stands.
+    PeerHubs = 1,
+    /// A node loses its lead, regains it, and receives old answers.
+    Comeback = 2,
+}
 
 /// A stretch of a run that has one [`Plan`](super::plan::Plan). It is a fault with a key, so shrinking can remove it.
 #[derive(Clone, Copy)]
@@ -16,15 +31,15 @@ pub(super) struct Phase(FaultKey);
 /// The purpose of a phase.
 #[derive(Clone, Copy)]
 pub(super) enum PhaseKind {
-    /// It provokes a mistake. Its key is `scene:0#number`.
-    Main { number: u64 },
+    /// It provokes a mistake. Its key is `scene:series#number`.
+    Main { series: Series, number: u64 },
     /// It exposes a mistake to a client. Its key is `probe:probe#step`.
     ProbeStep { probe: u64, step: u64 },
 }
 
 impl Phase {
-    pub(super) fn main(number: u64) -> Phase {
-        Phase(FaultKey::node(FaultKind::Scene, 0, number))
+    pub(super) fn main(series: Series, number: u64) -> Phase {
+        Phase(FaultKey::node(FaultKind::Scene, series as u32, number))
     }
 
     pub(super) fn probe_step(probe: u64, step: u64) -> Phase {
@@ -38,7 +53,8 @@ impl Phase {
 
     /// The phases among these faults, in the order in which they are played.
     pub(super) fn all_among(faults: &[FaultKey]) -> Vec<Phase> {
-        let mut keys: Vec<FaultKey> = faults.iter().copied().filter(FaultKey::is_phase).collect();
+        let is_whole_phase = |key: &FaultKey| key.is_phase() && key.name.is_none();
+        let mut keys: Vec<FaultKey> = faults.iter().copied().filter(is_whole_phase).collect();
         keys.sort_unstable();
         keys.dedup();
         keys.into_iter().map(Phase).collect()
@@ -48,9 +64,35 @@ impl Phase {
         self.0
     }
 
+    /// The phase as one number, for the keys of a schedule. A later phase has a higher code.
+    pub(super) fn code(self) -> u32 {
+        let first = if self.is_main() { 0 } else { FIRST_PROBE_CODE };
+        let group = self.0.a % (FIRST_PROBE_CODE / CODES_PER_GROUP);
+        first + group * CODES_PER_GROUP + self.0.n as u32 % CODES_PER_GROUP
+    }
+
+    pub(super) fn from_code(code: u32) -> Phase {
+        let (kind, rest) = match code.checked_sub(FIRST_PROBE_CODE) {
+            Some(rest) => (FaultKind::Probe, rest),
+            None => (FaultKind::Scene, code),
+        };
+        Phase(FaultKey::node(
+            kind,
+            rest / CODES_PER_GROUP,
+            (rest % CODES_PER_GROUP).into(),
+        ))
+    }
+
     pub(super) fn kind(self) -> PhaseKind {
         match self.0.kind {
-            FaultKind::Scene => PhaseKind::Main { number: self.0.n },
+            FaultKind::Scene => PhaseKind::Main {
+                series: match self.0.a {
+                    1 => Series::PeerHubs,
+                    2 => Series::Comeback,
+                    _ => Series::Original,
+                },
+                number: self.0.n,
+            },
             _ => PhaseKind::ProbeStep {
                 probe: self.0.a.into(),
                 step: self.0.n,
@@ -66,7 +108,7 @@ impl Phase {
     /// its faults stay the same when shrinking removes an earlier phase.
     pub(super) fn first_counter(self) -> u64 {
         let position = match self.kind() {
-            PhaseKind::Main { number } => number % PHASE_LIMIT,
+            PhaseKind::Main { number, .. } => number % PHASE_LIMIT,
             PhaseKind::ProbeStep { step, .. } => PHASE_LIMIT + step % PHASE_LIMIT,
         };
         // The first range belongs to the boot.

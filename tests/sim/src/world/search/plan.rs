@@ -23,6 +23,8 @@ pub(super) struct Plan {
     pub(super) lost_kinds: Option<Draw>,
     /// The chance that a redelivery is tried after a handler.
     pub(super) redelivery_rate: f64,
+    /// If set, only the messages from the first of these sets to the second are redelivered.
+    pub(super) redelivered: Option<(NodeSet, NodeSet)>,
     /// How many redeliveries are tried on each target before the first operation.
     pub(super) initial_redeliveries: u32,
 
@@ -78,6 +80,15 @@ impl Plan {
         Some(cut)
     }
 
+    /// The nodes whose old messages may arrive at `receiver` again.
+    pub(super) fn redelivered_to(&self, receiver: usize) -> NodeSet {
+        match self.redelivered {
+            None => NodeSet::all(NodeSet::CAPACITY),
+            Some((senders, receivers)) if receivers.contains(receiver) => senders,
+            Some(_) => NodeSet::EMPTY,
+        }
+    }
+
     /// The nodes whose actions count as the work of this phase. A node that is cut off can write too, for a client that retries there.
     pub(super) fn participants(&self) -> NodeSet {
         self.targets
@@ -97,6 +108,12 @@ pub(super) enum Topology {
     Partition(NodeSet, NodeSet),
     /// Only the links of this node work.
     Star(usize),
+    /// Only the links from the senders to the hub work, and those from the hub to the receivers.
+    Hub {
+        hub: NodeSet,
+        senders: NodeSet,
+        receivers: NodeSet,
+    },
     /// Each direction of each link works by chance.
     Random(Draw),
 }
@@ -109,6 +126,14 @@ impl Topology {
             Topology::Isolated => false,
             Topology::Partition(one, other) => has_both(one) || has_both(other),
             Topology::Star(hub) => from == hub || to == hub,
+            Topology::Hub {
+                hub,
+                senders,
+                receivers,
+            } => {
+                (senders.contains(from) && hub.contains(to))
+                    || (hub.contains(from) && receivers.contains(to))
+            }
             Topology::Random(draw) => {
                 let link = (from * count + to) as u64;
                 draw.again(link).chance(RANDOM_LINK_WORKS)

@@ -5,6 +5,7 @@
 //! Architecture invariant: the constants of the planner, and the order of its calls to an [`Rng`], are frozen. Stored seeds depend
 //! on them.
 
+mod comeback;
 mod contention;
 mod failover;
 mod mixed;
@@ -12,7 +13,7 @@ mod probes;
 mod warm_up;
 
 use super::node_set::NodeSet;
-use super::phase::{PHASE_LIMIT, Phase, PhaseKind};
+use super::phase::{PHASE_LIMIT, Phase, PhaseKind, Series};
 use super::plan::{Plan, Topology};
 use super::rng::Rng;
 use crate::judge::SearchSettings;
@@ -93,6 +94,8 @@ enum RunStream {
     MidUpdateCrashes,
     /// Whether a probe follows the main phase with this number.
     HasProbe(u64),
+    /// The steps of a comeback, and the part of each peer.
+    Roles,
 }
 
 impl RunStream {
@@ -107,6 +110,7 @@ impl RunStream {
             RunStream::StableNetwork => (5, 1),
             RunStream::MidUpdateCrashes => (5, 2),
             RunStream::HasProbe(phase) => (6, phase),
+            RunStream::Roles => (7, 0),
         };
         Rng::new(Draw::new(seed, Draw::key(SEARCH, stream, 0, index)))
     }
@@ -144,6 +148,8 @@ pub(super) struct Planner {
     strategy: Strategy,
     /// Whether the first phase is a warm-up.
     warms_up: bool,
+    /// The rules of the main phases.
+    series: Series,
 }
 
 impl Planner {
@@ -165,6 +171,13 @@ impl Planner {
         let redelivery_rate = rng.pick(REDELIVERY_RATES);
         let strategy = rng.weighted(STRATEGIES);
         let warms_up = rng.chance(WARM_UP_SHARE);
+        let series = if settings.comebacks {
+            Series::Comeback
+        } else if shared.is_empty() || shared.contains(addrs.len() - 1) {
+            Series::Original
+        } else {
+            Series::PeerHubs
+        };
         Planner {
             settings,
             seed,
@@ -175,12 +188,20 @@ impl Planner {
             redelivery_rate,
             strategy,
             warms_up,
+            series,
         }
+    }
+
+    pub(super) fn series(&self) -> Series {
+        self.series
     }
 
     /// How many main phases the run has, if its time allows.
     pub(super) fn phase_count(&self) -> u64 {
-        self.rng(RunStream::PhaseCount).pick(PHASE_COUNTS)
+        match self.series {
+            Series::Comeback => self.comeback_phase_count(),
+            _ => self.rng(RunStream::PhaseCount).pick(PHASE_COUNTS),
+        }
     }
 
     /// For how much of their `asking_time` after the faults the clients stay idle.
@@ -191,7 +212,10 @@ impl Planner {
     pub(super) fn plan(&self, phase: Phase, activity: Activity) -> Plan {
         let rng = &mut Rng::new(phase.key().draw(self.seed));
         let mut plan = match phase.kind() {
-            PhaseKind::Main { number } => self.main_phase(number, activity.last_active, rng),
+            // A stored key can belong to another series than a new run.
+            PhaseKind::Main { series, number } => {
+                Planner { series, ..*self }.main_phase(number, activity.last_active, rng)
+            }
             PhaseKind::ProbeStep { probe, step } => self.probe_step(probe, step, activity, rng),
         };
         plan.loses_in_flight = rng.chance(IN_FLIGHT_LOSS_SHARE);
@@ -203,6 +227,7 @@ impl Planner {
 
     fn main_phase(&self, number: u64, last_active: NodeSet, rng: &mut Rng) -> Plan {
         let mut plan = match self.strategy {
+            _ if self.series == Series::Comeback => self.comeback(number, rng),
             _ if number == 0 && self.warms_up => self.warm_up(rng),
             Strategy::Failover if rng.chance(FAILOVER_SHARE) => self.failover(last_active, rng),
             Strategy::Contention if rng.chance(CONTENTION_SHARE) => self.contention(rng),

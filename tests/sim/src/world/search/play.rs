@@ -4,6 +4,7 @@ use super::SearchRun;
 use super::node_set::NodeSet;
 use super::phase::Phase;
 use super::plan::{Action, Plan};
+use super::schedule::Entry;
 use crate::judge::Counts;
 use crate::key::FaultKind;
 use crate::time::micros;
@@ -21,11 +22,11 @@ const SENDING_WEIGHT: f64 = 0.3;
 const SILENT_WEIGHT: f64 = 0.1;
 
 /// A phase that is being played. Times are true times in microseconds.
-struct Playing {
+pub(super) struct Playing {
     /// Which phase it is.
     phase: Phase,
     /// What it does.
-    plan: Plan,
+    pub(super) plan: Plan,
     /// When it ends at the latest.
     deadline: u64,
     /// The number of operations that it has begun.
@@ -50,7 +51,7 @@ impl Playing {
 
 /// What all nodes together have done so far. The search learns what a handler did from the totals before and after it.
 #[derive(Clone, Copy)]
-struct Totals {
+pub(super) struct Totals {
     /// The handlers that have run.
     handlers: u64,
     /// What they have sent and written.
@@ -101,11 +102,16 @@ impl Handler {
 }
 
 impl<N: Node> SearchRun<N> {
-    /// Does nothing if the run has failed, or if the time for faults is too short for a restart.
+    /// False if the run has failed, or if the time for faults is too short for a restart.
+    pub(super) fn can_begin_phase(&self) -> bool {
+        !self.world.failed() && self.world.now() + RESTART_MICROS < self.world.horizon()
+    }
+
     pub(super) fn play(&mut self, phase: Phase) {
-        if self.world.failed() || self.world.now() + RESTART_MICROS >= self.world.horizon() {
+        if !self.can_begin_phase() {
             return;
         }
+        self.record_phase(phase);
         let mut playing = self.begin_phase(phase);
         while !self.world.failed() && !playing.has_run_last_handler() {
             let before = self.totals();
@@ -116,8 +122,13 @@ impl<N: Node> SearchRun<N> {
         }
     }
 
+    pub(super) fn record_phase(&mut self, phase: Phase) {
+        self.world.core.net.injector.record(phase.key());
+        self.write_down(Entry::Start(phase, self.activity));
+    }
+
     /// Does all that comes before the first operation.
-    fn begin_phase(&mut self, phase: Phase) -> Playing {
+    pub(super) fn begin_phase(&mut self, phase: Phase) -> Playing {
         let start = self.world.now();
         let plan = self.planner.plan(phase, self.activity);
         self.world.core.handlers += SETUP_COST;
@@ -128,7 +139,7 @@ impl<N: Node> SearchRun<N> {
         }
         for _ in 0..plan.initial_redeliveries {
             for node in plan.targets.iter() {
-                self.try_redelivery(node, 1.0);
+                self.try_redelivery(&plan, node, 1.0);
             }
         }
         let planned_end = start.saturating_add(micros(plan.max_time));
@@ -206,10 +217,11 @@ impl<N: Node> SearchRun<N> {
         let nth = playing.operations;
         let draw = self.draw(phase.key()).again(stream::phase::operation(nth));
         if let Some(target) = self.target(phase, playing.plan.targets, nth)
-            && let Some((client, ask)) = self.choose_operation(phase, target, idle, draw)
+            && let Some((operation, ask)) = self.choose_operation(phase, nth, target, idle)
         {
-            self.world.prompt(client, ask);
-            playing.clients.push(client);
+            self.write_down(Entry::Operation(phase, operation));
+            self.world.prompt(operation.client, ask);
+            playing.clients.push(operation.client);
         }
         playing.operations += 1;
         let max_gap = micros(playing.plan.max_gap);
@@ -219,7 +231,7 @@ impl<N: Node> SearchRun<N> {
 
     /// If a handler has run since `before`, its node may restart or receive an old message. The same then holds for the handler
     /// of that message.
-    fn after_step(&mut self, playing: &mut Playing, mut before: Totals) {
+    pub(super) fn after_step(&mut self, playing: &mut Playing, mut before: Totals) {
         while !self.world.failed()
             && let Some(handler) = self.handler_since(before)
         {
@@ -229,13 +241,13 @@ impl<N: Node> SearchRun<N> {
             }
             before = self.totals();
             let chance = playing.plan.redelivery_rate * handler.fault_weight();
-            if !self.try_redelivery(handler.node, chance) {
+            if !self.try_redelivery(&playing.plan, handler.node, chance) {
                 return;
             }
         }
     }
 
-    fn totals(&self) -> Totals {
+    pub(super) fn totals(&self) -> Totals {
         let core = &self.world.core;
         Totals {
             handlers: core.handlers,
@@ -285,6 +297,11 @@ impl<N: Node> SearchRun<N> {
         let may_crash = plan.crash_prone.contains(handler.node) && handler.cause != Why::Boot;
         let chance = plan.crash_rate * handler.fault_weight();
         if !may_crash || !self.world.core.net.injector.injects(key, chance) {
+            return false;
+        }
+        if !self.may_stop(handler.node, FaultKind::Crash)
+            || !self.may_strike(handler.node, key.kind)
+        {
             return false;
         }
         self.world.core.net.inject(key);

@@ -1,6 +1,8 @@
 //! Redelivery: an old message arrives again, if it would change its receiver. The key of this fault is `echo`.
 
 use super::SearchRun;
+use super::node_set::NodeSet;
+use super::plan::Plan;
 use crate::key::{Draw, FaultKey, FaultKind, mix};
 use crate::machine::RandomSource;
 use crate::time::micros;
@@ -25,6 +27,12 @@ struct Envelope {
     variant: u64,
     /// Its sender and its number on the link.
     id: u64,
+}
+
+impl Envelope {
+    fn sender(self) -> usize {
+        (self.id >> u32::BITS) as usize
+    }
 }
 
 /// The messages that nodes have sent to other nodes, whether they have arrived or not.
@@ -61,9 +69,14 @@ impl<N: Node> MessageLog<N> {
     }
 }
 
-/// The indices of the messages to try among those that were `sent` in this time. Each variant is equally likely, so that heartbeats do
+/// The indices of the messages to try among those that `senders` have `sent` in this time. Each variant is equally likely, so that heartbeats do
 /// not crowd out a vote. A message is drawn by its id and not by its index, so shrinking can remove the others.
-fn candidates(envelopes: &[Envelope], sent: Range<u64>, draw: Draw) -> Vec<usize> {
+fn candidates(
+    envelopes: &[Envelope],
+    senders: NodeSet,
+    sent: Range<u64>,
+    draw: Draw,
+) -> Vec<usize> {
     let first = envelopes.partition_point(|envelope| envelope.sent_at < sent.start);
     let end = envelopes.partition_point(|envelope| envelope.sent_at < sent.end);
     let mut chosen = Vec::new();
@@ -73,7 +86,9 @@ fn candidates(envelopes: &[Envelope], sent: Range<u64>, draw: Draw) -> Vec<usize
             let envelope = &envelopes[*index];
             (mix(salt ^ envelope.variant), mix(salt ^ envelope.id))
         };
-        let remaining = (first..end).filter(|index| !chosen.contains(index));
+        let remaining = (first..end).filter(|index| {
+            !chosen.contains(index) && senders.contains(envelopes[*index].sender())
+        });
         if let Some(best) = remaining.min_by_key(rank) {
             chosen.push(best);
         }
@@ -96,13 +111,17 @@ impl RandomSource for AlwaysLowest {
 
 impl<N: Node> SearchRun<N> {
     /// With this chance, looks for an old message that would change the node. Returns whether one was delivered.
-    pub(super) fn try_redelivery(&mut self, node: usize, chance: f64) -> bool {
+    pub(super) fn try_redelivery(&mut self, plan: &Plan, node: usize, chance: f64) -> bool {
         let key = self.next_key(FaultKind::Echo, node);
         let can_receive = !self.world.failed() && self.world.host(node).is_ready();
         if !can_receive || !self.world.core.net.injector.injects(key, chance) {
             return false;
         }
-        let Some(packet) = self.find_redelivery(node, key) else {
+        // On a link that keeps its order, an old message cannot follow a newer one.
+        if self.world.scenario().fifo || !self.may_strike(node, key.kind) {
+            return false;
+        }
+        let Some(packet) = self.find_redelivery(plan.redelivered_to(node), node, key) else {
             return false;
         };
         self.world.core.net.inject(key);
@@ -111,17 +130,27 @@ impl<N: Node> SearchRun<N> {
         true
     }
 
-    fn find_redelivery(&mut self, node: usize, key: FaultKey) -> Option<Rc<Packet<N::Msg>>> {
+    fn find_redelivery(
+        &mut self,
+        senders: NodeSet,
+        node: usize,
+        key: FaultKey,
+    ) -> Option<Rc<Packet<N::Msg>>> {
         self.sent.collect_from(&mut self.world.core.net);
         let now = self.world.now();
         let max_age = micros(self.search.settings.max_redelivery_age);
         // No message travels faster than the scenario's network allows.
         let min_age = micros(self.world.scenario().delay.start);
         let sent = now.saturating_sub(max_age)..now.saturating_sub(min_age);
-        for index in candidates(&self.sent.envelopes[node], sent, self.draw(key)) {
+        for index in candidates(&self.sent.envelopes[node], senders, sent, self.draw(key)) {
             let packet = &self.sent.packets[node][index];
             self.world.core.handlers += 1;
-            if self.would_change(node, packet) {
+            let may_copy =
+                self.world
+                    .core
+                    .net
+                    .may_strike(FaultKind::Duplicate, packet.from, packet.to);
+            if may_copy && self.would_change(node, packet) {
                 return Some(packet.clone());
             }
         }

@@ -5,6 +5,7 @@
 use super::Planner;
 use crate::time::ms;
 use crate::world::search::node_set::NodeSet;
+use crate::world::search::phase::Series;
 use crate::world::search::plan::{Action, Plan, StopAfter, Topology};
 use crate::world::search::rng::Rng;
 use std::time::Duration;
@@ -69,9 +70,12 @@ impl Planner {
         }
     }
 
-    /// The centre of a star. This takes the peers for the scenario's first nodes: if the shared node is not the last one, it can be
-    /// drawn, and the last peer cannot.
+    /// The centre of a star.
     pub(super) fn draw_hub(&self, rng: &mut Rng) -> usize {
-        rng.below(self.peers.len())
+        let position = rng.below(self.peers.len());
+        match self.series {
+            Series::Original => position,
+            _ => self.peers.iter().nth(position).unwrap_or(position),
+        }
     }
 }

@@ -3,7 +3,7 @@
 use super::{Activity, Planner, RunStream};
 use crate::time::ms;
 use crate::world::search::node_set::NodeSet;
-use crate::world::search::phase::{FINAL_PROBE, Phase};
+use crate::world::search::phase::{FINAL_PROBE, Phase, Series};
 use crate::world::search::plan::{Plan, Topology};
 use crate::world::search::rng::Rng;
 use std::time::Duration;
@@ -82,14 +82,14 @@ pub(in crate::world::search) struct Probe {
 }
 
 impl Planner {
-    /// Whether a probe follows the main phase with this number.
+    /// Whether a probe follows the main phase with this number. A comeback asks its own questions.
     pub(in crate::world::search) fn has_probe(&self, phase: u64) -> bool {
         let chance = if phase < EARLY_PHASES {
             EARLY_PROBE_CHANCE
         } else {
             PROBE_CHANCE
         };
-        self.rng(RunStream::HasProbe(phase)).chance(chance)
+        self.series != Series::Comeback && self.rng(RunStream::HasProbe(phase)).chance(chance)
     }
 
     /// The probe after the main phase with this number.

@@ -1,0 +1,128 @@
+//! A fault that a report lists matters, has an end and a step, and can be switched off alone.
+
+use crate::highest::{Design, Highest, Op};
+use crate::judge::{JUDGE, scenario};
+use sim::judge::Search;
+use sim::key::parse_keys;
+use sim::runs::{Finished, RunOptions, run_with};
+use sim::shrink::shrink;
+use sim::trace::{Kind, Trace};
+use sim::{After, FaultKey, Faults, Scenario, Strike};
+use std::sync::Arc;
+
+fn searched(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
+    let search = Search::probing(|turn, _| (turn.client == 1).then_some(Op::Read));
+    Scenario {
+        search: Some(search.with_crashes()),
+        focused: true,
+        ..scenario(design, faults)
+    }
+}
+
+fn replay(scenario: &Scenario<Highest>, seed: u64, kept: Vec<FaultKey>) -> Trace {
+    let options = RunOptions::new(seed).keeping(kept).traced(true);
+    run_with(scenario, JUDGE, &options).outcome.trace.unwrap()
+}
+
+fn keys(trace: &Trace) -> Vec<FaultKey> {
+    parse_keys(&trace.kept.join(",")).unwrap()
+}
+
+#[test]
+fn a_schedule_is_the_same_run_as_its_phases() {
+    for design in [Design::Right, Design::NeverSyncs] {
+        let scenario = searched(design, Faults::all());
+        for seed in 0..60 {
+            let found = run_with(&scenario, JUDGE, &RunOptions::new(seed)).outcome;
+            let whole = replay(&scenario, seed, found.faults.clone());
+            assert_ne!(keys(&whole), found.faults);
+            let scheduled = replay(&scenario, seed, keys(&whole));
+            assert!(scheduled.events == whole.events, "seed {seed}");
+            assert_eq!(scheduled.faults, whole.faults, "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn without_a_listed_fault_the_same_operations_pass() {
+    let scenario = Arc::new(searched(Design::NeverSyncs, Faults::none()));
+    let mut tried = 0;
+    for seed in 0..40 {
+        let found = run_with(&scenario, JUDGE, &RunOptions::new(seed)).outcome;
+        let Some(shrunk) = shrink(&scenario, &JUDGE, seed, &found) else {
+            continue;
+        };
+        let failed = replay(&scenario, seed, shrunk.kept);
+        for fault in &failed.faults {
+            let removed = parse_keys(&fault.key).unwrap();
+            let mut kept = keys(&failed);
+            kept.retain(|key| *key != removed[0]);
+            let without = replay(&scenario, seed, kept);
+            assert_eq!(without.violation, None, "seed {seed}: {}", fault.text);
+            for asked in failed.events.iter().filter(|it| it.k == Kind::Op) {
+                let is_asked = without
+                    .events
+                    .iter()
+                    .any(|it| it.k == Kind::Op && it.m == asked.m);
+                assert!(
+                    is_asked,
+                    "seed {seed}: {} is gone with {}",
+                    asked.m, fault.key
+                );
+            }
+            tried += 1;
+        }
+    }
+    assert!(tried >= 20, "{tried}");
+}
+
+#[test]
+fn each_fault_has_its_end_and_its_event_and_each_cut_has_lost_a_message() {
+    let faults = Faults {
+        node_gone: 0.3,
+        link_gone: 0.3,
+        power_cut: 0.02,
+        ..Faults::all()
+    }
+    .after(After::Answer, Strike::Isolate, 0.1);
+    let mut texts = String::new();
+    for scenario in [
+        scenario(Design::Right, faults.clone()),
+        searched(Design::Right, faults),
+    ] {
+        for seed in 0..40 {
+            let Finished { outcome, facts, .. } =
+                run_with(&scenario, JUDGE, &RunOptions::new(seed).traced(true));
+            let trace = outcome.trace.unwrap();
+            for (fault, impact) in trace.faults.iter().zip(&facts.faults) {
+                let text = &fault.text;
+                let lasts = ["crash", "paused", " cut ", "delays", "is slow", "is full"];
+                if lasts.iter().any(|word| text.contains(word)) {
+                    assert!(text.contains(" for"), "seed {seed}: {text}");
+                }
+                assert!(
+                    impact.event.is_some() && !text.contains(&fault.key),
+                    "seed {seed}: {text}"
+                );
+                if text.contains(" cut ") {
+                    let first_lost = Some(impact.lost[0]);
+                    assert!(
+                        trace
+                            .events
+                            .iter()
+                            .any(|it| it.k == Kind::Drop && it.id == first_lost)
+                    );
+                }
+                texts += text;
+            }
+        }
+    }
+    for words in [
+        "is down forever",
+        "cut forever",
+        " % too slow",
+        "by a detour around the cut",
+    ] {
+        assert!(texts.contains(words), "no fault has {words:?}");
+    }
+}

@@ -1,0 +1,212 @@
+//! Each setting of a scenario holds in each way of running, or is refused. The seed draws the settings, and the trace is checked.
+
+use crate::highest::{Design, Highest, NODES, Op};
+use crate::judge::{JUDGE, scenario};
+use node::Addr;
+use sim::explore::{Budget, Scope, explore};
+use sim::judge::Search;
+use sim::key::Draw;
+use sim::runs::{RunOptions, run_with};
+use sim::trace::{Event, Kind};
+use sim::{FaultKind, Faults, Scenario, Strike, grade, ms};
+use std::collections::{BTreeMap, BTreeSet};
+
+fn search() -> Search<Highest> {
+    let search = Search::probing(|turn, _| (turn.client == 1).then_some(Op::Read));
+    search.with_crashes().with_late_timers()
+}
+
+fn events(scenario: &Scenario<Highest>, seed: u64) -> Vec<Event> {
+    let options = RunOptions::new(seed).traced(true);
+    run_with(scenario, JUDGE, &options)
+        .outcome
+        .trace
+        .unwrap()
+        .events
+}
+
+/// In random runs and in each kind of search, `holds` is true with the setting, and sometimes false without it.
+fn check(
+    faults: Faults<Highest>,
+    set: &dyn Fn(&mut Scenario<Highest>, Draw),
+    holds: &dyn Fn(&[Event], Draw) -> bool,
+) {
+    let ways = [None, Some(search()), Some(search().aiming_at_old_answers())];
+    for (way, search) in ways.into_iter().enumerate() {
+        let free = Scenario {
+            search,
+            ..scenario(Design::Right, faults.clone())
+        };
+        let mut has_mattered = false;
+        for seed in 0..40 {
+            let draw = Draw::new(seed, 0);
+            let mut limited = free.clone();
+            set(&mut limited, draw);
+            assert!(
+                holds(&events(&limited, seed), draw),
+                "way {way}, seed {seed}"
+            );
+            has_mattered = has_mattered || !holds(&events(&free, seed), draw);
+        }
+        assert!(has_mattered, "way {way} shows nothing");
+    }
+}
+
+fn stopping() -> Faults<Highest> {
+    Faults {
+        crash: 0.1,
+        pause: 0.1,
+        ..Faults::network()
+    }
+}
+
+/// The sending of the message that an event is about, or of its original.
+fn sending<'t>(events: &'t [Event], event: &Event) -> &'t Event {
+    let find = |kind, id| events.iter().find(|it| it.k == kind && it.id == id);
+    let original = find(Kind::Dup, event.id).map_or(event.id, |copy| copy.of);
+    find(Kind::Send, original).unwrap()
+}
+
+fn of_kind(events: &[Event], kind: Kind) -> impl Iterator<Item = &Event> {
+    events.iter().filter(move |event| event.k == kind)
+}
+
+#[test]
+fn no_message_overtakes_another_under_fifo() {
+    check(stopping(), &|it, _| it.fifo = true, &|events, _| {
+        let mut last = BTreeMap::new();
+        of_kind(events, Kind::Recv).all(|receipt| {
+            let sent = sending(events, receipt);
+            last.insert((sent.n, sent.to), sent.id) <= Some(sent.id)
+        })
+    });
+}
+
+#[test]
+fn no_more_nodes_stop_than_max_down() {
+    let limit = |draw: Draw| draw.below(3) as usize;
+    check(
+        stopping(),
+        &|it, draw| it.faults.max_down = limit(draw),
+        &|events, draw| {
+            let mut stopped = BTreeSet::new();
+            events.iter().all(|event| {
+                match event.k {
+                    Kind::Crash | Kind::Pause => stopped.insert(event.n),
+                    Kind::Up | Kind::Resume => stopped.remove(&event.n),
+                    _ => false,
+                };
+                stopped.len() <= limit(draw)
+            })
+        },
+    );
+}
+
+#[test]
+fn no_message_is_faster_than_the_delay() {
+    let least = |draw: Draw| 3 + draw.below(20);
+    check(
+        stopping(),
+        &|it, draw| it.delay = ms(least(draw))..ms(30),
+        &|events, draw| {
+            of_kind(events, Kind::Recv)
+                .all(|it| it.t - sending(events, it).t >= 1_000 * least(draw))
+        },
+    );
+}
+
+#[test]
+fn only_limits_each_kind_of_fault() {
+    use FaultKind::{Aimed, Crash, Drift, Drop, Duplicate, Partition, Pause};
+    let aimed = Faults::none().aim("any", |()| true, Strike::Step, 0.5);
+    let cases: [(_, &[FaultKind], _); 7] = [
+        (stopping(), &[Crash], Kind::Crash),
+        (stopping(), &[Pause], Kind::Pause),
+        (stopping(), &[Partition], Kind::Part),
+        (stopping(), &[Duplicate], Kind::Dup),
+        (stopping(), &[Drop, Partition, Crash], Kind::Drop),
+        (
+            Faults {
+                drift: 1.0,
+                ..Faults::none()
+            },
+            &[Drift],
+            Kind::Clock,
+        ),
+        (aimed, &[Aimed], Kind::Clock),
+    ];
+    let victim = |draw: Draw| NODES[draw.below(3) as usize];
+    for (faults, limited, shown_as) in cases {
+        let set = |scenario: &mut Scenario<Highest>, draw| {
+            for kind in limited {
+                scenario.faults = scenario.faults.clone().only(*kind, &[victim(draw)]);
+            }
+        };
+        check(faults, &set, &|events, draw| {
+            of_kind(events, shown_as).all(|event| {
+                let place = event.id.map_or(event, |_| sending(events, event));
+                [Some(place.n), place.to].contains(&Some(victim(draw).0))
+            })
+        });
+    }
+}
+
+#[test]
+#[should_panic(expected = "Scene strikes no node")]
+fn only_refuses_a_kind_without_nodes() {
+    stopping().only(FaultKind::Scene, &NODES);
+}
+
+/// The hub of a contention is the only node that restarts after its handlers while two others compete.
+#[test]
+fn each_peer_is_a_hub_wherever_the_shared_node_stands() {
+    for shared in NODES {
+        let search = Some(search().sharing(shared));
+        let scenario = Scenario {
+            search,
+            ..scenario(Design::Right, Faults::none())
+        };
+        let mut restarts = BTreeMap::from(NODES.map(|node| (node, 0)));
+        for seed in 0..200 {
+            for key in run_with(&scenario, JUDGE, &RunOptions::new(seed))
+                .outcome
+                .faults
+            {
+                if key.kind == FaultKind::Reboot {
+                    *restarts.get_mut(&Addr(key.a)).unwrap() += 1;
+                }
+            }
+        }
+        assert_eq!(
+            restarts.values().min(),
+            Some(&restarts[&shared]),
+            "{restarts:?}"
+        );
+    }
+}
+
+fn two_crashes() -> Scope<Highest> {
+    Scope::new().budget(Budget {
+        crashes: 2,
+        ..Budget::NONE
+    })
+}
+
+#[test]
+#[should_panic(expected = "the explorer cannot keep `max_down: 1`")]
+fn the_explorer_refuses_a_limit_that_its_budget_exceeds() {
+    let faults = Faults {
+        max_down: 1,
+        ..Faults::none()
+    };
+    let _ = explore(&scenario(Design::Right, faults), (), &two_crashes());
+}
+
+#[test]
+#[should_panic(expected = "the explorer cannot keep `only(Crash, ..)`")]
+fn the_explorer_refuses_only_in_a_script_too() {
+    let faults = Faults::none().only(FaultKind::Crash, &NODES[..1]);
+    grade("T-I1", |t| {
+        t.search_orders(&scenario(Design::Right, faults), (), &two_crashes())
+    });
+}

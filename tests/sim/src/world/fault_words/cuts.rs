@@ -1,0 +1,149 @@
+//! [`Cut`]: the links that one fault has cut, until when, and the messages that were lost on them.
+
+use super::InjectedFault;
+use crate::key::{FaultKey, FaultKind};
+use crate::small::Map;
+use crate::trace::{Event, Kind};
+use crate::world::lines::Lines;
+
+/// The ids of a sender and a receiver.
+pub(super) type Link = (u32, u32);
+
+/// Cuts can overlap, and the events show only when a link's first cut begins and its last one ends.
+#[derive(Clone)]
+pub(super) struct Cut {
+    pub(super) links: Vec<Link>,
+    /// Its index among the run's partitions, if it is one.
+    partition: Option<usize>,
+    /// When that partition has healed.
+    healed: Option<End>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct End {
+    /// The index of the first event after the cut.
+    event: usize,
+    /// True time in microseconds.
+    pub(super) time: u64,
+}
+
+fn link_of(event: &Event) -> Link {
+    (event.n, event.to.unwrap_or_default())
+}
+
+impl Cut {
+    /// What the fault with this key has cut, as far as the key and the `caused` events tell.
+    pub(super) fn of<'t>(key: FaultKey, caused: impl Iterator<Item = &'t Event>) -> Option<Cut> {
+        let links = match key.kind {
+            FaultKind::LinkGone => vec![(key.a, key.b), (key.b, key.a)],
+            _ => caused
+                .filter(|it| it.k == Kind::Part)
+                .map(link_of)
+                .collect(),
+        };
+        (!links.is_empty()).then_some(Cut {
+            links,
+            partition: None,
+            healed: None,
+        })
+    }
+}
+
+impl InjectedFault {
+    /// Whether it cuts the same links as an `earlier` fault, which ends in the same step.
+    pub(super) fn prolongs(&self, earlier: &InjectedFault) -> bool {
+        let (Some(cut), Some(earlier)) = (&self.cut, &earlier.cut) else {
+            return false;
+        };
+        let is_seamless = |end: End| end.time == self.time && end.event == self.events.start;
+        cut.links == earlier.links && earlier.healed.is_some_and(is_seamless)
+    }
+}
+
+impl Lines {
+    /// The last fault has made the partition with this index.
+    pub(in crate::world) fn fault_cuts(
+        &mut self,
+        partition: usize,
+        links: Vec<Link>,
+        further_keys: &[FaultKey],
+    ) {
+        if let Some(fault) = self.faults.last_mut() {
+            fault.cut = Some(Cut {
+                links,
+                partition: Some(partition),
+                healed: None,
+            });
+            fault.further_keys = further_keys.to_vec();
+        }
+    }
+
+    pub(in crate::world) fn partition_heals(&mut self, partition: usize, time: u64) {
+        let event = self.len();
+        let mut cuts = self.faults.iter_mut().filter_map(|it| it.cut.as_mut());
+        if let Some(cut) = cuts.find(|cut| cut.partition == Some(partition)) {
+            cut.healed.get_or_insert(End { event, time });
+        }
+    }
+
+    /// `None` if the run ends first.
+    pub(super) fn end_of_cut(&self, fault: &InjectedFault) -> Option<End> {
+        let cut = fault.cut.as_ref()?;
+        if cut.partition.is_some() {
+            return cut.healed;
+        }
+        let mut still_cut = cut.links.clone();
+        let event = (fault.events.end..self.len()).find(|index| {
+            let event = self.event_at(*index);
+            if event.k == Kind::Heal {
+                still_cut.retain(|link| *link != link_of(event));
+            }
+            still_cut.is_empty()
+        })?;
+        Some(End {
+            event,
+            time: self.event_at(event).t,
+        })
+    }
+
+    /// The ids of the messages that the fault's cut has lost.
+    pub(super) fn lost_in_cut(&self, fault: &InjectedFault) -> Vec<u64> {
+        let Some(cut) = &fault.cut else {
+            return Vec::new();
+        };
+        let routes = self.routes();
+        let end = self.end_of_cut(fault).map_or(self.len(), |end| end.event);
+        let during = (fault.events.start..end).map(|index| self.event_at(index));
+        let lost = during
+            .filter(|it| it.k == Kind::Drop)
+            .filter_map(|it| it.id);
+        lost.filter(|id| routes.get(id).is_some_and(|link| cut.links.contains(link)))
+            .collect()
+    }
+
+    /// The link of each message and each copy, by its id.
+    pub(super) fn routes(&self) -> Map<u64, Link> {
+        let mut routes = Map::new();
+        for event in self.events(0) {
+            let link = match event.k {
+                Kind::Send => Some(link_of(event)),
+                Kind::Dup => event.of.and_then(|original| routes.get(&original).copied()),
+                _ => None,
+            };
+            if let Some((id, link)) = event.id.zip(link) {
+                routes.insert(id, link);
+            }
+        }
+        routes
+    }
+
+    /// Whether the link of a `sent` message is cut just before the event with this index.
+    pub(super) fn is_cut_at(&self, sent: &Event, index: usize) -> bool {
+        let mut earlier = self.lines[..index].iter().map(|line| &line.event);
+        let is_change =
+            |it: &&Event| matches!(it.k, Kind::Part | Kind::Heal) && link_of(it) == link_of(sent);
+        earlier
+            .rfind(is_change)
+            .is_some_and(|last| last.k == Kind::Part)
+    }
+}

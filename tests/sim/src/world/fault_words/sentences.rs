@@ -1,0 +1,265 @@
+//! The sentence of each listed fault. It says what happens, and for how long.
+
+use super::{InjectedFault, Sequel};
+use crate::key::{FaultKind, Tag};
+use crate::time::micros;
+use crate::trace::links::listed;
+use crate::trace::{Event, FaultImpact, Kind, clock_text};
+use crate::world::crashes::TIMER_LAG;
+use crate::world::lines::Lines;
+
+/// The most bytes of a message in the text of a fault.
+const LONGEST: usize = 70;
+
+/// `240 ms`, `3.5 ms`, `0.042 ms`
+fn duration_text(micros: u64) -> String {
+    let precision = match micros {
+        0..1_000 => 1,
+        1_000..10_000 => 100,
+        _ => 1_000,
+    };
+    let rounded = (micros + precision / 2) / precision * precision;
+    format!("{} ms", rounded as f64 / 1_000.0)
+}
+
+/// The words for a fault that `lasts` this number of microseconds, or has not ended.
+fn span_text(fault: &InjectedFault, lasts: Option<u64>) -> String {
+    match (fault.key.kind, lasts) {
+        (FaultKind::NodeGone | FaultKind::LinkGone, _) => "forever".into(),
+        (_, None) => "for the rest of the run".into(),
+        (_, Some(0)) => "for an instant".into(),
+        (_, Some(micros)) => format!("for {}", duration_text(micros)),
+    }
+}
+
+impl Lines {
+    pub(super) fn sentence(&self, group: &[&InjectedFault], impact: &FaultImpact) -> String {
+        let key = group[0].key;
+        let Some(words) = self.words(group, impact) else {
+            return format!("the fault {key} happens");
+        };
+        match (key.kind, self.clients.get(key.a as usize)) {
+            (FaultKind::AfterAnswer, Some(client)) => {
+                format!("{words}, just after the answer to {client}")
+            }
+            (FaultKind::AfterSync, _) => {
+                format!("{words}, just after a sync of {}", self.name(key.a))
+            }
+            _ => words,
+        }
+    }
+
+    /// `None` if an event that the words need is not among the lines.
+    fn words(&self, group: &[&InjectedFault], impact: &FaultImpact) -> Option<String> {
+        let fault = group[0];
+        let node = self.name(fault.key.a);
+        let first_event = self.events(fault.events.start).next();
+        Some(match (fault.key.kind, fault.sequel) {
+            (FaultKind::Drop, _) => self.loss_words(group)?,
+            (FaultKind::Duplicate | FaultKind::Late, _) => self.delay_words(fault)?,
+            (FaultKind::Echo, _) => self.redelivery_words(fault)?,
+            (FaultKind::Drift, _) => format!("the clock of {node} drifts: {}", first_event?.m),
+            (FaultKind::SlowSync, _) => {
+                self.slow_sync_words(fault, fault.key.a, fault.events.start)
+            }
+            (_, Some(Sequel::SlowSync(node))) => self.slow_sync_words(
+                fault,
+                node,
+                self.next_of(node, &[Kind::Write], fault.events.start)?,
+            ),
+            (FaultKind::PostponedSyncs, _) => {
+                format!(
+                    "from here on, each sync of {node} ends only when a message or an answer waits for it"
+                )
+            }
+            (FaultKind::Cancel, _) => {
+                let client = self.clients.get(fault.key.a as usize)?;
+                format!("{client} will not wait for its answer")
+            }
+            _ if Tag::LateTimers.marks(&fault.key) => {
+                let lag = duration_text(micros(TIMER_LAG));
+                format!("{node} resumes, and the timers that are due wait for {lag} more")
+            }
+            _ if impact.cuts_links => self.cut_words(group, &impact.lost)?,
+            _ if !impact.crashed.is_empty() || !impact.paused.is_empty() => self.stop_words(fault),
+            (_, Some(Sequel::Interruption(node, _))) => {
+                format!(
+                    "a later handler of {} is to be interrupted, but none is",
+                    self.name(node)
+                )
+            }
+            (_, Some(Sequel::EndsAt(end))) => {
+                format!(
+                    "{node}: {} {}",
+                    first_event?.m,
+                    span_text(fault, end.checked_sub(fault.time))
+                )
+            }
+            _ if fault.events.is_empty() => return None,
+            _ => format!("{}: {}", self.name(first_event?.n), first_event?.m),
+        })
+    }
+
+    fn loss_words(&self, series: &[&InjectedFault]) -> Option<String> {
+        let mut text = format!(
+            "the network loses {}",
+            self.message(self.last_sent(series[0])?)
+        );
+        if let [_, .., last] = series {
+            let more = series.len() - 1;
+            text += &format!(
+                ", and {more} more on this link until {}",
+                clock_text(last.time)
+            );
+        }
+        Some(text)
+    }
+
+    fn delay_words(&self, fault: &InjectedFault) -> Option<String> {
+        let sent = self.last_sent(fault)?;
+        let id = self.message_id(fault)?;
+        let end = self
+            .of_message(Kind::Recv, id)
+            .or_else(|| self.of_message(Kind::Drop, id));
+        let span = span_text(fault, end.map(|end| self.event_at(end).t - sent.t));
+        let message = self.message(sent);
+        Some(match fault.key.kind {
+            FaultKind::Late => format!("the network delays {message} {span}"),
+            _ => format!("the network copies {message}, and delays the copy {span}"),
+        })
+    }
+
+    fn redelivery_words(&self, fault: &InjectedFault) -> Option<String> {
+        let copy = self.of_message(Kind::Dup, self.message_id(fault)?)?;
+        let original = self.of_message(Kind::Send, self.event_at(copy).of?)?;
+        let sent = self.event_at(original);
+        let route = if self.is_cut_at(sent, original) {
+            " by a detour around the cut"
+        } else if self.is_cut_at(sent, copy) {
+            ": it had passed the link before the cut"
+        } else {
+            ""
+        };
+        let message = self.message(sent);
+        let time = clock_text(sent.t);
+        Some(format!(
+            "a copy of the old {message}, sent at {time}, arrives{route}"
+        ))
+    }
+
+    /// The sync begins just before the event with the index `from`, or in its handler.
+    fn slow_sync_words(&self, fault: &InjectedFault, node: u32, from: usize) -> String {
+        let start = match fault.sequel {
+            Some(_) => self.event_at(from).t,
+            None => fault.time,
+        };
+        let end = self.next_of(node, &[Kind::Sync, Kind::Crash], from);
+        let span = span_text(fault, end.map(|end| self.event_at(end).t - start));
+        format!("a sync of {} is slow, and lasts {span}", self.name(node))
+    }
+
+    /// Names only the links that have `lost` a message, unless that takes many words, and more than naming all.
+    fn cut_words(&self, group: &[&InjectedFault], lost: &[u64]) -> Option<String> {
+        let fault = group[0];
+        let all = &fault.cut.as_ref()?.links;
+        let routes = self.routes();
+        let has_lost = |link| lost.iter().any(|id| routes.get(id) == Some(&link));
+        let mut used = all.clone();
+        used.retain(|&(from, to)| has_lost((from, to)) || has_lost((to, from)));
+        let nodes = &self.head.nodes;
+        let subjects = [&used, all].map(|links| match links.len() {
+            1 => format!("the link {} is", listed(links, nodes)),
+            count if count == nodes.len() * (nodes.len() - 1) => "all links are".into(),
+            _ => format!("the links {} are", listed(links, nodes)),
+        });
+        let subject = match subjects {
+            [used, all] if used.len() > LONGEST.max(all.len()) => all,
+            [used, _] => used,
+        };
+        let end = self.end_of_cut(group.last()?);
+        let span = span_text(fault, end.map(|end| end.time - fault.time));
+        Some(format!("{subject} cut {span}"))
+    }
+
+    /// For a fault that has crashed or paused at least one node.
+    fn stop_words(&self, fault: &InjectedFault) -> String {
+        let stops = self.stops(fault);
+        let names: Vec<&str> = stops
+            .iter()
+            .map(|it| self.name(self.event_at(*it).n))
+            .collect();
+        let names = names.join(", ");
+        let durations: Option<Vec<u64>> = stops.iter().map(|it| self.duration_of(*it)).collect();
+        let longest = durations.and_then(|all| all.into_iter().max());
+        let span = span_text(fault, longest);
+        let how = match (fault.key.kind, fault.sequel) {
+            (_, Some(Sequel::Interruption(..))) => " between two effects of a later handler",
+            (FaultKind::CrashInHandler | FaultKind::PauseInHandler, _) => {
+                " between two effects of a handler"
+            }
+            (FaultKind::BadSync, _) => " because a sync fails",
+            (FaultKind::Amnesia, _) => ", loses its disk",
+            _ => "",
+        };
+        let cause = if self.power_cuts.contains(&stops[0]) {
+            "the power fails: "
+        } else {
+            ""
+        };
+        match (self.event_at(stops[0]).k, stops.len()) {
+            (Kind::Pause, 1) => format!("{names} is paused{how} {span}"),
+            (Kind::Pause, _) => format!("{names} are paused, the last {span}"),
+            (_, 1) => format!("{cause}{names} crashes{how}, and is down {span}"),
+            _ => format!("{cause}{names} crash, and the last is down {span}"),
+        }
+    }
+
+    /// How many microseconds the crash or the pause with this index lasts.
+    fn duration_of(&self, index: usize) -> Option<u64> {
+        let stop = self.event_at(index);
+        let ends: &[Kind] = match stop.k {
+            Kind::Pause => &[Kind::Resume, Kind::Crash],
+            _ => &[Kind::Up],
+        };
+        Some(self.event_at(self.next_of(stop.n, ends, index)?).t - stop.t)
+    }
+
+    fn message(&self, sent: &Event) -> String {
+        let label = self.with_names(&sent.m);
+        let text = match label.len() {
+            0 => crate::trace::UNLABELLED_MESSAGE.to_string(),
+            1..=LONGEST => label,
+            _ => format!("{}…", &label[..label.floor_char_boundary(LONGEST)]),
+        };
+        let sender = self.name(sent.n);
+        let receiver = self.name(sent.to.unwrap_or_default());
+        format!("{text} from {sender} to {receiver}")
+    }
+
+    /// Replaces each address outside of strings, such as `n3`, with the name of its node.
+    fn with_names(&self, text: &str) -> String {
+        let is_separator = |letter: char| !letter.is_alphanumeric() && letter != '_';
+        let mut named = String::new();
+        let mut is_quoted = false;
+        for piece in text.split_inclusive(is_separator) {
+            let word = piece.trim_end_matches(is_separator);
+            let id = word
+                .strip_prefix('n')
+                .and_then(|digits| digits.parse().ok());
+            let lane = self
+                .head
+                .nodes
+                .iter()
+                .find(|lane| Some(lane.id) == id && !is_quoted);
+            named += lane.map_or(word, |lane| &lane.name);
+            named += &piece[word.len()..];
+            is_quoted ^= named.ends_with('"') && !named.ends_with("\\\"");
+        }
+        named
+    }
+
+    fn name(&self, id: u32) -> &str {
+        let lane = self.head.nodes.iter().find(|lane| lane.id == id);
+        lane.map_or("a node", |lane| &lane.name)
+    }
+}

@@ -1,0 +1,228 @@
+//! Comeback: a leader leaves work unfinished, loses to a rival, and leads again. Then it is cut off, and old answers arrive.
+//!
+//! If it counts an answer to its first attempt for its second, it decides without a majority. The others then decide otherwise.
+//! No step knows who leads. But where only the links of one node work, that node is the likeliest to gather a majority.
+
+use super::{Planner, RunStream};
+use crate::time::ms;
+use crate::world::search::node_set::NodeSet;
+use crate::world::search::plan::{Action, Plan, StopAfter, Topology};
+use crate::world::search::rng::Rng;
+use std::time::Duration;
+
+/// One phase of a comeback.
+#[derive(Clone, Copy)]
+enum Step {
+    /// The leader gets an operation, and answers it.
+    Lead,
+    /// It answers some more, while the rival's timeout becomes short.
+    Work,
+    /// It begins operations that only the witnesses acknowledge.
+    Unfinished,
+    /// The rival takes over without the witnesses. The leader receives its messages, and cannot reply.
+    Takeover,
+    /// The leader gets an operation, and the next step follows at once.
+    Propose,
+    /// The rival gets an operation too, and reaches just a majority with the leader.
+    Challenge,
+    /// The leader begins again, without the rival.
+    Return,
+    /// It reaches only the helpers, which are one short of a majority, and receives old messages.
+    OldAnswers,
+    /// The rest goes on without the leader and the helpers.
+    Others,
+    /// The leader is still cut off, receives old messages, and is asked.
+    Deposed,
+}
+
+/// For a leader that is elected once for many operations.
+const REELECTION: &[Step] = &[
+    Step::Lead,
+    Step::Work,
+    Step::Unfinished,
+    Step::Takeover,
+    Step::Return,
+    Step::OldAnswers,
+    Step::Others,
+    Step::Deposed,
+];
+/// For a proposer that begins a ballot when it is asked.
+const DUEL: &[Step] = &[
+    Step::Propose,
+    Step::Challenge,
+    Step::Return,
+    Step::OldAnswers,
+    Step::Others,
+];
+/// The share of the duels among up to three peers. There, an elected leader and one witness are already a majority.
+const DUEL_SHARE_OF_FEW: f64 = 0.7;
+const DUEL_SHARE_OF_MANY: f64 = 0.1;
+
+const WORK_OPERATIONS: &[u32] = &[1, 1, 3, 8];
+const UNFINISHED_OPERATIONS: &[u32] = &[0, 1, 3, 6, 8];
+const HEAD_STARTS: &[Duration] = &[ms(0), ms(1), ms(3)];
+/// The write of a node after which a step ends. The first often begins a term or a ballot, and the second or third has won it.
+const LAST_WRITES: &[u32] = &[1, 2, 2, 2, 3, 3, 4, 5];
+/// The share of the returns that begin with a restart, after which the leader may use a number again.
+const RESTART_SHARE: f64 = 0.3;
+const RETURN_REDELIVERY_RATES: &[f64] = &[0.0, 0.0, 1.0];
+const INITIAL_REDELIVERIES: &[u32] = &[0, 8, 30];
+const HANDLERS_PER_PEER: u64 = 100;
+/// The limit on a step that may need an election.
+const LONG_TIME: Duration = ms(1_200);
+/// The length of a step in which the leader has no majority: a few round trips.
+const SHORT_TIMES: &[Duration] = &[ms(20), ms(60)];
+
+/// The parts of the peers in one run. No peer has two, if there are at least three.
+struct Roles {
+    steps: &'static [Step],
+    leader: NodeSet,
+    rival: NodeSet,
+    witnesses: NodeSet,
+    helpers: NodeSet,
+}
+
+impl Planner {
+    pub(super) fn comeback_phase_count(&self) -> u64 {
+        self.roles().steps.len() as u64
+    }
+
+    pub(super) fn comeback(&self, number: u64, rng: &mut Rng) -> Plan {
+        let Roles {
+            steps,
+            leader,
+            rival,
+            witnesses,
+            helpers,
+        } = self.roles();
+        let all_but = |nodes| self.peers.difference(nodes);
+        match steps[number as usize % steps.len()] {
+            Step::Lead => self.led_by(leader, self.peers),
+            Step::Work => Plan {
+                short_timeouts: Some(rival),
+                operations: rng.pick(WORK_OPERATIONS),
+                max_gap: ms(20),
+                ..self.led_by(leader, self.peers)
+            },
+            Step::Unfinished => Plan {
+                operations: rng.pick(UNFINISHED_OPERATIONS),
+                max_time: SHORT_TIMES[0],
+                short_timeouts: Some(rival),
+                ..self.led_by(leader, witnesses)
+            },
+            Step::Takeover => self.takeover(leader, rival, all_but(leader.union(witnesses)), rng),
+            Step::Propose => Plan {
+                max_time: rng.pick(HEAD_STARTS),
+                short_timeouts: Some(leader.union(rival)),
+                ..self.led_by(leader, self.peers)
+            },
+            Step::Challenge => Plan {
+                topology: Some(Topology::Partition(
+                    all_but(rival),
+                    rival.union(leader).union(helpers),
+                )),
+                stop_after: Some(last_write(rng)),
+                ..self.led_by(rival, self.peers)
+            },
+            Step::Return => self.returning(leader, all_but(rival), rng),
+            Step::OldAnswers | Step::Deposed => Plan {
+                redelivery_rate: 1.0,
+                redelivered: Some((all_but(rival), leader)),
+                initial_redeliveries: rng.pick(INITIAL_REDELIVERIES),
+                operations: 2,
+                max_time: rng.pick(SHORT_TIMES),
+                short_timeouts: Some(rival),
+                ..self.led_by(leader, helpers)
+            },
+            Step::Others => Plan {
+                operations: 2,
+                ..self.led_by(rival, all_but(leader.union(helpers)))
+            },
+        }
+    }
+
+    fn roles(&self) -> Roles {
+        let rng = &mut self.rng(RunStream::Roles);
+        let minority = self.majority().saturating_sub(2);
+        let duel_share = if minority == 0 {
+            DUEL_SHARE_OF_FEW
+        } else {
+            DUEL_SHARE_OF_MANY
+        };
+        let steps = if rng.chance(duel_share) {
+            DUEL
+        } else {
+            REELECTION
+        };
+        let leader = rng.subset(self.peers, 1);
+        let rival = self.draw_peers(1, leader, rng);
+        let rest = self.peers.difference(leader.union(rival));
+        let witnesses = rng.subset(rest, minority);
+        let helpers = rng.subset(rest.difference(witnesses), minority);
+        Roles {
+            steps,
+            leader,
+            rival,
+            witnesses,
+            helpers,
+        }
+    }
+
+    /// The start of a plan in which `hub` gets one operation, times out first, and alone reaches the `members`.
+    fn led_by(&self, hub: NodeSet, members: NodeSet) -> Plan {
+        Plan {
+            short_timeouts: Some(hub),
+            targets: hub,
+            operations: 1,
+            max_handlers: HANDLERS_PER_PEER * self.peers.len() as u64,
+            max_time: LONG_TIME,
+            ..self.plan_with(Topology::Hub {
+                hub,
+                senders: members,
+                receivers: members,
+            })
+        }
+    }
+
+    /// Ends when the rival has answered, has just begun an operation, or has made the leader write.
+    fn takeover(&self, leader: NodeSet, rival: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
+        let ends = [
+            (rival, 1, StopAfter::first(Action::Answer)),
+            (rival, 1, StopAfter::first(Action::WriteForClient)),
+            (leader, 0, last_write(rng)),
+        ];
+        let (targets, operations, stop) = rng.pick(&ends);
+        Plan {
+            topology: Some(Topology::Hub {
+                hub: rival,
+                senders: voters,
+                receivers: voters.union(leader),
+            }),
+            short_timeouts: Some(leader.union(rival)),
+            targets,
+            operations,
+            stop_after: Some(stop),
+            linger: LONG_TIME,
+            ..self.led_by(rival, voters)
+        }
+    }
+
+    /// Ends when the leader has answered, or in the middle of its work.
+    fn returning(&self, leader: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
+        let ends = [(last_write(rng), 2), (StopAfter::first(Action::Answer), 1)];
+        let mut plan = Plan {
+            redelivery_rate: rng.pick(RETURN_REDELIVERY_RATES),
+            redelivered: Some((voters, leader)),
+            stop_after: Some(rng.weighted(&ends)),
+            ..self.led_by(leader, voters)
+        };
+        if rng.chance(RESTART_SHARE) && self.settings.crashes {
+            plan.restarted = leader;
+        }
+        plan
+    }
+}
+
+fn last_write(rng: &mut Rng) -> StopAfter {
+    StopAfter::nth(rng.pick(LAST_WRITES), Action::Write)
+}

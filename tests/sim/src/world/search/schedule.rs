@@ -1,0 +1,222 @@
+//! [`Schedule`]: a run of the search with a fixed moment for each phase and each operation.
+//!
+//! A phase reacts to the nodes: it waits for an answer, or ends after a write. So without one cut, all that follows would move, and
+//! the cut would seem to matter. In a schedule, a fault can go while all operations and all other faults stay where they are.
+
+use super::SearchRun;
+use super::node_set::NodeSet;
+use super::operations::Operation;
+use super::phase::Phase;
+use super::planner::Activity;
+use super::play::Playing;
+use crate::key::{FaultKey, Tag};
+use node::{Addr, Node};
+
+/// A point between two events.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Moment {
+    /// True time in microseconds.
+    time: u64,
+    /// The number of events that have happened at this time.
+    order: u32,
+}
+
+/// One line of a schedule.
+#[derive(Clone, Copy)]
+pub(super) enum Entry {
+    /// A phase begins, with the plan that follows from this activity.
+    Start(Phase, Activity),
+    /// A client of this phase begins an operation.
+    Operation(Phase, Operation),
+    /// The last phase ends.
+    End,
+}
+
+impl Entry {
+    fn key(self, Moment { time, order }: Moment) -> FaultKey {
+        match self {
+            Entry::Start(phase, activity) => {
+                let active = activity.last_active.code();
+                let answered = activity.last_to_answer.code();
+                Tag::Start.key(phase.code(), &[order, active, answered], time)
+            }
+            Entry::Operation(phase, it) => {
+                let numbers = [order, it.nth, it.client, it.turn, it.attempt];
+                Tag::Operation.key(phase.code(), &numbers, time)
+            }
+            Entry::End => Tag::End.key(0, &[order], time),
+        }
+    }
+
+    fn read(key: &FaultKey) -> Option<(Moment, Entry)> {
+        let (tag, numbers) = Tag::read(key)?;
+        let (&order, rest) = numbers.split_first()?;
+        let phase = Phase::from_code(key.a);
+        let entry = match (tag, rest) {
+            (Tag::Start, &[active, answered]) => {
+                let activity = Activity {
+                    progress: 0,
+                    last_active: NodeSet::from_code(active),
+                    last_to_answer: NodeSet::from_code(answered),
+                };
+                Entry::Start(phase, activity)
+            }
+            (Tag::Operation, &[nth, client, turn, attempt]) => {
+                let operation = Operation {
+                    nth,
+                    client,
+                    turn,
+                    attempt,
+                };
+                Entry::Operation(phase, operation)
+            }
+            (Tag::End, []) => Entry::End,
+            _ => return None,
+        };
+        Some((Moment { time: key.n, order }, entry))
+    }
+
+    /// Entries are played in this order.
+    fn rank(self) -> (u32, Option<u32>) {
+        match self {
+            Entry::Start(phase, _) => (phase.code(), None),
+            Entry::Operation(phase, operation) => (phase.code(), Some(operation.nth)),
+            Entry::End => (u32::MAX, None),
+        }
+    }
+}
+
+/// Entries in the order in which they are played.
+pub(super) struct Schedule(Vec<(Moment, Entry)>);
+
+impl Schedule {
+    /// The entries among these keys, without the operations of phases that do not begin.
+    pub(super) fn among(keys: &[FaultKey]) -> Schedule {
+        let mut entries: Vec<_> = keys.iter().filter_map(Entry::read).collect();
+        crate::sort::few(&mut entries, |a, b| a.1.rank() < b.1.rank());
+        entries.dedup_by_key(|(_, entry)| entry.rank());
+        let mut begun = None;
+        entries.retain(|(_, entry)| match entry {
+            Entry::Start(phase, _) => {
+                begun = Some(phase.code());
+                true
+            }
+            Entry::Operation(phase, _) => begun == Some(phase.code()),
+            Entry::End => begun.is_some(),
+        });
+        Schedule(entries)
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+}
+
+/// What a run has to do with a schedule.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Mode {
+    /// Nothing: it searches, and most such runs pass.
+    Searching,
+    /// It replays whole phases, and writes down their schedule.
+    Writing,
+    /// It follows a schedule.
+    Following,
+}
+
+/// An operation whose moment has come. It waits if its client is still busy.
+struct Due {
+    phase: Phase,
+    target: Addr,
+    operation: Operation,
+}
+
+impl<N: Node> SearchRun<N> {
+    /// Notes that this entry happens now.
+    pub(super) fn write_down(&mut self, entry: Entry) {
+        if self.mode == Mode::Writing {
+            let key = entry.key(self.moment());
+            self.world.core.net.injector.schedule.push(key);
+        }
+    }
+
+    /// Whether a crash, a pause or a cut in the plan of a phase happens. Only a schedule can leave it out.
+    pub(super) fn keeps(&mut self, key: &dyn Fn() -> FaultKey) -> bool {
+        let injector = &mut self.world.core.net.injector;
+        match self.mode {
+            Mode::Searching => {}
+            Mode::Writing => injector.schedule.push(key()),
+            Mode::Following if injector.allows(key()) => injector.record(key()),
+            Mode::Following => return false,
+        }
+        true
+    }
+
+    /// Boots the nodes, and plays the schedule up to its end.
+    pub(super) fn follow(&mut self, schedule: &Schedule) {
+        let mut playing = None;
+        let mut due = Vec::new();
+        if let Some((_, Entry::Start(first, _))) = schedule.0.first() {
+            self.boot(*first);
+        }
+        for &(moment, entry) in &schedule.0 {
+            self.play_until(moment, &mut playing, &mut due);
+            // Also after a failure, because the entry has ended the phase before it, or has let it go on.
+            self.world.core.net.injector.record(entry.key(moment));
+            match (entry, &playing) {
+                (Entry::Start(phase, activity), _) if self.can_begin_phase() => {
+                    self.activity = activity;
+                    playing = Some(self.begin_phase(phase));
+                }
+                (Entry::Operation(phase, operation), Some(playing)) => {
+                    let is_known =
+                        (operation.client as usize) < self.world.scenario().clients.len();
+                    if is_known
+                        && let Some(target) =
+                            self.target(phase, playing.plan.targets, operation.nth)
+                    {
+                        due.push(Due {
+                            phase,
+                            target,
+                            operation,
+                        });
+                    }
+                }
+                _ => {}
+            }
+        }
+    }
+
+    fn play_until(&mut self, end: Moment, playing: &mut Option<Playing>, due: &mut Vec<Due>) {
+        let until = end.time.min(self.world.horizon());
+        while !self.world.failed() {
+            let before = self.totals();
+            let now = self.moment();
+            let is_ready = |it: &Due| self.world.is_idle(it.operation.client);
+            if let Some(ready) = due.iter().position(is_ready) {
+                let Due {
+                    phase,
+                    target,
+                    operation,
+                } = due.remove(ready);
+                self.world.skip_to_turn(operation.client, operation.turn);
+                if let Some(ask) = self.request(phase, target, operation) {
+                    self.world.prompt(operation.client, ask);
+                }
+            } else if (now.time, now.order) >= (until, end.order) {
+                return;
+            } else if !self.world.advance(until) {
+                return self.world.skip_to(until);
+            }
+            if let Some(playing) = playing {
+                self.after_step(playing, before);
+            }
+        }
+    }
+
+    fn moment(&self) -> Moment {
+        Moment {
+            time: self.world.now(),
+            order: self.world.events_now(),
+        }
+    }
+}
