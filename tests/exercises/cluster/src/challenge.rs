@@ -30,6 +30,8 @@ pub trait Challenge: Default + 'static {
     const PROGRESS: Duration = ms(2_000);
     /// The nodes that the learner has not written. The collector receives their messages.
     const GIVEN: &[Addr] = &[];
+    /// The nodes that never crash, by the chapter. A check only pauses them and cuts their links.
+    const NEVER_KILLED: &[Addr] = &[];
     /// After this time without a fault or an order, a design must have finished its work.
     const REST: Duration = ms(4_500);
     /// Whether a node loses its data when it is killed. Then a check kills one node at a time, after a wait of [`Self::PROGRESS`].
@@ -195,6 +197,7 @@ pub(crate) struct About {
     pub advice: &'static str,
     pub nodes: BTreeMap<Addr, String>,
     pub given: &'static [Addr],
+    pub never_killed: &'static [Addr],
     pub cards: Vec<Card>,
     #[serde(skip)]
     pub rest: Duration,
@@ -215,6 +218,7 @@ fn describe<C: Challenge>() -> (About, Box<dyn Clients>) {
         advice: C::TRY,
         nodes,
         given: C::GIVEN,
+        never_killed: C::NEVER_KILLED,
         cards: C::cards(),
         rest: C::REST,
         recovery: C::IN_MEMORY.then_some(C::PROGRESS),

@@ -7,6 +7,7 @@ use crate::links::Link;
 use crate::load::{self, Figures};
 use crate::process::Action;
 use crate::program::Options;
+use node::Addr;
 use sim::key::Draw;
 use sim::ms;
 use std::io;
@@ -54,6 +55,8 @@ pub async fn run(cluster: &Rc<Cluster>, options: &Options) -> io::Result<u8> {
             0,
             "PASSED, but a time limit was missed, which a slow machine can cause.".into(),
         )
+    } else if cluster.about.recovery.is_some() {
+        (0, "PASSED: no failure found.".into())
     } else {
         (0, "PASSED: no failure found. This does not prove your syncs; the simulator's power cuts test those.".into())
     };
@@ -116,11 +119,14 @@ async fn play(cluster: &Rc<Cluster>, options: &Options) -> io::Result<()> {
 /// Begins a fault. Returns it in words, and the milliseconds that it may last.
 fn strike(cluster: &Cluster, kind: u64, draw: Draw) -> io::Result<(String, u64)> {
     let names = &cluster.about.nodes;
+    let is_spared = |node: &Addr| {
+        matches!(kind, KILL_ALL | KILL_ONE) && cluster.about.never_killed.contains(node)
+    };
     let running = Vec::from_iter(
         names
             .keys()
             .copied()
-            .filter(|it| cluster.process(*it).pid().is_some()),
+            .filter(|it| cluster.process(*it).pid().is_some() && !is_spared(it)),
     );
     let Some(&node) = running.get(draw.below(running.len() as u64) as usize) else {
         return Ok(("no process runs".into(), 500));

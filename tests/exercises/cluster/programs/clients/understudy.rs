@@ -23,6 +23,7 @@ impl Challenge for Understudy {
         Promise::NotChecked("InMemory", "it needs the simulator's count of syncs"),
     ];
     const GIVEN: &[Addr] = &[SERVICE];
+    const NEVER_KILLED: &[Addr] = &[SERVICE];
     const IN_MEMORY: bool = true;
 
     fn nodes() -> Scenario<Store> {
