@@ -2,6 +2,7 @@
 
 mod ejection;
 mod members;
+mod random_requests;
 mod retries;
 mod routing;
 mod runs;

@@ -1,5 +1,6 @@
 //! Stage 5: a fair queue: one release, one grant, in the order of arrival.
 
+mod random_answers;
 mod runs;
 mod server;
 mod session;

@@ -165,6 +165,7 @@ fn all_failures_count_and_only_an_answer_ends_the_row() {
             let text = format!("web-1 has refused three requests and has answered others in between. Each retry went to {name}, which has refused all three");
             are_out(w, &[next], &text);
         });
+        random_requests::only_a_failed_try_counts_against_its_backend(t);
     });
 }
 

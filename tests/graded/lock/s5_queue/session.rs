@@ -283,12 +283,13 @@ fn a_slow_confirmation_is_renewed_in_time() {
             }
         });
         the_check_that_is_answered_decides(t);
+        random_answers::only_a_check_of_the_newest_grant_decides(t);
     });
 }
 
 /// A has waited, and a grant with token 1 arrives at 100 ms. Returns A, its operation, and the id of its request.
 #[track_caller]
-fn confirming(t: &mut Test) -> (Alone, OpId, dist_lock::RequestId) {
+pub fn confirming(t: &mut Test) -> (Alone, OpId, dist_lock::RequestId) {
     let mut a = session_of(fenced(&[A]));
     let op = a.op(lock_waiting(ms(5_000)));
     a.run_to(100);

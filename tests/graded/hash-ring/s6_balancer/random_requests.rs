@@ -1,0 +1,66 @@
+//! Random requests, one after the other, compared with what the contracts say.
+
+use super::*;
+use sim::key::Draw;
+
+const SEQUENCES: u64 = 40;
+const REQUESTS: u64 = 12;
+
+/// For each request, each backend answers, refuses or stays silent. The user abandons a request that meets a silent one.
+pub fn only_a_failed_try_counts_against_its_backend(t: &mut Test) {
+    let cfg = BalancerConfig { probe_every: ms(60_000), ..roomy() };
+    let ways = Vec::from_iter((0..8).map(|key| way_of(key, &FOUR)));
+    let manners = [Answering::Yes, Answering::Refusing, Answering::Refusing, Answering::Silent];
+    for seed in 0..SEQUENCES {
+        t.script(&four(cfg.clone()), judged(&cfg), |w| {
+            w.run_for(SOON);
+            serves(w, ways[0][0], 0, "all four backends are healthy");
+            // The other tests of this stage check this type by itself.
+            let mut model = Ejections::default();
+            for nth in 0..REQUESTS {
+                let draw = Draw::new(seed, nth);
+                let key = draw.below(ways.len() as u64);
+                let mut way = ways[key as usize].clone();
+                way.retain(|addr| model.is_in(&id(*addr)));
+                let mut tries = Vec::new();
+                for addr in way.into_iter().take(cfg.tries as usize) {
+                    let manner = manners[draw.again(addr.0.into()).below(4) as usize];
+                    set(w, addr, manner);
+                    tries.push(record_try(&mut model, &cfg, &id(addr), manner));
+                    if manner != Answering::Refusing {
+                        break;
+                    }
+                }
+                let request = w.op(FRONT, get(key));
+                w.run_for(ms(10));
+                if w.answer(request).is_none() {
+                    w.cancel(request);
+                }
+                let out = Vec::from_iter(FOUR.into_iter().filter(|it| !model.is_in(&id(*it))));
+                let why = format!("in the last request, {}", tries.join(", then "));
+                are_out(w, &out, &format!("{why}. Each refusal is one failure"));
+                rests(w, &format!("after this: {why}"));
+            }
+        });
+    }
+}
+
+/// Updates the model, and returns the try in words.
+fn record_try(
+    model: &mut Ejections,
+    cfg: &BalancerConfig,
+    backend: &Member,
+    manner: Answering,
+) -> String {
+    match manner {
+        Answering::Yes => {
+            model.answered(backend);
+            format!("{backend} answered")
+        }
+        Answering::Refusing => {
+            model.failed(backend, FOUR.len(), cfg.eject_after);
+            format!("{backend} refused")
+        }
+        _ => format!("the user abandoned the try at {backend}"),
+    }
+}
