@@ -152,6 +152,11 @@ impl<N: Node> Script<N> {
     pub fn next_choices(&mut self, addr: Addr, draws: &[u32]) {
         self.host(addr).add_choices(draws);
     }
+    /// Takes the node's later draws from a seed, for a design that needs chance to elect a leader or to choose a peer.
+    /// [`Script::next_within`] and [`Script::next_choices`] then have no effect.
+    pub fn seed_draws(&mut self, addr: Addr, seed: u64) {
+        self.host(addr).seed_draws(seed);
+    }
     /// The content of a file on the node's disk, as the node reads it. Only for tests of a file format that is given.
     pub fn file(&self, addr: Addr, file: &str) -> Option<Vec<u8>> {
         let disk = self.world.host(self.place(addr)).disk();

@@ -110,6 +110,10 @@ impl<N: Node> Host<N> {
     pub(crate) fn add_choices(&mut self, draws: &[u32]) {
         self.random.scripted_choices.extend(draws);
     }
+
+    pub(crate) fn seed_draws(&mut self, seed: u64) {
+        self.random = super::random::HostRandomness::new(Some(seed));
+    }
     /// Sets how the next handler goes, in place of all earlier orders.
     pub(crate) fn script_next(&mut self, script: HandlerScript) {
         let never = script.interruption == Interruption::Never;
