@@ -9,7 +9,7 @@ const COURSE: &str = r#"assignment = [
     { name = "week-3", lab = "toy", stages = "2", due = 2026-10-16, title = "Lab 3" },
 ]"#;
 
-fn hand_out(copy: &Copy, name: &str, words: &str) -> Copy {
+pub fn hand_out(copy: &Copy, name: &str, words: &str) -> Copy {
     let root = copy.root.with_file_name(name);
     if root.exists() {
         fs::remove_dir_all(&root).unwrap();

@@ -7,5 +7,7 @@ pub mod edit;
 pub mod function_path;
 pub mod learner_sources;
 pub mod patch;
+mod paths;
+pub mod real_clocks;
 pub mod schemata;
 pub mod scratch;

@@ -87,6 +87,10 @@ pub static COMMANDS: &[Command] = &[
                 "mine",
                 "run your own tests of the lab; for points, on the reference and its bugs",
             ),
+            (
+                "seconds",
+                "after a pass, search with new seeds for N seconds",
+            ),
             SEEDS,
             SEED,
             KEEP,

@@ -86,6 +86,8 @@ pub struct Test {
     /// `[LAB [STAGE [TEST]]]`
     pub words: Vec<String>,
     pub mine: bool,
+    /// How long to search with new seeds after a pass.
+    pub seconds: Option<u64>,
     pub run: RunOptions,
 }
 
@@ -98,7 +100,14 @@ impl Test {
         } else {
             RunOptions::of(line)
         };
+        let seconds = if mine { None } else { line.number("seconds") };
+        if seconds.is_some() && (run.seeds.or(run.seed).is_some() || run.schedule.is_some()) {
+            return Err(Error::Usage(
+                "--seconds chooses its own seeds: leave out --seeds, --seed and --schedule".into(),
+            ));
+        }
         Ok(Test {
+            seconds,
             words: line.words.clone(),
             mine,
             run,

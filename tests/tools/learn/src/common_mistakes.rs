@@ -2,19 +2,17 @@
 
 use lab::rust_text::code_only;
 use lab::skeleton;
-use lab_core::source::learner_sources;
+use lab::style::{Color, paint};
+use lab_core::build::cargo::Built;
+use lab_core::source::{learner_sources, real_clocks};
 use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::Path;
 
 /// A word in the learner's code, and what to use instead.
-const WORDS: [(&str, &str); 6] = [
+const WORDS: [(&str, &str); 4] = [
     ("HashMap", "its order differs from run to run: use BTreeMap"),
     ("HashSet", "its order differs from run to run: use BTreeSet"),
-    ("Instant", "the simulator has its own time: use cx.now()"),
-    (
-        "SystemTime",
-        "the simulator has its own time: use cx.wall() for dates, cx.now() for durations",
-    ),
     (
         "thread::sleep",
         "a handler must not wait: use cx.set_timer(…)",
@@ -25,8 +23,8 @@ const WORDS: [(&str, &str); 6] = [
     ),
 ];
 
-/// The same for async code, which may use tokio's clock. A line must have the word, and the path before it if one is given.
-const ASYNC_WORDS: [(&str, &str, &str); 9] = [
+/// The same for async code. A line must have the word, and the path before it if one is given.
+const ASYNC_WORDS: [(&str, &str, &str); 7] = [
     ("", WORDS[0].0, WORDS[0].1),
     ("", WORDS[1].0, WORDS[1].1),
     (
@@ -38,16 +36,6 @@ const ASYNC_WORDS: [(&str, &str, &str); 9] = [
         "tokio",
         "watch",
         "it wakes its receivers in a random order: use tokio::sync::Notify",
-    ),
-    (
-        "std",
-        "Instant",
-        "the simulator moves only tokio's clock: use tokio::time::Instant",
-    ),
-    (
-        "",
-        "SystemTime",
-        "the simulator has its own time: use services.now()",
     ),
     (
         "",
@@ -66,10 +54,27 @@ const ASYNC_WORDS: [(&str, &str, &str); 9] = [
     ),
 ];
 
+/// The hints for a run of these stages, as lines for the screen.
+pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
+    let clocks = real_clocks::places(workbook, lab, stages);
+    let mut hints = Vec::from_iter(real_clocks::advice(&clocks));
+    hints.extend(in_sources(workbook, &lab.name));
+    if stages
+        .iter()
+        .any(|it| built.program(&it.target()).is_none())
+    {
+        hints.extend(in_errors(&built.said));
+    }
+    let label = paint(Color::Yellow, "hint:");
+    hints.iter().map(|it| format!("  {label} {it}\n")).collect()
+}
+
 /// Hints for the learner's sources. A word gives no hint if the reference uses it in the same file.
-pub fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
+fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
     let yours = learner_sources::texts(&workbook.lab_folder(lab));
-    let place = |path: &Path, index: usize| format!("labs/{lab}/{}:{}", path.display(), index + 1);
+    let place = |path: &Path, index: usize| {
+        format!("labs/{lab}/{}:{}", lab::portable::slashed(path), index + 1)
+    };
     if workbook.has_world(lab) {
         let hints = yours.iter().flat_map(|(path, text)| {
             let hints = in_async_code(&code_only(text)).into_iter();
@@ -122,7 +127,7 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
 }
 
 /// Hints for what the compiler said.
-pub fn in_errors(said: &str) -> Vec<String> {
+fn in_errors(said: &str) -> Vec<String> {
     let mut hints = Vec::new();
     let borrows = ["error[E0502]", "error[E0499]", "error[E0503]"];
     if borrows.iter().any(|code| said.contains(code)) && said.contains("cx") {
@@ -179,10 +184,6 @@ mod tests {
                 "services::select!",
             ),
             ("use tokio::sync::{Mutex, watch};", "Notify"),
-            (
-                "use std::time::{Duration, Instant};",
-                "tokio::time::Instant",
-            ),
             ("let seats = HashSet::new();", "BTreeSet"),
         ] {
             let hints = in_async_code(&format!("\n{line}"));

@@ -1,5 +1,6 @@
 //! The commands for learners: the window, `test`, `hint`, `replay` and the others.
 
+mod after_challenge;
 mod args;
 mod bench;
 mod book;
@@ -11,6 +12,7 @@ mod explore;
 mod hint;
 mod last_run;
 mod list;
+mod longer_search;
 mod own_tests;
 mod real;
 mod replay;

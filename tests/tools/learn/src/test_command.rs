@@ -1,8 +1,6 @@
 //! `cargo lab test`: grade once.
 
-use crate::args;
-use crate::explore;
-use crate::own_tests;
+use crate::{after_challenge, args, common_mistakes, explore, longer_search, own_tests};
 use lab::error::Error;
 use lab::spelling::suggestion;
 use lab::{skeleton, style};
@@ -94,22 +92,52 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     }
     let selection = select(workbook, &args.words)?;
     let settings = args.run.settings(selection.test.clone());
-    let (results, _) = run(
+    let tick = |elapsed: u64| {
+        if settings.seeds.is_some() && elapsed.is_multiple_of(3 * longer_search::PROGRESS_INTERVAL)
+        {
+            eprintln!("  still running after {elapsed} s; --seconds searches with a time limit");
+        }
+    };
+    let never = AtomicBool::new(false);
+    let (results, built) =
+        longer_search::every_second(tick, || run(workbook, &selection, &settings, true, &never))?;
+    say(&common_mistakes::lines(
         workbook,
-        &selection,
-        &settings,
-        true,
-        &AtomicBool::new(false),
-    )?;
+        selection.lab,
+        &selection.stages,
+        &built,
+    ));
     let chosen = settings.is_partial() || selection.test.is_some();
     let paths_hold = chosen || explore::try_paths(workbook, selection.lab)?;
     if let Some(line) = first_step(workbook, &selection, &results) {
         say(&format!("  {line}\n"));
     }
-    if args.words.is_empty() && !chosen && results.iter().all(StageResult::is_green) {
-        say("  This stage is done. `cargo lab next` goes to the next one.\n");
+    let is_green = results.iter().all(StageResult::is_green) && paths_hold;
+    match args.seconds {
+        Some(seconds) if is_green => {
+            return longer_search::run(workbook, &selection, &results, &built, seconds);
+        }
+        Some(_) => say("  The longer search begins only when these tests pass.\n"),
+        None if is_green && !chosen => {
+            say(&next_steps(workbook, &selection, args.words.is_empty()))
+        }
+        None => {}
     }
-    Ok(results.iter().all(StageResult::is_green) && paths_hold)
+    Ok(is_green)
+}
+
+/// What follows a finished stage.
+fn next_steps(workbook: &Workbook, selection: &Selection<'_>, is_current: bool) -> String {
+    let mut text = String::new();
+    if let [stage] = selection.stages[..]
+        && let Some(steps) = after_challenge::next_steps(workbook, selection.lab, stage)
+    {
+        text += &format!("\n  The judge can miss a mistake, so green is not the end:\n{steps}");
+    }
+    if is_current {
+        text += "  This stage is done. `cargo lab next` goes to the next one.\n";
+    }
+    text
 }
 
 /// Where to begin with a stage of which nothing is written yet.

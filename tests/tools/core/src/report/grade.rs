@@ -4,10 +4,12 @@ use crate::build::cargo::{Built, Package};
 use crate::names;
 use crate::report::junit;
 use crate::report::learner_tests;
+use crate::report::readable::fit;
 use crate::report::screen;
 use crate::report::seed_key::SeedKey;
 use crate::run::launcher::Enforced;
 use crate::run::testing::{self, Settings, Side};
+use crate::source::real_clocks;
 use crate::workbook::Workbook;
 use crate::workbook::checksums;
 use crate::workbook::checksums::baseline::{Baseline, Source};
@@ -159,7 +161,10 @@ fn grade(
                 .map_err(|error| Error::Environment(format!("cannot write the report: {error}")))?;
             style::put(&format!("{json}\n"));
         }
-        Format::Junit => style::put(&junit::report(&report)),
+        Format::Junit => {
+            eprint!("{}", clock_notes(&report));
+            style::put(&junit::report(&report));
+        }
     }
     Ok(report.points == report.max)
 }
@@ -202,6 +207,7 @@ fn grade_lab(
         points: results.iter().map(|stage| stage.points).sum(),
         max: results.iter().map(|stage| stage.max).sum(),
         stages: results,
+        real_clocks: real_clocks::places(workbook, lab, &stages),
     })
 }
 
@@ -258,6 +264,7 @@ fn text(report: &Report) -> String {
     }
     let total = format!("{} of {} points", report.points, report.max);
     text.push_str(&format!("  {}\n", style::paint(style::Color::Bold, &total)));
+    text.push_str(&clock_notes(report));
     if !report.changed.is_empty() {
         let shown = report.changed.iter().take(SHOWN_CHANGES);
         let shown: Vec<&str> = shown.map(String::as_str).collect();
@@ -280,6 +287,15 @@ fn text(report: &Report) -> String {
     }
     text.push_str(&screen::limits());
     text
+}
+
+fn clock_notes(report: &Report) -> String {
+    report
+        .labs
+        .iter()
+        .filter_map(|lab| real_clocks::advice(&lab.real_clocks))
+        .map(|advice| fit(&format!("  note: {advice}\n")))
+        .collect()
 }
 
 /// The compiler and its version.

@@ -3,6 +3,7 @@
 use crate::run::protocol::DEFAULT_SEEDS;
 use crate::workbook::manifest::{Kind, Test};
 use crate::workbook::verdict::TestResult;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 
 /// How the tests run.
@@ -13,6 +14,8 @@ pub struct Settings {
     pub keep: Option<String>,
     pub schedule: Option<PathBuf>,
     pub seed_key: Option<String>,
+    /// With a seed key, do not repeat a passed test with the public seeds.
+    pub skips_public_seeds: bool,
     pub trace: Option<PathBuf>,
     /// The folder that keeps the trace of each failure.
     pub failures: Option<PathBuf>,
@@ -52,6 +55,7 @@ pub enum Filter {
     #[default]
     All,
     Named(String),
+    Among(BTreeSet<String>),
     /// The fault-free run that every bug must leave green.
     FaultFree,
     /// The simulated tests whose failure counts as a kill: scripts, explorations and a judge's runs. A swarm may only be lucky.
@@ -65,6 +69,7 @@ impl Filter {
         match self {
             Filter::All => true,
             Filter::Named(name) => test.name == *name,
+            Filter::Among(names) => names.contains(&test.name),
             Filter::FaultFree => test.fault_free,
             Filter::CountsAsKill => {
                 matches!(test.kind, Kind::Scripted | Kind::Explored | Kind::Judged)

@@ -97,6 +97,7 @@ pub fn publish(
             points: Points::default(),
             max: lab.points(),
             stages: Vec::new(),
+            real_clocks: Vec::new(),
         });
     }
     for one in labs.iter_mut().filter(|one| one.lab == lab.name) {

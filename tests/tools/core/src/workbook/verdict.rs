@@ -183,6 +183,9 @@ pub struct LabResult {
     pub points: Points,
     pub max: Points,
     pub stages: Vec<StageResult>,
+    /// The lines that read a real clock, each as `FILE:LINE`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub real_clocks: Vec<String>,
 }
 
 impl TestResult {

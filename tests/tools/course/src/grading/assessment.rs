@@ -4,6 +4,7 @@ use super::hidden;
 use crate::results::record::{Record, Status, shortened};
 use lab::style;
 use lab_core::report::grade::Report;
+use lab_core::source::real_clocks;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
 /// A student's own test runs on the reference and could print its source, so the message is cut to this many characters.
@@ -20,6 +21,12 @@ const STOPPED: [(Verdict, &str); 3] = [
 pub fn assess(record: &mut Record, mut report: Report) {
     let mut notes = Vec::new();
     record.status = status(&report, &mut notes);
+    notes.extend(
+        report
+            .labs
+            .iter()
+            .filter_map(|lab| real_clocks::note(&lab.real_clocks)),
+    );
     record.note = notes.join("; ");
     // The machine may be the cause, so the next run grades this student again.
     record.is_final = record.status != Status::NeedsALook;

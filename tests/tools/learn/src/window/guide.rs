@@ -115,11 +115,8 @@ impl Window<'_> {
     /// The real system and the challenges of a finished lab.
     fn offers(&self, progress: &Progress) -> String {
         let (lab, name) = (self.lab, &self.lab.name);
-        if name == crate::cluster::LAB {
-            return format!(
-                "  real      Run your design as real processes: `cargo lab real {name} {}`\n",
-                self.stage.number()
-            );
+        if let Some(steps) = crate::after_challenge::next_steps(self.workbook, lab, self.stage) {
+            return steps;
         }
         if !lab.stages.iter().all(|stage| progress.is_done(name, stage)) {
             return String::new();

@@ -92,12 +92,7 @@ impl Window<'_> {
     }
 
     fn hints(&self, outcome: &Outcome) -> String {
-        let mut hints = common_mistakes::in_sources(self.workbook, &self.lab.name);
-        if !outcome.is_built() {
-            hints.extend(common_mistakes::in_errors(&outcome.built.said));
-        }
-        let label = paint(Color::Yellow, "hint:");
-        hints.iter().map(|it| format!("  {label} {it}\n")).collect()
+        common_mistakes::lines(self.workbook, self.lab, &[self.stage], &outcome.built)
     }
 
     fn add_failure(&self, layout: &mut Layout, test: &TestResult) {

@@ -22,7 +22,8 @@ impl StageRunner<'_> {
     ) -> Result<TestResult, Error> {
         let mut result = self.run_one(program, module, (test, max), Evidence::verdict)?;
         let is_random = matches!(test.kind, Kind::Swarm | Kind::Judged) || !result.costs.is_empty();
-        if self.settings.seed_key.is_some() && is_random && result.verdict == Verdict::Passed {
+        let needs_public = self.settings.seed_key.is_some() && !self.settings.skips_public_seeds;
+        if needs_public && is_random && result.verdict == Verdict::Passed {
             let settings = &Settings {
                 seed_key: Some(PUBLIC.into()),
                 ..self.settings.clone()

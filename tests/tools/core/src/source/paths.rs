@@ -1,0 +1,118 @@
+//! The paths in a Rust file, and what they can mean with its imports. It knows no scopes and expands no macros.
+
+use lab::rust_text::tokens;
+use std::collections::{BTreeMap, BTreeSet};
+use std::iter::Peekable;
+
+/// The most imports and aliases that are followed from one path.
+const DEPTH: usize = 4;
+
+#[derive(Default)]
+pub struct File {
+    /// Each path of several parts outside of an import, with its line. A method is a part too, as in `UNIX_EPOCH.elapsed`.
+    pub paths: Vec<(usize, String)>,
+    /// The path behind each imported name and each type alias.
+    names: BTreeMap<String, String>,
+    /// The modules that are imported with `*`, each with its last `::`.
+    globs: BTreeSet<String>,
+}
+
+impl File {
+    pub fn read(code: &str) -> File {
+        let mut file = File::default();
+        let mut words = words(code).into_iter().peekable();
+        while let Some((line, word)) = words.next() {
+            match word.as_str() {
+                "use" => file.read_import(&mut words),
+                "type" => {
+                    if let (Some((_, name)), Some(_), Some((_, path))) =
+                        (words.next(), words.next_if(|it| it.1 == "="), words.next())
+                    {
+                        file.names.insert(name, path);
+                    }
+                }
+                _ if word.contains("::") || word.contains('.') => file.paths.push((line, word)),
+                _ => {}
+            }
+        }
+        file
+    }
+
+    /// Reads from behind `use` to the semicolon.
+    fn read_import(&mut self, words: &mut Peekable<impl Iterator<Item = (usize, String)>>) {
+        let mut open_braces: Vec<String> = Vec::new();
+        let mut prefix = String::new();
+        while let Some((_, word)) = words.next_if(|it| it.1 != ";") {
+            match word.as_str() {
+                "{" => open_braces.push(std::mem::take(&mut prefix)),
+                "}" => drop(open_braces.pop()),
+                "*" => drop(self.globs.insert(open_braces.concat() + &prefix)),
+                "," => prefix.clear(),
+                _ if word.ends_with("::") => prefix = word,
+                _ => {
+                    let path = open_braces.concat() + &word;
+                    let path = path.trim_end_matches("::self");
+                    let alias = words.next_if(|it| it.1 == "as").and_then(|_| words.next());
+                    let last_part = path.rsplit("::").next().unwrap_or(path);
+                    self.names
+                        .insert(alias.map_or(last_part.into(), |it| it.1), path.into());
+                }
+            }
+        }
+    }
+
+    /// The path itself, and what the imports can make of it. `all` are the files of the crate.
+    pub fn meanings(&self, path: &str, all: &[&File]) -> BTreeSet<String> {
+        let mut meanings = BTreeSet::from([path.to_string()]);
+        if self.expand(path).is_none() {
+            meanings.extend(self.globs.iter().map(|glob| format!("{glob}{path}")));
+        }
+        for _ in 0..DEPTH {
+            for path in meanings.clone() {
+                meanings.extend(self.expand(&path));
+                if path.starts_with("crate::") || path.starts_with("super::") {
+                    let item = path.trim_start_matches(|it: char| !it.is_uppercase());
+                    meanings.extend(all.iter().filter_map(|file| file.expand(item)));
+                }
+            }
+        }
+        meanings
+    }
+
+    /// Replaces the first part of the path, if that is an imported name.
+    fn expand(&self, path: &str) -> Option<String> {
+        let (first, rest) = path.split_at(path.find([':', '.'])?);
+        Some(format!("{}{rest}", self.names.get(first)?))
+    }
+}
+
+/// The tokens with their lines, where a whole path is one token.
+fn words(code: &str) -> Vec<(usize, String)> {
+    let is_name = |it: char| it.is_alphanumeric() || it == '_';
+    let mut words: Vec<(usize, String)> = Vec::new();
+    let (mut line, mut end) = (1, 0);
+    for range in tokens(code) {
+        let Some(token) = code.get(range.clone()).filter(|_| range.start >= end) else {
+            continue;
+        };
+        let token = if code[range.start..].starts_with("::") {
+            "::"
+        } else {
+            token
+        };
+        let is_separator = token == "." || (token == "::" && range.start == end);
+        line += code[end..range.start].matches('\n').count();
+        end = range.start + token.len();
+        let continues = |path: &str| match path.ends_with(is_name) {
+            true => is_separator,
+            false => path.starts_with(is_name) && token.starts_with(is_name),
+        };
+        match words.last_mut() {
+            Some((_, path)) if continues(path) => path.push_str(token),
+            // The one in front of `::std`.
+            _ if token == "::" => {}
+            _ => words.push((line, token.to_string())),
+        }
+    }
+    words
+}

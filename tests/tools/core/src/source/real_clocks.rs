@@ -1,0 +1,164 @@
+//! Finds the lines of a lab that read one of std's clocks. The simulator does not move these, so no run can show what such code does.
+
+use super::{learner_sources, paths};
+use crate::workbook::Workbook;
+use crate::workbook::manifest::{Lab, Stage};
+use lab::portable::slashed;
+use lab::rust_text::{code_only, next_body};
+use lab::skeleton::Sources;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+const READS: [&str; 4] = [
+    "std::time::Instant::now",
+    "std::time::SystemTime::now",
+    "std::time::SystemTime::UNIX_EPOCH.elapsed",
+    "std::time::UNIX_EPOCH.elapsed",
+];
+
+/// The most places that a sentence names.
+const SHOWN: usize = 3;
+
+/// The places that can affect these stages, each as `labs/lock/src/table.rs:12`.
+pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> {
+    let is_in = |stage: &Stage, path: &Path| stage.files.iter().any(|it| path == Path::new(it));
+    let is_of_another_stage = |path: &Path| {
+        lab.independent
+            && lab.stages.iter().any(|it| is_in(it, path))
+            && !stages.iter().any(|it| is_in(it, path))
+    };
+    let sources = learner_sources::texts(&workbook.lab_folder(&lab.name));
+    reads(&sources)
+        .into_iter()
+        .filter(|(path, _)| !is_of_another_stage(path))
+        .map(|(path, line)| format!("labs/{}/{}:{line}", lab.name, slashed(path)))
+        .collect()
+}
+
+/// What these places mean for a result. `None` if there are none.
+pub fn note(places: &[String]) -> Option<String> {
+    let shown = places.chunks(SHOWN).next()?.join(", ");
+    let more = match places.len().saturating_sub(SHOWN) {
+        0 => String::new(),
+        more => format!(" and {more} more"),
+    };
+    Some(format!(
+        "a pass proves little, because the code reads a real clock at {shown}{more}"
+    ))
+}
+
+/// The [`note`], with the reason and the remedy.
+pub fn advice(places: &[String]) -> Option<String> {
+    Some(
+        note(places)?
+            + ". The simulator does not move std's `Instant` and `SystemTime`. Use `cx.now()`, or in async code `tokio::time::Instant`.",
+    )
+}
+
+/// Each file and line that reads a clock.
+fn reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
+    let may_read = |text: &String| {
+        ["Instant", "SystemTime", "UNIX_EPOCH"]
+            .iter()
+            .any(|it| text.contains(it))
+    };
+    if !sources.values().any(may_read) {
+        return BTreeSet::new();
+    }
+    let files: Vec<(&Path, paths::File)> = sources
+        .iter()
+        .filter(|(path, _)| is_of_library(path))
+        .map(|(path, text)| (path.as_path(), paths::File::read(&without_tests(text))))
+        .collect();
+    let all: Vec<&paths::File> = files.iter().map(|(_, file)| file).collect();
+    let mut found = BTreeSet::new();
+    for (path, file) in &files {
+        for (line, written) in &file.paths {
+            if file
+                .meanings(written, &all)
+                .iter()
+                .any(|it| READS.contains(&it.as_str()))
+            {
+                found.insert((*path, *line));
+            }
+        }
+    }
+    found
+}
+
+fn is_of_library(path: &Path) -> bool {
+    path.starts_with("src")
+        && !path.starts_with("src/bin")
+        && !path.ends_with("main.rs")
+        && !path.ends_with("tests.rs")
+}
+
+/// The code without comments, strings and the bodies of tests. Each line keeps its number.
+fn without_tests(source: &str) -> String {
+    let mut code = code_only(source);
+    for attribute in ["#[cfg(test)]", "#[test]"] {
+        while let Some(at) = code.find(attribute) {
+            let body = next_body(&code, at).filter(|(start, _)| !code[at..*start].contains(';'));
+            let end = body.map_or(at + attribute.len(), |(_, end)| end);
+            let line_ends = "\n".repeat(code[at..end].matches('\n').count());
+            code.replace_range(at..end, &line_ends);
+        }
+    }
+    code
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The lines that are found in a file, beside this `lib.rs`.
+    fn lines(source: &str) -> Vec<usize> {
+        let library = "pub use std::time::Instant as Shared;";
+        let sources = Sources::from([
+            ("src/node.rs".into(), source.into()),
+            ("src/lib.rs".into(), library.into()),
+        ]);
+        reads(&sources).into_iter().map(|(_, line)| line).collect()
+    }
+
+    #[test]
+    fn a_clock_is_found_under_any_name() {
+        for (import, read) in [
+            ("", "Waiter { since: std::time::Instant::now() }"),
+            ("", "return ::std::time::SystemTime::now()"),
+            (
+                "use std::time::{Duration, Instant};",
+                "it.unwrap_or_else(Instant::now)",
+            ),
+            (
+                "use std::{fmt, time::{self, Duration}};",
+                "time::Instant::now()",
+            ),
+            ("use std::time::Instant as Clock;", "Clock::now().elapsed()"),
+            ("use std::time; type Clock = time::Instant;", "Clock::now()"),
+            ("use std::time::*;", "UNIX_EPOCH\n.elapsed()"),
+            ("use super::*;", "Shared::now()"),
+            ("use crate::Shared;", "Shared::now()"),
+            ("#[cfg(test)] mod tests;", "crate::Shared::now()"),
+        ] {
+            assert_eq!(
+                lines(&format!("{import}\r\nfn f() {{ {read} }}")),
+                [2],
+                "{import} {read}"
+            );
+        }
+    }
+
+    #[test]
+    fn other_clocks_and_code_that_is_not_simulated_are_left_alone() {
+        for source in [
+            "use std::time::*; use tokio::time::{\n Instant, sleep }; fn f() { Instant::now() }",
+            "use std::time::Duration; struct Instant; fn f() { Instant::now() }",
+            "// std::time::Instant::now()\nconst Ä: &str = \"std::time::Instant::now()\";",
+            "#[cfg(test)]\nmod tests { fn f() { std::time::Instant::now() } }",
+            "use a::b; use b::a; fn f() { a::now() } use std::{",
+        ] {
+            assert!(lines(source).is_empty(), "{source}");
+        }
+    }
+}

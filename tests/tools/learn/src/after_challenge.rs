@@ -1,0 +1,24 @@
+//! What a learner can do with a design that passes.
+
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::{Workbook, standing};
+
+/// Lines for the screen. `None` unless the stage is a challenge.
+pub fn next_steps(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<String> {
+    if lab.name != crate::cluster::LAB {
+        return None;
+    }
+    let page = standing::page(lab, stage);
+    let challenge = format!("{} {}", lab.name, stage.number());
+    // A handout leaves out our designs.
+    let compare = match workbook.has_reference(&lab.name) {
+        true => format!("Read \"Two designs\" in {page}"),
+        false => "Sketch a second design. Which of the costs would it lower?".into(),
+    };
+    let lines = [
+        format!("  compare   {compare}\n"),
+        format!("  real      Run your design as real processes: `cargo lab real {challenge}`\n"),
+        format!("  search    Try new seeds: `cargo lab test {challenge} --seconds 300`\n"),
+    ];
+    Some(lines.concat())
+}

@@ -1,0 +1,188 @@
+//! `cargo lab test --seconds N`: repeats the random tests that have passed, each round with new seeds, until the time is up.
+
+use crate::test_command::{self, Selection};
+use lab::error::Error;
+use lab::style;
+use lab_core::build::cargo::Built;
+use lab_core::report::readable::say;
+use lab_core::report::screen;
+use lab_core::run::regressions;
+use lab_core::run::testing::{self, Filter, Settings, Side};
+use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::Kind;
+use lab_core::workbook::verdict::{StageResult, Verdict};
+use std::collections::BTreeSet;
+use std::hash::{BuildHasher, RandomState};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::thread;
+use std::time::{Duration, Instant};
+
+/// The seconds between two lines of progress.
+pub const PROGRESS_INTERVAL: u64 = 10;
+
+/// Searches on after a run with these green `results`. Returns false if it finds a failure that costs points.
+pub fn run(
+    workbook: &Workbook,
+    selection: &Selection<'_>,
+    results: &[StageResult],
+    built: &Built,
+    seconds: u64,
+) -> Result<bool, Error> {
+    let names = passed_random_tests(selection, results);
+    if names.is_empty() {
+        say("  These tests make no random runs, so there is nothing more to search.\n");
+        return Ok(true);
+    }
+    say(&format!(
+        "\n  Searching with new seeds for {seconds} s. Ctrl-C stops earlier.\n"
+    ));
+    let search = Search {
+        workbook,
+        selection,
+        built,
+        names,
+        is_over: AtomicBool::new(false),
+        rounds: AtomicU64::new(0),
+    };
+    let tick = |elapsed: u64| {
+        if elapsed >= seconds {
+            search.is_over.store(true, Ordering::Relaxed);
+        } else if elapsed.is_multiple_of(PROGRESS_INTERVAL) {
+            let round = search.rounds.load(Ordering::Relaxed) + 1;
+            say(&format!("    {elapsed} of {seconds} s, round {round}\n"));
+        }
+    };
+    if let Some(failed) = every_second(tick, || search.find_failure())? {
+        return search.report(failed);
+    }
+    say(&match search.rounds.into_inner() {
+        0 => {
+            "  The time was too short for one round of these tests. Give it more seconds.\n".into()
+        }
+        rounds => format!(
+            "  No failure found in {} of these tests.\n",
+            style::count(rounds as usize, "more round")
+        ),
+    });
+    Ok(true)
+}
+
+/// Calls `tick` with the elapsed seconds while `work` runs.
+pub fn every_second<T>(tick: impl Fn(u64) + Send, work: impl FnOnce() -> T) -> T {
+    let began = Instant::now();
+    thread::scope(|scope| {
+        let (_working, ended) = mpsc::channel::<()>();
+        scope.spawn(move || {
+            for second in 1.. {
+                let wait = Duration::from_secs(second).saturating_sub(began.elapsed());
+                match ended.recv_timeout(wait) {
+                    Err(RecvTimeoutError::Timeout) => tick(second),
+                    _ => break,
+                }
+            }
+        });
+        work()
+    })
+}
+
+fn passed_random_tests(selection: &Selection<'_>, results: &[StageResult]) -> BTreeSet<String> {
+    let has_passed = |name: &String| {
+        let mut all = results.iter().flat_map(StageResult::all);
+        all.any(|it| it.name == *name && it.verdict == Verdict::Passed)
+    };
+    selection
+        .stages
+        .iter()
+        .flat_map(|stage| stage.all_tests())
+        .filter(|test| matches!(test.kind, Kind::Swarm | Kind::Judged))
+        .map(|test| test.name.clone())
+        .filter(has_passed)
+        .collect()
+}
+
+struct Search<'a> {
+    workbook: &'a Workbook,
+    selection: &'a Selection<'a>,
+    built: &'a Built,
+    names: BTreeSet<String>,
+    is_over: AtomicBool,
+    /// The rounds that have passed.
+    rounds: AtomicU64,
+}
+
+impl Search<'_> {
+    fn find_failure(&self) -> Result<Option<StageResult>, Error> {
+        let Selection { lab, stages, .. } = self.selection;
+        let package = testing::package(self.workbook, lab, Side::Learner);
+        loop {
+            let settings = Settings {
+                seed_key: Some(format!("{:016x}", RandomState::new().hash_one(()))),
+                skips_public_seeds: true,
+                until_one_fails: true,
+                filter: Filter::Among(self.names.clone()),
+                ..Settings::default()
+            };
+            let results = testing::run_built(
+                &package,
+                lab,
+                stages,
+                self.built,
+                &settings,
+                &self.is_over,
+                |_| {},
+            )?;
+            let is_over = self.is_over.load(Ordering::Relaxed);
+            // The time limit stops the tests that still run. These have no seed.
+            let has_failure = |stage: &StageResult| {
+                stage
+                    .all()
+                    .any(|it| it.verdict != Verdict::Passed && (!is_over || it.seed.is_some()))
+            };
+            let failed = results.into_iter().find(has_failure);
+            if failed.is_some() || is_over {
+                return Ok(failed);
+            }
+            self.rounds.fetch_add(1, Ordering::Relaxed);
+        }
+    }
+
+    /// Stores the seed, and shows the failure by a usual run, which tries stored seeds first.
+    fn report(&self, failed: StageResult) -> Result<bool, Error> {
+        let lab = self.selection.lab;
+        let seeded = failed
+            .all()
+            .find(|it| it.verdict != Verdict::Passed && it.seed.is_some());
+        if let Some(test) = seeded {
+            say("  A new seed fails. From now on, the test tries it first.\n");
+            regressions::record(
+                self.workbook,
+                &lab.name,
+                std::slice::from_ref(&failed),
+                None,
+            )?;
+            let selection = Selection {
+                lab,
+                stages: Vec::from_iter(lab.stage(failed.stage)),
+                test: Some(test.name.clone()),
+            };
+            let settings = Settings {
+                filter: Filter::Named(test.name.clone()),
+                ..Settings::default()
+            };
+            let (again, _) = test_command::run(
+                self.workbook,
+                &selection,
+                &settings,
+                true,
+                &AtomicBool::new(false),
+            )?;
+            if regressions::most_telling(&again).is_some() {
+                return Ok(failed.is_green());
+            }
+            say("  The failure did not repeat, so the code may not be deterministic. It was:\n");
+        }
+        style::put(&screen::stage(&lab.name, &failed));
+        Ok(failed.is_green())
+    }
+}
