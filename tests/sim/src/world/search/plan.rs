@@ -21,7 +21,7 @@ pub(super) struct Plan {
     pub(super) loss_rate: f64,
     /// If set, chooses for each link the kinds of messages of which none arrives.
     pub(super) lost_kinds: Option<Draw>,
-    /// The chance that a redelivery is tried after a handler.
+    /// The chance that a redelivery is tried after a handler. It is below 1, because each redelivery can lead to another.
     pub(super) redelivery_rate: f64,
     /// If set, only the messages from the first of these sets to the second are redelivered.
     pub(super) redelivered: Option<(NodeSet, NodeSet)>,

@@ -65,7 +65,8 @@ const HEAD_STARTS: &[Duration] = &[ms(0), ms(1), ms(3)];
 const LAST_WRITES: &[u32] = &[1, 2, 2, 2, 3, 3, 4, 5];
 /// The share of the returns that begin with a restart, after which the leader may use a number again.
 const RESTART_SHARE: f64 = 0.3;
-const RETURN_REDELIVERY_RATES: &[f64] = &[0.0, 0.0, 1.0];
+const REDELIVERY_RATE: f64 = 0.8;
+const RETURN_REDELIVERY_RATES: &[f64] = &[0.0, 0.0, REDELIVERY_RATE];
 const INITIAL_REDELIVERIES: &[u32] = &[0, 8, 30];
 const HANDLERS_PER_PEER: u64 = 100;
 /// The limit on a step that may need an election.
@@ -126,7 +127,7 @@ impl Planner {
             },
             Step::Return => self.returning(leader, all_but(rival), rng),
             Step::OldAnswers | Step::Deposed => Plan {
-                redelivery_rate: 1.0,
+                redelivery_rate: REDELIVERY_RATE,
                 redelivered: Some((all_but(rival), leader)),
                 initial_redeliveries: rng.pick(INITIAL_REDELIVERIES),
                 operations: 2,
