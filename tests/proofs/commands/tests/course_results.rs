@@ -208,8 +208,8 @@ fn a_student_who_joins_the_roster_or_a_group_late_gets_no_zero_for_stored_work()
         .edit("roster", "Ed,5,A,", "Ed,5,A,Owls\nFay Wu,8,A,");
     arrive(&class, &[], "--roster roster")
         .ends_with(1)
-        .has("Ed: nothing handed in -> needs a look: owls_3_11_13.pdf may be")
-        .has("Fay Wu: nothing handed in -> needs a look: wufay_8_12_lib.rs may be");
+        .has("Ed  needs a look: owls_3_11_13.pdf may be")
+        .has("Fay Wu  needs a look: wufay_8_12_lib.rs may be");
     assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 6=0 7=0");
     arrive(&class, &download, "").ends_with(0);
     assert_eq!(grades(&class), "1=0 2=0 3=13 4=13 5=13 6=0 7=0 8=0");
@@ -307,7 +307,7 @@ fn a_fresh_roster_leaves_no_member_with_outdated_points() {
     class.copy.edit("roster", "4,A,Larks", "4,A,Owls");
     arrive(&class, &[], "--roster roster")
         .ends_with(0)
-        .has("Di: needs a look -> 30 of");
+        .has("changed: Di: needs a look -> 30 of");
     assert_eq!(own_files(), [false; 3]);
 }
 
@@ -322,7 +322,7 @@ fn a_student_who_enrols_late_gets_no_zero_from_a_part_or_a_single_run() {
             .copy
             .lab(&format!("course merge {part} --report canvas"))
             .ends_with(1)
-            .has("Fay Wu: nothing handed in -> needs a look");
+            .has("Fay Wu  needs a look: wu-fay may be");
         assert!(!grades(&class).contains("8="), "{options}");
     }
 }

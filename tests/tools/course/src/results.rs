@@ -32,6 +32,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
+use store::Store;
 
 /// The content of `course.json`.
 #[derive(Clone, Serialize, Deserialize)]
@@ -177,7 +178,12 @@ impl Course {
     }
 
     /// Makes the rows need a look whose stored results do not fit today's roster, and releases those that fit again.
-    fn note_changed_roster(&self, output: &Output, records: &mut [Record]) -> Result<(), Error> {
+    fn note_changed_roster(
+        &self,
+        store: &Store,
+        output: &Output,
+        records: &mut [Record],
+    ) -> Result<(), Error> {
         let in_changed_groups = groups::in_doubt(self, records);
         let possible_owners = unclaimed::possible_owners(self, records);
         for (at, record) in records.iter_mut().enumerate() {
@@ -189,13 +195,18 @@ impl Course {
                     .contains(&at)
                     .then(|| groups::DOUBT.to_string()),
             };
-            let (student, outcome) = (record.student.clone(), record.outcome());
+            let before = record.outcome();
             if record.set_doubt(doubt.as_deref()) {
+                if record.outcome() != before {
+                    store.note(&record.student, &before, &record.outcome())?;
+                }
                 record.write_files(output)?;
-                style::put(&style::visible(&match doubt {
-                    Some(why) => format!("{student}: {outcome} -> needs a look: {why}\n"),
-                    None => format!("{student}: needs a look -> {outcome}\n"),
-                }));
+            }
+            if let Some(why) = doubt {
+                style::put(&style::visible(&format!(
+                    "{}  needs a look: {why}\n",
+                    record.student
+                )));
             }
         }
         Ok(())
@@ -242,17 +253,23 @@ impl Course {
         }
     }
 
-    /// Writes the table and the gradebooks, and prints the totals. Returns true if no row needs a look, and if each gradebook has
+    /// Writes the table and the gradebooks, and prints the changes and the totals. Returns true if no row needs a look, and if each gradebook has
     /// all students.
-    pub fn finish(&self, output: &Output, mut records: Vec<Record>) -> Result<bool, Error> {
+    pub fn finish(
+        &self,
+        store: &Store,
+        output: &Output,
+        mut records: Vec<Record>,
+    ) -> Result<bool, Error> {
         let groups = sources::equal(&output.folder, &records)?;
+        self.note_changed_roster(store, output, &mut records)?;
+        store.print_changes()?;
         for group in &groups {
             style::put(&style::visible(&format!(
                 "equal hand-ins: {}\n",
                 group.join(", ")
             )));
         }
-        self.note_changed_roster(output, &mut records)?;
         note_equal(&mut records, &groups);
         self.note_outdated(&mut records);
         self.write_table(&output.folder, &records)?;

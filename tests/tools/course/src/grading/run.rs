@@ -77,9 +77,9 @@ impl<'a> Run<'a> {
             self.step(student, size)?;
         }
         self.course.write(out)?;
-        self.store.print_changes()?;
         let records = self.course.records(out, self.unchanged);
-        self.course.finish(&self.options.output, records)
+        self.course
+            .finish(&self.store, &self.options.output, records)
     }
 
     fn step(&mut self, student: &Student, of: usize) -> Result<(), Error> {
@@ -91,7 +91,8 @@ impl<'a> Run<'a> {
         )));
         if self.table_written.elapsed() > TABLE_INTERVAL {
             let out = &self.options.output.folder;
-            let records = self.course.records(out, BTreeMap::new());
+            let mut records = self.course.records(out, BTreeMap::new());
+            records.retain(|it| !it.has_open_doubt());
             self.course.write_table(out, &records)?;
             self.table_written = Instant::now();
         }
@@ -221,7 +222,9 @@ impl<'a> Run<'a> {
             if old.conditions != conditions || old.stamp != stamp {
                 old.conditions = conditions;
                 old.stamp = stamp;
-                old.write(out)?;
+                if !old.has_open_doubt() {
+                    old.write(out)?;
+                }
             }
             return self.reuse(old);
         }
@@ -243,6 +246,7 @@ impl<'a> Run<'a> {
         record.stamp = stamp;
         record.tests = tests;
         record.had_work = false;
+        record.set_doubt(None);
         self.store.make_room(stored.as_ref(), record)?;
         keep_sources(record)?;
         record.code = sources::hash_of_code(&folder)?;

@@ -42,7 +42,8 @@ pub fn in_doubt(course: &Course, records: &[Record]) -> BTreeSet<usize> {
         doubts.extend(without);
         // The members of a group may also work alone, each with an own hand-in.
         let is_shared = |at: &usize| owners[&records[*at].uploads[..]].len() > 1;
-        let differs = |at: &usize| records[*at].outcome() != first.outcome();
+        let result = |it: &Record| (it.status, it.has_points().then_some((it.points, it.max)));
+        let differs = |at: &usize| result(&records[*at]) != result(first);
         if (course.is_group_work || with.iter().any(is_shared)) && with.iter().any(differs) {
             doubts.extend(with);
         }

@@ -74,8 +74,7 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         }
     }
     whole.write(out)?;
-    store.print_changes()?;
-    let is_decided = whole.finish(&options.output, whole.records(out, BTreeMap::new()))?;
+    let is_decided = whole.finish(&store, &options.output, whole.records(out, BTreeMap::new()))?;
     for one in &missing {
         style::put(&format!("missing: {}\n", style::visible(one)));
     }

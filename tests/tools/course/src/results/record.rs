@@ -179,6 +179,7 @@ impl Record {
     /// The points, or else the status.
     pub fn outcome(&self) -> String {
         match self.status {
+            _ if self.has_open_doubt() => Status::NeedsALook.words().to_string(),
             Status::Graded => format!("{} of {} points", self.points, self.max),
             status => status.words().to_string(),
         }
@@ -215,6 +216,11 @@ impl Record {
         Ok(record)
     }
 
+    /// Whether the student's files have a doubt that this run has not decided yet. They stay as they are until then.
+    pub fn has_open_doubt(&self) -> bool {
+        self.before_doubt.is_some() && self.has_points()
+    }
+
     /// Says why the roster puts this result in doubt, or that it does not. Returns true if the student's files must be written again.
     pub fn set_doubt(&mut self, why: Option<&str>) -> bool {
         let had_doubt = self.before_doubt.take().is_some();
@@ -246,6 +252,9 @@ impl Record {
 
     /// Writes the result for the autograders that `output` asks for.
     pub fn write_reports(&self, output: &Output) -> Result<(), Error> {
+        if self.has_open_doubt() {
+            return Ok(());
+        }
         let folder = folder(&output.folder, &self.student);
         for kind in &output.reports {
             match kind {

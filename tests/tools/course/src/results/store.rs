@@ -157,7 +157,7 @@ impl<'a> Store<'a> {
         fs::remove_dir_all(&folder).map_err(Error::file("remove", &folder))
     }
 
-    fn note(&self, student: &str, before: &str, after: &str) -> Result<(), Error> {
+    pub(super) fn note(&self, student: &str, before: &str, after: &str) -> Result<(), Error> {
         if self.is_first_run {
             return Ok(());
         }

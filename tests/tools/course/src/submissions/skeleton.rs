@@ -4,6 +4,7 @@ use crate::roster::matching::folded;
 use lab::error::Error;
 use lab::rust_text;
 use lab_core::source::learner_sources::{self, Files};
+use lab_core::workbook::checksums::{self, earlier::Earlier};
 use lab_core::workbook::{PROOFS, Workbook};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -34,6 +35,7 @@ pub struct Skeleton {
     pub kit: BTreeSet<String>,
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
+    earlier: Earlier,
 }
 
 /// One copy of the lab, completed with the skeleton's files that the student has not handed in.
@@ -63,6 +65,7 @@ impl Skeleton {
             other_labs: names.filter(|other| other != lab).collect(),
             kit: kit_folders(&workbook.root, lab)?,
             functions: functions.collect(),
+            earlier: Earlier::read(&workbook.root)?,
         })
     }
 
@@ -118,13 +121,18 @@ impl Skeleton {
 
     /// Whether the student has changed more than white space in this file of the lab.
     pub fn is_changed(&self, work: &Work, path: &Path) -> bool {
+        let is_earlier_example = |bytes: &Vec<u8>| {
+            let listed = format!("labs/{}/{OWN_TESTS}", self.lab);
+            path == Path::new(OWN_TESTS) && self.earlier.has(&listed, &checksums::hash_of(bytes))
+        };
         !is_same_file(&work.files, &self.files, path)
+            && !work.files.get(path).is_some_and(is_earlier_example)
     }
 
     /// Whether the student has changed nothing but white space.
     pub fn is_unchanged(&self, work: &Work) -> bool {
         let mut sources = work.files.keys().filter(|path| is_compiled(path));
-        sources.all(|path| is_same_file(&work.files, &self.files, path))
+        sources.all(|path| !self.is_changed(work, path))
     }
 
     /// The skeleton's files with this name. Two modules may each have a `mod.rs`.
