@@ -10,8 +10,9 @@ pub fn next_steps(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<Strin
     }
     let page = standing::page(lab, stage);
     let challenge = format!("{} {}", lab.name, stage.number());
-    // A handout leaves out our designs.
-    let compare = match workbook.has_reference(&lab.name) {
+    // A handout may leave out our designs.
+    let chapter = std::fs::read_to_string(workbook.root.join(&page));
+    let compare = match chapter.is_ok_and(|it| it.contains("## Two designs")) {
         true => format!("Read \"Two designs\" in {page}"),
         false => "Sketch a second design. Which of the costs would it lower?".into(),
     };

@@ -4,7 +4,7 @@ use super::{learner_sources, paths};
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage};
 use lab::portable::slashed;
-use lab::rust_text::{code_only, next_body};
+use lab::rust_text::code_only;
 use lab::skeleton::Sources;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -16,12 +16,20 @@ const READS: [&str; 4] = [
     "std::time::UNIX_EPOCH.elapsed",
 ];
 
+/// Only the tests of async code pause this clock. In a node it is a real one.
+const TOKIO: &str = "tokio::time::Instant::now";
+
 /// The most places that a sentence names.
 const SHOWN: usize = 3;
 
 /// The places that can affect these stages, each as `labs/lock/src/table.rs:12`.
 pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> {
-    let is_in = |stage: &Stage, path: &Path| stage.files.iter().any(|it| path == Path::new(it));
+    let is_in = |stage: &Stage, path: &Path| {
+        stage.files.iter().any(|it| {
+            path.with_extension("")
+                .starts_with(Path::new(it).with_extension(""))
+        })
+    };
     let is_of_another_stage = |path: &Path| {
         lab.independent
             && lab.stages.iter().any(|it| is_in(it, path))
@@ -73,11 +81,12 @@ fn reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
     let all: Vec<&paths::File> = files.iter().map(|(_, file)| file).collect();
     let mut found = BTreeSet::new();
     for (path, file) in &files {
+        let is_node = sources[*path].contains("impl Node for");
         for (line, written) in &file.paths {
             if file
                 .meanings(written, &all)
                 .iter()
-                .any(|it| READS.contains(&it.as_str()))
+                .any(|it| READS.contains(&it.as_str()) || (is_node && it == TOKIO))
             {
                 found.insert((*path, *line));
             }
@@ -88,6 +97,7 @@ fn reads(sources: &Sources) -> BTreeSet<(&Path, usize)> {
 
 fn is_of_library(path: &Path) -> bool {
     path.starts_with("src")
+        && path.extension().is_some_and(|it| it == "rs")
         && !path.starts_with("src/bin")
         && !path.ends_with("main.rs")
         && !path.ends_with("tests.rs")
@@ -96,15 +106,29 @@ fn is_of_library(path: &Path) -> bool {
 /// The code without comments, strings and the bodies of tests. Each line keeps its number.
 fn without_tests(source: &str) -> String {
     let mut code = code_only(source);
-    for attribute in ["#[cfg(test)]", "#[test]"] {
+    for attribute in ["#[cfg(test)]", "#[test]", "#[tokio::test"] {
         while let Some(at) = code.find(attribute) {
-            let body = next_body(&code, at).filter(|(start, _)| !code[at..*start].contains(';'));
-            let end = body.map_or(at + attribute.len(), |(_, end)| end);
+            let end = at + item_length(&code[at..]);
             let line_ends = "\n".repeat(code[at..end].matches('\n').count());
             code.replace_range(at..end, &line_ends);
         }
     }
     code
+}
+
+/// The bytes of the item or the field with which `code` begins.
+fn item_length(code: &str) -> usize {
+    let mut depth = 0;
+    for (at, character) in code.char_indices() {
+        match (character, depth) {
+            ('(' | '[' | '{', _) => depth += 1,
+            ('}', 1) => return at + 1,
+            (';' | ',' | ')' | ']' | '}', 0) => return at,
+            (')' | ']' | '}', _) => depth -= 1,
+            _ => {}
+        }
+    }
+    code.len()
 }
 
 #[cfg(test)]
@@ -138,6 +162,8 @@ mod tests {
             ("use std::time; type Clock = time::Instant;", "Clock::now()"),
             ("use std::time::*;", "UNIX_EPOCH\n.elapsed()"),
             ("use super::*;", "Shared::now()"),
+            ("struct A { #[cfg(test)] b: u8 }", "crate::Shared::now()"),
+            ("impl Node for A {}", "tokio::time::Instant::now()"),
             ("use crate::Shared;", "Shared::now()"),
             ("#[cfg(test)] mod tests;", "crate::Shared::now()"),
         ] {
@@ -155,7 +181,7 @@ mod tests {
             "use std::time::*; use tokio::time::{\n Instant, sleep }; fn f() { Instant::now() }",
             "use std::time::Duration; struct Instant; fn f() { Instant::now() }",
             "// std::time::Instant::now()\nconst Ä: &str = \"std::time::Instant::now()\";",
-            "#[cfg(test)]\nmod tests { fn f() { std::time::Instant::now() } }",
+            "#[cfg(test)]\nmod tests { use super::*; fn f() { std::time::Instant::now() } }",
             "use a::b; use b::a; fn f() { a::now() } use std::{",
         ] {
             assert!(lines(source).is_empty(), "{source}");
