@@ -195,6 +195,27 @@ fn a_cost_above_its_budget_fails() {
 }
 
 #[test]
+fn a_report_draws_only_the_retry_that_its_checker_names() {
+    #[derive(Clone, PartialEq, Eq, Hash, Debug)]
+    struct NoRetry;
+    impl sim::Checker<Highest> for NoRetry {
+        fn after(&mut self, step: &sim::Step<'_, Highest>) -> Result<(), sim::Violation> {
+            let Some(retry) = step.calls().iter().find(|it| it.retry_of.is_some()) else {
+                return Ok(());
+            };
+            Err(sim::Violation::new("NoRetry", retry.asked.to_string()).about([retry.id]))
+        }
+    }
+    let lossy = || scenario(Design::NeverSyncs, Faults::network());
+    let said = failure_of(|t| drop(t.judge(&[lossy()], NoRetry, SEEDS)));
+    let asked = said.lines().next().unwrap().trim_start_matches("NoRetry: ");
+    assert!(
+        said.contains(&format!("asked at {asked}, a retry")),
+        "{said}"
+    );
+}
+
+#[test]
 fn a_report_draws_the_two_operations_that_contradict_each_other() {
     let said = failure_of(|t| {
         t.judge(

@@ -17,7 +17,7 @@ mod narrate;
 mod parts;
 mod text;
 
-pub use facts::{EventId, Facts, FaultImpact, Truncation};
+pub use facts::{Contrast, Damage, EventId, Facts, FaultImpact, HeldCall, Truncation};
 pub use fields::Fields;
 pub use figure::{escape, figure};
 pub use file::TraceError;

@@ -107,7 +107,8 @@ impl Test {
         self.checks += seen.states as u64;
     }
 
-    /// Reports a cost, and fails the test if it is above the budget. `name` includes the unit: `messages per operation`.
+    /// Reports a cost, and fails the test if it is above the budget. `name` includes the unit: `messages per operation`. If it
+    /// ends with ` ms`, the replay follows a slow operation.
     ///
     /// `designs` are figures to show beside it. Leave them empty, and the runner shows those that `cargo lab check --write` has
     /// measured for the reference and the right variants.
@@ -134,7 +135,8 @@ impl Test {
         }
         let message = format!("{name}: {seen:.1}, and the budget is {budget}");
         self.traced = self.judged > 0;
-        if let Some((mut trace, facts)) = self.sample.take() {
+        if let Some((mut trace, mut facts)) = self.sample.take() {
+            facts.is_about_latency = name.ends_with(" ms");
             trace.violation = Some(Violation {
                 t: trace.events.last().map_or(0, |event| event.t),
                 invariant: self.invariant.to_string(),

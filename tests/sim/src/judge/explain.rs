@@ -22,20 +22,20 @@ pub(crate) fn explain<N: Node>(
     if !scenario.focused {
         return;
     }
-    let mut named = Vec::new();
-    for id in &found.failure.violation.calls {
-        if let Some(call) = calls
-            .get(id.number() as usize)
-            .filter(|call| call.id == *id)
-        {
-            named.push(call.retry_of.unwrap_or(call.id));
-        }
-    }
+    let (named, until) = (&found.failure.violation.calls, found.failure.at);
+    let calls = &calls[..calls.partition_point(|call| call.asked <= until)];
     let mut rows = Vec::new();
-    for operation in of_run(scenario, calls) {
-        if named.contains(&operation.id()) {
-            rows.push(row(scenario, &operation, found.failure.at));
+    for mut operation in of_run(scenario, calls) {
+        if !named.contains(&operation.id()) {
+            // A checker that names only a retry takes it for an operation of its own.
+            let first = Some(operation.id());
+            let mut retries = calls.iter().filter(|call| call.retry_of == first);
+            let Some(retry) = retries.find(|call| named.contains(&call.id)) else {
+                continue;
+            };
+            operation.first = retry;
         }
+        rows.push(row(scenario, &operation, until));
     }
     write(found, &rows, trace.map_or(&[], |trace| &trace.faults));
 }
@@ -90,7 +90,9 @@ fn row<N: Node>(scenario: &Scenario<N>, it: &Operation<'_, N::Op, N::Ret>, until
         .client
         .map_or("", |client| &scenario.clients[client as usize].name);
     let mut text = format!("{client}: {} {end}", (scenario.show.op)(it.op()));
-    if it.tries > 1 {
+    if it.first.retry_of.is_some() {
+        text += ", a retry";
+    } else if it.tries > 1 {
         text += &format!(", {} tries", it.tries);
     }
     Row {

@@ -17,6 +17,14 @@ use serde::{Deserialize, Serialize};
 pub struct Facts {
     /// One for each of the trace's faults.
     pub faults: Vec<FaultImpact>,
+    /// The files of which a crash has lost writes, in order. Only a detailed trace has them.
+    pub damages: Vec<Damage>,
+    /// The calls that have reached a paused node, in order. Only a detailed trace has them.
+    pub held_calls: Vec<HeldCall>,
+    /// Whether the violation is a budget of time.
+    pub is_about_latency: bool,
+    /// What the run does without one of its faults. The debugger adds it from a second run.
+    pub contrast: Option<Contrast>,
     /// The writes that make a file shorter, in order.
     pub truncations: Vec<Truncation>,
     /// The crashes that are no fault: the node is switched off, as the system has planned.
@@ -55,6 +63,53 @@ pub struct Truncation {
     pub file: String,
     /// Its new length in bytes.
     pub length: u64,
+}
+
+/// What a crash has done to the unsynced writes of one file.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Damage {
+    /// The crash's true time in microseconds.
+    pub time: u64,
+    /// The id of the node.
+    pub node: u32,
+    /// The name of the file.
+    pub file: String,
+    /// The number of the last writes that are not whole in the file.
+    pub lost_writes: usize,
+    /// Whether a part of the first of them stays.
+    pub is_torn: bool,
+}
+
+/// A call that waits for its node to resume. It has an event only when the node handles it.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct HeldCall {
+    /// The true time of its arrival, in microseconds.
+    pub time: u64,
+    /// The id of the node.
+    pub node: u32,
+    /// The id of the call.
+    pub id: u64,
+    /// The id of its operation's first call.
+    pub first_try: u64,
+    /// The label of the operation.
+    pub label: String,
+}
+
+/// A step whose node reacts to the same input in another way if one fault is left out.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+#[non_exhaustive]
+pub struct Contrast {
+    /// The number of the fault, from 1.
+    pub fault: usize,
+    /// The number of the step, from 1.
+    pub step: usize,
+    /// The label of what the node sends or answers instead; `None` if it does neither.
+    pub instead: Option<String>,
 }
 
 /// Identifies an event among those of its kind. It stays valid when the events of other nodes, moments or kinds are removed.

@@ -5,7 +5,7 @@ use crate::disk::{Disk, Kept, size};
 use crate::small::Map;
 use crate::time::micros;
 use crate::trace::fields::{change, changes};
-use crate::trace::{Detail, Event, Fields, Kind, line_of};
+use crate::trace::{Damage, Detail, Event, Fields, HeldCall, Kind, line_of};
 use crate::world::lines::Lines;
 use node::driver::{Deed, DiskOp, FileName, Origin};
 use node::{Addr, OpId};
@@ -46,8 +46,8 @@ struct OfNode {
     saved: Map<FileName, Vec<Saved>>,
     /// The effects that have not happened yet, in order.
     waiting: VecDeque<Waiting>,
-    /// What the crash under way has done to the files: a sentence, and the file.
-    losses: Vec<(String, String)>,
+    /// What the crash under way has done to the files: a sentence, and its facts.
+    losses: Vec<(String, Damage)>,
 }
 
 #[derive(Clone)]
@@ -115,6 +115,30 @@ impl Lines {
             let whole = format!("{value:?}");
             if whole != event.m {
                 event.detail().whole = whole;
+            }
+        }
+    }
+
+    /// A call has reached a paused node.
+    pub(super) fn held(&mut self, t: u64, n: Addr, [id, first_try]: [OpId; 2], label: String) {
+        if self.is_detailed() {
+            self.facts.held_calls.push(HeldCall {
+                time: t + self.shift,
+                node: n.0,
+                id: id.number(),
+                first_try: first_try.number(),
+                label,
+            });
+        }
+    }
+
+    /// Calls an [`OpId`] in a timer, a message or a fault what the fields call it.
+    pub(super) fn shorten_ids(&mut self) {
+        if self.is_detailed() {
+            let labels = self.lines.iter_mut().map(|line| &mut line.event.m);
+            let faults = self.head.faults.iter_mut().map(|fault| &mut fault.text);
+            for text in labels.chain(faults) {
+                *text = with_short_ids(std::mem::take(text));
             }
         }
     }
@@ -205,9 +229,10 @@ impl Lines {
             _ => format!("the last {count} writes to {file:?}, which were not synced"),
         };
         let lost = &pending[kept.whole.min(pending.len())..];
+        let is_torn = matches!(lost.first(), Some(DiskOp::Append(_))) && kept.torn > 0;
         let text = match lost.first() {
             None => format!("happens to keep {}", writes(pending.len())),
-            Some(op @ DiskOp::Append(_)) if kept.torn > 0 => {
+            Some(op) if is_torn => {
                 let (left, all) = (kept.torn.min(size(op)), size(op));
                 format!(
                     "tears {}: only {left} of the first {all} bytes stay",
@@ -217,7 +242,14 @@ impl Lines {
             Some(_) => format!("loses {}", writes(lost.len())),
         };
         let node = details.nodes.entry(n.0).or_default();
-        node.losses.push((text, file.to_string()));
+        let damage = Damage {
+            node: n.0,
+            file: file.to_string(),
+            lost_writes: lost.len(),
+            is_torn,
+            ..Damage::default()
+        };
+        node.losses.push((text, damage));
     }
 
     /// Lists what the crash of the last event has destroyed.
@@ -230,9 +262,13 @@ impl Lines {
             std::mem::take(&mut node.losses),
             std::mem::take(&mut node.waiting),
         );
-        for (text, file) in losses {
+        for (text, mut damage) in losses {
             let event = self.push(Kind::Loss, t, n);
-            (event.m, event.detail().name) = (text, file);
+            (event.m, event.detail().name) = (text, damage.file.clone());
+            damage.time = event.t;
+            if damage.lost_writes > 0 {
+                self.facts.damages.push(damage);
+            }
         }
         for Waiting { detail, what, .. } in waiting {
             let event = self.push(Kind::Loss, t, n);

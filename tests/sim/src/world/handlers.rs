@@ -112,6 +112,10 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn deliver(&mut self, i: usize, input: Waiting<N>) {
         let host = &mut self.core.hosts[i];
         if host.machine.is_paused() {
+            let net = &mut self.core.net;
+            if let (Waiting::Op(id), Some(recorder)) = (&input, &mut net.recorder) {
+                recorder.held(net.now, &net.calls[id.number() as usize]);
+            }
             host.wait(input);
         } else if host.machine.is_up() {
             self.handle(i, input);

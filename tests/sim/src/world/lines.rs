@@ -333,6 +333,7 @@ impl Lines {
         let is_detailed = self.is_detailed();
         (self.head.faults, self.facts.faults) = self.listed_faults();
         self.lines.truncate(self.end);
+        self.shorten_ids();
         let violation = violation.filter(|(_, it)| it.invariant != TAKEN_OVER);
         self.head.violation = violation.map(|(t, v)| trace::Violation {
             t: t + self.shift,

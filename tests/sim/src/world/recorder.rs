@@ -1,5 +1,6 @@
 //! [`Recorder`]: writes down what happened, for people. Slow, so it runs in scripts and on replay only.
 
+use crate::call::Call;
 use crate::clock::Clock;
 use crate::panics;
 use crate::scenario::{Scenario, Show};
@@ -74,6 +75,12 @@ impl<N: Node> Recorder<N> {
     ) {
         self.lines.asked(t, n, (id, (self.show.op)(op)), caller);
         self.lines.whole(op);
+    }
+
+    /// `call` waits, because its node is paused.
+    pub(super) fn held(&mut self, t: u64, call: &Call<N::Op, N::Ret>) {
+        let ids = [call.id, call.retry_of.unwrap_or(call.id)];
+        self.lines.held(t, call.node, ids, (self.show.op)(&call.op));
     }
 
     pub(super) fn ret(&mut self, t: u64, n: Addr, id: u64, ret: &N::Ret) {
