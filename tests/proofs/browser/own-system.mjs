@@ -11,7 +11,7 @@ const [, before, after] = chapter.match(/```diff\n-(.*)\n\+(.*)/), right = fs.re
 fs.writeFileSync('src/lib.rs', right.replace(before, after).replace('self.best = score;', '$& println!("a record: {score}");'));
 await check("the page's bug fails with the page's report, and the replay has fields, lines and printed text", async () => {
   await cargo('test').ends(101, ...chapter.match(/```text\n([^`]*)\n```/)[1].split('\n').map((it) => it.trim()));
-  await cargo('replay', '--text').ends(1, 'best: 0 → ', '[src/lib.rs:', 'prints: a record', 'BROKEN');
+  await cargo('replay', '--text').ends(1, 'best: 0 → ', 'Look at', '[lib.rs:', 'prints: a record', 'BROKEN');
 });
 await check('the failure opens in the browser, where a reader changes the run and then the code', async () => {
   const server = cargo('replay', '--no-open'), url = await server.says(/http:\S+/), page = await open(url);

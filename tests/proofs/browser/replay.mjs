@@ -29,7 +29,7 @@ save(onUnknown(`Status::Unknown if { println!("${MARKUP}"); false } => {}`));
 let text = '';
 await check('the report has no fault code, and only the failing run has printed', () => {
   const ran = lab('test', 'challenges', '5', TEST);
-  says(ran, 1, 'AllOrNothing', MARKUP);
+  says(ran, 1, 'AllOrNothing', 'Look at', MARKUP);
   must(!/--keep|skip:/.test(ran.stdout) && ran.stdout.split(MARKUP).length <= 4, ran.stdout);
   text = lab('replay').stdout;
 });
@@ -45,6 +45,13 @@ await check('the page has the steps of the terminal, and printed text stays text
   must(numbers.join() === [...text.matchAll(/^ {2}#(\d+)/gm)].map((it) => it[1]).join(), numbers.join());
   await shows('steps', MARKUP);
   must(!(await page.locator('lab-replay img').count()), 'the text has become an element');
+});
+await check('the page opens with the steps to look at, and each leads to its row', async () => {
+  const buttons = page.locator('.rp-look button');
+  const numbers = await buttons.evaluateAll((all) => all.map((it) => it.dataset.step));
+  must(numbers.join() === [...text.matchAll(/^ {4}#(\d+) {2}/gm)].map((it) => it[1]).join(), numbers.join());
+  await buttons.last().click();
+  await page.locator(`.rp-row[data-step="${numbers.at(-1)}"][aria-current=true]`).waitFor();
 });
 await check('a step shows its changes, its line and its past, and a key leads to its sender', async () => {
   await rows.filter({ hasText: 'answers Refused' }).last().click();

@@ -9,6 +9,7 @@ mod guards;
 mod interactive;
 mod judge;
 mod listed_faults;
+mod opening;
 mod own_traits;
 mod protocols;
 mod reports;

@@ -7,16 +7,16 @@ mod writes;
 use crate::format::{Change, Event, Kind};
 use crate::run::Run;
 use crate::subject::Subject;
-use crate::words::{abridged, change_text, count, with_names};
+use crate::words::{abridged, change_text, count, terse, time, with_names};
 use serde::Serialize;
 use std::collections::HashMap;
 
 /// The bytes of one value in a line.
-const WIDTH: usize = 150;
+const WIDTH: usize = 100;
 /// The bytes of one value if the reader wants everything.
 const WHOLE_WIDTH: usize = 30_000;
 /// The number of changes that remain of a step with too many.
-const MAX_CHANGES: usize = 10;
+const MAX_CHANGES: usize = 5;
 /// A step with more lines than this keeps only its first and last ones, and those about the subject.
 const MAX_LINES: usize = 15;
 const FIRST_LINES: usize = 7;
@@ -111,7 +111,7 @@ impl<'r> Describer<'r> {
     pub(crate) fn step(&self, step: usize) -> Description {
         let run = self.run;
         let head = run.head(step);
-        let mut changes = self.changes(head);
+        let mut changes = self.changes(step);
         let mut lines = self.effects(step);
         if !self.is_whole {
             self.limit_changes(&mut changes);
@@ -120,6 +120,11 @@ impl<'r> Describer<'r> {
         if run.steps[step].ends_timers {
             lines.push(Line::plain(Kind::Unset, "no timer is pending now".into()));
         }
+        lines.extend(
+            self.absences(step)
+                .into_iter()
+                .map(|text| Line::plain(Kind::Note, text)),
+        );
         Description {
             number: step + 1,
             t: head.time(),
@@ -131,13 +136,39 @@ impl<'r> Describer<'r> {
         }
     }
 
+    /// What has not happened: a repair of a torn file, a save, the handling of a call.
+    fn absences(&self, step: usize) -> Vec<String> {
+        let run = self.run;
+        let mut texts = Vec::new();
+        if let Some(file) = run.torn_file(step) {
+            texts.push(format!("a torn record is still at the end of {file:?}"));
+        }
+        if !run.is_fault(step)
+            && !run.has(step, Kind::Write)
+            && let Some(change) = run.changes(step).iter().find(|it| run.is_ever_saved(it))
+            && run.is_complete(step)
+        {
+            texts.push(format!(
+                "{} is not saved in this step",
+                self.named(&change.path)
+            ));
+        }
+        for call in &run.file().facts.held_calls {
+            if run.step_before_call(call) == Some(step) {
+                let (label, id, at) = (self.short(&call.label), call.id, time(call.time));
+                texts.push(format!(
+                    "at {at}, {label} (call#{id}) arrives, and waits for this node"
+                ));
+            }
+        }
+        texts
+    }
+
     /// The changes of the node's fields, or of its view if the trace does not have the fields.
-    fn changes(&self, head: &Event) -> Vec<String> {
-        let mut changes: Vec<String> = head
-            .changes()
-            .iter()
-            .map(|change| self.change(change))
-            .collect();
+    fn changes(&self, step: usize) -> Vec<String> {
+        let head = self.run.head(step);
+        let refined = head.changes().iter().flat_map(Change::refined);
+        let mut changes: Vec<String> = refined.map(|change| self.change(&change)).collect();
         if !self.run.nodes_with_fields.contains(&head.node()) {
             for (field, value) in head.view_changes() {
                 changes.push(format!("{field} = {}", self.short(&value.to_string())));
@@ -201,6 +232,11 @@ impl<'r> Describer<'r> {
         let width = if self.is_whole { WHOLE_WIDTH } else { width };
         let matters = |item: &str| self.subject.may_be_in(item);
         self.named(&abridged(value, width, &matters))
+    }
+
+    /// A value as it stands in a sentence.
+    pub(crate) fn terse(&self, width: usize, value: &str) -> String {
+        self.named(&terse(value, width, &|item| self.subject.may_be_in(item)))
     }
 
     /// Such as `trips[7].phase: Held → Booked`.

@@ -7,7 +7,8 @@
 //! | a [`TraceFile`] has the events and the facts | `trace_file.rs`, `event.rs`, `legacy.rs` |
 //! | the events become the steps of a [`Run`]: one handler or one fault each | `run.rs` |
 //! | the verdict says what the story is about: `trip 2082` | `focus.rs`, `subject.rs` |
-//! | the steps that concern it are chosen | `choose.rs`, `score.rs`, `news.rs` |
+//! | a few rules find the steps that concern it | `look.rs`, `change.rs`, `standing.rs`, `task.rs` |
+//! | the best four are its [`Opening`], and further ones are chosen for the replay | `opening.rs`, `choose.rs` |
 //! | each chosen step is put into words | `describe.rs`, `words.rs` |
 //! | with the nodes' fields, a diagram and a chart, they are a [`Story`] | `story.rs`, `state.rs`, `diagram.rs`, `chart.rs` |
 //! | the terminal's form of it | `text.rs` |
@@ -31,6 +32,7 @@ mod links;
 #[path = "../../../sim/src/trace/parts.rs"]
 mod parts;
 
+mod change;
 mod chart;
 mod choose;
 mod describe;
@@ -38,12 +40,14 @@ mod diagram;
 mod event;
 mod focus;
 mod legacy;
-mod news;
+mod look;
+mod opening;
 mod run;
-mod score;
+mod standing;
 mod state;
 mod story;
 mod subject;
+mod task;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -57,6 +61,7 @@ pub use diagram::{Arrow, Diagram, Stop};
 pub use facts::Facts;
 pub use file::TraceError;
 pub use format::Trace;
+pub use opening::{ListedFault, Opening, Pointer};
 pub use run::Run;
 pub use state::{Field, NodeState, Status, states};
 pub use story::{Parting, Row, Selection, Story, Verdict, name_of};

@@ -2,13 +2,15 @@
 
 mod build;
 mod marks;
+mod relations;
 
 use crate::TraceFile;
-use crate::facts::{EventId, Truncation};
-use crate::format::{Event, Kind, Trace, Violation};
+use crate::facts::{Contrast, EventId, HeldCall, Truncation};
+use crate::format::{Change, Event, Kind, Trace, Violation};
 use crate::words::{first_words, inner_variant, outer_variant};
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::ops::Range;
+use std::sync::OnceLock;
 
 /// A trace whose events are grouped into steps.
 pub struct Run {
@@ -26,6 +28,8 @@ pub struct Run {
     pub(crate) nodes_with_drift: HashSet<u32>,
     /// The kinds of messages that wrap several other kinds.
     envelopes: HashSet<String>,
+    /// See [`Run::is_ever_saved`].
+    saved_fields: OnceLock<BTreeSet<String>>,
 }
 
 /// One handler with its effects, one fault of a machine, or one change of the links.
@@ -41,6 +45,8 @@ pub(crate) struct Step {
     pub(crate) ends_timers: bool,
     /// The numbers of the faults that show in it.
     pub(crate) faults: Vec<usize>,
+    /// See [`Run::changes`].
+    changes: OnceLock<Vec<Change>>,
 }
 
 /// The way of one message, or of one copy of it.
@@ -126,10 +132,30 @@ impl Run {
             .is_some_and(|violation| violation.is_about_load)
     }
 
-    /// Whether the step `earlier` has happened before `later`, in Lamport's sense, or is that step.
-    pub(crate) fn precedes(&self, earlier: usize, later: usize) -> bool {
-        self.lane(earlier)
-            .is_some_and(|lane| self.steps[later].clock[lane] > earlier)
+    /// Whether one node is wrong about another.
+    pub(crate) fn is_about_news(&self) -> bool {
+        self.violation().is_some_and(|it| it.is_about_news)
+    }
+
+    /// Whether the verdict is about news, or names a duration.
+    pub(crate) fn is_about_time(&self) -> bool {
+        let has_unit = |it: &Violation| {
+            ["ms", "s"]
+                .iter()
+                .any(|unit| it.message.split([' ', ',']).any(|word| word == *unit))
+        };
+        self.violation()
+            .is_some_and(|it| it.is_about_news || has_unit(it))
+    }
+
+    pub(crate) fn set_contrast(&mut self, contrast: Option<Contrast>) {
+        self.file.facts.contrast = contrast;
+    }
+
+    /// The calls that have reached a paused node, and that it has never handled.
+    pub(crate) fn unhandled_calls(&self) -> impl Iterator<Item = &HeldCall> {
+        let held = self.file.facts.held_calls.iter();
+        held.filter(|call| !self.calls.contains_key(&call.id))
     }
 
     pub(crate) fn event(&self, index: usize) -> &Event {
@@ -149,10 +175,6 @@ impl Run {
 
     pub(crate) fn has(&self, step: usize, kind: Kind) -> bool {
         self.events_of_kind(step, kind).next().is_some()
-    }
-
-    pub(crate) fn events_before(&self, step: usize) -> &[Event] {
-        &self.trace().events[..self.steps[step].events[0]]
     }
 
     /// The step's first event.
@@ -193,6 +215,10 @@ impl Run {
         self.events(step).any(|event| event.details().chosen)
     }
 
+    pub(crate) fn has_chosen_steps(&self) -> bool {
+        self.all_steps().any(|step| self.is_chosen_by_lab(step))
+    }
+
     /// The message that an event sends or receives.
     pub(crate) fn message(&self, event: &Event) -> Option<&Message> {
         match event.kind() {
@@ -220,6 +246,23 @@ impl Run {
     pub(crate) fn request(&self, call: Option<u64>) -> Option<&Event> {
         let call = self.calls.get(&call?)?;
         Some(self.head(call.asked_in))
+    }
+
+    /// The step of an event. What the network does to a message counts for the step before.
+    pub(crate) fn step_of_event(&self, kind: Kind, id: EventId) -> Option<usize> {
+        let events = self.trace().events.iter().enumerate();
+        let mut alike =
+            events.filter(|(_, it)| (it.kind(), it.time(), it.node()) == (kind, id.time, id.node));
+        let (index, _) = alike.nth(id.nth)?;
+        self.steps
+            .partition_point(|step| step.events[0] <= index)
+            .checked_sub(1)
+    }
+
+    /// Whether the step is a planned switch-off, which the trace records as a crash.
+    pub(crate) fn is_retirement(&self, step: usize) -> bool {
+        let mut retirements = self.file.facts.retirements.iter();
+        retirements.any(|id| self.step_of_event(Kind::Crash, *id) == Some(step))
     }
 
     /// What the write with this index truncates, if it does.

@@ -11,7 +11,7 @@ use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
 /// The bytes of one field at the end of a story.
-const FIELD_WIDTH: usize = 280;
+const FIELD_WIDTH: usize = 100;
 /// If a node has more fields than this, the end of a story shows only [`FEW_FIELDS`] of them.
 const MAX_FIELDS: usize = 30;
 const FEW_FIELDS: usize = 6;
@@ -84,6 +84,11 @@ pub(crate) fn final_states(describer: Describer<'_>) -> Vec<NodeState> {
         limit_fields(&mut node.fields, describer.subject);
     }
     nodes
+}
+
+/// The `Debug` text of a node after a step; empty if the trace does not have it.
+pub(crate) fn fields_after(run: &Run, node: u32, step: usize) -> String {
+    Replayed::until(run, node, step).text
 }
 
 /// A service of the capstone has one field for each key. Those about the subject stay, and then the largest.

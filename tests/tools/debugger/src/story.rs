@@ -13,11 +13,13 @@ use crate::describe::Describer;
 use crate::diagram::Diagram;
 use crate::focus::Focus;
 use crate::format::Trace;
+use crate::look::findings;
+use crate::opening::Opening;
 use crate::run::Run;
 use crate::state::{NodeState, final_states};
 use crate::words::with_names;
 use serde::Serialize;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 /// A run for a reader.
 #[derive(Serialize)]
@@ -28,6 +30,10 @@ pub struct Story {
     pub diagram: Diagram,
     /// `None` if the run has passed.
     pub verdict: Option<Verdict>,
+    /// Where to begin.
+    pub opening: Opening,
+    /// Whether the debugger has chosen the steps. The text then leaves out routine lines too.
+    pub is_brief: bool,
     /// The number of all steps.
     pub length: usize,
     /// In order.
@@ -57,6 +63,8 @@ impl Story {
     /// Tells `run`. `beside` is an earlier, failed run to compare with. If `run` passes, the story is about the earlier verdict.
     pub fn of(run: &Run, beside: Option<&Run>, selection: &Selection) -> Story {
         let mut focus = Focus::of(run, beside);
+        let findings = findings(run, &focus);
+        let opening = Opening::with(run, &focus, &findings);
         if let Some(filter) = selection.filter() {
             focus.follow(run, filter);
         }
@@ -67,11 +75,13 @@ impl Story {
         };
         let parting = beside.and_then(|other| Parting::find(describer, other));
         let parting_step = parting.as_ref().map(|parting| parting.number - 1);
-        let shown = selection.steps(run, &focus, parting_step);
+        let shown = selection.steps(describer, &focus, &findings, parting_step);
         Story {
             head: head(describer),
             diagram: Diagram::of(run, &shown),
             verdict: Verdict::of(run, &focus),
+            opening,
+            is_brief: !selection.whole && selection.filter().is_none(),
             length: run.length(),
             rows: rows::rows(describer, &shown),
             parting,
@@ -84,16 +94,15 @@ impl Story {
 impl Verdict {
     fn of(run: &Run, focus: &Focus) -> Option<Verdict> {
         let violation = run.violation()?;
-        // A later try of an operation replaces an earlier one.
-        let mut last_steps = BTreeMap::new();
-        for call in focus.calls(run) {
-            last_steps.insert(call.first_try, call.answered_in.unwrap_or(call.asked_in));
-        }
         Some(Verdict {
             t: violation.t,
             invariant: name_of(&violation.invariant).into(),
             message: with_names(&violation.message, &run.trace().nodes),
-            steps: last_steps.into_values().map(|step| step + 1).collect(),
+            steps: focus
+                .operations(run)
+                .iter()
+                .map(|it| it.last_step() + 1)
+                .collect(),
         })
     }
 }

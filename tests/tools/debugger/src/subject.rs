@@ -8,6 +8,7 @@ mod mention;
 
 pub(crate) use content::{Content, differing_items};
 
+use crate::format::Change;
 use crate::parts::parts;
 use crate::run::Run;
 use crate::words::{address, has_phrase, values_of, without_phrase};
@@ -29,7 +30,7 @@ pub(crate) struct Subject {
     compound_ids: HashSet<String>,
     /// The other values, each with a word after which it counts.
     small_numbers: HashSet<Mention>,
-    /// The address and the name of the node that a [`Claim`](crate::news::Claim) is about.
+    /// The address and the name of the node that a [`Claim`](crate::look::Claim) is about.
     node_names: Vec<String>,
 }
 
@@ -116,6 +117,10 @@ impl Subject {
         content.mentions.iter().any(is_id) || self.has_compound_id_in(&content.text)
     }
 
+    pub(crate) fn has_id_in_text(&self, text: &str) -> bool {
+        mentions(text).iter().any(|it| self.ids.contains(&it.value))
+    }
+
     /// Whether a step names one of the small numbers.
     pub(crate) fn has_number_in(&self, content: &Content) -> bool {
         let is_number = |mention| self.small_numbers.contains(mention);
@@ -133,6 +138,16 @@ impl Subject {
             || self.node_names.iter().any(|name| has_phrase(item, name))
     }
 
+    /// Whether a key on the change's path, or an item that it adds or removes, may be about the subject.
+    pub(crate) fn is_changed_by(&self, change: &Change) -> bool {
+        let keys = change.path.split(['[', ']']).skip(1).step_by(2);
+        let mut keys = keys.filter(|key| !key.ends_with(".."));
+        // A counter passes through every small number.
+        let is_telling = |item: &&str| item.len() > 2 || !change.values().any(|it| it == *item);
+        let mut items = differing_items(change).into_iter().filter(is_telling);
+        keys.any(|key| self.may_be_in(key)) || items.any(|item| self.may_be_in(item))
+    }
+
     fn may_mean(&self, mention: &Mention) -> bool {
         if self.ids.contains(&mention.value) || self.small_numbers.contains(mention) {
             return true;
@@ -141,6 +156,11 @@ impl Subject {
         let has_same_value = |known: &Mention| known.value == mention.value;
         mention.word.is_empty() && self.small_numbers.iter().any(has_same_value)
     }
+}
+
+/// The numbers and the quoted texts of a value.
+pub(crate) fn values_in(text: &str) -> Vec<String> {
+    mentions(text).into_iter().map(|it| it.value).collect()
 }
 
 fn is_compound_id(value: &str) -> bool {

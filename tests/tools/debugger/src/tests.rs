@@ -1,6 +1,6 @@
 //! Small traces that are written by hand. `tests/proofs/sim` tests the debugger on those of the simulator.
 
-use crate::{Row, Run, Selection, Story, TraceFile};
+use crate::{Opening, Row, Run, Selection, Story, TraceFile};
 use serde_json::{Value, json};
 
 /// The file of a run of server 1 and server 12, without facts.
@@ -63,4 +63,55 @@ fn facts_of_a_later_release_are_ignored_and_damaged_facts_are_refused() {
     assert_eq!(heads(&file, ""), ["server 1 starts"]);
     file["facts"] = json!({"faults": 7});
     assert!(TraceFile::from_json(&file.to_string()).is_err());
+}
+
+/// The same, as a failed run.
+fn failed(faults: Value, events: Value) -> Run {
+    let mut file = file(faults, events);
+    file["violation"] = json!({"t": 9, "invariant": "I", "message": "ann-1 has paid", "nodes": []});
+    Run::new(TraceFile::from_json(&file.to_string()).unwrap())
+}
+
+#[test]
+fn a_run_without_the_crash_shows_the_other_reaction_and_a_fault_has_its_step() {
+    let read = |answer| {
+        [
+            json!({"k": "op", "t": 9, "n": 1, "id": 0, "m": "Read"}),
+            json!({"k": "ret", "t": 9, "n": 1, "id": 0, "m": answer}),
+        ]
+    };
+    let crash = ["crash", "up"].map(|kind| json!({"k": kind, "t": 5, "n": 1}));
+    let faults = json!([{"key": "crash:1@0", "t": 5, "text": "server 1 crashes"}]);
+    let other = file(json!([]), json!(read("7"))).to_string();
+    let run = failed(faults, json!([crash, read("0")].concat()))
+        .with_contrast(|_| TraceFile::from_json(&other).map(Some))
+        .unwrap();
+    let opening = Opening::of(&run);
+    let text = opening.look_at_text();
+    assert!(
+        text.contains("answers 0; without fault 1, it sends 7"),
+        "{text}"
+    );
+    assert_eq!(opening.faults[0].step, Some(1));
+}
+
+#[test]
+fn async_code_is_told_by_the_calls_of_one_request() {
+    let mut events = [
+        json!({"k": "op", "n": 1, "id": 0, "m": "buy"}),
+        json!({"k": "send", "n": 1, "to": 12, "id": 1, "m": "void pay/1 (for ann-1)"}),
+        json!({"k": "send", "n": 1, "to": 12, "id": 2, "m": "get plan (for bob-1)"}),
+        json!({"k": "recv", "n": 12, "id": 1}),
+        json!({"k": "send", "n": 12, "to": 1, "id": 3, "m": "Paid"}),
+        json!({"k": "recv", "n": 1, "id": 3}),
+        json!({"k": "ret", "n": 1, "id": 0, "m": "Failed"}),
+    ];
+    for event in &mut events {
+        (event["t"], event["d"]) = (json!(9), json!({"chosen": true}));
+    }
+    let text = Opening::of(&failed(json!([]), json!(events))).look_at_text();
+    assert!(
+        text.contains("for ann-1: void pay/1 → Paid; answers Failed"),
+        "{text}"
+    );
 }

@@ -2,17 +2,20 @@
 
 use crate::chart::Chart;
 use crate::describe::{Description, Line};
-use crate::format::{Offer, Trace};
+use crate::format::{Kind, Offer};
 use crate::run::Run;
 use crate::state::{NodeState, Status};
 use crate::story::{Row, Story, Verdict};
-use crate::words::time;
+use crate::words::{short_place, time, wrapped};
 
 /// Where the lines below a step begin.
 const MARGIN: &str = "          ";
-/// Of a longer list of nodes, only the [`FIRST_NODES`] and the last one are printed.
-const MAX_NODES: usize = 40;
-const FIRST_NODES: usize = 3;
+/// The most columns of a story.
+const COLUMNS: usize = 120;
+/// A brief story has no line for fewer folded steps. The gap in the numbers shows them.
+const MIN_FOLD: usize = 10;
+/// A brief story ends with the fields of at most this number of nodes.
+const MAX_NODES: usize = 2;
 /// The most entries in the list of a node's timers.
 const MAX_TIMERS: usize = 4;
 /// The columns for the name of a chart's row.
@@ -21,9 +24,14 @@ const NAME_COLUMNS: usize = 17;
 const VALUE_COLUMNS: usize = 6;
 
 impl Story {
-    /// The run, the nodes at its end, and the verdict.
+    /// The verdict with its opening, the run, and the nodes at its end.
     pub fn text(&self) -> String {
-        let mut text = head_text(&self.head);
+        self.text_within(COLUMNS)
+    }
+
+    /// The same for a terminal of this width.
+    pub fn text_within(&self, columns: usize) -> String {
+        let mut text = self.opening_text();
         if let Some(chart) = &self.chart {
             text += &chart_text(chart);
         }
@@ -31,22 +39,74 @@ impl Story {
         for row in &self.rows {
             match row {
                 Row::Step(step) => {
+                    let has_timers = !self.is_brief || self.is_pointed_to(step);
                     text += &self.parting_text(step.number);
-                    text += &description_text(step);
+                    text += &description_text(step, has_timers);
                 }
+                Row::Fold { from, to, .. } if self.is_brief && to + 1 - from < MIN_FOLD => {}
                 Row::Fold { text: summary, .. } => text += &format!("{MARGIN}⋮ {summary}\n"),
             }
         }
         text += &self.parting_text(self.length + 1);
-        text += &format!("\n  After the last step, #{}:\n", self.length);
-        text += &states_text(&self.end);
-        if let Some(verdict) = &self.verdict {
-            text += &verdict_text(verdict);
-        }
+        text += &self.end_text();
         if !self.head.offers.is_empty() {
             text += &offers_text(&self.head.offers);
         }
-        text
+        // A reader who asks for all steps, or for those of one value, may search them line by line.
+        if self.is_brief {
+            wrapped(&text, columns.min(COLUMNS))
+        } else {
+            text
+        }
+    }
+
+    fn opening_text(&self) -> String {
+        let mut text = format!("{}\n", self.head.title);
+        if let Some(Verdict {
+            t,
+            invariant,
+            message,
+            ..
+        }) = &self.verdict
+        {
+            text += &format!("BROKEN at {}: {invariant}: {message}\n", time(*t));
+        }
+        text += &self.opening.look_at_text();
+        text += &self.opening.context_text();
+        for question in self.head.replay.iter().flat_map(|it| &it.questions) {
+            text += &format!("? {question}\n");
+        }
+        text.lines().map(|line| format!("  {line}\n")).collect()
+    }
+
+    fn is_pointed_to(&self, step: &Description) -> bool {
+        self.opening
+            .look_at
+            .iter()
+            .any(|it| it.number == step.number)
+    }
+
+    /// A brief story of a failure has only the nodes of the last steps to look at, each as one paragraph.
+    fn end_text(&self) -> String {
+        let heading = format!("\n  After the last step, #{}:\n", self.length);
+        if !self.is_brief || self.verdict.is_none() {
+            return heading + &states_text(&self.end);
+        }
+        let last_pointer = |node: &&NodeState| {
+            let is_own =
+                |step: &Description| step.node == Some(node.id) && self.is_pointed_to(step);
+            self.rows
+                .iter()
+                .rposition(|row| matches!(row, Row::Step(step) if is_own(step)))
+        };
+        let mut nodes = Vec::from_iter(self.end.iter().filter(|it| !it.fields.is_empty()));
+        nodes.sort_by_key(last_pointer);
+        let paragraphs = nodes.into_iter().rev().take(MAX_NODES).map(|node| {
+            let text = state_text(node);
+            let lines = Vec::from_iter(text.lines().map(str::trim));
+            format!("    {}: {}\n", lines[0], lines[1..].join("; "))
+        });
+        heading + &String::from_iter(paragraphs)
     }
 
     /// What stands before the step with this number, if the runs part there.
@@ -58,43 +118,37 @@ impl Story {
         match other {
             Some(other) => format!(
                 "  ── The two runs part here. The earlier run went on with:\n{}  ── This run goes on with:\n",
-                description_text(other)
+                description_text(other, true)
             ),
             None => "  ── The earlier run failed here. This run goes on with:\n".to_string(),
         }
     }
 }
 
-fn head_text(trace: &Trace) -> String {
-    let mut nodes: Vec<&str> = trace.nodes.iter().map(|lane| lane.name.as_str()).collect();
-    if nodes.len() > MAX_NODES {
-        nodes.splice(FIRST_NODES..nodes.len() - 1, ["…"]);
-    }
-    let mut text = format!("  {}\n  nodes: {}\n", trace.title, nodes.join(", "));
-    for (number, fault) in (1..).zip(&trace.faults) {
-        text += &format!("  fault {number}: at {}, {}\n", time(fault.t), fault.text);
-    }
-    text
-}
-
-fn verdict_text(verdict: &Verdict) -> String {
-    let at = time(verdict.t);
-    let message = verdict.message.replace('\n', "\n  ");
-    format!("\n  BROKEN at {at}: {}: {message}\n", verdict.invariant)
+/// The number of a step's lines in a brief story.
+pub(crate) fn height(step: &Description) -> usize {
+    wrapped(&description_text(step, false), COLUMNS)
+        .lines()
+        .count()
 }
 
 /// The step with this number, with whole values; nothing if the run has no such step.
 pub fn step_text(run: &Run, number: usize) -> String {
-    Description::whole(run, number).map_or(String::new(), |step| description_text(&step))
+    Description::whole(run, number).map_or(String::new(), |step| description_text(&step, true))
 }
 
-fn description_text(step: &Description) -> String {
+fn description_text(step: &Description, has_timers: bool) -> String {
     let head = line_text(&step.head);
     let mut text = format!("  #{:<4} {}  {head}\n", step.number, time(step.t));
     for change in &step.changes {
         text += &format!("{MARGIN}{change}\n");
     }
-    for line in &step.lines {
+    let is_timer = |line: &Line| matches!(line.kind, Kind::Set | Kind::Unset);
+    for line in step
+        .lines
+        .iter()
+        .filter(|line| has_timers || !is_timer(line))
+    {
         text += &format!("{MARGIN}{}\n", line_text(line));
     }
     text
@@ -104,7 +158,7 @@ fn line_text(line: &Line) -> String {
     if line.at.is_empty() {
         line.text.clone()
     } else {
-        format!("{}  [{}]", line.text, line.at)
+        format!("{}  [{}]", line.text, short_place(&line.at))
     }
 }
 

@@ -1,8 +1,10 @@
 //! Small functions on texts: times, whole words, the kinds of values, and the names of nodes.
 
 mod abridge;
+mod terse;
 
-pub(crate) use abridge::{abridged, change_text};
+pub(crate) use abridge::{abridged, change_text, fall_text};
+pub(crate) use terse::terse;
 
 use crate::format::Lane;
 use crate::parts::{end_of_string, entry, parts};
@@ -17,6 +19,41 @@ const FILLERS: [&str; 8] = ["the", "a", "an", "of", "to", "for", "by", "is"];
 /// Formats microseconds as milliseconds: `402.500 ms`.
 pub(crate) fn time(micros: u64) -> String {
     format!("{}.{:03} ms", micros / 1000, micros % 1000)
+}
+
+/// The same in whole milliseconds: `402 ms`.
+pub(crate) fn short_time(micros: u64) -> String {
+    format!("{} ms", micros / 1000)
+}
+
+/// A `file:line` from its crate's `src` on.
+pub(crate) fn short_place(place: &str) -> &str {
+    place.rsplit_once("src/").map_or(place, |(_, rest)| rest)
+}
+
+/// Breaks each line between words at `width` characters. A step continues below its text, and any other line a little indented.
+pub(crate) fn wrapped(text: &str, width: usize) -> String {
+    let mut broken = String::new();
+    for line in text.lines() {
+        let start = line.trim_start();
+        let indent = match start.split_once(' ') {
+            Some((_, rest)) if start.starts_with('#') => line.len() - rest.trim_start().len(),
+            _ => line.len() - start.len() + 2,
+        };
+        let indent = indent.min(width / 2);
+        let (mut rest, mut room) = (line, width.max(1));
+        while let Some((end, letter)) = rest.char_indices().nth(room) {
+            let gap = rest[..end + letter.len_utf8()].rfind(' ');
+            let end = gap
+                .filter(|gap| !rest[..*gap].trim().is_empty())
+                .unwrap_or(end);
+            broken += &format!("{}\n{:indent$}", rest[..end].trim_end(), "");
+            (rest, room) = (rest[end..].trim_start(), width.max(1) - indent);
+        }
+        broken += rest;
+        broken.push('\n');
+    }
+    broken
 }
 
 /// A number with its noun in the singular or plural: `1 step`, `2 steps`.
@@ -81,6 +118,14 @@ pub(crate) fn outer_variant(value: &str) -> &str {
 /// The last variant directly inside a value, other than that of an `Option`: `Booked` for `Reply(7, Booked)`.
 pub(crate) fn inner_variant(value: &str) -> Option<&str> {
     values_of(value)
+        // A tuple without a name is no level.
+        .flat_map(|part| {
+            if part.starts_with('(') {
+                values_of(part).collect()
+            } else {
+                vec![part]
+            }
+        })
         .map(outer_variant)
         .rfind(|word| word.starts_with(char::is_uppercase) && !matches!(*word, "Some" | "None"))
 }

@@ -14,8 +14,11 @@ impl Describer<'_> {
         };
         if let Some(message) = run.message(event) {
             line.is_unusual = message.is_late_or_copy();
+            if run.crosses_cut(step) {
+                line.text += "; it was already past the cut";
+            }
         }
-        if let Some(start) = self.start_of_timer(step) {
+        if let Some((_, start)) = run.start_of_timer(step) {
             line.at = start.details().at.clone();
         }
         if let Some(local) = self.relevant_local_time(event) {
@@ -28,7 +31,7 @@ impl Describer<'_> {
     }
 
     /// `None` if the step has only effects, because the trace leaves out their cause.
-    fn cause(&self, step: usize) -> Option<Line> {
+    pub(crate) fn cause(&self, step: usize) -> Option<Line> {
         let run = self.run;
         let event = run.head(step);
         let line = |text: String| self.line(event, text);
@@ -57,6 +60,9 @@ impl Describer<'_> {
                 self.value_line(event, &asks, &self.call_suffix(event.id))
             }
             Kind::Up => self.start_line(step),
+            Kind::Crash if run.is_retirement(step) => {
+                line(format!("{node} is switched off, as planned"))
+            }
             Kind::Crash => line(format!("{node} crashes{tail}")),
             Kind::Pause => line(format!("{node} is paused{tail}")),
             Kind::Resume => line(format!("{node} resumes")),
@@ -93,9 +99,7 @@ impl Describer<'_> {
     fn start_line(&self, step: usize) -> Line {
         let start = self.run.head(step);
         let node = self.run.name(start.node());
-        let is_own_crash =
-            |event: &Event| event.kind() == Kind::Crash && event.node() == start.node();
-        let is_restart = self.run.events_before(step).iter().any(is_own_crash);
+        let is_restart = self.run.is_restart(step);
         let aside = match start.initial_fields() {
             Some(fields) if !is_restart => format!(" as {}", self.short(fields)),
             _ => String::new(),
@@ -111,19 +115,6 @@ impl Describer<'_> {
             aside,
             ..self.line(start, text)
         }
-    }
-
-    /// If a timer fires in this step, the event that has set it.
-    fn start_of_timer(&self, step: usize) -> Option<&Event> {
-        let timer = self.run.head(step);
-        if timer.kind() != Kind::Timer {
-            return None;
-        }
-        self.run.events_before(step).iter().rfind(|event| {
-            event.kind() == Kind::Set
-                && event.node() == timer.node()
-                && event.label() == timer.label()
-        })
     }
 
     /// What the node's own clock shows, if that is not the true time and the node works with such times.

@@ -13,6 +13,9 @@ impl Run {
         if let Some(violation) = &trace.violation {
             trace.events.retain(|event| event.time() <= violation.t);
             trace.faults.retain(|fault| fault.t <= violation.t);
+            file.facts
+                .held_calls
+                .retain(|call| call.time <= violation.t);
         }
         let events = &trace.events;
         let mut builder = Builder::default();
@@ -27,8 +30,10 @@ impl Run {
             nodes_with_fields: nodes_where(events, |event| !event.details().splices.is_empty()),
             nodes_with_drift: nodes_with_drift(events),
             envelopes: envelopes(events),
+            saved_fields: Default::default(),
             file,
         };
+        run.number_tries();
         run.set_vector_clocks();
         run.mark_late_messages();
         run.mark_last_timers();
@@ -48,8 +53,6 @@ struct Builder {
     calls: HashMap<u64, Call>,
     /// The links that are cut at present.
     cut_links: Vec<(u32, u32)>,
-    /// The number of each operation's tries, by the id of its first.
-    tries: HashMap<u64, usize>,
 }
 
 impl Builder {
@@ -123,11 +126,9 @@ impl Builder {
     }
 
     fn add_call(&mut self, id: u64, first_try: u64, step: usize) {
-        let tries = self.tries.entry(first_try).or_default();
-        *tries += 1;
         let call = Call {
             first_try,
-            nth: *tries,
+            nth: 0,
             asked_in: step,
             answers: Vec::new(),
             answered_in: None,

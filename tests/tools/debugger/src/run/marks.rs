@@ -11,6 +11,20 @@ const LATE_FACTOR: u64 = 5;
 const MIN_MEDIAN_DELAY: u64 = 1_000;
 
 impl Run {
+    /// A paused node handles a try late or never, so tries are counted in the order of their ids.
+    pub(super) fn number_tries(&mut self) {
+        let handled = self.calls.iter().map(|(id, call)| (*id, call.first_try));
+        let unhandled = self.unhandled_calls().map(|call| (call.id, call.first_try));
+        let mut tries: HashMap<u64, usize> = HashMap::new();
+        for (id, first_try) in BTreeSet::from_iter(handled.chain(unhandled)) {
+            let nth = tries.entry(first_try).or_default();
+            *nth += 1;
+            if let Some(call) = self.calls.get_mut(&id) {
+                call.nth = *nth;
+            }
+        }
+    }
+
     pub(super) fn mark_late_messages(&mut self) {
         let events = &self.file.trace.events;
         let delay = |message: &Message| {
@@ -101,18 +115,22 @@ impl Run {
         Some(message.received_in.unwrap_or(message.sent_in))
     }
 
-    /// Any other fault shows in the crashes, pauses and changes of the links that it causes at its moment.
+    /// Any other fault shows in its own event, and in the crashes and pauses that it causes at its moment.
     fn steps_of_impact(&self, fault: &Fault) -> Vec<usize> {
         let is_its_own = |impact: &&FaultImpact| impact.time == fault.t && impact.key == fault.key;
         let Some(impact) = self.file.facts.faults.iter().find(is_its_own) else {
             return Vec::new();
         };
+        let own = impact
+            .event
+            .and_then(|(kind, id)| self.step_of_event(kind, id));
         let first = self
             .steps
             .partition_point(|step| self.event(step.events[0]).time() < fault.t);
         (first..self.length())
             .take_while(|step| self.head(*step).time() == fault.t)
-            .filter(|step| is_part_of(impact, self.head(*step)))
+            .filter(|step| Some(*step) != own && is_part_of(impact, self.head(*step)))
+            .chain(own)
             .collect()
     }
 }
@@ -125,7 +143,8 @@ fn merge(clock: &mut [usize], other: &[usize]) {
 
 fn is_part_of(impact: &FaultImpact, event: &Event) -> bool {
     match event.kind() {
-        Kind::Part | Kind::Heal => impact.cuts_links,
+        // The facts of earlier releases name no event.
+        Kind::Part | Kind::Heal => impact.cuts_links && impact.event.is_none(),
         Kind::Crash => impact.crashed.contains(&event.node()),
         Kind::Pause => impact.paused.contains(&event.node()),
         _ => false,

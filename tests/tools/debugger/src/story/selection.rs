@@ -1,8 +1,10 @@
 //! [`Selection`]: the steps that a reader has asked for.
 
 use crate::choose::choose;
+use crate::describe::Describer;
 use crate::focus::Focus;
 use crate::format::Event;
+use crate::look::Finding;
 use crate::run::Run;
 use crate::words::has_phrase;
 use serde::Deserialize;
@@ -37,17 +39,19 @@ impl Selection {
     /// `parting` is the first step that differs from the run that this one is compared with.
     pub(super) fn steps(
         &self,
-        run: &Run,
+        describer: Describer<'_>,
         focus: &Focus,
+        findings: &[Finding],
         parting: Option<usize>,
     ) -> BTreeSet<usize> {
+        let run = describer.run;
         let mut shown: BTreeSet<usize> = match self.filter() {
             Some(filter) => run
                 .all_steps()
                 .filter(|step| matches_filter(run, focus, *step, filter))
                 .collect(),
             None if self.whole => run.all_steps().collect(),
-            None => default_steps(run, focus, parting),
+            None => &choose(describer, focus, findings) | &what_if_steps(run, parting),
         };
         for &(from, to) in &self.unfolded {
             shown.extend(numbered(run, from, to));
@@ -59,8 +63,9 @@ impl Selection {
     }
 }
 
-fn default_steps(run: &Run, focus: &Focus, parting: Option<usize>) -> BTreeSet<usize> {
-    let mut shown = choose(run, focus);
+/// Where the run leaves the earlier one, and what the reader has chosen since.
+fn what_if_steps(run: &Run, parting: Option<usize>) -> BTreeSet<usize> {
+    let mut shown = BTreeSet::new();
     if let Some(step) = parting
         && step < run.length()
     {

@@ -37,12 +37,6 @@ impl Content {
         content
     }
 
-    pub(crate) fn of_text(text: &str) -> Content {
-        let mut content = Content::default();
-        content.add_text(text);
-        content
-    }
-
     pub(crate) fn has_phrase(&self, phrase: &str) -> bool {
         has_phrase(&self.text, phrase)
     }

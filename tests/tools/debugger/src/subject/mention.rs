@@ -46,7 +46,9 @@ pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
     while let Some((token, after)) = next_token(rest) {
         let is_quoted = token.starts_with(is_quote) && token.len() > 1;
         let is_number = token.parse::<u64>().is_ok() && !after.starts_with(" ms");
-        if is_quoted || is_number {
+        // A request's id looks like `c3#1`.
+        let is_request = token.contains('#') && !token.starts_with("call#");
+        if is_quoted || is_number || is_request {
             found.push(Mention {
                 word: word.clone(),
                 value: token.to_string(),

@@ -46,7 +46,10 @@ pub(crate) fn abridged(text: &str, width: usize, matters: Matters<'_>) -> String
 }
 
 /// The start of the text gets two thirds of the width, and its end gets one third.
-fn without_middle(text: &str, width: usize) -> String {
+pub(super) fn without_middle(text: &str, width: usize) -> String {
+    if text.len() <= width {
+        return text.to_string();
+    }
     let start = &text[..text.floor_char_boundary(width * 2 / 3)];
     let end = &text[text.ceil_char_boundary(text.len() - width / 3)..];
     format!("{start} … {end}")
@@ -99,10 +102,20 @@ fn some_items(items: &[&str], width: usize, matters: Matters<'_>) -> String {
 /// Describes a change without its path, such as `Held → Booked` or `adds 4, 5`.
 pub(crate) fn change_text(change: &Change, shorten: &dyn Fn(&str) -> String) -> String {
     match (change.was.as_deref(), change.now.as_deref()) {
-        (Some(was), Some(now)) => format!("{} → {}", shorten(was), shorten(now)),
+        (Some(was), Some(now)) => {
+            format!("{} → {}{}", shorten(was), shorten(now), fall_text(change))
+        }
         (Some(was), None) => format!("removes {}", items_text(was, shorten)),
         (None, now) => format!("adds {}", items_text(now.unwrap_or_default(), shorten)),
     }
+}
+
+/// Says that a number has got smaller, if it has too many digits for a reader to notice.
+pub(crate) fn fall_text(change: &Change) -> String {
+    const MAX_READABLE_DIGITS: usize = 4;
+    let is_long = change.values().all(|it| it.len() > MAX_READABLE_DIGITS);
+    let fall = change.fall().filter(|_| is_long);
+    fall.map_or(String::new(), |fall| format!(" (down by {fall})"))
 }
 
 /// Shortens items that have commas between them and no brackets around them.

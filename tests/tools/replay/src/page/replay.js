@@ -108,7 +108,7 @@ class LabReplay extends HTMLElement {
     return this.story?.rows.filter((row) => row.row === 'step') ?? [];
   }
 
-  /** A new run opens where it leaves the earlier one, or else at the verdict's last answer. */
+  /** A new run opens where it leaves the earlier one, or else at the first step to look at. */
   async load(isNew = false) {
     if (isNew) [this.unfolded, this.number] = [[], 0];
     const nth = ++this.loads,
@@ -131,7 +131,8 @@ class LabReplay extends HTMLElement {
     patch(this.box('lanes'), html`${lanes.map((it) => html`<span>${it.name}</span>`)}`);
     patch(this.box('chart'), story.chart ? chart(story.chart) : html``);
     patch(this.box('offers'), replay?.from ? offerPanel(story) : html``);
-    const wanted = this.number || (!replay?.from && story.parting?.number) || story.verdict?.steps.at(-1) || Infinity;
+    const start = replay?.from ? story.verdict?.steps.at(-1) : (story.parting ?? story.opening.look_at.at(0))?.number;
+    const wanted = this.number || start || Infinity;
     await this.select((this.steps.find((it) => it.number >= wanted) ?? this.steps.at(-1))?.number ?? 0, 'center');
     this.dataset.ready = 'yes';
   }

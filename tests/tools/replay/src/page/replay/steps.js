@@ -34,7 +34,8 @@ export const steps = (story, selected, isDetailed) => {
     const lines = row.lines.filter(
       (it) => isDetailed || isBare || it.is_unusual || ['ret', 'print', 'note'].includes(it.kind),
     );
-    const named = story.verdict?.steps.includes(row.number) && 'rp-named';
+    const isPointedTo = story.opening.look_at.some((it) => it.number === row.number);
+    const named = (isPointedTo || story.verdict?.steps.includes(row.number)) && 'rp-named';
     const past = precedes(story, selected, row.node, row.number) && 'rp-past';
     const head = sentence({ ...row.head, text: row.head.text.replace(row.head.aside, '') });
     const more = !isDetailed && row.changes.length > 1 && ` (and ${row.changes.length - 1} more)`;

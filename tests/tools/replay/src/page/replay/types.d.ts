@@ -59,6 +59,11 @@ export interface Story {
   };
   diagram: { arrows: Arrow[]; stops: { node: number; kind: string; from: number; to: number | null }[] };
   verdict: { t: number; invariant: string; message: string; steps: number[] } | null;
+  opening: {
+    look_at: { number: number; text: string; place: string }[];
+    faults: { step: number | null; text: string }[];
+    advice: string | null;
+  };
   length: number;
   rows: (Step | Fold)[];
   parting: { number: number; other: Step | null } | null;

@@ -1,20 +1,28 @@
-// The top of the page: what has broken, the faults that were needed for it, and the chart of a failure under load.
+// The top of the page: what has broken, where to look, the faults, and the chart of a failure under load.
 /* global TraceRun */
 import { html } from '/assets/live/html.js';
 
 /** @typedef {import('./types.js').Story} Story */
 
+/** @param {number} number */
+const stepButton = (number) => html`<button type="button" data-step="${number}">step ${number}</button> `;
+
+/** @param {Story['opening']} opening */
+const lookAt = ({ look_at: pointers, advice }) => {
+  const items = pointers.map((it) => html`<li>${stepButton(it.number)}<span>${it.text} <i>${it.place}</i></span></li>`);
+  const list = items.length > 0 && html`<div class="rp-look"><b>Look at</b><ol>${items}</ol></div>`;
+  return html`${list}${advice !== null && html`<p>${advice}</p>`}`;
+};
+
 /** @param {Story} story */
-export const verdict = ({ head, verdict: broken }) => {
+export const verdict = ({ head, opening, verdict: broken }) => {
   const { replay, faults = [] } = head,
     isChanged = Boolean(replay?.without ?? replay?.from);
   const changes = [
     replay?.without && `without fault ${replay.without}`,
     replay?.from && `by hand after step ${replay.from}`,
   ];
-  const stepButtons = broken?.steps
-    .slice(-6)
-    .map((it) => html`<button type="button" data-step="${it}">step ${it}</button> `);
+  const stepButtons = broken?.steps.slice(-6).map(stepButton);
   const message = broken
     ? html`<b>${broken.invariant}</b> ${broken.message} ${stepButtons}`
     : html`<b>${head.offers ? 'No promise is broken so far' : 'This run passes'}</b>`;
@@ -27,8 +35,9 @@ export const verdict = ({ head, verdict: broken }) => {
       !isChanged &&
       head.seed !== null &&
       html`<button type="button" data-without="${i + 1}" aria-label="Switch off fault ${i + 1}">Switch off</button>`;
+    const { step } = opening.faults[i];
     return html`<li>
-      ${switchOff}
+      ${switchOff}${step !== null && stepButton(step)}
       <b>Fault ${i + 1}</b>, at ${TraceRun.brief(fault.t)}: ${fault.text}</li>`;
   });
   const faultList =
@@ -38,7 +47,7 @@ export const verdict = ({ head, verdict: broken }) => {
     <p class="rp-title">${[head.lab, head.title, ...changes].filter(Boolean).join(' · ')}
       ${isChanged && html`<button type="button" data-do="back">Back to the failure</button>`}</p>
     <p class="rp-message">${message}</p>
-    ${questions}</div>
+    ${lookAt(opening)}${questions}</div>
     ${faultList}`;
 };
 

@@ -1,0 +1,109 @@
+//! What the debugger asks of a [`Change`].
+
+use crate::format::Change;
+use crate::parts::{entry, parts};
+use crate::words::{has_local_time, outer_variant};
+
+impl Change {
+    /// The old and the new value, as far as they exist.
+    pub(crate) fn values(&self) -> impl Iterator<Item = &str> {
+        self.was.iter().chain(&self.now).map(String::as_str)
+    }
+
+    /// The path without its keys: `trips.phase` for `trips[7].phase`.
+    pub(crate) fn field(&self) -> String {
+        // Every second piece stands in brackets.
+        self.path.split(['[', ']']).step_by(2).collect()
+    }
+
+    /// Whether it changes the place `path`, a part of it, or the value around it.
+    pub(crate) fn touches(&self, path: &str) -> bool {
+        let (own, other) = (without_range(&self.path), without_range(path));
+        is_within(own, other) || is_within(other, own)
+    }
+
+    /// Whether it notes which clients wait.
+    pub(crate) fn is_about_calls(&self) -> bool {
+        let mut texts = self.values().chain([self.path.as_str()]);
+        texts.any(|text| text.contains("call#"))
+    }
+
+    /// Whether it holds a time of its node's clock.
+    pub(crate) fn is_about_time(&self) -> bool {
+        self.values().any(has_local_time)
+    }
+
+    /// Whether one variant of an enum becomes another, such as a role or a phase.
+    pub(crate) fn is_of_variant(&self) -> bool {
+        let is_variant =
+            |name: &&str| name.starts_with(char::is_uppercase) && !matches!(*name, "Some" | "None");
+        let names = Vec::from_iter(self.values().map(outer_variant).filter(is_variant));
+        matches!(names[..], [was, now] if was != now)
+    }
+
+    /// By how much a number gets smaller, if it does.
+    pub(crate) fn fall(&self) -> Option<u64> {
+        let number = |value: &Option<String>| value.as_ref()?.parse::<u64>().ok();
+        let fall = number(&self.was)?.checked_sub(number(&self.now)?)?;
+        (fall > 0).then_some(fall)
+    }
+
+    /// Whether a number gets smaller, or a value is removed.
+    pub(crate) fn goes_back(&self) -> bool {
+        self.fall().is_some() || self.now.as_deref().is_none_or(is_nothing)
+    }
+
+    /// The fields and entries that differ. The simulator records a short value whole.
+    pub(crate) fn refined(&self) -> Vec<Change> {
+        self.of_parts().unwrap_or_else(|| vec![self.clone()])
+    }
+
+    fn of_parts(&self) -> Option<Vec<Change>> {
+        let (old, new) = (parts(self.was.as_ref()?)?, parts(self.now.as_ref()?)?);
+        if (old.name, old.open) != (new.name, b'{') || new.items.is_empty() {
+            return None;
+        }
+        let (was, now) = (entries(&old.items)?, entries(&new.items)?);
+        let value = |all: &[(&str, &str)], key: &str| {
+            let found = all.iter().find(|(other, _)| *other == key);
+            found.map(|(_, value)| value.to_string())
+        };
+        let removed = was.iter().filter(|(key, _)| value(&now, key).is_none());
+        let changes = now.iter().chain(removed).map(|(key, _)| Change {
+            path: below(&self.path, old.name, key),
+            was: value(&was, key),
+            now: value(&now, key),
+        });
+        let differing = changes.filter(|change| change.was != change.now);
+        Some(differing.flat_map(|change| change.refined()).collect())
+    }
+}
+
+/// The keys and values of a struct or a map; `None` for the items of anything else.
+pub(crate) fn entries<'t>(items: &[&'t str]) -> Option<Vec<(&'t str, &'t str)>> {
+    items.iter().map(|item| entry(item)).collect()
+}
+
+/// The path of a field of the struct `name`, or of an entry of a map, which has no name.
+pub(crate) fn below(path: &str, name: &str, key: &str) -> String {
+    match (path, name) {
+        (_, "") => format!("{path}[{key}]"),
+        ("", _) => key.to_string(),
+        _ => format!("{path}.{key}"),
+    }
+}
+
+pub(crate) fn is_nothing(value: &str) -> bool {
+    matches!(value, "None" | "null" | "[]" | "{}")
+}
+
+/// `log` for `log[3..]`.
+fn without_range(path: &str) -> &str {
+    let start = path.rfind('[').filter(|_| path.ends_with("..]"));
+    &path[..start.unwrap_or(path.len())]
+}
+
+fn is_within(inner: &str, outer: &str) -> bool {
+    let rest = inner.strip_prefix(outer);
+    outer.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
+}

@@ -1,0 +1,222 @@
+//! The rules that find the steps to look at. Each states facts of the run, and none knows a design.
+//!
+//! | rule | finds |
+//! |---|---|
+//! | [`restart`] | what a node had before its crash and not after it, and the step that had set it |
+//! | [`stale`] | the last late, copied or overtaken message that has changed its receiver |
+//! | [`value`] | the last change of the value that was answered, and a field that has gone backwards |
+//! | [`wait`] | where an operation waits, and the message that was ignored or lost |
+//! | [`news`] | a node's last news of the node that it is wrong about |
+//! | [`tasks`] | in async code, instead of the rules above: the calls before an answer or a write |
+//! | [`contrast`] | a node that reacts to the same input in another way without one fault |
+//! | [`verdict`] | the answers that contradict each other, and the messages that have led to them |
+//!
+//! The findings are ordered by their [`Rank`], and then by their rule. The first four steps open a report, and the default replay
+//! shows as many as it has room for.
+
+mod contrast;
+mod news;
+mod restart;
+mod stale;
+mod tasks;
+mod value;
+mod verdict;
+mod wait;
+
+pub(crate) use news::Claim;
+
+use crate::focus::{Focus, verdict_subject};
+use crate::format::{Change, Kind};
+use crate::run::Run;
+use crate::subject::Subject;
+
+/// How much a finding says.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Rank {
+    /// It is what its rule looks for.
+    Lead,
+    /// It explains a lead, or is the next best.
+    Support,
+    /// It belongs to the story.
+    Context,
+}
+
+/// A step that a rule has found.
+#[derive(Clone)]
+pub(crate) struct Finding {
+    pub(crate) step: usize,
+    pub(crate) rank: Rank,
+    /// The path of the change that matters most.
+    pub(crate) path: Option<String>,
+    /// A fact that the step alone does not show.
+    pub(crate) note: Option<String>,
+}
+
+impl Rank {
+    fn at(self, step: usize) -> Finding {
+        Finding {
+            step,
+            rank: self,
+            path: None,
+            note: None,
+        }
+    }
+}
+
+impl Finding {
+    fn about(mut self, change: &Change) -> Finding {
+        self.path = Some(change.path.clone());
+        self
+    }
+
+    fn noting(mut self, note: impl Into<String>) -> Finding {
+        self.note = Some(note.into());
+        self
+    }
+}
+
+type Rule = fn(&Case<'_>) -> Vec<Finding>;
+
+const RULES: [Rule; 17] = [
+    news::last_news,
+    wait::slow_operation,
+    wait::most_frequent_message,
+    restart::lost_write,
+    stale::last_stale_message,
+    stale::outdated_message,
+    restart::lost_field,
+    value::rollback,
+    wait::unanswered_operation,
+    wait::dropped_message,
+    wait::missing_value,
+    wait::postponed_timer,
+    value::last_change,
+    value::last_decision,
+    verdict::answers,
+    wait::lost_message,
+    contrast::without_a_fault,
+];
+
+/// What all rules find, the best first, with one finding for each step.
+pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
+    let Some(case) = Case::of(run, focus) else {
+        return Vec::new();
+    };
+    let mut all = tasks::tasks(&case);
+    if all.is_empty() {
+        all.extend(RULES.iter().flat_map(|rule| rule(&case)));
+    }
+    all.extend(verdict::history(&case));
+    all.sort_by_key(|finding| finding.rank);
+    let mut merged: Vec<Finding> = Vec::new();
+    for finding in all {
+        match merged.iter_mut().find(|better| better.step == finding.step) {
+            Some(better) => {
+                better.path = better.path.take().or(finding.path);
+                better.note = better.note.take().or(finding.note);
+            }
+            None => merged.push(finding),
+        }
+    }
+    merged
+}
+
+/// What the rules know about a failure.
+struct Case<'r> {
+    run: &'r Run,
+    focus: &'r Focus,
+    /// The values in the verdict's own sentence.
+    stated: Subject,
+    /// The steps that a rule may find, in order: those that the lab has chosen, or else all.
+    steps: Vec<usize>,
+    /// For each operation of the verdict, the step of its answer or of its last try, in order.
+    answers: Vec<usize>,
+    /// The last of these, or else the last step.
+    end: usize,
+    /// Whether the verdict is about an answer that has not come in time.
+    is_waiting: bool,
+}
+
+impl<'r> Case<'r> {
+    /// `None` for a run without steps.
+    fn of(run: &'r Run, focus: &'r Focus) -> Option<Self> {
+        let mut steps = Vec::from_iter(run.all_steps().filter(|step| run.is_chosen_by_lab(*step)));
+        if steps.is_empty() {
+            steps.extend(run.all_steps());
+        }
+        let operations = focus.operations(run);
+        let mut answers = Vec::from_iter(operations.iter().map(|it| it.last_step()));
+        answers.sort_unstable();
+        let end = *answers.last().or(steps.last())?;
+        let is_seen_later = run
+            .violation()
+            .is_some_and(|it| it.t > run.head(end).time());
+        Some(Case {
+            run,
+            focus,
+            stated: verdict_subject(run),
+            steps,
+            answers,
+            end,
+            is_waiting: is_seen_later && operations.iter().any(|it| it.is_open(run)),
+        })
+    }
+
+    fn backwards(&self) -> impl Iterator<Item = usize> {
+        self.steps.iter().rev().copied()
+    }
+
+    /// The earlier steps of the same node, the last one first.
+    fn before(&self, step: usize) -> impl Iterator<Item = usize> {
+        let node = self.run.node(step);
+        self.backwards()
+            .filter(move |other| *other < step && self.run.node(*other) == node)
+    }
+
+    /// The later steps of the same node.
+    fn after(&self, step: usize) -> impl Iterator<Item = usize> {
+        let node = self.run.node(step);
+        let steps = self.steps.iter().copied();
+        steps.filter(move |other| *other > step && self.run.node(*other) == node)
+    }
+
+    fn is(&self, step: usize, kind: Kind) -> bool {
+        self.run.head(step).kind() == kind
+    }
+
+    /// Whether the step names a value of the verdict.
+    fn concerns(&self, step: usize) -> bool {
+        self.focus.subject.is_in(&self.focus.contents[step])
+    }
+
+    /// Whether the step names an id of the verdict's sentence, which says more than a small number.
+    fn names_id(&self, step: usize) -> bool {
+        self.stated.has_id_in(&self.focus.contents[step])
+    }
+
+    /// Whether a change has an id of the verdict's sentence in its path or in its values.
+    fn has_id(&self, change: &Change) -> bool {
+        let mut texts = change.values().chain([change.path.as_str()]);
+        texts.any(|text| self.stated.has_id_in_text(text))
+    }
+
+    fn touches(&self, step: usize, path: &str) -> bool {
+        let mut changes = self.run.changes(step).iter();
+        changes.any(|change| change.touches(path))
+    }
+
+    /// The step that has given a field the value which `change` replaces in `step`.
+    fn setter(&self, step: usize, change: &Change) -> Option<usize> {
+        self.before(step)
+            .find(|earlier| self.touches(*earlier, &change.path))
+    }
+
+    /// Whether a node receives a message, changes nothing and answers no client.
+    fn is_ignored(&self, step: usize) -> bool {
+        let run = self.run;
+        self.is(step, Kind::Recv)
+            && run.shows_state(step)
+            && !run.changes_state(step)
+            && !run.has(step, Kind::Ret)
+    }
+}

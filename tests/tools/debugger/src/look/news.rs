@@ -1,0 +1,167 @@
+//! Explains a verdict on what one node has said about another, such as "server 5 reports server 1 as dead".
+//!
+//! Gossip makes all steps look alike, so no other rule singles one out. What matters is when the first node last had news of the second.
+
+use super::Rank::{Context, Lead, Support};
+use super::{Case, Finding};
+use crate::format::{Change, Kind};
+use crate::run::Run;
+use crate::subject::differing_items;
+use crate::words::{address, count, has_phrase, short_time};
+use std::collections::BTreeSet;
+
+/// The two nodes of a verdict that [is about news](crate::format::Violation::is_about_news).
+#[derive(Clone, Copy)]
+pub(crate) struct Claim {
+    /// The node that has answered.
+    observer: u32,
+    /// The node that the answer is wrong about.
+    pub(crate) about: u32,
+}
+
+impl Claim {
+    pub(crate) fn of(run: &Run) -> Option<Claim> {
+        let violation = run.violation()?;
+        match violation.nodes[..] {
+            [observer, about] if violation.is_about_news => Some(Claim { observer, about }),
+            _ => None,
+        }
+    }
+}
+
+/// The observer's last changes of a field that names the other node, the news that it has ignored since, and their last restart.
+pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let Some(Claim { observer, about }) = Claim::of(run) else {
+        return Vec::new();
+    };
+    let address = address(about);
+    let names_node = |text: &str| has_phrase(text, &address);
+    let is_news =
+        |it: &&Change| names_node(&it.path) || differing_items(it).into_iter().any(names_node);
+    let steps_of = |node| {
+        case.backwards()
+            .filter(move |step| run.node(*step) == Some(node))
+    };
+    let mut changes =
+        steps_of(observer).filter_map(|step| Some((step, run.changes(step).iter().find(is_news)?)));
+    let mut findings = Vec::new();
+    let mut since = 0;
+    if let Some((step, change)) = changes.next() {
+        since = step;
+        let time = short_time(
+            run.head(case.end)
+                .time()
+                .saturating_sub(run.head(step).time()),
+        );
+        let note = format!(
+            "no such change in the next {time}; {}",
+            recent_receivers(run, step, about)
+        );
+        findings.push(Lead.at(step).about(change).noting(note));
+    } else if let Some(start) = steps_of(observer).find(|step| case.is(*step, Kind::Up)) {
+        let note = format!(
+            "no later step changes a field that names {}; {}",
+            run.name(about),
+            recent_receivers(run, start, about)
+        );
+        findings.push(Lead.at(start).noting(note));
+    }
+    let is_down = |step: &usize| case.is(*step, Kind::Crash);
+    findings.extend(
+        steps_of(about)
+            .next()
+            .filter(is_down)
+            .map(|step| Lead.at(step)),
+    );
+    let restart = |node| steps_of(node).find(|step| run.is_restart(*step));
+    findings.extend(
+        restart(about)
+            .max(restart(observer))
+            .map(|step| Lead.at(step)),
+    );
+    let brings_news = |step: &usize| {
+        let (_, sender, label) = run.input(*step);
+        case.is(*step, Kind::Recv) && (sender == about || names_node(label))
+    };
+    if let Some(step) = steps_of(observer)
+        .take_while(|step| *step > since)
+        .find(brings_news)
+    {
+        let note = format!("changes nothing about {}", run.name(about));
+        findings.push(Lead.at(step).noting(note));
+        findings.extend(run.cause(step).map(|sending| Context.at(sending)));
+    }
+    for (step, change) in changes.take(2) {
+        let rank = if change.goes_back() { Lead } else { Support };
+        findings.push(rank.at(step).about(change));
+    }
+    findings
+}
+
+/// To which nodes the step's node sends in the second half of the rest of the run.
+fn recent_receivers(run: &Run, step: usize, about: u32) -> String {
+    const MAX_NAMES: usize = 2;
+    let later =
+        (step.midpoint(run.length())..run.length()).filter(|it| run.node(*it) == run.node(step));
+    let sendings = later.flat_map(|it| run.events_of_kind(it, Kind::Send));
+    let receivers = BTreeSet::from_iter(sendings.filter_map(|it| it.to));
+    let whom = match receivers.len() {
+        1..=MAX_NAMES => {
+            let names = Vec::from_iter(receivers.iter().map(|it| run.name(*it)));
+            format!("only to {}", names.join(" and "))
+        }
+        all if receivers.contains(&about) => format!("to {}", count(all, "node")),
+        all => format!("to {}, never to {}", count(all, "node"), run.name(about)),
+    };
+    format!("towards the end, it sends {whom}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::TraceFile;
+    use crate::focus::Focus;
+    use serde_json::{Value, json};
+
+    fn run(events: &[Value], is_about_news: bool) -> Run {
+        let nodes = [1, 2, 3].map(|id| json!({"id": id, "name": format!("S{id}"), "role": ""}));
+        let violation = json!({"t": 0, "invariant": "I", "message": "", "nodes": [1, 2],
+            "is_about_news": is_about_news});
+        let trace = json!({"v": 1, "lab": "", "title": "", "seed": 1, "kept": [],
+            "nodes": nodes, "violation": violation, "events": events});
+        Run::new(TraceFile::from_json(&trace.to_string()).unwrap())
+    }
+
+    fn found(run: &Run) -> Vec<usize> {
+        let focus = Focus::of(run, None);
+        let findings = last_news(&Case::of(run, &focus).unwrap());
+        findings.iter().map(|it| it.step).collect()
+    }
+
+    #[test]
+    fn only_the_speakers_last_news_of_the_other_node_count() {
+        let changes = [(1, 2), (1, 2), (1, 2), (1, 20), (3, 2)];
+        let events = changes.map(|(node, about)| {
+            let change = json!({"path": format!("heard[n{about}]"), "was": "1", "now": "2"});
+            json!({"k": "timer", "t": 0, "n": node, "m": "Tick", "d": {"changes": [change]}})
+        });
+        assert_eq!(found(&run(&events, true)), [2, 1, 0]);
+        assert!(found(&run(&events, false)).is_empty());
+    }
+
+    #[test]
+    fn an_ignored_message_is_shown_with_the_entry_of_its_sender() {
+        let events = [(1, 2), (2, 2), (3, 3)].map(|(id, from)| {
+            [
+                json!({"k": "timer", "t": 0, "n": from, "m": "Tick"}),
+                json!({"k": "send", "t": 0, "n": from, "to": 1, "id": id, "m": "Beat"}),
+                json!({"k": "recv", "t": 0, "n": 1, "id": id}),
+            ]
+        });
+        let run = run(events.as_flattened(), true);
+        assert_eq!(found(&run), [3, 2]);
+        let subject = Focus::of(&run, None).subject;
+        assert!(subject.may_be_in("n2: Beat") && !subject.may_be_in("n20: Beat"));
+    }
+}

@@ -1,0 +1,148 @@
+//! Lost in a restart: what a node had before its crash, and does not have after it.
+
+use super::Rank::{Context, Lead, Support};
+use super::{Case, Finding};
+use crate::facts::Damage;
+use crate::format::{Change, Kind};
+
+/// A crash has destroyed a write of which others already knew, or has left a torn record in front of later ones.
+pub(super) fn lost_write(case: &Case<'_>) -> Vec<Finding> {
+    let restarts = || case.backwards().filter(|step| case.run.is_restart(*step));
+    if let Some(findings) = restarts().find_map(|restart| behind_torn_record(case, restart)) {
+        return findings;
+    }
+    let has_lost =
+        |restart: &usize| !case.run.shows_state(*restart) || !case.run.changes(*restart).is_empty();
+    let losses = restarts().filter(has_lost).flat_map(|restart| {
+        let writes = announced_writes(case, restart).into_iter();
+        writes.map(move |write| (write, restart))
+    });
+    let best =
+        losses.max_by_key(|(write, _)| (case.names_id(*write), case.concerns(*write), *write));
+    let Some((write, restart)) = best else {
+        return Vec::new();
+    };
+    let mut findings = vec![Lead.at(write), Lead.at(restart)];
+    let lost = case.run.changes(restart).iter().rev();
+    let lost = lost.filter(|change| case.touches(write, &change.path));
+    if let Some(change) = lost.max_by_key(|change| weight(case, restart, change)) {
+        findings = findings.into_iter().map(|it| it.about(change)).collect();
+        findings.extend(next_change(case, restart, change));
+    }
+    findings
+}
+
+/// The restart that leaves a torn record in its file, the last write behind that record, and the next restart.
+fn behind_torn_record(case: &Case<'_>, restart: usize) -> Option<Vec<Finding>> {
+    let file = case.run.torn_file(restart)?;
+    let is_write = |step: &usize| writes_to(case, *step, file) > 0;
+    let first = case.after(restart).find(is_write)?;
+    let next = case.after(first).find(|step| case.is(*step, Kind::Up))?;
+    let writes = case
+        .before(next)
+        .filter(|step| *step >= first)
+        .filter(is_write);
+    let write = writes.max_by_key(|step| (case.concerns(*step), *step))?;
+    Some(vec![Lead.at(restart), Lead.at(write), Lead.at(next)])
+}
+
+fn writes_to(case: &Case<'_>, step: usize, file: &str) -> usize {
+    let writes = case.run.events_of_kind(step, Kind::Write);
+    writes.filter(|write| write.file() == Some(file)).count()
+}
+
+/// The steps whose write the crash has destroyed or prevented, and which had asked for no sync, or had already sent or answered.
+fn announced_writes(case: &Case<'_>, restart: usize) -> Vec<usize> {
+    let run = case.run;
+    let damages = run.damages_before(restart);
+    let mut steps = Vec::from_iter(damages.flat_map(|damage| damaged_steps(case, restart, damage)));
+    if let Some(crash) = run.crash_before(restart)
+        && let Some(last) = case.before(crash).next()
+        && run.prevented_effects(last).next().is_some()
+        && !run.has(last, Kind::Write)
+        && run
+            .changes(restart)
+            .iter()
+            .any(|it| case.touches(last, &it.path) && run.is_ever_saved(it))
+    {
+        steps.push(last);
+    }
+    steps.retain(|step| {
+        // A start that truncates its file can do so again.
+        let mut events = run
+            .events(*step)
+            .filter(|it| !case.is(*step, Kind::Up) || it.details().is_save);
+        events.any(|it| it.details().is_unsynced || matches!(it.kind(), Kind::Send | Kind::Ret))
+    });
+    steps
+}
+
+fn damaged_steps(case: &Case<'_>, restart: usize, damage: &Damage) -> Vec<usize> {
+    let once_per_write = |step| vec![step; writes_to(case, step, &damage.file)];
+    let writes = case.before(restart).flat_map(once_per_write);
+    writes.take(damage.lost_writes).collect()
+}
+
+/// The field that a restart has changed, the step that had set it, and the step that sets it next.
+pub(super) fn lost_field(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let restarts = || case.backwards().filter(|step| run.is_restart(*step));
+    let losses =
+        restarts().flat_map(|step| run.changes(step).iter().rev().map(move |it| (step, it)));
+    let best = losses.max_by_key(|(restart, change)| (weight(case, *restart, change), *restart));
+    let mut findings = Vec::new();
+    if let Some((restart, change)) = best {
+        // A destroyed write already explains what the restart lacks.
+        let rank = if lost_write(case).is_empty() && !run.is_about_news() {
+            Lead
+        } else {
+            Context
+        };
+        findings.push(rank.at(restart).about(change));
+        if let Some(setter) = case.setter(restart, change) {
+            let is_needed =
+                run.is_ever_saved(change) || case.has_id(change) || run.trace().faults.len() <= 1;
+            let best = if change.is_about_calls() {
+                Context
+            } else if is_needed {
+                Lead
+            } else {
+                Support
+            };
+            let mut finding = rank.max(best).at(setter).about(change);
+            let mut until_crash = case.before(restart).take_while(|step| *step >= setter);
+            if until_crash.all(|step| !run.has(step, Kind::Write))
+                || (run.is_complete(setter) && !run.has(setter, Kind::Write))
+            {
+                finding = finding.noting("writes nothing to its disk");
+            }
+            findings.push(finding);
+        }
+        findings.extend(next_change(case, restart, change));
+    }
+    findings.extend(restarts().next().map(|step| Support.at(step)));
+    findings.extend(restarts().map(|step| Context.at(step)));
+    findings
+}
+
+fn next_change(case: &Case<'_>, restart: usize, change: &Change) -> Option<Finding> {
+    let step = case
+        .after(restart)
+        .find(|step| case.touches(*step, &change.path))?;
+    Some(Support.at(step).about(change))
+}
+
+/// Orders the changes of a restart. Every design forgets its waiting clients and its times.
+fn weight(case: &Case<'_>, restart: usize, change: &Change) -> impl Ord + use<> {
+    let has_told = |step| case.run.has(step, Kind::Send) || case.run.has(step, Kind::Ret);
+    (
+        !change.is_about_calls() && !change.is_about_time(),
+        case.has_id(change),
+        change.goes_back() && case.run.is_ever_saved(change),
+        case.run.node(restart) == case.run.node(case.end),
+        case.focus.subject.is_changed_by(change),
+        change.is_of_variant(),
+        change.goes_back(),
+        case.setter(restart, change).is_some_and(has_told),
+    )
+}

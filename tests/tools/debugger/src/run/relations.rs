@@ -1,0 +1,172 @@
+//! How a step relates to earlier ones: its crash, the message that has overtaken its own, and what it has changed.
+
+use super::Run;
+use crate::facts::{Damage, HeldCall};
+use crate::format::{Change, Event, Kind};
+
+impl Run {
+    /// The changes of the node's fields, or of its view if the trace does not have the fields.
+    pub(crate) fn changes(&self, step: usize) -> &[Change] {
+        self.steps[step].changes.get_or_init(|| {
+            let head = self.head(step);
+            if self.nodes_with_fields.contains(&head.node()) || head.view_changes().is_empty() {
+                return head.changes().iter().flat_map(Change::refined).collect();
+            }
+            let changes = head.view_changes().iter().filter_map(|(field, now)| {
+                let mut earlier = self.earlier_steps(step);
+                let was = earlier.find_map(|it| self.head(it).view_changes().get(field))?;
+                (was != now).then(|| Change {
+                    path: field.clone(),
+                    was: Some(was.to_string()),
+                    now: Some(now.to_string()),
+                })
+            });
+            changes.flat_map(|change| change.refined()).collect()
+        })
+    }
+
+    /// Whether the trace would show any change of the step's node.
+    pub(crate) fn shows_state(&self, step: usize) -> bool {
+        self.nodes_with_fields.contains(&self.head(step).node())
+    }
+
+    /// Whether some step has changed this field, and has saved the same change.
+    pub(crate) fn is_ever_saved(&self, change: &Change) -> bool {
+        let fields = self.saved_fields.get_or_init(|| {
+            self.all_steps()
+                .flat_map(|step| self.fields_saved_in(step))
+                .collect()
+        });
+        fields.contains(&change.field())
+    }
+
+    fn fields_saved_in(&self, step: usize) -> Vec<String> {
+        let written = self
+            .events_of_kind(step, Kind::Write)
+            .flat_map(Event::changes);
+        let mut fields = Vec::new();
+        for saved in written.flat_map(Change::refined) {
+            // The saved value may be the node, or one of its fields.
+            let is_same =
+                |it: &&Change| it.now == saved.now && it.field().ends_with(&saved.field());
+            fields.extend(self.changes(step).iter().filter(is_same).map(Change::field));
+        }
+        fields
+    }
+
+    /// The last step of a paused node before a call reaches it.
+    pub(crate) fn step_before_call(&self, call: &HeldCall) -> Option<usize> {
+        let until = self
+            .steps
+            .partition_point(|it| self.event(it.events[0]).time() <= call.time);
+        (0..until).rfind(|step| self.node(*step) == Some(call.node))
+    }
+
+    /// The step's node, the sender, and the label of what it handles.
+    pub(crate) fn input(&self, step: usize) -> (u32, u32, &str) {
+        let head = self.head(step);
+        let source = self.source(head);
+        (head.node(), source.node(), source.label())
+    }
+
+    /// The earlier steps of the same node, the last one first.
+    pub(crate) fn earlier_steps(&self, step: usize) -> impl Iterator<Item = usize> {
+        let node = self.node(step);
+        (0..step)
+            .rev()
+            .filter(move |other| self.node(*other) == node)
+    }
+
+    /// If a timer fires in this step, the step and the event that have set it.
+    pub(crate) fn start_of_timer(&self, step: usize) -> Option<(usize, &Event)> {
+        let timer = self.head(step);
+        if timer.kind() != Kind::Timer {
+            return None;
+        }
+        self.earlier_steps(step).find_map(|earlier| {
+            let timers = self.events_of_kind(earlier, Kind::Set);
+            let start = timers.filter(|it| it.label() == timer.label()).last()?;
+            Some((earlier, start))
+        })
+    }
+
+    /// If the step is a restart, the crash before it.
+    pub(crate) fn crash_before(&self, step: usize) -> Option<usize> {
+        if self.head(step).kind() != Kind::Up {
+            return None;
+        }
+        self.earlier_steps(step)
+            .find(|it| self.head(*it).kind() == Kind::Crash)
+    }
+
+    pub(crate) fn is_restart(&self, step: usize) -> bool {
+        self.crash_before(step).is_some()
+    }
+
+    /// If the step is a restart, what the crash has done to the node's files.
+    pub(crate) fn damages_before(&self, step: usize) -> impl Iterator<Item = &Damage> {
+        let crash = self.crash_before(step).map(|crash| self.head(crash));
+        let moment = crash.map(|crash| (crash.time(), crash.node()));
+        let damages = self.file.facts.damages.iter();
+        damages.filter(move |it| Some((it.time, it.node)) == moment)
+    }
+
+    /// If the step is a restart, a file that ends with a torn record, and to which the restart writes nothing.
+    pub(crate) fn torn_file(&self, step: usize) -> Option<&str> {
+        let is_written = |file| {
+            self.events_of_kind(step, Kind::Write)
+                .any(|it| it.file() == Some(file))
+        };
+        let torn = self.damages_before(step).filter(|it| it.is_torn);
+        torn.map(|it| it.file.as_str())
+            .find(|file| !is_written(*file))
+    }
+
+    /// If the node's next step is a crash, the effects that still waited then.
+    pub(crate) fn prevented_effects(&self, step: usize) -> impl Iterator<Item = &Event> {
+        let next = (step + 1..self.length()).find(|it| self.node(*it) == self.node(step));
+        let losses = next
+            .into_iter()
+            .flat_map(|it| self.events_of_kind(it, Kind::Loss));
+        losses.filter(|loss| !loss.is_unsynced_loss())
+    }
+
+    /// Whether the step has all effects of its handler. A pause, a crash or a slow sync can hold some back.
+    pub(crate) fn is_complete(&self, step: usize) -> bool {
+        let head = self.head(step);
+        let later = || (step + 1..self.length()).filter(|it| self.node(*it) == self.node(step));
+        let is_pause =
+            |it: usize| self.head(it).kind() == Kind::Pause && self.head(it).time() == head.time();
+        let is_deferred = |effect: &Event| effect.details().asked == Some(head.time());
+        head.details().time.is_some()
+            && !later().next().is_some_and(is_pause)
+            && self.prevented_effects(step).next().is_none()
+            && !later().any(|it| self.events(it).any(is_deferred))
+    }
+
+    /// The last step in which the node has received a message that the same sender sent later than this step's.
+    pub(crate) fn overtaker(&self, step: usize) -> Option<usize> {
+        let sent = self.cause(step)?;
+        let is_newer = |other: usize| other > sent && self.node(other) == self.node(sent);
+        let mut since = self.earlier_steps(step).take_while(|it| *it > sent);
+        since.find(|it| self.cause(*it).is_some_and(is_newer))
+    }
+
+    /// Whether the step's node has restarted since its message was sent.
+    pub(crate) fn has_outlived_restart(&self, step: usize) -> bool {
+        self.cause(step).is_some_and(|sent| {
+            let mut since = self.earlier_steps(step).take_while(|it| *it > sent);
+            since.any(|it| self.is_restart(it))
+        })
+    }
+
+    /// Whether the step receives a message over a link that is cut by now.
+    pub(crate) fn crosses_cut(&self, step: usize) -> bool {
+        let (to, from, _) = self.input(step);
+        let cut = self.steps[..step]
+            .iter()
+            .rev()
+            .find_map(|it| it.cut_links.as_ref());
+        cut.is_some_and(|links| links.contains(&(from, to)))
+    }
+}

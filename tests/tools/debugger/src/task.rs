@@ -1,0 +1,121 @@
+//! [`Task`]: what async code does for one request, or in the background.
+//!
+//! Such code has no fields to show, so its calls and their results are all that explains a decision. The lab names the task at
+//! the end of each call's label: `get plan/hall (for ann-1)`.
+
+use crate::format::{Event, Kind};
+use crate::run::Run;
+use crate::words::is_letter;
+use std::collections::HashSet;
+
+/// The calls of one task up to a step.
+pub(crate) struct Task<'r> {
+    /// Such as `for ann-1`.
+    pub(crate) name: &'r str,
+    /// Whether a request has started it.
+    pub(crate) is_request: bool,
+    /// In order, and never empty. Several tasks share the background, so it has only the calls that the verdict is about.
+    pub(crate) calls: Vec<ServiceCall<'r>>,
+}
+
+/// One call of a service.
+pub(crate) struct ServiceCall<'r> {
+    /// Without the task's name.
+    pub(crate) label: &'r str,
+    pub(crate) sent_in: usize,
+    /// The service's step.
+    pub(crate) served_in: Option<usize>,
+    /// The label of the reply; `None` if the run ends before it.
+    pub(crate) result: Option<&'r str>,
+}
+
+impl<'r> Task<'r> {
+    /// The task that acts in a step; `None` unless the step runs async code that has called a service.
+    pub(crate) fn at(run: &'r Run, step: usize) -> Option<Task<'r>> {
+        if run.shows_state(step) || !run.is_chosen_by_lab(step) {
+            return None;
+        }
+        let name_in = |step| {
+            run.events_of_kind(step, Kind::Send)
+                .find_map(|it| Some(split(it)?.1))
+        };
+        let name =
+            name_in(step).or_else(|| Some(split(run.source(run.head(run.cause(step)?)))?.1))?;
+        let (mut calls, mut is_request) = (Vec::new(), false);
+        for earlier in std::iter::once(step).chain(run.earlier_steps(step)) {
+            let sendings = run.events_of_kind(earlier, Kind::Send);
+            let own = Vec::from_iter(sendings.filter_map(|it| ServiceCall::of(run, it, name)));
+            is_request = run.head(earlier).kind() == Kind::Op && !own.is_empty();
+            calls.extend(own.into_iter().rev());
+            if is_request || run.head(earlier).kind() == Kind::Up {
+                break;
+            }
+        }
+        calls.reverse();
+        if !is_request {
+            let words = verdict_words(run);
+            if !calls.last()?.names_any(&words) {
+                return None;
+            }
+            calls.retain(|call| call.names_any(&words));
+        }
+        Some(Task {
+            name,
+            is_request,
+            calls,
+        })
+    }
+}
+
+impl<'r> ServiceCall<'r> {
+    /// `None` for a call of another task.
+    fn of(run: &'r Run, sending: &'r Event, task: &str) -> Option<Self> {
+        let (label, _) = split(sending).filter(|(_, name)| *name == task)?;
+        let message = run.message(sending)?;
+        let reply = message
+            .received_in
+            .and_then(|step| run.events_of_kind(step, Kind::Send).next());
+        let is_lost = message.is_lost()
+            || reply
+                .and_then(|it| run.message(it))
+                .is_some_and(|it| it.is_lost());
+        Some(ServiceCall {
+            label,
+            sent_in: message.sent_in,
+            served_in: message.received_in,
+            result: if is_lost {
+                Some("no reply")
+            } else {
+                reply.map(Event::label)
+            },
+        })
+    }
+
+    /// Whether one of the words ends a key, as in `plan/hall`, or is an id with a hyphen in the value.
+    fn names_any(&self, words: &HashSet<&str>) -> bool {
+        let tokens = self.label.split([' ', ',', ':', '{', '}']).enumerate();
+        let mut names = tokens.filter(|(nth, token)| *nth == 1 || token.contains(['/', '-']));
+        names.any(|(_, name)| name.rsplit('/').next().is_some_and(|it| words.contains(it)))
+    }
+}
+
+/// The words of the verdict and of its requests.
+fn verdict_words(run: &Run) -> HashSet<&str> {
+    let Some(violation) = run.violation() else {
+        return HashSet::new();
+    };
+    let requests = violation
+        .calls
+        .iter()
+        .filter_map(|id| run.request(Some(*id)));
+    let texts = requests
+        .map(Event::label)
+        .chain([violation.message.as_str()]);
+    let words = texts.flat_map(|text| text.split(|it| !is_letter(it) && it != '-'));
+    words.filter(|word| !word.is_empty()).collect()
+}
+
+/// A call's own label, and the name of its task.
+fn split(sending: &Event) -> Option<(&str, &str)> {
+    sending.label().strip_suffix(')')?.rsplit_once(" (")
+}
