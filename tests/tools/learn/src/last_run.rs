@@ -6,7 +6,7 @@
 use crate::args::Shown;
 use lab::error::Error;
 use lab::style;
-use lab_core::report::readable::say;
+use lab_core::report::readable::{self, say};
 use lab_core::run::trace::{folder_of_failures, forget};
 use lab_core::workbook::{Workbook, durable};
 use lab_debugger::{Run, Selection, Story, Trace, TraceFile, states, states_text};
@@ -102,7 +102,8 @@ pub fn shown_before(
     Ok(None)
 }
 
-fn read(path: &Path) -> Result<Option<TraceFile>, Error> {
+/// `None` if there is no such file.
+pub fn read(path: &Path) -> Result<Option<TraceFile>, Error> {
     let text = match fs::read_to_string(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
         read => read.map_err(Error::file("read", path))?,
@@ -139,7 +140,7 @@ pub fn tell(trace: TraceFile, beside: Option<TraceFile>, shown: &Shown) -> Resul
                 only: shown.only.clone().unwrap_or_default(),
                 ..Selection::default()
             };
-            Story::of(&run, beside.as_ref(), &selection).text()
+            Story::of(&run, beside.as_ref(), &selection).text_within(readable::width())
         }
     };
     say(&style::visible(&text));

@@ -13,6 +13,7 @@ mod hint;
 mod last_run;
 mod list;
 mod longer_search;
+mod opening;
 mod own_tests;
 mod real;
 mod replay;
@@ -22,6 +23,10 @@ mod terminal;
 mod test_command;
 mod watch;
 mod window;
+
+// `cargo lab check foreign` measures what a learner sees.
+pub use opening::{Replayer, explain};
+pub use window::failure_screen;
 
 use args::BookOptions;
 use lab::command_line::CommandLine;

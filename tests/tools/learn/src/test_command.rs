@@ -1,6 +1,6 @@
 //! `cargo lab test`: grade once.
 
-use crate::{after_challenge, args, common_mistakes, explore, longer_search, own_tests};
+use crate::{after_challenge, args, common_mistakes, explore, longer_search, opening, own_tests};
 use lab::error::Error;
 use lab::spelling::suggestion;
 use lab::{skeleton, style};
@@ -206,7 +206,8 @@ pub fn run(
     }
     let keeps_each = selection.stages.len() > 1 && !settings.is_partial();
     let mut kept = Ok(());
-    let (results, built) = testing::run_stages(
+    let (results, built) = opening::run_stages(
+        workbook,
         &package,
         lab,
         &selection.stages,

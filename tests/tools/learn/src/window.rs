@@ -4,11 +4,14 @@
 //! way stops that run: only the last save's verdict counts.
 
 mod compile_error;
+mod failure;
 mod guide;
 mod header;
 mod layout;
 mod outcome;
 mod picture;
+
+pub use failure::failure_screen;
 
 use crate::args::BookOptions;
 use crate::book::{Server, State};

@@ -21,6 +21,9 @@ const LINE_LENGTH: usize = 400;
 /// Where the text below a test's name begins.
 const MARGIN: &str = "                ";
 
+/// The steps to look at need more room.
+const STEPS_MARGIN: &str = "      ";
+
 /// What stands between a test's name and the note beside it.
 const GAP: &str = "   ";
 
@@ -81,7 +84,9 @@ pub fn stage(lab: &str, result: &StageResult) -> String {
         // One reason for all of them stands below the last.
         if repeated {
             text.push_str(&heading_of(one, width, &beside(one)));
-        } else if let Some(first) = result.tests[..index].iter().find(is_like) {
+        } else if let Some(first) = result.tests[..index].iter().find(is_like)
+            && one.explanation.is_none()
+        {
             text.push_str(&heading_of(one, width, &format!("as {}", first.shown())));
         } else {
             text.push_str(&test(one, width));
@@ -203,7 +208,7 @@ fn line_of(test: &TestResult, (color, word): (Color, &str), width: usize, beside
 fn beside(test: &TestResult) -> String {
     match (test.verdict, &test.location) {
         (Verdict::Passed, _) => test.runs.map_or_else(String::new, |runs| {
-            format!("no failure found in {runs} runs")
+            format!("no failure found in {}", style::count(runs as usize, "run"))
         }),
         (Verdict::Todo, _) => test.message.clone(),
         (_, Some(location)) if !test.message.contains(location) => location.clone(),
@@ -218,13 +223,8 @@ fn test(test: &TestResult, width: usize) -> String {
 fn below(test: &TestResult) -> String {
     let mut text = String::new();
     if has_failed(test) {
-        let how = how_to_replay(test);
         let frames = backtrace(test);
-        for line in what_broke(test)
-            .lines()
-            .chain(frames.lines())
-            .chain(how.as_deref())
-        {
+        for line in verdict(test).lines().chain(frames.lines()) {
             let shown = format!("{MARGIN}{line}\n");
             // An indented line is a part of a drawing, such as a history.
             text += &if line.starts_with(' ') {
@@ -233,6 +233,11 @@ fn below(test: &TestResult) -> String {
                 fit(&shown)
             };
         }
+        if let Some(explanation) = &test.explanation {
+            text += &fit(&indented(STEPS_MARGIN, &explanation.look_at));
+            text += &fit(&indented(STEPS_MARGIN, &explanation.context));
+        }
+        text += &fit(&indented(MARGIN, &how_to_replay(test).unwrap_or_default()));
         text.push_str(&printed(test));
     }
     text
@@ -259,6 +264,17 @@ pub fn what_broke(test: &TestResult) -> String {
     match invariant(test) {
         name if message.starts_with(&name) => message,
         name => format!("{name}: {message}"),
+    }
+}
+
+/// As [`what_broke`], without the lines that the test's explanation replaces.
+pub fn verdict(test: &TestResult) -> String {
+    let message = what_broke(test);
+    match &test.explanation {
+        Some(it) if test.seed.is_some() => {
+            Vec::from_iter(message.lines().take(it.verdict_lines)).join("\n")
+        }
+        _ => message,
     }
 }
 

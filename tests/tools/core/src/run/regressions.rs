@@ -83,7 +83,7 @@ fn is_found(test: &TestResult) -> bool {
     matches!(test.verdict, Verdict::Failed | Verdict::Panicked)
 }
 
-/// The failed test to replay, and its stage. A test that has a trace is preferred.
+/// The failed test to replay, and its stage. A test that has a trace is preferred, then an early stage, then a simple run.
 pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results
         .iter()
@@ -96,7 +96,27 @@ pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     };
     tests
         .filter(|(_, test)| is_red(test))
-        .min_by_key(|(_, test)| (!is_found(test), test.replay.is_none()))
+        .min_by_key(|(stage, test)| {
+            (
+                !is_found(test),
+                test.replay.is_none(),
+                *stage,
+                complexity(test),
+            )
+        })
+}
+
+/// A budget comes last, because a broken promise often causes it. A script has neither listed faults nor a count of its events.
+fn complexity(test: &TestResult) -> (bool, usize, Option<usize>) {
+    (!test.costs.is_empty(), faults(test), test.events)
+}
+
+/// The number of the faults that a failure needs. Its other keys say which operations the run has.
+pub fn faults(test: &TestResult) -> usize {
+    let kinds = test.kept.iter().filter_map(|key| key.split(':').next());
+    kinds
+        .filter(|kind| !["skip", "scene", "probe"].contains(kind))
+        .count()
 }
 
 /// Keeps what failed with a seed, and the last failure of all.
@@ -264,7 +284,16 @@ mod tests {
             tests.push(test(name, verdict));
             assert_eq!(last(&tests), Some((2, name.to_string())));
         }
-        tests.push(replayed);
-        assert_eq!(last(&tests), Some((2, "seeded".to_string())));
+        for (name, kept) in [
+            ("seeded", "drop:a drop:b"),
+            ("simple", "drop:a skip:b scene:c"),
+        ] {
+            tests.push(TestResult {
+                name: name.into(),
+                kept: kept.split(' ').map(String::from).collect(),
+                ..replayed.clone()
+            });
+            assert_eq!(last(&tests), Some((2, name.to_string())));
+        }
     }
 }

@@ -106,6 +106,20 @@ pub struct TestResult {
     /// The version of the simulator that produced the seed.
     #[serde(skip)]
     pub kit: Option<u32>,
+    /// Only for the terminal, and only of a stage's simplest failure.
+    #[serde(skip)]
+    pub explanation: Option<Explanation>,
+}
+
+/// What the debugger says about a failed run. No line is broken yet.
+#[derive(Clone, Debug)]
+pub struct Explanation {
+    /// The number of the message's lines before its operations and faults, which `context` replaces.
+    pub verdict_lines: usize,
+    /// The steps to look at, below their heading.
+    pub look_at: String,
+    /// The operations of the verdict and the faults, with their steps.
+    pub context: String,
 }
 
 /// The phrases by which a message says that the machine may be the cause. They are text, because the reason why a compiler was stopped
@@ -219,6 +233,7 @@ impl TestResult {
             output: Output::default(),
             hits: None,
             kit: None,
+            explanation: None,
         }
     }
 }

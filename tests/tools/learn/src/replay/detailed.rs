@@ -15,7 +15,7 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile, name_of};
 
-const MORE: &str = "  `cargo lab replay` takes --at STEP for all fields, --only TEXT for the steps that name a value, --whole, \
+const MORE: &str = "  `cargo lab replay` takes --at STEP for all fields, --only TEXT for the steps that name a value, --whole,\n  \
                     --without FAULT, --from STEP to take over, and --open for the picture.\n";
 
 /// Runs a test of the learner's code, and prints what happened and how it ended. An own test has no stage.
@@ -75,6 +75,16 @@ pub(super) fn tell(
         take_over((step, &args.choices), before, &mut settings)?;
         beside = beside.filter(|_| args.without.is_some()).or(trace);
         (result, trace) = run(&mut settings)?;
+    }
+    if let Some(file) = trace.take_if(|_| args.without.or(args.from).is_none()) {
+        let head = file.trace.head();
+        let compared = Run::new(file.clone()).with_contrast(|kept| {
+            pin(&head, kept, &mut settings);
+            settings.detailed = false;
+            run(&mut settings).map(|(_, other)| other)
+        })?;
+        let facts = compared.file().facts.clone();
+        trace = Some(TraceFile { facts, ..file });
     }
     let Some(mut result) = result else {
         return Ok(None);
@@ -148,8 +158,6 @@ fn print(
         }
         Some(head) if head.violation.is_some() && result.verdict != Verdict::Todo => {
             style::put(&screen::printed(result));
-            let questions = head.replay.iter().flat_map(|it| &it.questions);
-            questions.for_each(|it| say(&format!("  ? {it}\n")));
             say(&format!("\n{}", paint(Color::Dim, MORE)));
             return Ok(());
         }

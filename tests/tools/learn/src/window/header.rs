@@ -8,7 +8,11 @@ use lab::error::Error;
 use lab::notes;
 use lab::style::{self, Color, paint};
 use lab_core::report::readable::say;
+use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::standing;
+
+pub(super) const NAME: &str = "Distributed systems patterns";
+pub(super) const KEYS: &str = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
 
 impl Window<'_> {
     pub(super) fn book_changed(&mut self, state: State) -> Result<(), Error> {
@@ -71,7 +75,7 @@ impl Window<'_> {
     }
 
     fn title(&self) -> String {
-        let name = paint(Color::Bold, "Distributed systems patterns");
+        let name = paint(Color::Bold, NAME);
         format!("{name} · {}\n", self.totals)
     }
 
@@ -114,27 +118,20 @@ impl Window<'_> {
         if let Some(moved) = &self.moved {
             text.push_str(&format!("  moved     {moved}\n"));
         }
-        let (lab, stage) = (self.lab, self.stage);
-        text.push_str(&format!(
-            "  stage     {} {}: {} · {}\n",
-            lab.name,
-            stage.number(),
-            stage.title,
-            self.files()
-        ));
-        Ok(text)
-    }
-
-    /// The stage's files. Only the first has its whole path: `labs/rpc/src/client.rs, server.rs`.
-    fn files(&self) -> String {
-        let folder = format!(", labs/{}/src/", self.lab.name);
-        standing::files(self.lab, self.stage).replace(&folder, ", ")
+        Ok(text + &stage_line(self.lab, self.stage))
     }
 
     pub(super) fn show_keys(&self) {
         if self.keys.is_some() {
-            let keys = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
-            say(&format!("\n  {}\n", paint(Color::Dim, keys)));
+            say(&format!("\n  {}\n", paint(Color::Dim, KEYS)));
         }
     }
+}
+
+/// Only the first of the stage's files has its whole path: `labs/rpc/src/client.rs, server.rs`.
+pub(super) fn stage_line(lab: &Lab, stage: &Stage) -> String {
+    let folder = format!(", labs/{}/src/", lab.name);
+    let files = standing::files(lab, stage).replace(&folder, ", ");
+    let (name, number, title) = (&lab.name, stage.number(), &stage.title);
+    format!("  stage     {name} {number}: {title} · {files}\n")
 }

@@ -1,7 +1,7 @@
 //! Shares the terminal's rows among the parts of a screen, so that the header never scrolls away.
 
-use lab::style;
-use lab_core::report::readable::{self, fit};
+use lab::{style, wrap};
+use lab_core::report::readable;
 use std::collections::BTreeMap;
 
 /// The parts of a screen, from top to bottom.
@@ -14,11 +14,17 @@ pub enum Part {
     /// The compiler's error, the failure, or what a finished stage has achieved.
     Verdict,
     Backtrace,
+    /// The steps to look at.
+    LookAt,
+    /// The operations of the verdict, the faults, and the costs.
+    Context,
     Remarks,
     /// What the learner's code has printed. This part keeps its last rows, and the others keep their first.
     Printed,
     Questions,
     Hints,
+    /// How to see more of a failure.
+    Advice,
     Next,
     Task,
 }
@@ -26,18 +32,22 @@ pub enum Part {
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 16] = [
+const URGENCY: [(Part, usize); 20] = [
     (Part::Top, ALL),
     (Part::Verdict, 5),
     (Part::Next, ALL),
-    (Part::Task, 3),
     (Part::Hints, 3),
     (Part::Backtrace, 4),
+    (Part::LookAt, ALL),
+    (Part::Context, ALL),
+    (Part::Advice, 1),
+    (Part::Task, 3),
     (Part::Questions, 5),
     (Part::Verdict, ALL),
     (Part::Hints, ALL),
     (Part::Tests, 4),
     (Part::Printed, 4),
+    (Part::Advice, ALL),
     (Part::Task, ALL),
     (Part::Tests, ALL),
     (Part::Backtrace, ALL),
@@ -45,20 +55,25 @@ const URGENCY: [(Part, usize); 16] = [
     (Part::Printed, ALL),
 ];
 
-#[derive(Default)]
 pub struct Layout {
+    width: usize,
     parts: BTreeMap<Part, Vec<String>>,
 }
 
 impl Layout {
+    pub fn new(width: usize) -> Layout {
+        let parts = BTreeMap::new();
+        Layout { width, parts }
+    }
+
     /// Adds lines that may break between words.
     pub fn add_prose(&mut self, part: Part, text: &str) {
-        self.add_verbatim(part, &fit(text));
+        self.add_verbatim(part, &wrap::lines(text, self.width));
     }
 
     /// Adds lines that keep their layout. They are cut at the terminal's edge.
     pub fn add_verbatim(&mut self, part: Part, text: &str) {
-        let width = readable::width();
+        let width = self.width;
         let rows = text.lines().map(|line| readable::cut(line, width));
         self.parts.entry(part).or_default().extend(rows);
     }
@@ -91,8 +106,12 @@ impl Layout {
 }
 
 fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
-    if share == rows.len() || share == 0 {
+    if share == rows.len() || part == Part::Advice {
         return rows[..share].to_vec();
+    }
+    // The mark alone would say nothing.
+    if share < 2 {
+        return Vec::new();
     }
     let kept = share - 1;
     let left_out = rows.len() - kept;

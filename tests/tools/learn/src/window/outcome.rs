@@ -1,5 +1,6 @@
 //! The screen after a run. In a terminal it explains one thing, and fits with its header.
 
+use super::failure::add_failure;
 use super::layout::{Layout, Part};
 use super::{Window, compile_error, guide};
 use crate::{common_mistakes, terminal, test_command};
@@ -7,14 +8,15 @@ use lab::error::Error;
 use lab::style::{self, Color, paint};
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::{self, say};
-use lab_core::report::{costs, screen};
+use lab_core::report::screen;
 use lab_core::run::regressions;
+use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::slice;
 
 /// The keys with the empty line above them, and the cursor's line.
-const ROWS_BELOW: usize = 3;
+pub(super) const ROWS_BELOW: usize = 3;
 
 /// What a run of the window's stage has found.
 pub(super) struct Outcome {
@@ -49,8 +51,12 @@ impl Window<'_> {
     /// Fills the terminal. What the compiler has printed moves up into the terminal's history.
     pub(super) fn draw_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         let room = terminal::height().saturating_sub(ROWS_BELOW);
-        let mut layout = Layout::default();
+        let mut layout = Layout::new(readable::width());
         layout.add_prose(Part::Top, &self.new_screen()?);
+        // A failure needs every row.
+        if outcome.failure().is_none() {
+            layout.add_verbatim(Part::Top, "\n");
+        }
         layout.add_prose(Part::Top, &self.summary(outcome)?);
         layout.add_prose(Part::Hints, &self.hints(outcome));
         if !outcome.is_built() {
@@ -61,22 +67,17 @@ impl Window<'_> {
             layout.add_prose(Part::Next, &self.next_steps()?);
         } else {
             match outcome.failure() {
-                Some(test) => self.add_failure(&mut layout, test),
+                Some(test) => add_failure(&mut layout, self.lab, self.stage, test),
                 None => add_tests(&mut layout, &outcome.result),
             }
             self.add_task(&mut layout, room)?;
         }
         if layout.has(Part::Tests) && layout.height() > room {
-            layout.add_prose(Part::Next, &self.command_for_all_tests());
+            layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));
         }
         style::put(&layout.render(room));
         self.show_keys();
         Ok(())
-    }
-
-    fn command_for_all_tests(&self) -> String {
-        let command = format!("cargo lab test {} {}", self.lab.name, self.stage.number());
-        format!("  `{command}` shows every test in full.\n")
     }
 
     fn summary(&self, Outcome { result, built }: &Outcome) -> Result<String, Error> {
@@ -88,36 +89,11 @@ impl Window<'_> {
             count => format!(" · {} above", style::count(count, "compiler warning")),
         };
         let heading = screen::heading(&self.lab.name, result);
-        Ok(format!("\n{earlier}{heading}{warnings}\n"))
+        Ok(format!("{earlier}{heading}{warnings}\n"))
     }
 
     fn hints(&self, outcome: &Outcome) -> String {
         common_mistakes::lines(self.workbook, self.lab, &[self.stage], &outcome.built)
-    }
-
-    fn add_failure(&self, layout: &mut Layout, test: &TestResult) {
-        let word = paint(Color::Red, test.word());
-        layout.add_prose(Part::Top, &format!("  {word} {}\n", test.shown()));
-        layout.add_prose(Part::Verdict, &indented(&screen::what_broke(test)));
-        if let Some(place) = &test.location
-            && test.verdict == Verdict::Panicked
-            && !test.message.contains(place)
-        {
-            layout.add_prose(Part::Verdict, &format!("    at {place}\n"));
-        }
-        layout.add_prose(Part::Verdict, &costs::table(&test.costs, false));
-        layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
-        layout.add_verbatim(Part::Remarks, &indented(&screen::remarks(test)));
-        add_printed(layout, test);
-        let questions = self.lab.questions.get(&screen::invariant(test));
-        for question in questions.into_iter().flatten() {
-            layout.add_prose(Part::Questions, &format!("  ? {question}\n"));
-        }
-        if test.replay.is_some() {
-            let advice = "Press p to see this run as a picture, or r as text.";
-            layout.add_prose(Part::Next, &format!("  {}\n", paint(Color::Bold, advice)));
-        }
-        layout.add_prose(Part::Next, &self.command_for_all_tests());
     }
 
     /// Adds the open task's heading. A learner in the first stage has no book yet, and gets the whole task if it fits.
@@ -132,6 +108,11 @@ impl Window<'_> {
         layout.add_verbatim(Part::Task, &guide::task_within(&task, free_rows));
         Ok(())
     }
+}
+
+pub(super) fn command_for_all_tests(lab: &Lab, stage: &Stage) -> String {
+    let command = format!("cargo lab test {} {}", lab.name, stage.number());
+    format!("  `{command}` shows every test in full.\n")
 }
 
 /// Shows the first error, because later errors often follow from it.
@@ -166,7 +147,7 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
 }
 
 /// Consecutive equal lines appear once.
-fn add_printed(layout: &mut Layout, test: &TestResult) {
+pub(super) fn add_printed(layout: &mut Layout, test: &TestResult) {
     let mut lines: Vec<&str> = test.output.printed.lines().collect();
     lines.dedup();
     let quoted: String = lines
@@ -176,6 +157,6 @@ fn add_printed(layout: &mut Layout, test: &TestResult) {
     layout.add_verbatim(Part::Printed, &quoted);
 }
 
-fn indented(text: &str) -> String {
+pub(super) fn indented(text: &str) -> String {
     lab::wrap::indented("    ", text)
 }

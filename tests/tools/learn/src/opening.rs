@@ -1,0 +1,187 @@
+//! Finds the steps to look at for a stage's simplest failure, by playing its run again with all details.
+
+use crate::last_run;
+use lab::error::Error;
+use lab::style;
+use lab_core::build::cargo::{Built, Package};
+use lab_core::run::regressions::{keep_of, most_telling};
+use lab_core::run::testing::{self, Filter, Settings};
+use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::verdict::{Explanation, StageResult, TestResult, Verdict};
+use lab_debugger::{Opening, Run, Trace, TraceFile};
+use std::slice;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// A run with more events would keep the verdict waiting. Only its replay has the steps to look at.
+const MAX_EVENTS: usize = 15_000;
+
+/// The built tests of one stage.
+pub struct Replayer<'a> {
+    /// Its own folder takes the traces for a moment.
+    pub workbook: &'a Workbook,
+    /// The stage's lab.
+    pub lab: &'a Lab,
+    /// The stage.
+    pub stage: &'a Stage,
+    /// The code under test.
+    pub package: &'a Package,
+    /// Its test programs.
+    pub built: &'a Built,
+    /// Stops a test when it is set.
+    pub cancel: &'a AtomicBool,
+}
+
+/// As [`testing::run_stages`], and the simplest failure of each stage has its [`Explanation`].
+pub(crate) fn run_stages(
+    workbook: &Workbook,
+    package: &Package,
+    lab: &Lab,
+    stages: &[&Stage],
+    settings: &Settings,
+    cancel: &AtomicBool,
+    mut shown: impl FnMut(&StageResult),
+) -> Result<(Vec<StageResult>, Built), Error> {
+    let built = testing::build(package, stages, cancel)?;
+    let mut results = Vec::new();
+    for stage in stages.iter().filter(|_| !built.cancelled) {
+        let replayer = Replayer {
+            workbook,
+            lab,
+            stage,
+            package,
+            built: &built,
+            cancel,
+        };
+        let mut result = replayer.run(settings)?;
+        replayer.add_explanation(&mut result, settings)?;
+        shown(&result);
+        results.push(result);
+    }
+    Ok((results, built))
+}
+
+impl Replayer<'_> {
+    /// Runs the stage's tests.
+    pub fn run(&self, settings: &Settings) -> Result<StageResult, Error> {
+        let mut results = testing::run_built(
+            self.package,
+            self.lab,
+            &[self.stage],
+            self.built,
+            settings,
+            self.cancel,
+            |_| (),
+        )?;
+        Ok(results.remove(0))
+    }
+
+    /// Explains the simplest failure, unless that would take long.
+    pub(crate) fn add_explanation(
+        &self,
+        result: &mut StageResult,
+        settings: &Settings,
+    ) -> Result<(), Error> {
+        if self.is_quick(result, settings)?
+            && let Some(file) = self.simplest_failure(result, settings)?
+        {
+            explain(result, &self.with_contrast(file)?);
+        }
+        Ok(())
+    }
+
+    /// Whether the failure that the window shows is short enough to be explained at each save.
+    pub fn is_quick(&self, result: &StageResult, settings: &Settings) -> Result<bool, Error> {
+        let Some(test) = replayable_failure(result) else {
+            return Ok(false);
+        };
+        let of_script = failed_script(test, settings)?.map(|it| it.events.len() + it.folded);
+        Ok(test
+            .events
+            .or(of_script)
+            .is_none_or(|events| events <= MAX_EVENTS))
+    }
+
+    /// The detailed trace of the failure that the window shows, if it has one. `settings` are those that gave the result.
+    pub fn simplest_failure(
+        &self,
+        result: &StageResult,
+        settings: &Settings,
+    ) -> Result<Option<TraceFile>, Error> {
+        let Some(test) = replayable_failure(result) else {
+            return Ok(None);
+        };
+        // Details are slow, so only the script that has failed gets them.
+        let part = failed_script(test, settings)?;
+        let file = self.record(Settings {
+            filter: Filter::Named(test.name.clone()),
+            seed: test.seed,
+            seeds: settings.seeds,
+            keep: test.seed.map(|_| keep_of(&test.kept)),
+            schedule: settings.schedule.clone(),
+            part: part.map(|trace| trace.part).filter(|part| *part > 0),
+            detailed: true,
+            ..Settings::default()
+        })?;
+        Ok(file.filter(|file| file.trace.violation.is_some()))
+    }
+
+    /// The failed run, compared with a run without one of its faults.
+    pub fn with_contrast(&self, file: TraceFile) -> Result<Run, Error> {
+        let settings = Settings {
+            filter: Filter::Named(file.trace.test.clone()),
+            seed: file.trace.seed,
+            part: Some(file.trace.part),
+            ..Settings::default()
+        };
+        Run::new(file).with_contrast(|kept| {
+            let keep = Some(keep_of(kept));
+            self.record(Settings { keep, ..settings })
+        })
+    }
+
+    fn record(&self, mut settings: Settings) -> Result<Option<TraceFile>, Error> {
+        let recorded = last_run::record(self.workbook, |path| {
+            settings.trace = Some(path.to_path_buf());
+            self.run(&settings)
+        });
+        // A test that was stopped may have left half a trace.
+        if self.cancel.load(Ordering::Relaxed) {
+            return Ok(None);
+        }
+        Ok(recorded?.1)
+    }
+}
+
+/// A second run of code that is not deterministic would be another run.
+fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
+    let (_, test) = most_telling(slice::from_ref(result))?;
+    let has_run =
+        matches!(test.verdict, Verdict::Failed | Verdict::Panicked) && test.replay.is_some();
+    (has_run && !test.invariant.ends_with("determinism")).then_some(test)
+}
+
+/// The plain trace that a test without a seed has left.
+fn failed_script(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, Error> {
+    let (None, Some(folder)) = (test.seed, &settings.failures) else {
+        return Ok(None);
+    };
+    let file = last_run::read(&folder.join(format!("{}.json", test.name)))?;
+    Ok(file.map(|file| file.trace))
+}
+
+/// Gives the test that has made `run` its [`Explanation`].
+pub fn explain(result: &mut StageResult, run: &Run) {
+    let trace = run.trace();
+    let mut tests = result.tests.iter_mut().chain(&mut result.stars);
+    if let Some(test) = tests.find(|test| test.name == trace.test)
+        && let Some(violation) = &trace.violation
+    {
+        let opening = Opening::of(run);
+        test.explanation = Some(Explanation {
+            verdict_lines: violation.message.lines().count(),
+            look_at: style::visible(&opening.look_at_text()),
+            context: style::visible(&opening.context_text()),
+        });
+    }
+}

@@ -1,0 +1,54 @@
+//! The part of a screen that explains one failed test.
+
+use super::header;
+use super::layout::{Layout, Part};
+use super::outcome::{ROWS_BELOW, add_printed, command_for_all_tests, indented};
+use lab::style::{self, Color, paint};
+use lab::wrap;
+use lab_core::report::{costs, screen};
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
+
+/// The size of the smallest terminal that the window is made for.
+const COLUMNS: usize = 80;
+const ROWS: usize = 24;
+
+pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
+    let word = paint(Color::Red, test.word());
+    layout.add_prose(Part::Top, &format!("  {word} {}\n", test.shown()));
+    layout.add_prose(Part::Verdict, &indented(&screen::verdict(test)));
+    if let Some(place) = &test.location
+        && test.verdict == Verdict::Panicked
+        && !test.message.contains(place)
+    {
+        layout.add_prose(Part::Verdict, &format!("    at {place}\n"));
+    }
+    layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
+    if let Some(explanation) = &test.explanation {
+        layout.add_prose(Part::LookAt, &wrap::indented("  ", &explanation.look_at));
+        layout.add_verbatim(Part::Context, &wrap::indented("  ", &explanation.context));
+    }
+    layout.add_prose(Part::Context, &costs::table(&test.costs, false));
+    layout.add_verbatim(Part::Remarks, &indented(&screen::remarks(test)));
+    add_printed(layout, test);
+    let questions = lab.questions.get(&screen::invariant(test));
+    for question in questions.into_iter().flatten() {
+        layout.add_prose(Part::Questions, &format!("  ? {question}\n"));
+    }
+    if test.replay.is_some() {
+        let advice = "Press p to see this run as a picture, or r as text.";
+        layout.add_prose(Part::Advice, &format!("  {}\n", paint(Color::Bold, advice)));
+    }
+    layout.add_prose(Part::Advice, &command_for_all_tests(lab, stage));
+}
+
+/// The window of 80 × 24 after a failure, without a learner's points, book and open task. The first two keep their rows.
+pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &TestResult) -> String {
+    let mut layout = Layout::new(COLUMNS);
+    layout.add_prose(Part::Top, &format!("{}\n  book\n", header::NAME));
+    layout.add_prose(Part::Top, &header::stage_line(lab, stage));
+    layout.add_prose(Part::Top, &screen::heading(&lab.name, result));
+    add_failure(&mut layout, lab, stage, test);
+    let text = format!("{}\n  {}\n", layout.render(ROWS - ROWS_BELOW), header::KEYS);
+    style::without_colors(&text)
+}
