@@ -83,6 +83,33 @@ fn the_end_of_each_wrong_solution_has_its_name() {
 }
 
 #[test]
+fn a_foreign_mistake_says_what_it_costs_and_leaves_its_screens() {
+    let copy = toy("foreign_screens");
+    let mistake = FURTHER
+        .split("## ")
+        .find(|it| it.starts_with("L1"))
+        .unwrap();
+    copy.write(
+        "tests/proofs/labs/toy/foreign/lib.rs",
+        &copy.read("solutions/toy/src/lib.rs"),
+    );
+    copy.write(
+        "tests/proofs/labs/toy/foreign/sum.md",
+        &format!("## {mistake}"),
+    );
+    copy.lab("check foreign toy L1 --screens seen")
+        .ends_with(0)
+        .has("costs points")
+        .has("replays: 1, with a median of");
+    let window = copy.read("seen/toy/L1.window.txt");
+    assert!(
+        window.contains("Look at") && window.lines().count() <= 24,
+        "{window}"
+    );
+    assert!(copy.read("seen/toy/L1.replay.txt").contains("BROKEN"));
+}
+
+#[test]
 fn the_check_of_ci_runs_a_sample() {
     let copy = toy("further_sample");
     let only = |id: &str| {

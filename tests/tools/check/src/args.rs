@@ -2,6 +2,7 @@
 
 use lab::command_line::CommandLine;
 use lab::error::Error;
+use std::path::PathBuf;
 
 /// The check that is asked for. `words` are a lab and ids in it; see [`Chosen`](crate::chosen::Chosen).
 pub enum Check {
@@ -27,6 +28,7 @@ pub enum Check {
         seeds: Option<u64>,
     },
     Foreign {
+        screens: Option<PathBuf>,
         words: Vec<String>,
         seeds: Option<u64>,
     },
@@ -60,6 +62,7 @@ impl Check {
             }
             Some("foreign") => {
                 return Ok(Check::Foreign {
+                    screens: line.path("screens"),
                     words,
                     seeds: seeds(),
                 });

@@ -2,18 +2,29 @@
 //!
 //! The tests were tuned on our own solutions, so killing our own wrong solutions says little about a learner's mistakes.
 
+mod probe;
+mod reports;
+
 use super::kills::{self, Mutant};
 use super::wrong::Wrong;
 use super::{Chosen, further, say};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab::style;
+use lab_core::build::build_folder;
+use lab_core::run::regressions::{self, most_telling};
 use lab_core::run::testing::Settings;
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
+use lab_learn::Replayer;
+use reports::Reports;
+use std::fs;
 use std::iter::once;
+use std::path::Path;
+use std::slice;
+use std::sync::atomic::AtomicBool;
 
 /// The id that means the solution without a mistake.
 const RIGHT: &str = "right";
@@ -59,8 +70,23 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     })
 }
 
-/// Whether the foreign solutions of the chosen labs pass, and enough of their mistakes are caught.
-pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
+/// Whether the foreign solutions of the chosen labs pass, and enough of their mistakes are caught. The folder `screens` gets what a
+/// learner would see of each mistake.
+pub fn check(
+    workbook: &Workbook,
+    chosen: &Chosen<'_>,
+    seeds: Option<u64>,
+    screens: Option<&Path>,
+) -> Result<bool, Error> {
+    let failures = build_folder::of(&workbook.root).join("foreign-failures");
+    fs::create_dir_all(&failures).map_err(Error::file("create", &failures))?;
+    let settings = Settings {
+        seeds,
+        failures: Some(failures),
+        // A learner sees the simplest failure of all tests.
+        until_one_fails: screens.is_none(),
+        ..Settings::default()
+    };
     let mut good = true;
     for lab in &chosen.labs {
         let Some(Foreign {
@@ -81,7 +107,8 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
         // All are compiled, so that another choice needs no further build.
         let changed = mistakes
             .iter()
-            .map(|wrong| wrong.apply(scratch.reference()));
+            .map(|wrong| wrong.apply(scratch.reference()))
+            .map(|copy| Ok(probe::with_probes(scratch.reference(), copy?)));
         let copies = kills::copies(
             &scratch,
             lab,
@@ -90,16 +117,20 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
         if chosen.takes(RIGHT) {
             good &= kills::check_right(copies.program(0)?, lab, ("foreign", None), seeds)?;
         }
-        let mut tally = Tally::default();
+        let mut tally = Tally {
+            reports: Reports::new(screens.map(|folder| folder.join(&lab.name))),
+            ..Tally::default()
+        };
         for (index, wrong) in (1..)
             .zip(mistakes.drain(..))
             .filter(|(_, it)| chosen.takes(&it.id))
         {
             let how = match copies.program(index)? {
                 Ok((package, built)) => tally.try_to_catch(
+                    workbook,
                     &Mutant::new(lab, wrong.stage, package, built),
                     &wrong,
-                    seeds,
+                    &settings,
                 )?,
                 Err(why) => {
                     good = false;
@@ -109,6 +140,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
             style::put(&format!("{} {how}: {}\n", wrong.id, wrong.title));
         }
         good &= tally.say(lab);
+        style::put(&tally.reports.summary());
     }
     Ok(good)
 }
@@ -116,57 +148,65 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
 #[derive(Default)]
 struct Tally {
     for_points: usize,
-    for_stars: usize,
+    for_stars: Vec<String>,
     survivors: Vec<String>,
+    reports: Reports,
 }
 
 impl Tally {
     /// Runs the mistake's stage as a learner does, then the stages before it, and says what has happened.
     fn try_to_catch(
         &mut self,
+        workbook: &Workbook,
         mutant: &Mutant<'_>,
         wrong: &Wrong,
-        seeds: Option<u64>,
+        settings: &Settings,
     ) -> Result<String, Error> {
-        let settings = Settings {
-            seeds,
-            until_one_fails: true,
-            ..Settings::default()
-        };
         // A test that is missing, cannot tell or was stopped has noticed nothing.
         let notices =
             |test: &&TestResult| matches!(test.verdict, Verdict::Failed | Verdict::Panicked);
         for stage in mutant.stages.iter().rev().copied() {
-            let results = mutant.run(&[stage], &settings)?;
-            let Some(test) = results.iter().find(notices) else {
+            let replayer = Replayer {
+                workbook,
+                lab: mutant.lab,
+                stage,
+                package: &mutant.package,
+                built: &mutant.built,
+                cancel: &AtomicBool::new(false),
+            };
+            let result = replayer.run(settings)?;
+            let failure = most_telling(slice::from_ref(&result)).map(|(_, test)| test);
+            let Some(test) = failure.filter(notices) else {
                 continue;
             };
-            match is_star(stage, test) {
-                true => self.for_stars += 1,
-                false => self.for_points += 1,
-            }
+            let cost = if is_star(stage, test) {
+                self.for_stars.push(wrong.id.clone());
+                "only a star"
+            } else {
+                self.for_points += 1;
+                "points"
+            };
             let (name, invariant, seconds) = (&test.name, &test.invariant, test.seconds);
-            let faults = test
-                .kept
-                .iter()
-                .filter(|key| !key.starts_with("skip:"))
-                .count();
-            let faults = style::count(faults, "fault");
-            return Ok(format!(
-                "caught by {name} ({invariant}, {faults}, {seconds:.1} s)"
-            ));
+            let faults = style::count(regressions::faults(test), "fault");
+            let how =
+                format!("caught by {name} ({invariant}, {faults}, {seconds:.1} s), costs {cost}");
+            self.reports.add(&wrong.id, &replayer, result, settings)?;
+            return Ok(how);
         }
         self.survivors.push(wrong.id.clone());
         Ok("SURVIVED".into())
     }
 
     fn say(&self, lab: &Lab) -> bool {
-        let caught = self.for_points + self.for_stars;
+        let caught = self.for_points + self.for_stars.len();
         let all = caught + self.survivors.len();
         let mut text = format!(
             "{}: {caught} of {all} mistakes are caught, {} without the steps for stars",
             lab.name, self.for_points
         );
+        if !self.for_stars.is_empty() {
+            text += &format!("; only for a star: {}", self.for_stars.join(", "));
+        }
         if caught < all {
             text += &format!("; not caught: {}", self.survivors.join(", "));
         }

@@ -72,9 +72,16 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Further { words, seeds } => {
             further::check(workbook, &Chosen::of(workbook, &words)?, seeds)
         }
-        Check::Foreign { words, seeds } => {
-            foreign::check(workbook, &Chosen::of(workbook, &words)?, seeds)
-        }
+        Check::Foreign {
+            words,
+            seeds,
+            screens,
+        } => foreign::check(
+            workbook,
+            &Chosen::of(workbook, &words)?,
+            seeds,
+            screens.as_deref(),
+        ),
         Check::Variants { words, seeds } => {
             kills::check_variants(workbook, &Chosen::of(workbook, &words)?, seeds)
         }

@@ -368,6 +368,10 @@ pub static COMMANDS: &[Command] = &[
             ("write", "write the derived files"),
             ("sample", "also run a tenth of the further wrong solutions"),
             ("recorded", "the earlier name of --sample"),
+            (
+                "screens",
+                "with `foreign`: save each failure's window and replay",
+            ),
             SEEDS,
         ],
     },

@@ -19,6 +19,7 @@ pub const WITH_VALUE: &[(&str, &str)] = &[
     ("references", "FOLDER"),
     ("save", "NAME"),
     ("schedule", "FILE"),
+    ("screens", "FOLDER"),
     ("seconds", "N"),
     ("seed", "S"),
     ("seed-key", "FILE"),

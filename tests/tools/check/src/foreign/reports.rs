@@ -1,0 +1,178 @@
+//! Measures the reports of the caught mistakes without a reader, and saves them for one.
+
+use super::probe::MARK;
+use lab::error::Error;
+use lab_core::run::regressions::most_telling;
+use lab_core::run::testing::Settings;
+use lab_core::workbook::verdict::StageResult;
+use lab_debugger::format::{Event, Kind, Replay};
+use lab_debugger::{Opening, Run, Selection, Story, name_of};
+use lab_learn::{Replayer, explain, failure_screen};
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+use std::{fs, slice};
+
+/// The reports of one lab.
+#[derive(Default)]
+pub struct Reports {
+    /// Where they are saved.
+    folder: Option<PathBuf>,
+    /// The number of lines of each default replay.
+    lines: Vec<usize>,
+    /// One for each failure in which a probe has run.
+    hits: Vec<Hits>,
+}
+
+/// Whether the steps to look at run the changed code, and the chances that as many random steps do.
+#[derive(Debug, PartialEq)]
+struct Hits {
+    first: bool,
+    any: bool,
+    first_by_chance: f64,
+    any_by_chance: f64,
+}
+
+impl Hits {
+    /// `changed` are those of the run's `length` steps that run the changed code.
+    fn of(pointed: &[usize], changed: &BTreeSet<usize>, length: usize) -> Hits {
+        let others = length - changed.len();
+        let misses = |drawn| others.saturating_sub(drawn) as f64 / (length - drawn) as f64;
+        Hits {
+            first: pointed.first().is_some_and(|step| changed.contains(step)),
+            any: pointed.iter().any(|step| changed.contains(step)),
+            first_by_chance: 1.0 - misses(0),
+            any_by_chance: 1.0 - (0..pointed.len()).map(misses).product::<f64>(),
+        }
+    }
+}
+
+impl Reports {
+    pub fn new(folder: Option<PathBuf>) -> Reports {
+        Reports {
+            folder,
+            ..Reports::default()
+        }
+    }
+
+    /// Adds the simplest failure of the mistake `id`. `settings` are those that gave the result.
+    pub fn add(
+        &mut self,
+        id: &str,
+        replayer: &Replayer<'_>,
+        mut result: StageResult,
+        settings: &Settings,
+    ) -> Result<(), Error> {
+        if let Some(mut file) = replayer.simplest_failure(&result, settings)? {
+            let marked = take_marks(&mut file.trace.events);
+            let broken = file.trace.violation.as_ref();
+            let questions =
+                broken.and_then(|it| replayer.lab.questions.get(name_of(&it.invariant)));
+            file.trace.replay = Some(Replay {
+                questions: questions.cloned().unwrap_or_default(),
+                ..Replay::default()
+            });
+            let run = replayer.with_contrast(file)?;
+            if replayer.is_quick(&result, settings)? {
+                explain(&mut result, &run);
+            }
+            let story = Story::of(&run, None, &Selection::default());
+            self.measure(&story.opening, &steps_of(&marked, &run), run.length());
+            let replay = story.text();
+            self.lines.push(replay.lines().count());
+            self.save(&format!("{id}.replay.txt"), &replay)?;
+        }
+        if let Some((_, test)) = most_telling(slice::from_ref(&result)) {
+            let window = failure_screen(replayer.lab, replayer.stage, &result, test);
+            self.save(&format!("{id}.window.txt"), &window)?;
+        }
+        Ok(())
+    }
+
+    fn measure(&mut self, opening: &Opening, changed: &BTreeSet<usize>, length: usize) {
+        let pointed = Vec::from_iter(opening.look_at.iter().map(|pointer| pointer.number));
+        if !changed.is_empty() {
+            self.hits.push(Hits::of(&pointed, changed, length));
+        }
+    }
+
+    fn save(&self, name: &str, text: &str) -> Result<(), Error> {
+        let Some(folder) = &self.folder else {
+            return Ok(());
+        };
+        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        let path = folder.join(name);
+        fs::write(&path, text).map_err(Error::file("write", &path))
+    }
+
+    /// The figures. It is empty if no failure has a replay.
+    pub fn summary(mut self) -> String {
+        self.lines.sort_unstable();
+        let Some(median) = self.lines.get(self.lines.len() / 2) else {
+            return String::new();
+        };
+        let percent = |share: fn(&Hits) -> f64| {
+            let sum: f64 = self.hits.iter().map(share).sum();
+            (100.0 * sum / self.hits.len().max(1) as f64).round() as u32
+        };
+        format!(
+            "replays: {}, with a median of {median} lines; changed code runs in {} of them\n  \
+             in the first step to look at: {} % (a random step: {} %)\n  \
+             in any step to look at: {} % (as many random steps: {} %)\n",
+            self.lines.len(),
+            self.hits.len(),
+            percent(|hits| hits.first.into()),
+            percent(|hits| hits.first_by_chance),
+            percent(|hits| hits.any.into()),
+            percent(|hits| hits.any_by_chance),
+        )
+    }
+}
+
+/// Removes what the probes have printed, and returns the index of another event of each handler that has printed.
+fn take_marks(events: &mut Vec<Event>) -> BTreeSet<usize> {
+    let mut marks = Vec::new();
+    for event in std::mem::take(events) {
+        if event.k == Kind::Print && event.m == MARK {
+            marks.push((events.len(), event));
+        } else {
+            events.push(event);
+        }
+    }
+    let neighbour = |(next, mark): (usize, Event)| {
+        let is_own = |index: &usize| {
+            events
+                .get(*index)
+                .is_some_and(|it| (it.t, it.n) == (mark.t, mark.n))
+        };
+        [next.saturating_sub(1), next].into_iter().find(is_own)
+    };
+    marks.into_iter().filter_map(neighbour).collect()
+}
+
+/// The numbers of the steps that have one of these events.
+fn steps_of(events: &BTreeSet<usize>, run: &Run) -> BTreeSet<usize> {
+    let until = |number| run.events_until(number).unwrap_or(0);
+    let has_one = |number: &usize| {
+        events
+            .range(until(number - 1)..until(*number))
+            .next()
+            .is_some()
+    };
+    (1..=run.length()).filter(has_one).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::Hits;
+
+    #[test]
+    fn random_steps_are_drawn_without_replacement() {
+        let expected = Hits {
+            first: false,
+            any: true,
+            first_by_chance: 0.25,
+            any_by_chance: 0.5,
+        };
+        assert_eq!(Hits::of(&[1, 3], &[3].into(), 4), expected);
+    }
+}
