@@ -18,6 +18,7 @@ mod search;
 mod settings;
 mod shrinking;
 mod stops;
+mod stories;
 mod success;
 mod timers;
 mod toys {

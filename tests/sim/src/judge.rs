@@ -11,6 +11,7 @@
 //! | a checker of progress | [`Progress`] |
 //! | many runs over several mixes of faults | [`Test::judge`] |
 //! | runs that provoke a mistake, and expose it at once | [`Test::search`], [`Search`] |
+//! | runs that follow an outline, for a chain of events that chance seldom makes | [`Test::stories`], [`Story`] |
 //! | budgets | [`Costs`], [`Test::cost`] |
 //!
 //! Higher rates of faults find few more mistakes. Several scenarios that each have one or two kinds of faults find many more.
@@ -31,6 +32,7 @@
 //! [`Faults::link_gone`]: crate::Faults::link_gone
 //! [`Test::judge`]: crate::Test::judge
 //! [`Test::search`]: crate::Test::search
+//! [`Test::stories`]: crate::Test::stories
 //! [`Test::cost`]: crate::Test::cost
 //! [`Violation::about`]: crate::Violation::about
 
@@ -41,6 +43,7 @@ mod operation;
 mod progress;
 mod search;
 
+pub use crate::world::story::{Plot, Story};
 pub use costs::{Costs, Counts};
 pub(crate) use explain::{FAULTS_HEADING, explain};
 pub use linearizable::{Linearizable, Service};

@@ -146,7 +146,7 @@ fn shrink_with(
     } else {
         shrinker.skip_operations();
     }
-    if shrinker.best.iter().any(FaultKey::is_phase) {
+    if shrinker.best.iter().any(FaultKey::is_phase) && !shrinker.best.contains(&FaultKey::STORY) {
         shrinker.shrink_schedule();
     }
     Some(Shrunk {

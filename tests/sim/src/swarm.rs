@@ -93,10 +93,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         swarm: Swarm::default(),
         facts: Facts::default(),
     };
-    // The faults of a run say whether a search has made it.
-    let is_search = scenarios[0].search.is_some();
-    let is_own =
-        |kept: &Option<Vec<FaultKey>>| kept.iter().flatten().any(FaultKey::is_phase) == is_search;
+    let is_own = |kept: &Option<Vec<FaultKey>>| has_made(&scenarios[0], kept.as_deref());
     if let Some(seed) = settings.seed {
         if is_own(&settings.keep) {
             seeds.replay(seed, settings.keep.clone());
@@ -157,6 +154,14 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     }
     seeds.trace_failure();
     seeds.finish()
+}
+
+/// Whether a scenario of this kind has made a run. The keys tell a search, a story and a plain random run apart.
+fn has_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -> bool {
+    let keys = kept.unwrap_or_default();
+    let is_story = scenario.search.is_some_and(|it| it.plot.is_some());
+    keys.iter().any(FaultKey::is_phase) == scenario.search.is_some()
+        && keys.contains(&FaultKey::STORY) == is_story
 }
 
 struct Seeds<'c, N: Node, C> {

@@ -5,6 +5,7 @@
 //! | `run.rs` | a random run, from the first boot to its outcome |
 //! | `control.rs`, `host_control.rs`, `link_script.rs` | what scripts read and order |
 //! | `search.rs` | a run that a search directs: phases, probes and redeliveries |
+//! | `story.rs` | a seeded run whose outline a test has written |
 //! | `steered.rs` | a seeded run whose faults come from outside, for the book's live pictures |
 //! | `by_hand.rs` | a replay that a reader takes over |
 //! | `look.rs` | what checkers see |
@@ -48,6 +49,7 @@ mod run;
 pub(crate) mod search;
 mod snapshot;
 pub mod steered;
+pub(crate) mod story;
 mod stream;
 mod triggers;
 mod variant;

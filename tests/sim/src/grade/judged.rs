@@ -4,7 +4,7 @@ use super::Test;
 use crate::check::Checker;
 use crate::erased::Erased;
 use crate::explore::Scope;
-use crate::judge::{Costs, Search};
+use crate::judge::{Costs, Plot, Search};
 use crate::protocol::{Cost, Verdict};
 use crate::runs::{RunOptions, run_shared_with};
 use crate::scenario::Scenario;
@@ -88,6 +88,38 @@ impl Test {
             .iter_mut()
             .for_each(|it| (it.search, it.wire) = (Some(search), false));
         self.judge_with(scenarios, &Erased::new(checker), Effort::Handlers(handlers));
+    }
+
+    /// As [`Test::search`], but each run is a [`Story`](crate::judge::Story). Each plot runs in each scenario, at least once.
+    ///
+    /// ```should_panic
+    /// # use sim::{*, example::*, judge::*};
+    /// fn forgets(story: &mut Story<Server>) {
+    ///     story.ask(0, SERVER, &|_| 7);
+    ///     story.crash(&[SERVER]);
+    ///     story.wait(ms(1)..ms(50));
+    ///     story.start(&[SERVER]);
+    ///     story.ask(0, SERVER, &|_| 0);
+    /// }
+    /// grade("Linearizable", |test| test.stories(&[scenario()], Linearizable(Highest), &[forgets], 100));
+    /// ```
+    #[track_caller]
+    pub fn stories<N: Node>(
+        &mut self,
+        scenarios: &[Scenario<N>],
+        checker: impl Checker<N>,
+        plots: &[Plot<N>],
+        handlers: u64,
+    ) {
+        let mut stories = Vec::new();
+        for scenario in scenarios {
+            stories.extend(plots.iter().map(|plot| Scenario {
+                search: Some(Search::following(*plot)),
+                wire: false,
+                ..scenario.clone()
+            }));
+        }
+        self.judge_with(stories, &Erased::new(checker), Effort::Handlers(handlers));
     }
 
     /// As [`Test::explore`], for a node of any design. A design can have more states than the scope's limit, or need a timer to answer

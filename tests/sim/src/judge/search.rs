@@ -4,6 +4,7 @@ use crate::erased::Erased;
 use crate::runs::{Finished, RunOptions};
 use crate::scenario::{Scenario, Turn};
 use crate::world::search;
+use crate::world::story::{self, Plot};
 use node::{Addr, Node};
 use std::sync::Arc;
 use std::time::Duration;
@@ -46,6 +47,8 @@ pub struct Search<N: Node> {
     pub(crate) question: Question<N>,
     /// What the builder's methods have set.
     pub(crate) settings: SearchSettings,
+    /// In a story, it takes the place of the phases and probes.
+    pub(crate) plot: Option<Plot<N>>,
     /// A pointer, so that only the tests that search compile the search.
     pub(crate) run: DirectedRun<N>,
 }
@@ -96,7 +99,18 @@ impl<N: Node> Search<N> {
         Search {
             question,
             settings: SearchSettings::default(),
+            plot: None,
             run: search::run,
+        }
+    }
+
+    /// Directs the runs of [`Test::stories`](crate::Test::stories).
+    pub(crate) fn following(plot: Plot<N>) -> Self {
+        Search {
+            question: |_, _| None,
+            settings: SearchSettings::default(),
+            plot: Some(plot),
+            run: story::run,
         }
     }
 

@@ -15,6 +15,7 @@ use crate::world::link_script::LinkScript;
 use crate::world::queue::{Queue, Scheduled, Slab};
 use crate::world::random::MESSAGE;
 use crate::world::recorder::Recorder;
+use crate::world::story::Tap;
 use crate::world::stream;
 use node::{Addr, Node, OpId};
 use std::hash::Hash;
@@ -38,7 +39,7 @@ pub(super) struct Link<M> {
     sent: u64,
     /// How many partitions and scripted cuts block it.
     pub(super) cuts: u32,
-    /// In scripts only; boxed because random runs have none.
+    /// In scripts and stories only; boxed because other runs have none.
     pub(super) script: Option<Box<LinkScript<M>>>,
 }
 
@@ -92,6 +93,8 @@ pub(crate) struct Network<N: Node> {
     pub(super) watched: Option<Vec<(u16, Addr, N::Msg)>>,
     /// In a search: the messages between nodes that it has not seen yet, each with the time at which it was sent.
     pub(super) outbox: Option<Vec<(u64, Packet<N::Msg>)>>,
+    /// In a story that holds or repeats messages.
+    pub(super) tap: Option<Tap<N::Msg>>,
     pub(super) injector: FaultInjector,
     pub(super) rates: Rates,
     /// See [`Faults::only`].
@@ -163,6 +166,7 @@ impl<N: Node> Network<N> {
             fresh: Vec::new(),
             watched: None,
             outbox: None,
+            tap: None,
             injector,
             rates: Rates::of(&scenario.faults),
             only: scenario.faults.only.clone(),
@@ -292,6 +296,9 @@ impl<N: Node> Network<N> {
         }
         if cut {
             return self.lose(&packet);
+        }
+        if self.is_held_by_story(&packet) {
+            return self.hold_packet(packet);
         }
         let draw = Draw::new(self.injector.seed, key);
         let delay = self.delay_from + draw.again(stream::message::DELAY).below(self.delay_span);

@@ -1,0 +1,131 @@
+//! A story's orders for links and machines. Each fault has the key `aim:1000@n`, where `n` counts the orders.
+
+use super::Story;
+use crate::check::Event;
+use crate::disk::Kept;
+use crate::trace::Kind;
+use crate::world::stream;
+use node::{Addr, Node};
+
+impl<N: Node> Story<N> {
+    /// Injects a fault, unless shrinking has left it out.
+    fn inject(&mut self, is_possible: bool, fault: &dyn Fn(&mut Self)) {
+        let key = self.next_order();
+        if is_possible && self.has_faults() && self.world.core.net.injector.allows(key) {
+            let first_event = self.world.recorded_events();
+            self.world.core.net.injector.record(key);
+            fault(self);
+            self.world.trace_fault(key, first_event);
+        }
+    }
+
+    /// The links from each of `senders` to each other node of `receivers`.
+    pub(super) fn links(&self, senders: &[Addr], receivers: &[Addr]) -> Vec<(u16, u16)> {
+        let mut links = Vec::new();
+        for from in senders {
+            for to in receivers.iter().filter(|to| *to != from) {
+                links.push((self.place(*from) as u16, self.place(*to) as u16));
+            }
+        }
+        links
+    }
+
+    fn cut_links(&mut self, links: &[(u16, u16)]) {
+        let earlier = self.partitions.len();
+        self.inject(!links.is_empty(), &|story| {
+            let partition = story.world.partition(links.to_vec());
+            story.partitions.push(partition);
+        });
+        if self.partitions.len() > earlier {
+            self.world.trace_partition(&[]);
+        }
+    }
+
+    /// Messages from `senders` to `receivers` are lost until [`Story::heal`].
+    pub fn cut(&mut self, senders: &[Addr], receivers: &[Addr]) {
+        self.cut_links(&self.links(senders, receivers));
+    }
+
+    /// As [`Story::cut`], in both directions.
+    pub fn separate(&mut self, some: &[Addr], others: &[Addr]) {
+        self.cut_links(&[self.links(some, others), self.links(others, some)].concat());
+    }
+
+    /// Cuts a link in both directions, beyond the time for faults.
+    pub fn separate_forever(&mut self, one: Addr, other: Addr) {
+        let one = self.place(one) as u16;
+        self.inject(true, &|story| _ = story.world.sever(one, other));
+    }
+
+    /// Repairs the links that the plot has cut.
+    pub fn heal(&mut self) {
+        for partition in std::mem::take(&mut self.partitions) {
+            if !self.world.failed() {
+                self.world.heal_partition(partition);
+            }
+        }
+    }
+
+    /// The nodes are down until [`Story::start`]. They lose all or a part of what they have not synced.
+    pub fn crash(&mut self, nodes: &[Addr]) {
+        let draw = self.draw();
+        let running = nodes.iter().filter(|node| self.is_up(**node));
+        let places: Vec<usize> = running.map(|node| self.place(*node)).collect();
+        self.inject(!places.is_empty(), &|story| {
+            for &place in &places {
+                let draw = draw.again(stream::fault::power_cut_of(place));
+                if draw.chance(0.5) {
+                    story.world.crash_keeping(place, |_, _| Kept::SYNCED);
+                } else {
+                    story.world.crash(place, draw);
+                }
+                story.world.tell(place, Kind::Crash, String::new());
+                story.world.after(place, Event::Crash);
+            }
+        });
+    }
+
+    /// The node crashes, and never restarts.
+    pub fn stop_forever(&mut self, node: Addr) {
+        let place = self.place(node);
+        self.inject(!self.world.host(place).gone, &|story| {
+            story.world.switch_off(place, "it never restarts");
+        });
+    }
+
+    /// The node handles nothing until [`Story::start`].
+    pub fn pause(&mut self, node: Addr) {
+        let place = self.place(node);
+        let is_ready = self.world.host(place).is_ready();
+        self.inject(is_ready, &|story| story.world.pause(place));
+    }
+
+    /// Those of the nodes that are paused resume, and those that are down restart.
+    pub fn start(&mut self, nodes: &[Addr]) {
+        for node in nodes {
+            let place = self.place(*node);
+            let host = self.world.host(place);
+            if self.world.failed() || host.gone || host.stopped.is_some() {
+                continue;
+            }
+            if host.machine.is_paused() {
+                self.world.resume(place);
+            } else if !host.machine.is_up() {
+                self.world.boot(place);
+            }
+        }
+    }
+
+    /// The node's wall clock steps by `micros` microseconds.
+    pub fn step_wall(&mut self, node: Addr, micros: i64) {
+        let place = self.place(node);
+        self.inject(true, &|story| story.world.step_wall(place, micros));
+    }
+
+    /// Heals the links, starts all nodes, and releases the held messages.
+    pub fn recover(&mut self) {
+        self.heal();
+        self.start(&self.nodes());
+        self.release();
+    }
+}

@@ -1,0 +1,108 @@
+//! A story's orders for single messages. A held message has the key `late`, and a repeated one the key `echo`.
+
+use super::Story;
+use crate::key::{FaultKey, FaultKind};
+use crate::time::micros;
+use crate::world::network::{Network, Packet};
+use node::{Addr, Node};
+use std::time::Duration;
+
+/// The most messages that one order repeats. Each order has a range of this many keys.
+const MOST_REPEATED: usize = 100;
+
+/// The place in the network at which a story sees the messages between nodes, except those on a cut link.
+#[derive(Clone)]
+pub(in crate::world) struct Tap<M> {
+    /// The links whose new messages are held.
+    holding: Vec<(u16, u16)>,
+    /// Each message with the time at which it was sent, oldest first.
+    sent: Vec<(u64, Packet<M>)>,
+}
+
+impl<N: Node> Network<N> {
+    /// Shows a message to the story, if there is one, and returns whether that holds it.
+    pub(in crate::world) fn is_held_by_story(&mut self, packet: &Packet<N::Msg>) -> bool {
+        let Some(tap) = self.tap.as_mut().filter(|_| packet.from != packet.to) else {
+            return false;
+        };
+        tap.sent.push((self.now, packet.clone()));
+        let [from, to] = [packet.from, packet.to].map(|end| self.addrs[usize::from(end)].0);
+        let key = FaultKey::link(FaultKind::Late, from, to, packet.nth.into());
+        let is_held =
+            tap.holding.contains(&(packet.from, packet.to)) && self.injector.injects(key, 1.0);
+        if is_held {
+            self.inject(key);
+            self.remark("late");
+        }
+        is_held
+    }
+}
+
+impl<N: Node> Story<N> {
+    fn tap(&mut self) -> &mut Tap<N::Msg> {
+        self.world.core.net.tap.get_or_insert(Tap {
+            holding: Vec::new(),
+            sent: Vec::new(),
+        })
+    }
+
+    /// Keeps a copy of each message from here on, for [`Story::repeat`] and [`Story::last_sent`].
+    pub fn keep_messages(&mut self) {
+        self.tap();
+    }
+
+    /// The newest kept message of a node. It is for given nodes, whose messages are the same in every design.
+    pub fn last_sent(&self, node: Addr) -> Option<&N::Msg> {
+        let from = self.place(node) as u16;
+        let sent = &self.world.core.net.tap.as_ref()?.sent;
+        let (_, packet) = sent.iter().rfind(|(_, packet)| packet.from == from)?;
+        Some(&packet.msg)
+    }
+
+    /// New messages from `senders` to `receivers` wait until [`Story::release`].
+    pub fn hold(&mut self, senders: &[Addr], receivers: &[Addr]) {
+        let links = self.links(senders, receivers);
+        self.tap().holding.extend(links);
+    }
+
+    /// New messages travel as usual, and so overtake those that are held.
+    pub fn stop_holding(&mut self) {
+        if let Some(tap) = &mut self.world.core.net.tap {
+            tap.holding.clear();
+        }
+    }
+
+    /// Stops holding. The held messages arrive after the scenario's shortest delay.
+    pub fn release(&mut self) {
+        self.stop_holding();
+        let nodes = self.nodes();
+        for (from, to) in self.links(&nodes, &nodes) {
+            if self.world.core.net.link(from, to).script.is_some() {
+                self.world.core.net.release(from, to);
+            }
+        }
+    }
+
+    /// The first `count` kept messages that were sent to a node `since` this time arrive again now. None crosses a cut link.
+    pub fn repeat(&mut self, node: Addr, since: Duration, count: usize) {
+        let first_key = self.next_order().n * MOST_REPEATED as u64;
+        let place = self.place(node);
+        let net = &self.world.core.net;
+        let times = micros(since)..net.now.saturating_sub(net.delay_from);
+        let old: Vec<Packet<N::Msg>> = (net.tap.iter().flat_map(|tap| &tap.sent))
+            .filter(|(at, packet)| times.contains(at) && usize::from(packet.to) == place)
+            .filter(|(_, packet)| !net.is_cut(packet.from, packet.to))
+            .take(count.min(MOST_REPEATED))
+            .map(|(_, packet)| packet.clone())
+            .collect();
+        for (number, packet) in (first_key..).zip(old) {
+            let key = FaultKey::node(FaultKind::Echo, node.0, number);
+            let can_receive = self.has_faults() && self.world.host(place).is_ready();
+            if can_receive && self.world.core.net.injector.allows(key) {
+                self.world.core.net.inject(key);
+                let copy = self.world.core.net.copy_for_redelivery(&packet);
+                self.world.on_message(place, copy);
+            }
+        }
+    }
+}
