@@ -1,10 +1,14 @@
 //! Price Tag: no front shows an old price after a change is confirmed.
 
+use crate::support::price_tag::{DATABASE, next_tag, with_items};
 use crate::support::price_tag::{FRONTS, Promises, Shop, busy, few_items, search, with_clients};
+use crate::support::{Failing, episodes, long_outages, long_partitions, restart, wait_a_moment};
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
-use crate::support::{long_outages, long_partitions};
-use sim::judge::{Progress, Search};
+use challenges::given::price_tag::{Item, Op};
+use node::Addr;
+use sim::judge::{Plot, Progress, Search, Story};
 use sim::{FaultKind, Faults, Test, grade, ms};
+use std::time::Duration;
 
 const PROGRESS: Progress = Progress { invariant: "Progress", within: ms(3_000) };
 
@@ -15,6 +19,14 @@ fn judge(t: &mut Test, mixes: Vec<Faults<Shop>>, runs: u64) {
 fn find(t: &mut Test, search: Search<Shop>, mixes: Vec<Faults<Shop>>, handlers: u64) {
     let scenarios = few_items().map(|it| under(&it, mixes.clone())).concat();
     t.search(&scenarios, (Promises::default(), PROGRESS), search, handlers);
+}
+
+/// The fastest network leaves the least time between the start of a lease and the start of the wait for it.
+fn tell(t: &mut Test, plot: Plot<Shop>) {
+    let usual = with_items(SHOPPERS, 2, 2, 1_000);
+    let usual = usual.with_faults(Faults { drift: 1.0, ..Faults::none() });
+    let fastest = usual.clone().with_delay(ms(1)..ms(1));
+    t.stories(&[usual, fastest], (Promises::default(), PROGRESS), &[plot], 600_000);
 }
 
 /// Two fronts cannot reach each other, so a change must wait for a lease. `faults` come on top.
@@ -47,6 +59,7 @@ pub fn price_tag_works_with_a_lossy_network() {
             600,
         );
         t.judge(&large(&busy(), long_partitions()), (Promises::default(), PATIENT), 24);
+        tell(t, |story| races(story, Failing::Network));
     });
 }
 
@@ -63,6 +76,7 @@ pub fn price_tag_works_with_crashes_and_power_cuts() {
         );
         judge(t, mixes, 720);
         t.judge(&large(&busy(), long_outages()), (Promises::default(), PATIENT), 16);
+        tell(t, |story| races(story, Failing::Machines));
     });
 }
 
@@ -78,4 +92,135 @@ pub fn price_tag_stays_within_the_budget() {
         t.cost("median operation, ms", costs.latency_ms(), 1.0, &[]);
         t.cost("slowest operation of a run, ms", costs.longest_wait_ms(), 1_500.0, &[]);
     });
+}
+
+/// Of a story: three at each front. The managers of the items 0 and 1 come after them.
+const SHOPPERS: u32 = 9;
+/// The chapter allows 900 ms.
+const MOST_LATE: Duration = ms(890);
+
+/// Reads race with changes. In the end, a front or a link may be gone, and the other fronts must still work.
+fn races(story: &mut Story<Shop>, failing: Failing) {
+    // Some designs wait out all leases after a start.
+    let start = story.one_of(&[0, 0, 500, 1_300]);
+    story.wait_until(ms(start));
+    episodes(story, 5, ms(2_000), &|story| {
+        let (reader, writer) = (story.one_of(&FRONTS), story.one_of(&FRONTS));
+        let race = Race { item: story.one_of(&[0, 0, 0, 1]), reader, writer, failing };
+        race.maybe_restart(story, reader);
+        let release_by = story.now() + MOST_LATE;
+        race.begin(story);
+        race.wait_for_done(story, release_by);
+        race.look_for_old_price(story);
+        story.recover();
+        let longest = story.one_of(&[10, 100, 600]);
+        story.wait(ms(0)..ms(longest));
+    });
+    let front = story.one_of(&FRONTS);
+    match story.draw().below(6) {
+        0 if failing == Failing::Machines => story.stop_forever(front),
+        1 if front != FRONTS[0] => story.separate_forever(FRONTS[0], front),
+        _ => {}
+    }
+    story.wait_until(ms(3_000));
+    story.wake_clients();
+}
+
+/// One front fetches the old price at the last moment, while another front, or the same, changes it.
+struct Race {
+    item: Item,
+    reader: Addr,
+    writer: Addr,
+    failing: Failing,
+}
+
+impl Race {
+    fn read(&self, story: &mut Story<Shop>, front: Addr) {
+        let mut shoppers = (front.0 - 1..SHOPPERS).step_by(FRONTS.len());
+        if let Some(shopper) = shoppers.find(|it| story.is_idle(*it)) {
+            story.ask(shopper, front, &|_| Op::Read { item: self.item });
+        }
+    }
+
+    fn change(&self, story: &mut Story<Shop>, item: Item) {
+        story.ask(SHOPPERS + item, self.writer, &|turn| Op::Change { item, tag: next_tag(turn) });
+    }
+
+    fn maybe_restart(&self, story: &mut Story<Shop>, node: Addr) {
+        if self.failing == Failing::Machines && story.draw().chance(0.4) {
+            restart(story, &[node]);
+        }
+    }
+
+    fn repeat_old_messages(story: &mut Story<Shop>, front: Addr) {
+        let age = story.within(ms(0)..MOST_LATE);
+        story.repeat(front, story.now().saturating_sub(age), 10);
+    }
+
+    fn begin(&self, story: &mut Story<Shop>) {
+        let (reader, writer) = (self.reader, self.writer);
+        let is_put_late = story.draw().chance(0.2);
+        if is_put_late {
+            story.hold(&[writer], &[DATABASE]);
+            self.change(story, self.item);
+            story.wait(ms(0)..ms(800));
+        } else if story.draw().chance(0.4) {
+            story.hold(&story.nodes(), &[reader]);
+        }
+        self.read(story, reader);
+        if story.draw().chance(0.5) {
+            wait_a_moment(story);
+        }
+        match story.draw().below(5) {
+            0 | 1 => story.cut(&FRONTS, &[reader]),
+            2 if reader != writer => story.pause(reader),
+            3 => story.stop_holding(),
+            _ => {}
+        }
+        if is_put_late {
+            story.release();
+        } else {
+            self.change(story, self.item);
+        }
+    }
+
+    /// While the manager waits, other things happen that could shorten the wait or stretch the lease.
+    fn wait_for_done(&self, story: &mut Story<Shop>, release_by: Duration) {
+        let is_done = |story: &Story<Shop>| story.is_idle(SHOPPERS + self.item);
+        for _ in 0..story.draw().below(4) {
+            let longest = story.one_of(&[ms(10), ms(250)]);
+            let time = story.within(ms(0)..longest);
+            story.wait_for(time.min(release_by.saturating_sub(story.now())), &is_done);
+            let any = story.one_of(&FRONTS);
+            match story.draw().below(9) {
+                0 => story.release(),
+                1 => story.step_wall(self.reader, -60_000_000),
+                2 => story.step_wall(self.writer, 60_000_000),
+                3 => self.change(story, 1 - self.item),
+                4 => Race::repeat_old_messages(story, any),
+                5 | 6 => self.read(story, any),
+                _ => self.maybe_restart(story, any),
+            }
+        }
+        story.wait_for(release_by.saturating_sub(story.now()), &is_done);
+        if !is_done(story) {
+            story.release();
+            story.wait_for(ms(1_500), &is_done);
+        }
+    }
+
+    /// Shoppers ask at the moment of `Done`, and again when the old messages have arrived.
+    fn look_for_old_price(&self, story: &mut Story<Shop>) {
+        self.maybe_restart(story, self.reader);
+        FRONTS.into_iter().for_each(|front| self.read(story, front));
+        story.start(&FRONTS);
+        story.release();
+        for _ in 0..2 {
+            if story.draw().chance(0.3) {
+                Race::repeat_old_messages(story, self.reader);
+            }
+            story.wait(ms(1)..ms(8));
+            self.read(story, self.reader);
+        }
+    }
 }

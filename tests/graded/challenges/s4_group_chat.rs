@@ -1,13 +1,16 @@
 //! Group Chat: no reply before its question, also offline.
 
 use crate::support::group_chat::{
-    Convergence, Offline, Promises, QuestionFirst, Users, phones, question_and_reply, search,
-    with_users,
+    Convergence, LAST_POST, Offline, PHONES, Promises, QuestionFirst, Users, phones,
+    question_and_reply, search, text, with_users,
 };
+use crate::support::{Failing, disturb, episodes, interrupt, restart, sit_out};
 use crate::support::{beside_crashes, beside_scenes, crashing, lossy, under};
 use crate::support::{long_outages, long_partitions};
+use challenges::given::group_chat::Op;
 use challenges::group_chat::Phone;
-use sim::judge::{Costs, Progress};
+use node::Addr;
+use sim::judge::{Costs, Plot, Progress, Story};
 use sim::{After, Faults, Scenario, Strike, Test, grade, ms, star};
 
 const USERS: Users = Users { think_ms: 300, posts: 0.4, tries: u32::MAX };
@@ -25,6 +28,10 @@ fn chat(users: Users, mixes: Vec<Faults<Phone>>) -> Vec<Scenario<Phone>> {
 fn without_faults(t: &mut Test, users: Users, runs: u64) -> Costs {
     let soon = Convergence { calm: ms(0), within: ms(500) };
     t.judge(&chat(users, vec![Faults::none()]), (Promises::default(), OFFLINE, soon), runs)
+}
+
+fn tell(t: &mut Test, mixes: Vec<Faults<Phone>>, plots: &[Plot<Phone>], handlers: u64) {
+    t.stories(&chat(USERS, mixes), (Promises::default(), PROGRESS, AFTER_FAULTS), plots, handlers);
 }
 
 #[test]
@@ -49,6 +56,8 @@ pub fn group_chat_works_with_a_lossy_network() {
         ];
         t.judge(&chat(USERS, apart), (Promises::default(), OFFLINE, AFTER_FAULTS), 200);
         t.judge(&chat(BUSY, long_partitions()), promises, 36);
+        tell(t, vec![Faults::none()], &[late_retry, monologue], 20_000);
+        tell(t, beside_scenes(), &[|story| short_talk(story, Failing::Network)], 200_000);
     });
 }
 
@@ -68,6 +77,7 @@ pub fn group_chat_works_with_crashes_and_power_cuts() {
         let mixes = vec![Faults { slow_sync: 0.2, crash: 0.1, ..cut.clone() }, cut];
         t.judge(&chat(impatient, mixes), (Promises::default(), AFTER_FAULTS), 600);
         t.judge(&chat(BUSY, long_outages()), promises, 24);
+        tell(t, beside_crashes(), &[|story| short_talk(story, Failing::Machines), relay], 400_000);
     });
 }
 
@@ -91,4 +101,90 @@ pub fn group_chat_works_in_any_order_of_messages() {
             t.search_orders(&phones(), QuestionFirst::default(), &scope);
         }
     });
+}
+
+fn post(story: &mut Story<Phone>, phone: Addr) {
+    story.ask(phone.0 - 1, phone, &|turn| Op::Post(text(turn)));
+    story.wait(ms(1)..ms(3));
+}
+
+fn read(story: &mut Story<Phone>, phone: Addr) {
+    story.ask(phone.0 - 1, phone, &|_| Op::Read);
+    story.wait(ms(1)..ms(3));
+}
+
+fn shuffled_phones(story: &mut Story<Phone>) -> [Addr; 3] {
+    let mut phones = PHONES;
+    phones.sort_by_cached_key(|_| story.draw().bits());
+    phones
+}
+
+/// Only the last reads follow. A later post could repair what the story has broken.
+fn fall_silent(story: &mut Story<Phone>) {
+    story.wait_until(LAST_POST);
+    story.wake_clients();
+}
+
+/// A paused phone finds a post, then many posts of the others, and then the retry of the first.
+fn late_retry(story: &mut Story<Phone>) {
+    let [ann, ben, cem] = shuffled_phones(story);
+    story.pause(ann);
+    post(story, ann);
+    for _ in 0..story.one_of(&[3, 20, 70, 135]) {
+        post(story, ben);
+        post(story, cem);
+    }
+    story.wait(ms(320)..ms(400));
+    story.start(&[ann]);
+    fall_silent(story);
+}
+
+/// One user writes all posts, and one phone misses the first half.
+fn monologue(story: &mut Story<Phone>) {
+    let [ann, ben, _] = shuffled_phones(story);
+    story.separate(&[ben], &PHONES);
+    (0..140).for_each(|_| post(story, ann));
+    story.heal();
+    (0..140).for_each(|_| post(story, ann));
+    fall_silent(story);
+}
+
+/// A few questions and replies. The last fault may last until all faults end.
+fn short_talk(story: &mut Story<Phone>, failing: Failing) {
+    episodes(story, 6, ms(1_700), &|story| {
+        let phones = shuffled_phones(story);
+        disturb(story, phones[0], failing);
+        for _ in 0..=story.draw().below(3) {
+            let author = story.one_of(&phones);
+            read(story, author);
+            post(story, author);
+            interrupt(story, &phones, failing);
+        }
+        if story.draw().chance(0.8) {
+            sit_out(story);
+        }
+        phones.into_iter().for_each(|phone| read(story, phone));
+    });
+    fall_silent(story);
+}
+
+/// Only Ben can give Ann's posts to Cem, and he restarts before he reaches Cem.
+fn relay(story: &mut Story<Phone>) {
+    let [ann, ben, cem] = shuffled_phones(story);
+    story.separate(&[cem], &PHONES);
+    for _ in 0..=story.draw().below(4) {
+        let author = story.one_of(&[ann, ann, ann, ben, cem]);
+        post(story, author);
+        story.wait(ms(0)..ms(200));
+        read(story, ben);
+    }
+    if story.draw().chance(0.5) {
+        story.stop_forever(ann);
+    } else {
+        story.separate_forever(ann, cem);
+    }
+    restart(story, &[ben]);
+    interrupt(story, &[ben, cem], Failing::Machines);
+    sit_out(story);
+    fall_silent(story);
 }

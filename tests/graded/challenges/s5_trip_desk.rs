@@ -1,12 +1,13 @@
 //! Trip Desk: all or nothing, at suppliers that offer no prepare.
 
 use crate::support::trip_desk::{
-    Agency, Promises, agency, fees, popular_agency, search, with_customers, with_hasty_customers,
-    with_hasty_queue, with_queues,
+    Agency, DESK, Promises, agency, fees, popular_agency, search, with_customers,
+    with_hasty_customers, with_hasty_queue, with_queues,
 };
+use crate::support::{Failing, disturb, episodes, interrupt, sit_out};
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
-use sim::judge::{Progress, Search};
+use sim::judge::{Plot, Progress, Search, Story};
 use sim::{Checker, Faults, Set, Step, Test, Violation, grade, ms, star};
 use std::sync::Mutex;
 
@@ -30,6 +31,11 @@ fn judge_large(t: &mut Test, mixes: Vec<Faults<Agency>>, runs: u64) {
     t.judge(&large(&[busy], mixes), (WITH_FAULTS, PATIENT), runs);
 }
 
+fn tell(t: &mut Test, mixes: Vec<Faults<Agency>>, plot: Plot<Agency>) {
+    let scenario = with_hasty_customers(with_customers(agency()));
+    t.stories(&under(&scenario, mixes), (WITH_FAULTS, PROGRESS), &[plot], 300_000);
+}
+
 #[test]
 pub fn trip_desk_works_without_faults() {
     grade("AllOrNothing", |t| {
@@ -43,6 +49,7 @@ pub fn trip_desk_works_with_a_lossy_network() {
         find(t, search(), beside_scenes(), 400_000);
         judge(t, lossy(), 1_600);
         judge_large(t, long_partitions(), 24);
+        tell(t, beside_scenes(), |story| few_trips(story, Failing::Network));
     });
 }
 
@@ -52,6 +59,7 @@ pub fn trip_desk_works_with_crashes_and_power_cuts() {
         find(t, search().with_crashes(), beside_crashes(), 400_000);
         judge(t, crashing(), 2_400);
         judge_large(t, long_outages(), 24);
+        tell(t, beside_crashes(), |story| few_trips(story, Failing::Machines));
     });
 }
 
@@ -110,4 +118,39 @@ pub fn trip_desk_serves_a_crowd() {
         let crowds = [with_queues(agency(), 30, 400), hasty];
         t.judge(&large(&crowds, mixes), (WITH_FAULTS, PATIENT), 48);
     });
+}
+
+/// The third queue of a story, after the two whose customers retry.
+const HASTY: u32 = 2;
+
+/// Fault after fault strikes the same few trips. No new customer follows, who could remind the desk of its unfinished work.
+fn few_trips(story: &mut Story<Agency>, failing: Failing) {
+    let nodes = story.nodes();
+    episodes(story, 4, ms(1_500), &|story| {
+        if story.draw().chance(0.5) {
+            disturb(story, DESK, failing);
+        }
+        for _ in 0..2 {
+            let queue = story.one_of(&[0, 1, HASTY, HASTY]);
+            story.prompt(queue);
+        }
+        for _ in 0..story.draw().below(3) {
+            interrupt(story, &nodes, failing);
+            sit_out(story);
+        }
+        interrupt(story, &[DESK], failing);
+    });
+    story.wait_until(ms(2_500));
+    if story.draw().chance(0.5) {
+        customers_return(story);
+    }
+}
+
+fn customers_return(story: &mut Story<Agency>) {
+    let first_tries = story.calls().iter().filter(|call| call.retry_of.is_none());
+    let trips = Vec::from_iter(first_tries.filter_map(|call| Some((call.client?, call.op))));
+    for (queue, op) in trips.into_iter().filter(|(queue, _)| *queue != HASTY) {
+        story.ask(queue, DESK, &|_| op);
+        story.wait_for(ms(50), &|story| story.is_idle(queue));
+    }
 }

@@ -1,8 +1,13 @@
 //! Roll Call: fifty servers find out who is alive.
 
-use crate::support::roll_call::{FAULTS_FOR, Promises, QUIET_FOR, SMALL, asked};
+use crate::support::roll_call::{FAULTS_FOR, Promises, QUIET_FOR, SMALL, asked, polled};
+use challenges::given::roll_call::{DEADLINE, Op};
 use challenges::roll_call::Server;
+use node::Addr;
+use sim::judge::{Plot, Story};
 use sim::{Faults, Test, grade, ms};
+use std::ops::Range;
+use std::time::Duration;
 
 /// Sizes of the cluster, with the runs for each mix of faults. The smallest comes first, because its failures are the easiest to read.
 const SIZES: [(u32, u64); 3] = [(SMALL, 20), (12, 4), (50, 1)];
@@ -10,6 +15,13 @@ const SIZES: [(u32, u64); 3] = [(SMALL, 20), (12, 4), (50, 1)];
 fn judge(t: &mut Test, (size, runs): (u32, u64), mixes: &[Faults<Server>], promises: Promises) {
     let scenarios = Vec::from_iter(mixes.iter().map(|faults| asked(size, faults.clone())));
     t.judge(&scenarios, promises, runs * mixes.len() as u64);
+}
+
+fn tell(t: &mut Test, plots: &[Plot<Server>], faults: Faults<Server>, promises: Promises) {
+    for (size, _) in SIZES {
+        let handlers = 25_000 * plots.len() as u64;
+        t.stories(&[polled(size).with_faults(faults.clone())], promises.clone(), plots, handlers);
+    }
 }
 
 /// Each server has one chance of a pause or a crash in 2 s, and at most three servers are down.
@@ -47,6 +59,9 @@ pub fn roll_call_works_with_a_lossy_network() {
             judge(t, size, &mild, Promises::default());
             judge(t, size, &severe, Promises::after_healing());
         }
+        let pausing = Faults { pause: 0.2, pause_for: ms(100)..ms(300), ..lossy() };
+        tell(t, &[one_stops, neighbours_lose_their_link], pausing, Promises::default());
+        tell(t, &[split_in_two, two_outages], calm(), Promises::after_healing());
     });
 }
 
@@ -63,6 +78,8 @@ pub fn roll_call_works_with_crashes_and_power_cuts() {
         for size in SIZES {
             judge(t, size, &mixes, Promises::default());
         }
+        let plots = [restarts_and_stops, returns_again_and_again, three_are_down, witnesses_forget];
+        tell(t, &plots, lossy(), Promises::default());
     });
 }
 
@@ -83,4 +100,145 @@ pub fn roll_call_stays_within_the_budget() {
         t.cost("busiest server's messages per second", messages / seconds, 60.0, &[]);
         t.cost("busiest server's bytes per second", bytes / seconds, 30_000.0, &[]);
     });
+}
+
+/// A story asks all servers at each multiple of this time. Its servers stop and start at such times too, so each deadline has its questions.
+const POLL_MS: u64 = 500;
+const END: Duration = FAULTS_FOR.saturating_add(QUIET_FOR);
+
+/// Asks all servers now, and at each poll before `end`.
+fn poll_until(story: &mut Story<Server>, end: Duration) {
+    let next = story.now().as_millis() as u64 / POLL_MS + 1;
+    for poll in next..=(end.as_millis() as u64).div_ceil(POLL_MS) {
+        for (client, server) in (0..).zip(story.nodes()) {
+            story.ask(client, server, &|_| Op::WhoIsAlive);
+        }
+        story.wait_until(ms(poll * POLL_MS).min(end));
+    }
+}
+
+/// The time of a random poll within these seconds.
+fn poll_within(story: &mut Story<Server>, seconds: Range<u64>) -> Duration {
+    let polls = (seconds.end - seconds.start) * 1_000 / POLL_MS;
+    ms(1_000 * seconds.start + POLL_MS * story.draw().below(polls))
+}
+
+/// All servers in a circle, often from the first one. A design may give a special task to that server, or to neighbours in the list.
+fn circle(story: &mut Story<Server>) -> Vec<Addr> {
+    let mut servers = story.nodes();
+    let any = story.draw().below(servers.len() as u64) as usize;
+    servers.rotate_left(story.one_of(&[0, any, any]));
+    servers
+}
+
+fn stop_within(story: &mut Story<Server>, server: Addr, seconds: Range<u64>) {
+    let time = poll_within(story, seconds);
+    poll_until(story, time);
+    story.stop_forever(server);
+}
+
+/// The servers are down for at most 300 ms, and start at `time`.
+fn restart_at(story: &mut Story<Server>, servers: &[Addr], time: Duration) {
+    let down_for = story.one_of(&[ms(1), ms(300)]);
+    poll_until(story, time - down_for);
+    story.crash(servers);
+    story.wait_until(time);
+    story.start(servers);
+}
+
+/// The server may stop before any other has a message from it.
+fn one_stops(story: &mut Story<Server>) {
+    let (server, latest) = (circle(story)[0], story.one_of(&[1, 14]));
+    stop_within(story, server, 0..latest);
+    poll_until(story, END);
+}
+
+fn neighbours_lose_their_link(story: &mut Story<Server>) {
+    let servers = circle(story);
+    story.separate_forever(servers[0], servers[1]);
+    let server = story.one_of(&servers[2..]);
+    stop_within(story, server, 1..14);
+    poll_until(story, END);
+}
+
+/// Each side has at least two live servers, and the time to consider the other side dead.
+fn split_in_two(story: &mut Story<Server>) {
+    let servers = circle(story);
+    let (some, others) = servers.split_at(story.one_of(&[2, servers.len() / 2]));
+    let start = poll_within(story, 0..4);
+    story.wait_until(start);
+    story.separate(some, others);
+    story.wait(ms(0)..ms(10_000));
+    story.stop_forever(others[0]);
+    story.wait_until(FAULTS_FOR + DEADLINE);
+    poll_until(story, END);
+}
+
+/// One server seems dead, may be taken back, and seems dead again.
+fn two_outages(story: &mut Story<Server>) {
+    let servers = circle(story);
+    story.wait(ms(0)..ms(500));
+    for _ in 0..2 {
+        match story.draw().below(4) {
+            0 => story.pause(servers[0]),
+            1 => story.cut(&servers[..1], &servers),
+            2 => story.cut(&servers, &servers[..1]),
+            _ => story.separate(&servers[..1], &servers),
+        }
+        story.wait(ms(5_500)..ms(6_500));
+        story.stop_forever(servers[1]);
+        if story.draw().chance(0.5) {
+            story.recover();
+        }
+        story.wait(ms(500)..ms(1_500));
+    }
+    story.wait_until(FAULTS_FOR + DEADLINE);
+    poll_until(story, END);
+}
+
+/// News of both lives of the server is still going round when it stops. In a larger cluster, the second life needs longer to become known.
+fn restarts_and_stops(story: &mut Story<Server>) {
+    let (server, stop) = (circle(story)[0], poll_within(story, 9..14));
+    let second_life = story.within(ms(20)..ms(70)) * story.nodes().len() as u32;
+    restart_at(story, &[server], stop - second_life);
+    poll_until(story, stop);
+    story.stop_forever(server);
+    poll_until(story, END);
+}
+
+/// Each life of the server must beat the news of all earlier ones, whatever its wall clock says.
+fn returns_again_and_again(story: &mut Story<Server>) {
+    let servers = circle(story);
+    stop_within(story, servers[1], 0..1);
+    let first_start = story.one_of(&[1_000, 6_000]);
+    for start in [first_start, first_start + 1_000, 13_500] {
+        if story.draw().chance(0.5) {
+            story.wait(ms(0)..ms(200));
+            story.crash(&servers[..1]);
+        }
+        story.step_wall(servers[0], -60_000_000);
+        restart_at(story, &servers[..1], ms(start));
+    }
+    poll_until(story, END);
+}
+
+/// Three neighbours crash at once. Two of them return after the deadline, and must then learn of the third.
+fn three_are_down(story: &mut Story<Server>) {
+    let servers = circle(story);
+    let gone = story.one_of(&servers[..3]);
+    stop_within(story, gone, 1..5);
+    servers[..3].iter().for_each(|server| story.crash(&[*server]));
+    poll_until(story, END);
+}
+
+/// One or all of the servers restart while the news of a death spreads, or when it is old.
+fn witnesses_forget(story: &mut Story<Server>) {
+    let servers = circle(story);
+    stop_within(story, servers[0], 0..3);
+    for seconds in [3..8, 8..14] {
+        let witnesses = story.one_of(&[&servers[1..2], &servers[2..4], &servers]);
+        let time = poll_within(story, seconds);
+        restart_at(story, witnesses, time);
+    }
+    poll_until(story, END);
 }

@@ -1,10 +1,11 @@
-//! What all challenges share: the shape of a run, and mixes of faults that need no knowledge of a design.
+//! What all challenges share: the shape of a run, and the mixes of faults and parts of stories that need no knowledge of a design.
 
 #![allow(dead_code)] // each challenge uses a part of this file
 
-use node::Node;
-use sim::judge::Progress;
+use node::{Addr, Node};
+use sim::judge::{Progress, Story};
 use sim::{After, Faults, Scenario, Show, Strike, ms};
+use std::time::Duration;
 
 /// A scenario without nodes and clients. Faults happen for 2 s. Clients begin operations for 0.5 s more, and the run ends 2.5 s later.
 pub fn empty_scenario<N: Node>(title: &str) -> Scenario<N> {
@@ -102,4 +103,93 @@ pub fn large<N: Node>(workloads: &[Scenario<N>], mixes: Vec<Faults<N>>) -> Vec<S
         under(&it.clone().lasting(it.horizon, quiet), mixes.clone())
     };
     workloads.iter().flat_map(each).collect()
+}
+
+/// The step in which a story runs, and so the faults that it may order.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Failing {
+    /// Faults of the network, and pauses.
+    Network,
+    /// Also crashes.
+    Machines,
+}
+
+/// The nodes crash, and are up again a millisecond later.
+pub fn restart<N: Node>(story: &mut Story<N>, nodes: &[Addr]) {
+    story.crash(nodes);
+    story.wait_until(story.now() + ms(1));
+    story.start(nodes);
+}
+
+/// Lets a few handlers run, so that the next fault finds the nodes in the middle of their work.
+pub fn wait_a_moment<N: Node>(story: &mut Story<N>) {
+    let most = story.one_of(&[3, 8, 24]);
+    let handlers = story.draw().below(most);
+    story.wait_for_handlers(ms(20), handlers);
+}
+
+/// One random fault at this node. It lasts until the story recovers.
+pub fn disturb<N: Node>(story: &mut Story<N>, node: Addr, failing: Failing) {
+    let all = story.nodes();
+    let others = Vec::from_iter(all.iter().copied().filter(|it| *it != node));
+    let one = [story.one_of(&others)];
+    let peers = story.one_of(&[&one[..], &others]);
+    match story.draw().below(if failing == Failing::Machines { 11 } else { 7 }) {
+        0 => story.cut(&[node], peers),
+        1 => story.cut(peers, &[node]),
+        2 => story.separate(&[node], peers),
+        3 => story.hold(&[node], peers),
+        4 => story.hold(peers, &[node]),
+        5 => story.pause(node),
+        6 => repeat_old_messages(story, node),
+        7 => story.crash(&[node]),
+        8 => restart(story, &all),
+        _ => restart(story, &[node]),
+    }
+}
+
+/// The messages that a node has received at some earlier time arrive again.
+pub fn repeat_old_messages<N: Node>(story: &mut Story<N>, node: Addr) {
+    let (since, count) = (story.within(ms(0)..story.now()), story.one_of(&[2, 6, 20]));
+    let since = story.one_of(&[ms(0), since, since, since]);
+    story.repeat(node, since, count);
+}
+
+/// Up to three faults strike the work that has just begun at `nodes`.
+pub fn interrupt<N: Node>(story: &mut Story<N>, nodes: &[Addr], failing: Failing) {
+    for _ in 0..story.draw().below(4) {
+        wait_a_moment(story);
+        let node = story.one_of(nodes);
+        disturb(story, node, failing);
+    }
+}
+
+/// The faults last for a while, seldom for longer than any usual timeout. Held messages may stay held, and so arrive during later work.
+pub fn sit_out<N: Node>(story: &mut Story<N>) {
+    let longest = story.one_of(&[10, 10, 60, 60, 150, 400, 400, 1_500]);
+    story.wait(ms(longest / 2)..ms(longest));
+    story.heal();
+    story.start(&story.nodes());
+    if story.draw().chance(0.5) {
+        story.release();
+    } else {
+        story.stop_holding();
+    }
+}
+
+/// Repeats an episode up to `most` times, but begins none after `last_start`. Few episodes leave no later work that could repair a loss.
+pub fn episodes<N: Node>(
+    story: &mut Story<N>,
+    most: u64,
+    last_start: Duration,
+    episode: &dyn Fn(&mut Story<N>),
+) {
+    story.keep_messages();
+    for _ in 0..=story.draw().below(most) {
+        story.begin_episode();
+        if story.now() <= last_start {
+            episode(story);
+        }
+    }
+    story.begin_episode();
 }

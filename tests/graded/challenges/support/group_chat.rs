@@ -13,7 +13,7 @@ use std::time::Duration;
 
 pub const PHONES: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
 /// The users post and read until this time.
-const LAST_POST: Duration = Duration::from_millis(2_400);
+pub const LAST_POST: Duration = Duration::from_millis(2_400);
 /// Then each user reads once more, at this time.
 const LAST_READ: Duration = Duration::from_millis(4_500);
 
@@ -67,7 +67,7 @@ pub fn with_users(mut scenario: Scenario<Phone>, users: Users) -> Scenario<Phone
 }
 
 /// A permutation, so that the order of the texts tells nothing.
-fn text(turn: &Turn<'_, Phone>) -> Text {
+pub fn text(turn: &Turn<'_, Phone>) -> Text {
     100 + (3 * turn.nth as u32 + turn.client) * 557 % 900
 }
 

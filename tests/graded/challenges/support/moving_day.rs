@@ -37,7 +37,7 @@ fn retries() -> Retries<Server> {
     Retries::new(Counters::is_try_again)
 }
 
-fn request(turn: &Turn<'_, Server>) -> RequestId {
+pub fn request(turn: &Turn<'_, Server>) -> RequestId {
     RequestId { client: turn.client, number: turn.nth }
 }
 

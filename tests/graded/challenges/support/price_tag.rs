@@ -72,7 +72,7 @@ pub fn with_clients(shopper_ms: u64, manager_ms: u64) -> Scenario<Shop> {
 }
 
 /// Each shopper asks for any of the items, and for item 0 most often. The managers come after the shoppers, and share the items.
-fn with_items(shoppers: u32, managers: u32, items: Item, think: u64) -> Scenario<Shop> {
+pub fn with_items(shoppers: u32, managers: u32, items: Item, think: u64) -> Scenario<Shop> {
     let retries = || Retries::new(|ret| *ret == Ret::TryAgain);
     let shopper = move |turn: &Turn<'_, Shop>| {
         let item = *turn.one_of(1, &[0, turn.draw.again(2).below(items.into()) as Item]);
@@ -95,7 +95,7 @@ fn front_of(turn: &Turn<'_, Shop>) -> Addr {
     FRONTS[turn.client as usize % FRONTS.len()]
 }
 
-fn next_tag(turn: &Turn<'_, Shop>) -> Tag {
+pub fn next_tag(turn: &Turn<'_, Shop>) -> Tag {
     Tag { version: turn.nth + 1, cents: 101 + turn.draw.again(1).below(800) }
 }
 

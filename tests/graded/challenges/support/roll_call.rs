@@ -78,6 +78,14 @@ pub fn asked(size: u32, faults: Faults<Server>) -> Scenario<Server> {
         .with_faults(Faults { node_gone: 1.0, ..faults })
 }
 
+/// For stories: client `n` asks server `n`, and only when the story says so.
+pub fn polled(size: u32) -> Scenario<Server> {
+    (1..=size)
+        .fold(servers(size), |run, number| run.client(format!("client {number}"), |_| None))
+        .retrying(Retries { timeout: PATIENCE, most: 1, ..Retries::new(|_| false) })
+        .asking_after_faults(QUIET_FOR - ms(100))
+}
+
 /// Compares each answer with the crashes and restarts that have really happened.
 #[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub struct Promises {

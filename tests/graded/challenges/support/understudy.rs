@@ -47,7 +47,7 @@ pub fn store() -> Scenario<Store> {
 }
 
 /// An `Add` with the chance `writes`, and otherwise a `Get`.
-fn operation(turn: &Turn<'_, Store>, keys: u64, writes: f64) -> Op {
+pub fn operation(turn: &Turn<'_, Store>, keys: u64, writes: f64) -> Op {
     let request = RequestId { client: turn.client, number: turn.nth };
     let key = turn.draw.again(1).below(keys) as Key;
     match turn.draw.again(2).chance(writes) {

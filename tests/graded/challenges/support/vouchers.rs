@@ -58,7 +58,7 @@ pub fn with_queues(scenario: Scenario<Office>, queues: u32, think: u64) -> Scena
         .retrying(Retries::new(|ret| *ret == Ret::TryAgain))
 }
 
-fn new_customer(turn: &Turn<'_, Office>) -> Op {
+pub fn new_customer(turn: &Turn<'_, Office>) -> Op {
     Op::Take { customer: 1_000 * (u64::from(turn.client) + 1) + turn.nth }
 }
 
