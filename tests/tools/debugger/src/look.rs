@@ -3,8 +3,8 @@
 //! | rule | finds |
 //! |---|---|
 //! | [`restart`] | what a node had before its crash and not after it, and the step that had set it |
-//! | [`stale`] | the last late, copied or overtaken message that has changed its receiver |
-//! | [`value`] | the last change of the value that was answered, and a field that has gone backwards |
+//! | [`stale`] | the last late, copied, overtaken or outdated message that has changed its receiver |
+//! | [`value`] | the last change of the value that was answered, the last change of a role, and a field that has gone backwards |
 //! | [`wait`] | where an operation waits, and the message that was ignored or lost |
 //! | [`news`] | a node's last news of the node that it is wrong about |
 //! | [`tasks`] | in async code, instead of the rules above: the calls before an answer or a write |

@@ -16,9 +16,9 @@ use serde::Serialize;
 pub(crate) const MAX_POINTERS: usize = 4;
 /// Up to this number, steps that only belong to the story are added.
 const MIN_POINTERS: usize = 2;
-/// A window of 80 × 24 has these columns and rows for the verdict and the steps.
+/// A window of 80 × 24 has these columns and rows for the test's name, the verdict and the steps.
 const COLUMNS: usize = 78;
-const ROWS: usize = 15;
+const ROWS: usize = 16;
 /// A longer verdict is cut there.
 const MAX_VERDICT_ROWS: usize = 5;
 /// The sentence of the best finding is this number of turns ahead of the others.
@@ -79,8 +79,14 @@ impl Opening {
                 text: format!("at {}, {}", time(fault.t), describer.named(&fault.text)),
             }
         });
+        let mut changes = findings
+            .iter()
+            .take(MAX_POINTERS)
+            .flat_map(|it| run.changes(it.step));
+        let changes_a_time = changes.any(|it| it.is_about_time());
         // The times in a verdict on progress are only its deadline.
-        let shows_times = run.is_about_time() && !operations.iter().any(|it| it.is_open(run));
+        let shows_times =
+            (run.is_about_time() || changes_a_time) && !operations.iter().any(|it| it.is_open(run));
         Opening {
             look_at: pointers(describer, findings, shows_times),
             operations: listed
@@ -141,12 +147,18 @@ fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -
         return Vec::new();
     };
     let rows = |text: &str| wrapped(text, COLUMNS).lines().count();
-    let verdict = format!(
+    let trace = describer.run.trace();
+    let mut verdict = format!(
         "  {}: {}",
         violation.invariant,
         describer.named(&violation.message)
     );
-    let room = ROWS - rows(&verdict).min(MAX_VERDICT_ROWS);
+    // The report of a random run adds the time, unless it lists operations.
+    if trace.seed.is_some() && violation.calls.is_empty() {
+        verdict += &format!(" (at {})", time(violation.t));
+    }
+    let title_rows = rows(&format!("FAILED {}", trace.title)).min(2);
+    let room = ROWS - title_rows - rows(&verdict).min(MAX_VERDICT_ROWS);
     let telling = findings
         .iter()
         .take_while(|it| it.rank < Rank::Context)

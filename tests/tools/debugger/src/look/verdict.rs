@@ -3,11 +3,14 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
+use std::collections::HashMap;
 
 /// The most messages that are followed backwards from an answer.
 const CHAIN: usize = 3;
 /// The most steps that are found only because they name the subject, or are recent.
 const HISTORY: usize = 30;
+/// If this number of steps names an id of the verdict, the steps for other ids are left out.
+const OWN_STORY: usize = 10;
 
 /// The wrong answer, and the answers that it contradicts.
 pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
@@ -26,6 +29,11 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
         findings.push(rank.at(*step));
         let timer = run.start_of_timer(*step);
         findings.extend(timer.map(|(set_in, _)| rank.at(set_in)));
+    }
+    if case.answers.is_empty() {
+        // A script names no operation, and has usually checked the last answers.
+        let last = case.backwards().filter(|step| run.has(*step, Kind::Ret));
+        findings.extend(last.zip([Lead, Support]).map(|(step, rank)| rank.at(step)));
     }
     // Such a request has joined work that had begun before it.
     let requests = case
@@ -54,9 +62,21 @@ pub(super) fn history(case: &Case<'_>) -> Vec<Finding> {
         steps.extend([operation.first.asked_in, operation.last.asked_in]);
     }
     let mut others = Vec::from_iter(case.backwards().filter(|step| !run.is_fault(*step)));
+    // Of rounds that repeat each other, the last two are enough.
+    let mut rounds = HashMap::new();
+    others.retain(|step| {
+        *rounds
+            .entry(run.input(*step))
+            .and_modify(|it| *it += 1)
+            .or_insert(1)
+            <= 2
+    });
+    if others.iter().filter(|step| case.names_id(**step)).count() >= OWN_STORY {
+        others.retain(|step| case.concerns(*step));
+    }
     others.sort_by_cached_key(|&step| {
         let is_idle = run.shows_state(step) && !run.changes_state(step);
-        (is_idle, !case.names_id(step), !case.concerns(step))
+        (!case.names_id(step), is_idle, !case.concerns(step))
     });
     steps.extend(others.into_iter().take(HISTORY));
     steps.into_iter().map(|step| Context.at(step)).collect()

@@ -90,13 +90,22 @@ impl Sentence<'_> {
         self.describer.terse(self.brevity.width, text)
     }
 
+    /// A lab's label of a message leaves out values, so it is only for the shortest forms.
+    fn text_of<'e>(&self, event: &'e Event) -> &'e str {
+        if event.kind() == Kind::Send && self.brevity.changes > 1 {
+            event.full_text()
+        } else {
+            event.label()
+        }
+    }
+
     fn input(&self) -> String {
         let (run, step) = (self.describer.run, self.finding.step);
         let head = run.head(step);
         let node = run.name(head.node());
         let value = self
             .describer
-            .terse(self.brevity.width * 3 / 2, run.source(head).label());
+            .terse(self.brevity.width * 3 / 2, self.text_of(run.source(head)));
         match head.kind() {
             Kind::Recv if run.cause(step).is_some() => {
                 let sender = run.name(run.source(head).node());
@@ -354,7 +363,7 @@ impl Sentence<'_> {
 
     fn output(&self, event: &Event) -> String {
         let run = self.describer.run;
-        let value = self.value(event.label());
+        let value = self.value(self.text_of(event));
         if event.kind() == Kind::Ret {
             return match run.request(event.id) {
                 Some(request) if !std::ptr::eq(request, run.head(self.finding.step)) => {

@@ -27,6 +27,8 @@ const DETAILS: [[usize; 3]; 10] = [
     [2, 1, 0],
     [1, 1, 0],
 ];
+/// More fields cannot be told apart without their names, so only the first ones stay.
+const MAX_UNNAMED: usize = 5;
 /// Items with this number of bytes in all are hardly longer than the `…` for them.
 const SMALL: usize = 12;
 
@@ -89,6 +91,8 @@ fn items_text(value: &Parts<'_>, mut detail: Detail, matters: &dyn Fn(&str) -> b
     };
     if value.name.is_empty() && value.open != b'(' && !items.iter().all(is_field) {
         items = kept_items(&items, detail.items, matters);
+    } else if value.open == b'{' && detail.names == 0 && items.len() > MAX_UNNAMED {
+        items.splice(MAX_UNNAMED / 2.., ["…"]);
     } else if value.open == b'{' && detail.names == 0 {
         items = items
             .into_iter()

@@ -45,8 +45,8 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
 /// The window of 80 × 24 after a failure, without a learner's points, book and open task. The first two keep their rows.
 pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &TestResult) -> String {
     let mut layout = Layout::new(COLUMNS);
-    layout.add_prose(Part::Top, &format!("{}\n  book\n", header::NAME));
-    layout.add_prose(Part::Top, &header::stage_line(lab, stage));
+    let stage_line = header::stage_line(lab, stage);
+    layout.add_header(&format!("{}\n  book\n{stage_line}", header::NAME));
     layout.add_prose(Part::Top, &screen::heading(&lab.name, result));
     add_failure(&mut layout, lab, stage, test);
     let text = format!("{}\n  {}\n", layout.render(ROWS - ROWS_BELOW), header::KEYS);

@@ -7,7 +7,11 @@ use std::collections::BTreeMap;
 /// The parts of a screen, from top to bottom.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// The header, and the counts of the verdicts.
+    /// Down to the first row of the stage's line.
+    Header,
+    /// The rest of that line.
+    Files,
+    /// The counts of the verdicts.
     Top,
     /// One line for each test.
     Tests,
@@ -32,13 +36,15 @@ pub enum Part {
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 20] = [
+const URGENCY: [(Part, usize); 22] = [
+    (Part::Header, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
     (Part::Next, ALL),
     (Part::Hints, 3),
     (Part::Backtrace, 4),
     (Part::LookAt, ALL),
+    (Part::Files, ALL),
     (Part::Context, ALL),
     (Part::Advice, 1),
     (Part::Task, 3),
@@ -64,6 +70,16 @@ impl Layout {
     pub fn new(width: usize) -> Layout {
         let parts = BTreeMap::new();
         Layout { width, parts }
+    }
+
+    /// Adds the header, whose last line is the stage's.
+    pub fn add_header(&mut self, text: &str) {
+        let (above, stage) = text.trim_end().rsplit_once('\n').unwrap_or(("", text));
+        let stage = wrap::lines(stage, self.width);
+        let (first, rest) = stage.split_once('\n').unwrap_or((&stage, ""));
+        self.add_prose(Part::Header, above);
+        self.add_verbatim(Part::Header, first);
+        self.add_verbatim(Part::Files, rest);
     }
 
     /// Adds lines that may break between words.
@@ -106,7 +122,7 @@ impl Layout {
 }
 
 fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
-    if share == rows.len() || part == Part::Advice {
+    if share == rows.len() || matches!(part, Part::Files | Part::Advice) {
         return rows[..share].to_vec();
     }
     // The mark alone would say nothing.
@@ -119,5 +135,20 @@ fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
     match part {
         Part::Printed => [&mark, &rows[left_out..]].concat(),
         _ => [&rows[..kept], &mark].concat(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Layout, Part};
+
+    #[test]
+    fn the_steps_to_look_at_get_their_rows_before_the_files_and_the_advice() {
+        let mut layout = Layout::new(12);
+        layout.add_header("title\nstage one.rs two.rs\n");
+        layout.add_prose(Part::LookAt, "#1\n#2\n");
+        layout.add_prose(Part::Advice, "Press p\n");
+        assert_eq!(layout.render(4), "title\nstage one.rs\n#1\n#2\n");
+        assert!(layout.render(6).ends_with("two.rs\n#1\n#2\nPress p\n"));
     }
 }

@@ -52,7 +52,7 @@ impl Window<'_> {
     pub(super) fn draw_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         let room = terminal::height().saturating_sub(ROWS_BELOW);
         let mut layout = Layout::new(readable::width());
-        layout.add_prose(Part::Top, &self.new_screen()?);
+        layout.add_header(&self.new_screen()?);
         // A failure needs every row.
         if outcome.failure().is_none() {
             layout.add_verbatim(Part::Top, "\n");
