@@ -16,11 +16,13 @@ await check("the page's bug fails with the page's report, and the replay has fie
 await check('the failure opens in the browser, where a reader changes the run and then the code', async () => {
   const server = cargo('replay', '--no-open'), url = await server.says(/http:\S+/), page = await open(url);
   const press = (name) => page.getByRole('button', { name }).first().click();
+  await page.locator('.rp-message button').last().click();
   await page.locator('.rp-here').getByText('cx.ret(client, Ret::Best(highest))').waitFor();
   await accessible(page, ['light', 'navy']);
   await press('Switch off fault 1');
   await press('Back to the failure');
   await page.getByRole('button', { name: 'Switch off fault 1' }).waitFor();
+  await page.getByLabel('Every step').check();
   await page.locator('.rp-row', { hasText: 'Submit(' }).first().click();
   await press('Take over here');
   await page.locator('.rp-offers').getByRole('button', { name: 'crash' }).first().waitFor();

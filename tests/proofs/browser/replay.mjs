@@ -90,7 +90,7 @@ await check('a kept run is a test that fails in the same way', async () => {
   await page.getByLabel('Name of the test').fill('Late booking');
   await press('Keep as a test');
   await shows('status', 'late_booking');
-  says(lab('test', 'challenges', '--mine'), 1, 'late_booking', text.match(/AllOrNothing: .*/)[0]);
+  says(lab('test', 'challenges', '--mine'), 1, 'late_booking', text.match(/AllOrNothing: .*(\n {4}.*)*/)[0].replace(/\n +/g, ' '));
 });
 await check('after a save, the page tells of the compiler, then of the run and the stage', async () => {
   save(`${right}\nfn broken() -> u8 { "" }\n`);

@@ -49,8 +49,8 @@ pub struct Test {
     events: Option<usize>,
     /// A replay runs its seed in each of the test's calls. Of the runs that pass, the one with the most of its faults is shown.
     replayed_faults: Option<usize>,
-    /// In a replay: the first run of the last [`Test::judge`], which is shown if a cost is above its budget.
-    sample: Option<(Trace, Facts)>,
+    /// In a replay: the costs and the first run of each [`Test::judge`]. One run is shown if a cost is above its budget.
+    samples: Vec<(Costs, Trace, Facts)>,
 }
 
 /// What a failed test unwinds with.
@@ -101,7 +101,7 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         costs: Vec::new(),
         events: None,
         replayed_faults: None,
-        sample: None,
+        samples: Vec::new(),
     };
     let is_required = kept::narrow(&mut test.settings) || is_required;
     let result = panics::caught(|| body(&mut test));

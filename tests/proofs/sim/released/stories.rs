@@ -80,7 +80,9 @@ fn a_kept_run_fails_with_its_story() {
         let mut replayed = TraceFile::from_json(&replay(&test)).unwrap();
         // The run is the same, but its faults are listed in another way, and it has further facts.
         replayed.trace.faults = stored.trace.faults;
-        replayed.facts = stored.facts;
+        replayed.facts.faults = stored.facts.faults;
+        replayed.facts.damages.clear();
+        replayed.facts.held_calls.clear();
         assert_matches_fixture(&format!("{test}.story.txt"), &story(&replayed.to_json()));
     }
 }

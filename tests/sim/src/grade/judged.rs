@@ -58,7 +58,9 @@ impl Test {
         {
             let options = RunOptions::default().traced(true);
             let sample = run_shared_with(&Arc::new(scenario), checker.clone(), &options);
-            self.sample = sample.outcome.trace.map(|trace| (trace, sample.facts));
+            if let Some(trace) = sample.outcome.trace {
+                self.samples.push((costs.clone(), trace, sample.facts));
+            }
         }
         costs
     }
@@ -167,7 +169,10 @@ impl Test {
         }
         let message = format!("{name}: {seen:.1}, and the budget is {budget}");
         self.traced = self.judged > 0;
-        if let Some((mut trace, mut facts)) = self.sample.take() {
+        // Of several judges, the one that has measured this figure, or else the last.
+        let samples = std::mem::take(&mut self.samples).into_iter();
+        let sample = samples.max_by_key(|(costs, ..)| usual_figures(costs).contains(&seen));
+        if let Some((_, mut trace, mut facts)) = sample {
             facts.is_about_latency = name.ends_with(" ms");
             trace.violation = Some(Violation {
                 t: trace.events.last().map_or(0, |event| event.t),
@@ -185,4 +190,15 @@ impl Test {
         }
         self.end(Verdict::Failed, message)
     }
+}
+
+fn usual_figures(costs: &Costs) -> [f64; 5] {
+    let total = costs.total();
+    [
+        costs.latency_ms(),
+        costs.longest_wait_ms(),
+        costs.per_operation(total.messages),
+        costs.per_operation(total.bytes),
+        costs.per_operation(total.syncs),
+    ]
 }

@@ -108,8 +108,8 @@ pub struct Contrast {
     pub fault: usize,
     /// The number of the step, from 1.
     pub step: usize,
-    /// The label of what the node sends or answers instead; `None` if it does neither.
-    pub instead: Option<String>,
+    /// The label of what the node sends or answers instead.
+    pub instead: String,
 }
 
 /// Identifies an event among those of its kind. It stays valid when the events of other nodes, moments or kinds are removed.

@@ -59,7 +59,7 @@ fn always_shown(run: &Run, focus: &Focus) -> BTreeSet<usize> {
     let mut steps =
         BTreeSet::from_iter(backwards().filter(|step| !run.steps[*step].faults.is_empty()));
     for operation in focus.operations(run) {
-        steps.insert(operation.last_step());
+        steps.extend([operation.first.asked_in, operation.last_step()]);
         let unhandled = run
             .unhandled_calls()
             .filter(|it| it.first_try == operation.first.first_try);

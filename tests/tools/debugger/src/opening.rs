@@ -19,6 +19,8 @@ const MIN_POINTERS: usize = 2;
 /// A window of 80 × 24 has these columns and rows for the test's name, the verdict and the steps.
 const COLUMNS: usize = 78;
 const ROWS: usize = 16;
+/// The rows if the window also has a backtrace or hints.
+const FEWER_ROWS: usize = 12;
 /// A longer verdict is cut there.
 const MAX_VERDICT_ROWS: usize = 5;
 /// The sentence of the best finding is this number of turns ahead of the others.
@@ -33,6 +35,9 @@ const VALUE_WIDTH: usize = 50;
 pub struct Opening {
     /// At most four steps, in the order of the run. A run that passes has none.
     pub look_at: Vec<Pointer>,
+    /// The same in fewer words.
+    #[serde(skip)]
+    shorter: Vec<Pointer>,
     /// The operations that the verdict names, each with its first and its last step.
     pub operations: Vec<String>,
     /// In the order of their numbers.
@@ -88,7 +93,8 @@ impl Opening {
         let shows_times =
             (run.is_about_time() || changes_a_time) && !operations.iter().any(|it| it.is_open(run));
         Opening {
-            look_at: pointers(describer, findings, shows_times),
+            look_at: pointers(describer, findings, shows_times, ROWS),
+            shorter: pointers(describer, findings, shows_times, FEWER_ROWS),
             operations: listed
                 .iter()
                 .map(|it| operation_text(describer, it))
@@ -100,12 +106,12 @@ impl Opening {
 
     /// The steps below their heading, with one line for each.
     pub fn look_at_text(&self) -> String {
-        if self.look_at.is_empty() {
-            return String::new();
-        }
-        let width = number_width(&self.look_at);
-        let lines: String = self.look_at.iter().map(|it| it.line(width)).collect();
-        format!("Look at\n{lines}")
+        list_text(&self.look_at)
+    }
+
+    /// The same for a window with less room.
+    pub fn shorter_look_at_text(&self) -> String {
+        list_text(&self.shorter)
     }
 
     /// The advice, the operations and the faults, with one line for each.
@@ -136,13 +142,27 @@ impl Pointer {
     }
 }
 
+fn list_text(pointers: &[Pointer]) -> String {
+    if pointers.is_empty() {
+        return String::new();
+    }
+    let width = number_width(pointers);
+    let lines: String = pointers.iter().map(|it| it.line(width)).collect();
+    format!("Look at\n{lines}")
+}
+
 fn number_width(pointers: &[Pointer]) -> usize {
     let widths = pointers.iter().map(|it| it.number.to_string().len());
     widths.max().unwrap_or(0)
 }
 
 /// The sentences grow in turns, the best finding first, as long as all fit into the window.
-fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -> Vec<Pointer> {
+fn pointers(
+    describer: Describer<'_>,
+    findings: &[Finding],
+    shows_times: bool,
+    height: usize,
+) -> Vec<Pointer> {
     let Some(violation) = describer.run.violation() else {
         return Vec::new();
     };
@@ -158,7 +178,7 @@ fn pointers(describer: Describer<'_>, findings: &[Finding], shows_times: bool) -
         verdict += &format!(" (at {})", time(violation.t));
     }
     let title_rows = rows(&format!("FAILED {}", trace.title)).min(2);
-    let room = ROWS - title_rows - rows(&verdict).min(MAX_VERDICT_ROWS);
+    let room = height - title_rows - rows(&verdict).min(MAX_VERDICT_ROWS);
     let telling = findings
         .iter()
         .take_while(|it| it.rank < Rank::Context)

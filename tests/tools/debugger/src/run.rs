@@ -39,6 +39,8 @@ pub(crate) struct Step {
     pub(crate) events: Vec<usize>,
     /// For a change of the links: those that are cut afterwards.
     pub(crate) cut_links: Option<Vec<(u32, u32)>>,
+    /// The last earlier step that has changed the links.
+    last_link_change: Option<usize>,
     /// Its vector clock: for each lane, the number of the last step there that has happened before it, or 0.
     pub(crate) clock: Vec<usize>,
     /// Whether its node had a pending timer before it or before its crash, and has none after it.

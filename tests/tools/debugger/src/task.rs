@@ -44,7 +44,8 @@ impl<'r> Task<'r> {
         let (mut calls, mut is_request) = (Vec::new(), false);
         for earlier in std::iter::once(step).chain(run.earlier_steps(step)) {
             let sendings = run.events_of_kind(earlier, Kind::Send);
-            let own = Vec::from_iter(sendings.filter_map(|it| ServiceCall::of(run, it, name)));
+            let own =
+                Vec::from_iter(sendings.filter_map(|it| ServiceCall::of(run, it, name, step)));
             is_request = run.head(earlier).kind() == Kind::Op && !own.is_empty();
             calls.extend(own.into_iter().rev());
             if is_request || run.head(earlier).kind() == Kind::Up {
@@ -69,7 +70,7 @@ impl<'r> Task<'r> {
 
 impl<'r> ServiceCall<'r> {
     /// `None` for a call of another task.
-    fn of(run: &'r Run, sending: &'r Event, task: &str) -> Option<Self> {
+    fn of(run: &'r Run, sending: &'r Event, task: &str, until: usize) -> Option<Self> {
         let (label, _) = split(sending).filter(|(_, name)| *name == task)?;
         let message = run.message(sending)?;
         let reply = message
@@ -79,12 +80,16 @@ impl<'r> ServiceCall<'r> {
             || reply
                 .and_then(|it| run.message(it))
                 .is_some_and(|it| it.is_lost());
+        let arrival = reply.and_then(|it| run.message(it)?.received_in);
+        let is_pending = message.sent_in < until && arrival.is_none_or(|step| step > until);
         Some(ServiceCall {
             label,
             sent_in: message.sent_in,
             served_in: message.received_in,
             result: if is_lost {
                 Some("no reply")
+            } else if is_pending {
+                Some("no reply yet")
             } else {
                 reply.map(Event::label)
             },

@@ -44,7 +44,7 @@ impl Run {
     }
 
     /// The first step of the fault's node whose input the `other` run has too, but never with the same reaction.
-    fn other_reaction(&self, fault: usize, other: &Run) -> Option<(usize, Option<String>)> {
+    fn other_reaction(&self, fault: usize, other: &Run) -> Option<(usize, String)> {
         let since = self.head(fault).time();
         let mut reactions: HashMap<_, Vec<_>> = HashMap::new();
         for step in other
@@ -60,8 +60,10 @@ impl Run {
         let later = (fault + 1..self.length()).filter(|step| self.node(*step) == self.node(fault));
         later.filter(is_asked).find_map(|step| {
             let others = reactions.get(&self.input(step))?;
-            let differs = !others.contains(&self.reaction(step));
-            differs.then(|| (step, others[0].map(String::from)))
+            // In the other run, a step without a reaction may only wait for a sync.
+            let differs = !others.contains(&None) && !others.contains(&self.reaction(step));
+            let differs = differs && (self.reaction(step).is_some() || self.is_complete(step));
+            differs.then_some((step, others[0]?.to_string()))
         })
     }
 

@@ -31,6 +31,8 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
         findings.extend(timer.map(|(set_in, _)| rank.at(set_in)));
     }
     if case.answers.is_empty() {
+        let causes = std::iter::successors(run.cause(case.end), |step| run.cause(*step));
+        findings.extend(causes.take(2).map(|step| Support.at(step)));
         // A script names no operation, and has usually checked the last answers.
         let last = case.backwards().filter(|step| run.has(*step, Kind::Ret));
         findings.extend(last.zip([Lead, Support]).map(|(step, rank)| rank.at(step)));
@@ -59,7 +61,7 @@ pub(super) fn history(case: &Case<'_>) -> Vec<Finding> {
         steps.extend(causes.take(CHAIN));
     }
     for operation in case.focus.operations(run).iter().rev() {
-        steps.extend([operation.first.asked_in, operation.last.asked_in]);
+        steps.push(operation.last.asked_in);
     }
     let mut others = Vec::from_iter(case.backwards().filter(|step| !run.is_fault(*step)));
     // Of rounds that repeat each other, the last two are enough.

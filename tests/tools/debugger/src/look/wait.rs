@@ -16,41 +16,7 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
         return Vec::new();
     };
     let asked = operation.first.asked_in;
-    let since = || case.backwards().take_while(|step| *step >= asked);
-    let mut findings = Vec::new();
-
-    let ignored = groups(case, since().filter(|step| case.is_ignored(*step)));
-    let mut ignored = Vec::from_iter(ignored.iter());
-    // A chain of messages ends at one that gets no reply, above all if its kind has had replies.
-    let kind = |step: usize| run.kind_of(run.input(step).2);
-    let replying = case
-        .backwards()
-        .filter(|it| case.is(*it, Kind::Recv) && run.has(*it, Kind::Send));
-    let replied = BTreeSet::from_iter(replying.map(kind));
-    ignored.sort_by_cached_key(|all| {
-        let is_end = !run.has(all[0], Kind::Send);
-        Reverse((
-            all.len() > 2,
-            is_end && replied.contains(&kind(all[0])),
-            case.names_id(all[0]),
-            is_end,
-            all.len(),
-        ))
-    });
-    let mut seen = BTreeSet::new();
-    ignored.retain(|all| seen.insert(kind(all[0])));
-    for (all, rank) in ignored.into_iter().zip([Lead, Support, Context]) {
-        let rank = if all.len() > 2 {
-            rank
-        } else {
-            rank.max(Support)
-        };
-        findings.push(repeated(rank.at(all[0]), all.len()));
-        findings.extend(
-            run.cause(all[0])
-                .map(|sending| rank.max(Support).at(sending)),
-        );
-    }
+    let mut findings = ignored_messages(case, asked);
 
     let sets_timer = |step| run.has(step, Kind::Set);
     let is_last_timer =
@@ -92,6 +58,47 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
                     .noting("its last change before it is switched off")
             }),
     );
+    findings
+}
+
+/// The last receipt of each of the messages that have been ignored since the step `asked`, with its sending.
+fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
+    let run = case.run;
+    let since = || case.backwards().take_while(|step| *step >= asked);
+    let mut findings = Vec::new();
+
+    let ignored = groups(case, since().filter(|step| case.is_ignored(*step)));
+    let mut ignored = Vec::from_iter(ignored.iter());
+    // A chain of messages ends at one that gets no reply, above all if its kind has had replies.
+    let kind = |step: usize| run.kind_of(run.input(step).2);
+    let replying = case
+        .backwards()
+        .filter(|it| case.is(*it, Kind::Recv) && run.has(*it, Kind::Send));
+    let replied = BTreeSet::from_iter(replying.map(kind));
+    ignored.sort_by_cached_key(|all| {
+        let is_end = !run.has(all[0], Kind::Send);
+        Reverse((
+            all.len() > 2,
+            is_end && replied.contains(&kind(all[0])),
+            case.names_id(all[0]),
+            is_end,
+            all.len(),
+        ))
+    });
+    let mut seen = BTreeSet::new();
+    ignored.retain(|all| seen.insert(kind(all[0])));
+    for (all, rank) in ignored.into_iter().zip([Lead, Support, Context]) {
+        let rank = if all.len() > 2 {
+            rank
+        } else {
+            rank.max(Support)
+        };
+        findings.push(repeated(rank.at(all[0]), all.len()));
+        findings.extend(
+            run.cause(all[0])
+                .map(|sending| rank.max(Support).at(sending)),
+        );
+    }
     findings
 }
 
@@ -199,7 +206,8 @@ pub(super) fn postponed_timer(case: &Case<'_>) -> Vec<Finding> {
         for event in run.events(step) {
             match event.kind() {
                 Kind::Set => starts.entry(event.label()).or_default().push(step),
-                Kind::Timer => _ = starts.remove(event.label()),
+                Kind::Timer | Kind::Unset => _ = starts.remove(event.label()),
+                Kind::Up => starts.clear(),
                 _ => {}
             }
         }

@@ -72,6 +72,12 @@ impl Sentence<'_> {
     fn handler(&self) -> String {
         let (run, step) = (self.describer.run, self.finding.step);
         let mut clauses = vec![self.moment() + &self.input()];
+        let has_panicked = run
+            .violation()
+            .is_some_and(|it| it.invariant.ends_with("no panic"));
+        if has_panicked && step + 1 == run.length() {
+            return format!("{}; panics", clauses[0]);
+        }
         clauses.extend(self.damage());
         clauses.extend(self.changes());
         clauses.extend(self.effects());
@@ -227,7 +233,10 @@ impl Sentence<'_> {
         let (run, step) = (self.describer.run, self.finding.step);
         let is_input = matches!(run.head(step).kind(), Kind::Recv | Kind::Op | Kind::Timer);
         if is_input && run.shows_state(step) && !run.changes_state(step) {
-            return vec!["changes nothing".into()];
+            return vec![match run.events_of_kind(step, Kind::Set).next() {
+                Some(timer) => format!("changes only its timer {}", self.value(timer.label())),
+                None => "changes nothing".into(),
+            }];
         }
         let is_found = |it: &Change| {
             self.finding
@@ -312,7 +321,7 @@ impl Sentence<'_> {
         let (run, step) = (self.describer.run, self.finding.step);
         let is_output = |it: &&Event| matches!(it.kind(), Kind::Send | Kind::Ret);
         let mut outputs = Vec::from_iter(run.events(step).filter(is_output));
-        outputs.dedup_by_key(|it| it.label());
+        outputs.dedup_by_key(|it| self.text_of(it));
         let all = outputs.len();
         outputs.sort_by_key(|it| {
             (
@@ -377,7 +386,7 @@ impl Sentence<'_> {
             };
         }
         let sendings = run.events_of_kind(self.finding.step, Kind::Send);
-        let same = Vec::from_iter(sendings.filter(|it| it.label() == event.label()));
+        let same = Vec::from_iter(sendings.filter(|it| self.text_of(it) == self.text_of(event)));
         let is_lost = |sending: &Event| run.message(sending).is_some_and(|it| it.is_lost());
         let has_arrived = |sending: &Event| {
             run.message(sending)
@@ -412,7 +421,7 @@ impl Sentence<'_> {
     fn contrast(&self) -> Option<String> {
         let contrast = self.describer.run.file().facts.contrast.as_ref();
         let contrast = contrast.filter(|it| it.step == self.finding.step + 1)?;
-        let instead = self.value(contrast.instead.as_deref().unwrap_or("nothing"));
+        let instead = self.value(&contrast.instead);
         Some(format!(
             "without fault {}, it sends {instead}",
             contrast.fault

@@ -68,6 +68,14 @@ impl Builder {
         }
         let is_continued = |step: &mut Step| continues(&events[step.events[0]], event);
         let mut step = self.steps.pop_if(is_continued).unwrap_or_default();
+        if let Some(before) = self.steps.last() {
+            let is_change = before.cut_links.is_some();
+            step.last_link_change = if is_change {
+                Some(self.steps.len() - 1)
+            } else {
+                before.last_link_change
+            };
+        }
         step.events.push(index);
         if event.changes_link() {
             step.cut_links = Some(self.cut_links.clone());

@@ -4,6 +4,9 @@ use super::Run;
 use crate::facts::{Damage, HeldCall};
 use crate::format::{Change, Event, Kind};
 
+/// An effect that waits is looked for in this number of its node's next steps.
+const MAX_DEFERRAL: usize = 100;
+
 impl Run {
     /// The changes of the node's fields, or of its view if the trace does not have the fields.
     pub(crate) fn changes(&self, step: usize) -> &[Change] {
@@ -141,7 +144,9 @@ impl Run {
         head.details().time.is_some()
             && !later().next().is_some_and(is_pause)
             && self.prevented_effects(step).next().is_none()
-            && !later().any(|it| self.events(it).any(is_deferred))
+            && !later()
+                .take(MAX_DEFERRAL)
+                .any(|it| self.events(it).any(is_deferred))
     }
 
     /// The last step in which the node has received a message that the same sender sent later than this step's.
@@ -163,10 +168,8 @@ impl Run {
     /// Whether the step receives a message over a link that is cut by now.
     pub(crate) fn crosses_cut(&self, step: usize) -> bool {
         let (to, from, _) = self.input(step);
-        let cut = self.steps[..step]
-            .iter()
-            .rev()
-            .find_map(|it| it.cut_links.as_ref());
+        let last_change = self.steps[step].last_link_change;
+        let cut = last_change.and_then(|it| self.steps[it].cut_links.as_ref());
         cut.is_some_and(|links| links.contains(&(from, to)))
     }
 }
