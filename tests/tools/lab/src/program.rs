@@ -133,7 +133,10 @@ impl Build {
             part("lab-core", "core", &["tests/sim/src/protocol.rs"]),
             part(&self.package(), self.program.folder(), &[]),
         ];
-        if self.program == Program::Learn {
+        if self.program == Program::Check {
+            parts.push(part("lab-learn", "learn", &[]));
+        }
+        if matches!(self.program, Program::Learn | Program::Check) {
             parts.push(part("lab-debugger", "debugger", &["tests/sim/src/trace"]));
         }
         parts

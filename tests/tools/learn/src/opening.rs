@@ -2,7 +2,7 @@
 
 use crate::last_run;
 use lab::error::Error;
-use lab::style;
+use lab::{notes, style};
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::regressions::{keep_of, most_telling};
 use lab_core::run::testing::{self, Filter, Settings};
@@ -15,6 +15,9 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A run with more events would keep the verdict waiting. Only its replay has the steps to look at.
 const MAX_EVENTS: usize = 15_000;
+
+/// The same for a slower test without a seed, which must run again from its beginning.
+const MAX_SECONDS: f64 = 5.0;
 
 /// The built tests of one stage.
 pub struct Replayer<'a> {
@@ -54,7 +57,10 @@ pub(crate) fn run_stages(
             cancel,
         };
         let mut result = replayer.run(settings)?;
-        replayer.add_explanation(&mut result, settings)?;
+        // The verdict stands without its explanation.
+        if let Err(why) = replayer.add_explanation(&mut result, settings) {
+            notes::say(&format!("the failure has no steps to look at: {why}"));
+        }
         shown(&result);
         results.push(result);
     }
@@ -77,12 +83,10 @@ impl Replayer<'_> {
     }
 
     /// Explains the simplest failure, unless that would take long.
-    pub(crate) fn add_explanation(
-        &self,
-        result: &mut StageResult,
-        settings: &Settings,
-    ) -> Result<(), Error> {
-        if self.is_quick(result, settings)?
+    fn add_explanation(&self, result: &mut StageResult, settings: &Settings) -> Result<(), Error> {
+        let is_slow = |test: &TestResult| test.seed.is_none() && test.seconds > MAX_SECONDS;
+        if !replayable_failure(result).is_some_and(is_slow)
+            && self.is_quick(result, settings)?
             && let Some(file) = self.simplest_failure(result, settings)?
         {
             explain(result, &self.with_contrast(file)?);
@@ -181,6 +185,7 @@ pub fn explain(result: &mut StageResult, run: &Run) {
         test.explanation = Some(Explanation {
             verdict_lines: violation.message.lines().count(),
             look_at: style::visible(&opening.look_at_text()),
+            shorter_look_at: style::visible(&opening.shorter_look_at_text()),
             context: style::visible(&opening.context_text()),
         });
     }

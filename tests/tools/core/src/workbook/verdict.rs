@@ -118,6 +118,8 @@ pub struct Explanation {
     pub verdict_lines: usize,
     /// The steps to look at, below their heading.
     pub look_at: String,
+    /// The same in fewer words.
+    pub shorter_look_at: String,
     /// The operations of the verdict and the faults, with their steps.
     pub context: String,
 }

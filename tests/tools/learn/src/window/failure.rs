@@ -13,7 +13,13 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 const COLUMNS: usize = 80;
 const ROWS: usize = 24;
 
-pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
+pub(super) fn add_failure(
+    layout: &mut Layout,
+    lab: &Lab,
+    stage: &Stage,
+    test: &TestResult,
+    room: usize,
+) {
     let word = paint(Color::Red, test.word());
     layout.add_prose(Part::Top, &format!("  {word} {}\n", test.shown()));
     layout.add_prose(Part::Verdict, &indented(&screen::verdict(test)));
@@ -25,7 +31,12 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
     }
     layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
     if let Some(explanation) = &test.explanation {
-        layout.add_prose(Part::LookAt, &wrap::indented("  ", &explanation.look_at));
+        let mut steps = wrap::indented("  ", &explanation.look_at);
+        // What the learner has printed needs rows too.
+        if !test.output.printed.is_empty() || !layout.has_room_for(&steps, Part::LookAt, room) {
+            steps = wrap::indented("  ", &explanation.shorter_look_at);
+        }
+        layout.add_prose(Part::LookAt, &steps);
         layout.add_verbatim(Part::Context, &wrap::indented("  ", &explanation.context));
     }
     layout.add_prose(Part::Context, &costs::table(&test.costs, false));
@@ -48,7 +59,7 @@ pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &Tes
     let stage_line = header::stage_line(lab, stage);
     layout.add_header(&format!("{}\n  book\n{stage_line}", header::NAME));
     layout.add_prose(Part::Top, &screen::heading(&lab.name, result));
-    add_failure(&mut layout, lab, stage, test);
+    add_failure(&mut layout, lab, stage, test, ROWS - ROWS_BELOW);
     let text = format!("{}\n  {}\n", layout.render(ROWS - ROWS_BELOW), header::KEYS);
     style::without_colors(&text)
 }

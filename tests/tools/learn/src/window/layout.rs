@@ -36,7 +36,7 @@ pub enum Part {
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 22] = [
+const URGENCY: [(Part, usize); 23] = [
     (Part::Header, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
@@ -45,9 +45,10 @@ const URGENCY: [(Part, usize); 22] = [
     (Part::Backtrace, 4),
     (Part::LookAt, ALL),
     (Part::Files, ALL),
+    (Part::Printed, 2),
     (Part::Context, ALL),
-    (Part::Advice, 1),
     (Part::Task, 3),
+    (Part::Advice, 1),
     (Part::Questions, 5),
     (Part::Verdict, ALL),
     (Part::Hints, ALL),
@@ -96,6 +97,14 @@ impl Layout {
 
     pub fn has(&self, part: Part) -> bool {
         self.parts.contains_key(&part)
+    }
+
+    /// Whether `text` would fit as this part, beside the more urgent ones.
+    pub fn has_room_for(&self, text: &str, part: Part, room: usize) -> bool {
+        let urgent = URGENCY.iter().take_while(|(other, _)| *other != part);
+        let taken =
+            urgent.map(|(other, most)| self.parts.get(other).map_or(0, Vec::len).min(*most));
+        taken.sum::<usize>() + wrap::lines(text, self.width).lines().count() <= room
     }
 
     /// The number of rows that all parts together would take.

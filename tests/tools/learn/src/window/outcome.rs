@@ -5,7 +5,7 @@ use super::layout::{Layout, Part};
 use super::{Window, compile_error, guide};
 use crate::{common_mistakes, terminal, test_command};
 use lab::error::Error;
-use lab::style::{self, Color, paint};
+use lab::style;
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::{self, say};
 use lab_core::report::screen;
@@ -67,7 +67,7 @@ impl Window<'_> {
             layout.add_prose(Part::Next, &self.next_steps()?);
         } else {
             match outcome.failure() {
-                Some(test) => add_failure(&mut layout, self.lab, self.stage, test),
+                Some(test) => add_failure(&mut layout, self.lab, self.stage, test, room),
                 None => add_tests(&mut layout, &outcome.result),
             }
             self.add_task(&mut layout, room)?;
