@@ -106,6 +106,11 @@ pub fn one_name_at_a_time() -> Scenario<Registrar> {
     })
 }
 
+/// All clients ask for the same name.
+pub fn one_name() -> Scenario<Registrar> {
+    with_clients(8, 100, |_| 0)
+}
+
 /// A probe claims the last name, or looks it up.
 pub fn search() -> Search<Registrar> {
     Search::probing(|turn, _| Some(claim_or_lookup(turn, last_name(turn))))

@@ -116,9 +116,29 @@ fn scenarios<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
     [3, 3, 3, 3, 3, 5].map(of_size).concat()
 }
 
+/// The runs in which a server leads twice. Most have five servers, because among three, an entry that one follower has acknowledged is
+/// already on a majority.
+fn comebacks<N: Store>() -> Vec<Scenario<N>> {
+    // Each key has five clients, because the check of many open appends to one key takes too long.
+    let of_size = |(size, keys, writes): (usize, u32, f64)| {
+        let servers = &SERVERS[..size];
+        let client = move |turn: &Turn<'_, N>| {
+            let op = operation(turn, KEYS[(turn.client % keys) as usize], writes)?;
+            Some(Ask { node: *turn.one_of(4, servers), op, after: ms(turn.draw.below(300)) })
+        };
+        (0..5 * keys)
+            .fold(cluster(size), |run, number| run.client(format!("client {number}"), client))
+            .retrying(Retries::new(Texts::is_try_again).among(servers))
+    };
+    [(5, 2, 0.9), (5, 1, 0.9), (5, 1, 0.4), (3, 1, 0.4)].map(of_size).into()
+}
+
 /// A probe reads or appends. A message is at most 1 s late.
 fn search<N: Store>() -> Search<N> {
-    Search::probing(|turn, _| operation(turn, 0, 0.4)).echoes_within(ms(1_000)).to_the_end(0.03)
+    Search::probing(|turn, _| operation(turn, 0, 0.4))
+        .echoes_within(ms(1_000))
+        .to_the_end(0.03)
+        .with_late_timers()
 }
 
 /// A long log; many clients.
@@ -164,6 +184,7 @@ pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
     mixes.extend([sluggish(), stormy(), echoing(), echoing()]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 360);
     t.judge(&vary(large_runs(long_partitions())), (AtMostOnce, Linearizable(Texts), PATIENT), 12);
+    t.search(&vary(comebacks()), PROMISES, search().aiming_at_old_answers(), 1_000_000);
 }
 
 pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
@@ -177,6 +198,12 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     ]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 420);
     t.judge(&vary(large_runs(long_outages())), (AtMostOnce, Linearizable(Texts), PATIENT), 8);
+    t.search(
+        &vary(comebacks()),
+        PROMISES,
+        search().aiming_at_old_answers().with_crashes(),
+        700_000,
+    );
 }
 
 /// The fourth step.

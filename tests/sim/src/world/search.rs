@@ -33,7 +33,7 @@ use crate::scenario::Scenario;
 use crate::time::micros;
 use crate::world::World;
 use node::Node;
-use phase::Phase;
+use phase::{Phase, Series};
 use planner::{Activity, Planner};
 use redelivery::MessageLog;
 use schedule::{Entry, Mode, Schedule};
@@ -132,7 +132,10 @@ impl<N: Node> SearchRun<N> {
             }
             handlers_in_probes += copy.world.handlers() - self.world.handlers();
         }
-        self.play_and_check(&Phase::final_probe());
+        match series {
+            Series::Comeback => self.world.check_so_far(),
+            _ => self.play_and_check(&Phase::final_probe()),
+        }
         self.world.core.handlers += handlers_in_probes;
         self.world
     }

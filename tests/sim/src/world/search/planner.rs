@@ -96,6 +96,8 @@ enum RunStream {
     HasProbe(u64),
     /// The steps of a comeback, and the part of each peer.
     Roles,
+    /// The write after which most steps of a comeback stop.
+    LastWrite,
 }
 
 impl RunStream {
@@ -111,6 +113,7 @@ impl RunStream {
             RunStream::MidUpdateCrashes => (5, 2),
             RunStream::HasProbe(phase) => (6, phase),
             RunStream::Roles => (7, 0),
+            RunStream::LastWrite => (7, 1),
         };
         Rng::new(Draw::new(seed, Draw::key(SEARCH, stream, 0, index)))
     }

@@ -13,7 +13,7 @@ use std::time::Duration;
 /// One phase of a comeback.
 #[derive(Clone, Copy)]
 enum Step {
-    /// The leader gets an operation, and answers it.
+    /// The leader gets an operation, and answers it. At the end of a run, this shows what it has decided alone.
     Lead,
     /// It answers some more, while the rival's timeout becomes short.
     Work,
@@ -45,6 +45,7 @@ const REELECTION: &[Step] = &[
     Step::OldAnswers,
     Step::Others,
     Step::Deposed,
+    Step::Lead,
 ];
 /// For a proposer that begins a ballot when it is asked.
 const DUEL: &[Step] = &[
@@ -54,23 +55,32 @@ const DUEL: &[Step] = &[
     Step::OldAnswers,
     Step::Others,
 ];
+/// The leader's third ballot finds votes of its first and of its second, which together look like a majority.
+const LONG_DUEL: &[Step] = &[
+    Step::Propose,
+    Step::Challenge,
+    Step::Return,
+    Step::OldAnswers,
+    Step::Return,
+    Step::Others,
+];
 /// The share of the duels among up to three peers. There, an elected leader and one witness are already a majority.
-const DUEL_SHARE_OF_FEW: f64 = 0.7;
+const DUEL_SHARE_OF_FEW: f64 = 0.8;
 const DUEL_SHARE_OF_MANY: f64 = 0.1;
 
-const WORK_OPERATIONS: &[u32] = &[1, 1, 3, 8];
-const UNFINISHED_OPERATIONS: &[u32] = &[0, 1, 3, 6, 8];
+const WORK_OPERATIONS: &[u32] = &[1, 1, 3, 16];
+const UNFINISHED_OPERATIONS: &[u32] = &[0, 0, 1, 3, 6, 8];
 const HEAD_STARTS: &[Duration] = &[ms(0), ms(1), ms(3)];
 /// The write of a node after which a step ends. The first often begins a term or a ballot, and the second or third has won it.
-const LAST_WRITES: &[u32] = &[1, 2, 2, 2, 3, 3, 4, 5];
-/// The share of the returns that begin with a restart, after which the leader may use a number again.
+const LAST_WRITES: &[u32] = &[1, 2, 2, 2, 3, 3, 3, 4, 5];
+/// The chance that the leader restarts before it returns, and may use a number again. The others restart as often before they go on.
 const RESTART_SHARE: f64 = 0.3;
 const REDELIVERY_RATE: f64 = 0.8;
 const RETURN_REDELIVERY_RATES: &[f64] = &[0.0, 0.0, REDELIVERY_RATE];
-const INITIAL_REDELIVERIES: &[u32] = &[0, 8, 30];
+const INITIAL_REDELIVERIES: &[u32] = &[0, 8, 20];
 const HANDLERS_PER_PEER: u64 = 100;
 /// The limit on a step that may need an election.
-const LONG_TIME: Duration = ms(1_200);
+const LONG_TIME: Duration = ms(900);
 /// The length of a step in which the leader has no majority: a few round trips.
 const SHORT_TIMES: &[Duration] = &[ms(20), ms(60)];
 
@@ -122,7 +132,7 @@ impl Planner {
                     all_but(rival),
                     rival.union(leader).union(helpers),
                 )),
-                stop_after: Some(last_write(rng)),
+                stop_after: Some(self.last_write(rng)),
                 ..self.led_by(rival, self.peers)
             },
             Step::Return => self.returning(leader, all_but(rival), rng),
@@ -135,10 +145,16 @@ impl Planner {
                 short_timeouts: Some(rival),
                 ..self.led_by(leader, helpers)
             },
-            Step::Others => Plan {
-                operations: 2,
-                ..self.led_by(rival, all_but(leader.union(helpers)))
-            },
+            Step::Others => {
+                let minority = leader.union(helpers);
+                Plan {
+                    topology: Some(Topology::Partition(minority, all_but(minority))),
+                    short_timeouts: None,
+                    restarted: self.perhaps_restarted(all_but(minority), rng),
+                    operations: 2,
+                    ..self.led_by(rival, self.peers)
+                }
+            }
         }
     }
 
@@ -151,7 +167,7 @@ impl Planner {
             DUEL_SHARE_OF_MANY
         };
         let steps = if rng.chance(duel_share) {
-            DUEL
+            rng.pick(&[DUEL, LONG_DUEL])
         } else {
             REELECTION
         };
@@ -190,7 +206,7 @@ impl Planner {
         let ends = [
             (rival, 1, StopAfter::first(Action::Answer)),
             (rival, 1, StopAfter::first(Action::WriteForClient)),
-            (leader, 0, last_write(rng)),
+            (leader, 0, self.last_write(rng)),
         ];
         let (targets, operations, stop) = rng.pick(&ends);
         Plan {
@@ -210,20 +226,31 @@ impl Planner {
 
     /// Ends when the leader has answered, or in the middle of its work.
     fn returning(&self, leader: NodeSet, voters: NodeSet, rng: &mut Rng) -> Plan {
-        let ends = [(last_write(rng), 2), (StopAfter::first(Action::Answer), 1)];
-        let mut plan = Plan {
+        let ends = [
+            (self.last_write(rng), 2),
+            (StopAfter::first(Action::Answer), 1),
+        ];
+        Plan {
+            restarted: self.perhaps_restarted(leader, rng),
             redelivery_rate: rng.pick(RETURN_REDELIVERY_RATES),
             redelivered: Some((voters, leader)),
             stop_after: Some(rng.weighted(&ends)),
             ..self.led_by(leader, voters)
-        };
-        if rng.chance(RESTART_SHARE) && self.settings.crashes {
-            plan.restarted = leader;
         }
-        plan
     }
-}
 
-fn last_write(rng: &mut Rng) -> StopAfter {
-    StopAfter::nth(rng.pick(LAST_WRITES), Action::Write)
+    fn perhaps_restarted(&self, nodes: NodeSet, rng: &mut Rng) -> NodeSet {
+        if rng.chance(RESTART_SHARE) && self.settings.crashes {
+            nodes
+        } else {
+            NodeSet::EMPTY
+        }
+    }
+
+    /// A design needs the same number of writes each time, so most steps of a run agree.
+    fn last_write(&self, rng: &mut Rng) -> StopAfter {
+        let usual = self.rng(RunStream::LastWrite).pick(LAST_WRITES);
+        let any = rng.pick(LAST_WRITES);
+        StopAfter::nth(rng.weighted(&[(usual, 2), (any, 1)]), Action::Write)
+    }
 }
