@@ -1,10 +1,11 @@
 //! The sentence of each listed fault. It says what happens, and for how long.
 
+use super::cuts::Link;
 use super::{InjectedFault, Sequel};
 use crate::key::{FaultKind, Tag};
 use crate::time::micros;
 use crate::trace::links::listed;
-use crate::trace::{Event, FaultImpact, Kind, clock_text};
+use crate::trace::{Event, FaultImpact, Kind, Lane, clock_text};
 use crate::world::crashes::TIMER_LAG;
 use crate::world::lines::Lines;
 
@@ -30,6 +31,19 @@ fn span_text(fault: &InjectedFault, lasts: Option<u64>) -> String {
         (_, Some(0)) => "for an instant".into(),
         (_, Some(micros)) => format!("for {}", duration_text(micros)),
     }
+}
+
+/// A chain of links is shorter to say node by node, each with its links to the later nodes.
+fn shortest_list(links: &[Link], nodes: &[Lane]) -> String {
+    let mut parts = Vec::new();
+    for node in nodes {
+        let mut own = links.to_vec();
+        own.retain(|(from, to)| *from.min(to) == node.id);
+        if !own.is_empty() {
+            parts.push(listed(&own, nodes));
+        }
+    }
+    std::cmp::min_by_key(listed(links, nodes), parts.join(", and "), String::len)
 }
 
 impl Lines {
@@ -170,7 +184,7 @@ impl Lines {
         let subjects = [&used, all].map(|links| match links.len() {
             1 => format!("the link {} is", listed(links, nodes)),
             count if count == nodes.len() * (nodes.len() - 1) => "all links are".into(),
-            _ => format!("the links {} are", listed(links, nodes)),
+            _ => format!("the links {} are", shortest_list(links, nodes)),
         });
         let subject = match subjects {
             [used, all] if used.len() > LONGEST.max(all.len()) => all,
