@@ -62,6 +62,19 @@ fn the_right_design_passes() {
 }
 
 #[test]
+fn the_right_design_passes_comebacks() {
+    grade("Linearizable", |t| {
+        let search = search().aiming_at_old_answers().with_crashes();
+        t.search(
+            &[scenario(Design::Right, Faults::none())],
+            JUDGE,
+            search,
+            20_000,
+        );
+    });
+}
+
+#[test]
 fn a_lost_write_is_found_only_with_crashes() {
     assert!(failures(&searched(Design::NeverSyncs, search())).is_empty());
     let found = failures(&searched(Design::NeverSyncs, search().with_crashes()));

@@ -30,7 +30,8 @@ type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -
 /// so as far as the scenario allows. The scenario's clients choose their operations as usual, but the phases decide when they ask.
 ///
 /// The phases obey [`Faults::max_down`](crate::Faults::max_down) and [`Faults::only`](crate::Faults::only()), and under
-/// [`Scenario::fifo`] nothing is redelivered. The rates and durations in `Faults` are not those of the phases.
+/// [`Scenario::fifo`] nothing is redelivered. The rates and durations in `Faults` are not those of the phases. To save
+/// time, [`Test::search`](crate::Test::search) encodes no message, even under [`Scenario::over_the_wire`].
 ///
 /// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. Each
 /// phase, probe and redelivery has a [`FaultKey`](crate::FaultKey) (`scene`, `probe` and `echo`), so a failure is an ordinary run:
@@ -130,7 +131,7 @@ impl<N: Node> Search<N> {
     /// Aims every run at one mistake: a vote or an acknowledgement of an earlier term or ballot counts for the present one. A node
     /// leads, loses to a rival, and leads again. It is then cut off and receives old messages, and the others go on without it.
     ///
-    /// Use it beside a general search, with about ten clients. If the design elects a leader, some scenarios need five nodes.
+    /// Use it beside a general search, with five to ten clients. If the design elects a leader, some scenarios need five nodes.
     pub fn aiming_at_old_answers(mut self) -> Self {
         self.settings.comebacks = true;
         self
