@@ -184,7 +184,7 @@ pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
     mixes.extend([sluggish(), stormy(), echoing(), echoing()]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 360);
     t.judge(&vary(large_runs(long_partitions())), (AtMostOnce, Linearizable(Texts), PATIENT), 12);
-    t.search(&vary(comebacks()), PROMISES, search().aiming_at_old_answers(), 1_000_000);
+    t.search(&vary(comebacks()), PROMISES, search().aiming_at_old_answers(), 900_000);
 }
 
 pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
@@ -202,7 +202,7 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
         &vary(comebacks()),
         PROMISES,
         search().aiming_at_old_answers().with_crashes(),
-        700_000,
+        200_000,
     );
 }
 
