@@ -7,7 +7,7 @@ use sim::key::parse_keys;
 use sim::runs::{Finished, RunOptions, run_with};
 use sim::shrink::shrink;
 use sim::trace::{Kind, Trace};
-use sim::{After, FaultKey, Faults, Scenario, Strike};
+use sim::{After, FaultKey, Faults, Scenario, SimTime, Strike};
 use std::sync::Arc;
 
 fn searched(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
@@ -22,6 +22,22 @@ fn searched(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
 fn replay(scenario: &Scenario<Highest>, seed: u64, kept: Vec<FaultKey>) -> Trace {
     let options = RunOptions::new(seed).keeping(kept).traced(true);
     run_with(scenario, JUDGE, &options).outcome.trace.unwrap()
+}
+
+/// What each client asks in the phases, without retries.
+fn operations(
+    scenario: &Scenario<Highest>,
+    seed: u64,
+    kept: Vec<FaultKey>,
+) -> Vec<(Option<u32>, Op)> {
+    let mut calls = run_with(scenario, JUDGE, &RunOptions::new(seed).keeping(kept))
+        .outcome
+        .calls;
+    calls.retain(|call| {
+        call.retry_of.is_none() && call.asked < SimTime::default() + scenario.horizon
+    });
+    calls.sort_by_key(|call| call.client);
+    calls.iter().map(|call| (call.client, call.op)).collect()
 }
 
 fn keys(trace: &Trace) -> Vec<FaultKey> {
@@ -53,23 +69,19 @@ fn without_a_listed_fault_the_same_operations_pass() {
             continue;
         };
         let failed = replay(&scenario, seed, shrunk.kept);
+        let asked = operations(&scenario, seed, keys(&failed));
         for fault in &failed.faults {
             let removed = parse_keys(&fault.key).unwrap();
             let mut kept = keys(&failed);
-            kept.retain(|key| *key != removed[0]);
-            let without = replay(&scenario, seed, kept);
+            kept.retain(|key| !removed.contains(key));
+            let without = replay(&scenario, seed, kept.clone());
             assert_eq!(without.violation, None, "seed {seed}: {}", fault.text);
-            for asked in failed.events.iter().filter(|it| it.k == Kind::Op) {
-                let is_asked = without
-                    .events
-                    .iter()
-                    .any(|it| it.k == Kind::Op && it.m == asked.m);
-                assert!(
-                    is_asked,
-                    "seed {seed}: {} is gone with {}",
-                    asked.m, fault.key
-                );
-            }
+            assert_eq!(
+                operations(&scenario, seed, kept),
+                asked,
+                "seed {seed}: {}",
+                fault.text
+            );
             tried += 1;
         }
     }

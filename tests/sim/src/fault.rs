@@ -260,6 +260,7 @@ impl<N: Node> Faults<N> {
     /// Lets faults of `kind` strike these nodes only.
     ///
     /// - `Drop`, `Duplicate`, `Late` and `Partition` strike only the links from and to these nodes, and `LinkGone` those among them.
+    /// - A script is not limited, neither by this nor by [`Faults::max_down`]. The explorer refuses a budget that could break them.
     /// - `Cancel` strikes only the clients that ask them.
     /// - The kind of an aimed or a triggered fault is `Aimed`, `AfterAnswer` or `AfterSync`, whatever its [`Strike`] is.
     /// - In a search, `Crash` limits all crashes of the phases, and `Duplicate` limits the redeliveries too.

@@ -42,7 +42,10 @@ impl Record {
             text += &format!("\n  at {place}");
         }
         if let Some(seed) = self.seed {
-            let faults = self.kept.iter().filter(|k| !k.starts_with("skip:"));
+            let faults = self
+                .kept
+                .iter()
+                .filter(|key| key.parse().is_ok_and(|key: FaultKey| key.is_fault()));
             let enough = match (faults.count(), self.of.unwrap_or_default()) {
                 (0, _) => "it fails without any fault".to_string(),
                 // A judge's list joins the faults that belong together, so it has another count.

@@ -46,6 +46,9 @@ const BUDGET: usize = 600;
 const HANDLERS: u64 = 1_000_000;
 /// The number of ranges of one client's operations that shrinking tries to leave out.
 const PARTS: usize = 16;
+/// How much longer the last phase of a schedule lasts, if the run still fails then. That phase often ends with the wrong answer. If
+/// that answer comes a little later without one fault, the other faults must still be in force.
+const GRACE_MICROS: u64 = 50_000;
 
 /// What shrinking needs to know of a run.
 struct Replay {
@@ -151,8 +154,9 @@ fn shrink_with(
     }
     Some(Shrunk {
         seed,
+        // The faults of a phase had no keys of their own before.
+        of: of.max(shrinker.best.iter().filter(|key| key.is_fault()).count()),
         kept: shrinker.best,
-        of,
         failure: shrinker.failure,
         replays: shrinker.replays,
         handlers: shrinker.handlers,
@@ -202,7 +206,13 @@ impl Shrinker<'_> {
         self.most_replays = self.replays + BUDGET;
         self.most_handlers = self.handlers + HANDLERS;
         if let Some(itemized) = self.replay(self.best.clone()).itemized {
-            self.try_with(itemized);
+            let mut prolonged = itemized.clone();
+            for end in prolonged.iter_mut().filter(|key| Tag::End.marks(key)) {
+                end.n += GRACE_MICROS;
+            }
+            if !self.try_with(prolonged) {
+                self.try_with(itemized);
+            }
         }
         loop {
             self.drop_keys(&FaultKey::is_fault);

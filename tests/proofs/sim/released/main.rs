@@ -3,6 +3,7 @@
 //! | file | content | may it change? |
 //! |---|---|---|
 //! | `kept-runs.txt` | a scenario, a seed, the digest of the run, and the keys of its faults | never |
+//! | `kept-schedules.txt` | the same for keys that came after that release | never |
 //! | `regressions.json` | shrunk failures, as in a learner's `.lab` | never |
 //! | `*.trace.json` | the detailed traces of these failures | never |
 //! | `fresh-runs.txt` | a scenario, a range of seeds, and the digest of these runs | with a deliberate change of the search |

@@ -29,14 +29,23 @@ fn columns(line: &str) -> [&str; 4] {
 
 #[test]
 fn a_seed_with_its_keys_replays_as_in_the_release() {
+    assert_replays("kept-runs.txt");
+}
+
+#[test]
+fn schedules_and_later_series_keep_their_meaning() {
+    assert_replays("kept-schedules.txt");
+}
+
+fn assert_replays(file: &str) {
     let mut actual = String::new();
-    for line in read_fixture("kept-runs.txt").lines() {
+    for line in read_fixture(file).lines() {
         let [name, seed, _, keys] = columns(line);
         let kept = parse_keys(keys).unwrap();
         let digest = digest(&scenario(name), seed.parse().unwrap(), Some(kept));
         actual += &format!("{name} {seed} {digest:016x} {keys}\n");
     }
-    assert_matches_fixture("kept-runs.txt", &actual);
+    assert_matches_fixture(file, &actual);
 }
 
 #[test]

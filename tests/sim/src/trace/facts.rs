@@ -48,7 +48,7 @@ pub struct FaultImpact {
     pub cuts_links: bool,
     /// The ids of the messages that were lost on these links.
     pub lost: Vec<u64>,
-    /// The event in which the fault shows first, if it does.
+    /// The event in which the fault shows first, if it does. A lab that draws its own traces may have removed it.
     pub event: Option<(Kind, EventId)>,
 }
 

@@ -15,6 +15,8 @@ use node::Node;
 use node::driver::{DiskOp, Effect};
 use std::time::Duration;
 
+/// What a trace says about a crash or a pause that interrupts a handler.
+pub(super) const IN_HANDLER: &str = "between two effects of one handler";
 /// How long after a pause a late timer fires.
 pub(super) const TIMER_LAG: Duration = Duration::from_millis(1);
 /// The share of the pauses after which timers are late, if the test asks for that.
@@ -81,7 +83,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     /// A handler was paused between two of its effects.
     pub(super) fn paused_in_handler(&mut self, i: usize) {
-        self.paused(i, "between two effects of one handler");
+        self.paused(i, IN_HANDLER);
         if !self.core.net.scripted {
             let draw = self.mid_handler_draw(i);
             self.resume_after(i, draw);

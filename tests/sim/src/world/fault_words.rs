@@ -5,6 +5,7 @@ mod sentences;
 
 use crate::key::{FaultKey, FaultKind, print_keys};
 use crate::trace::{Event, EventId, Fault, FaultImpact, Kind};
+use crate::world::crashes::IN_HANDLER;
 use crate::world::lines::Lines;
 use cuts::Cut;
 use std::ops::Range;
@@ -165,7 +166,14 @@ impl Lines {
     /// The indices of the crashes or pauses that the fault has caused.
     fn stops(&self, fault: &InjectedFault) -> Vec<usize> {
         let (node, kind) = match (fault.key.kind, fault.sequel) {
-            (_, Some(Sequel::Interruption(node, kind))) => (node, kind),
+            (_, Some(Sequel::Interruption(node, kind))) => {
+                // Any other crash cancels the interruption.
+                let is_it = |event: &Event| event.k == kind && event.m == IN_HANDLER;
+                let decides =
+                    |event: &Event| event.n == node && (is_it(event) || event.k == Kind::Crash);
+                let next = self.position(fault.events.start, &decides);
+                return Vec::from_iter(next.filter(|index| is_it(self.event_at(*index))));
+            }
             (FaultKind::CrashInHandler, _) => (self.event_at(fault.handler).n, Kind::Crash),
             (FaultKind::PauseInHandler, _) => (self.event_at(fault.handler).n, Kind::Pause),
             (FaultKind::Reboot | FaultKind::BadSync, _) => (fault.key.a, Kind::Crash),

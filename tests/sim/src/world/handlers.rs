@@ -5,6 +5,7 @@ use crate::machine::{Interruption, Machine, Progress, Stop};
 use crate::panics::{self, Panic};
 use crate::trace::Kind;
 use crate::world::cause::Cause;
+use crate::world::crashes::IN_HANDLER;
 use crate::world::effects::HostEffects;
 use crate::world::host::Waiting;
 use crate::world::network::Packet;
@@ -275,7 +276,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
     pub(super) fn finish(&mut self, i: usize, progress: Progress) {
         match progress {
             Progress::Done | Progress::Held => {}
-            Progress::CrashPoint => self.show_crash(i, "between two effects of one handler"),
+            Progress::CrashPoint => self.show_crash(i, IN_HANDLER),
             Progress::Stopped(Stop::DiskFull(file)) => {
                 self.show_crash(i, &format!("at a write to {file}: the disk is full"));
             }

@@ -12,6 +12,9 @@ use super::play::Playing;
 use crate::key::{FaultKey, Tag};
 use node::{Addr, Node};
 
+/// The steps in which the last phase is prolonged while an operation waits for its client.
+const WAIT_MICROS: u64 = 50_000;
+
 /// A point between two events.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Moment {
@@ -183,6 +186,14 @@ impl<N: Node> SearchRun<N> {
                 }
                 _ => {}
             }
+        }
+        // No operation is left out because its client was busy at the end.
+        while !due.is_empty() && self.can_begin_phase() {
+            let soon = Moment {
+                time: self.world.now() + WAIT_MICROS,
+                order: 0,
+            };
+            self.play_until(soon, &mut playing, &mut due);
         }
     }
 

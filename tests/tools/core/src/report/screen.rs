@@ -283,8 +283,10 @@ fn how_to_replay(test: &TestResult) -> Option<String> {
     // A message of several lines lists its faults, and for nondeterminism they do not matter.
     let is_told = test.message.contains('\n') || test.invariant.ends_with("determinism");
     if let Some(seed) = test.seed.filter(|_| !is_told) {
-        // Leaving out operations is no fault.
-        let left = test.kept.iter().filter(|k| !k.starts_with("skip:"));
+        // These kinds only say what the clients ask, and when.
+        let is_fault =
+            |key: &&String| !matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
+        let left = test.kept.iter().filter(is_fault);
         how.push(match (test.faults, left.count()) {
             (Some(_), 0) => format!("seed {seed}, fails without any fault"),
             (Some(of), left) => {
