@@ -2,7 +2,7 @@
 
 use crate::support::first_come::{Names, NoWaiting, Silent, contested, uncontested, watched};
 use crate::support::first_come::{
-    OneOwner, busy, one_name, one_name_at_a_time, registrars, search, three_claims,
+    OneOwner, busy, old_answers, one_name, one_name_at_a_time, registrars, search, three_claims,
 };
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
@@ -30,7 +30,7 @@ pub fn first_come_works_with_a_lossy_network() {
         let late = Faults { drop: 0.1, late: 0.25, late_by: ms(1)..ms(70), ..Faults::none() };
         t.judge(&[watched().with_faults(late)], JUDGE, 400);
         t.judge(&large(&busy(), long_partitions()), (Linearizable(Names), PATIENT), 12);
-        t.search(&[one_name()], JUDGE, search().aiming_at_old_answers(), 1_200_000);
+        t.search(&[one_name()], JUDGE, old_answers(), 1_200_000);
     });
 }
 
@@ -66,7 +66,7 @@ pub fn first_come_works_with_crashes_and_power_cuts() {
         };
         t.judge(&[contested().with_faults(forgetful)], JUDGE, 1000);
         t.judge(&large(&busy(), long_outages()), (Linearizable(Names), PATIENT), 8);
-        t.search(&[one_name()], JUDGE, search().aiming_at_old_answers().with_crashes(), 600_000);
+        t.search(&[one_name()], JUDGE, old_answers().with_crashes(), 600_000);
     });
 }
 

@@ -10,6 +10,7 @@ use crate::scenario::Scenario;
 use crate::shrink::{Shrunk, shrink};
 use crate::time::SimTime;
 use crate::trace::{Facts, Narrator, Trace};
+use crate::world::search;
 use node::{Addr, Node};
 use std::sync::Arc;
 
@@ -93,7 +94,10 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         swarm: Swarm::default(),
         facts: Facts::default(),
     };
-    let is_own = |kept: &Option<Vec<FaultKey>>| has_made(&scenarios[0], kept.as_deref());
+    let is_own = |kept: &Option<Vec<FaultKey>>| {
+        let plans_them = |it| search::plans(&it, kept.as_deref().unwrap_or_default());
+        has_made(&scenarios[0], kept.as_deref()) && scenarios[0].search.is_none_or(plans_them)
+    };
     if let Some(seed) = settings.seed {
         if is_own(&settings.keep) {
             seeds.replay(seed, settings.keep.clone());

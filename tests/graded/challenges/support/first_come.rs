@@ -116,6 +116,11 @@ pub fn search() -> Search<Registrar> {
     Search::probing(|turn, _| Some(claim_or_lookup(turn, last_name(turn))))
 }
 
+/// Answers to an earlier ballot arrive in a later one. These runs ask both sides anyway, so the probe asks nothing.
+pub fn old_answers() -> Search<Registrar> {
+    Search::probing(|_, _| None).aiming_at_old_answers()
+}
+
 /// One client, which claims another name each time.
 pub fn uncontested() -> Scenario<Registrar> {
     let client = |turn: &Turn<'_, Registrar>| {

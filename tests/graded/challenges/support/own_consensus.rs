@@ -141,6 +141,11 @@ fn search<N: Store>() -> Search<N> {
         .with_late_timers()
 }
 
+/// Answers to an earlier term arrive in a later one. These runs ask both sides anyway, so the probe asks nothing.
+fn old_answers<N: Store>() -> Search<N> {
+    Search::probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers()
+}
+
 /// A long log; many clients.
 fn large_runs<N: Store>(mixes: Vec<Faults<N>>) -> Vec<Scenario<N>> {
     large(&[with_many(3, (4, 8), 60, 80), with_many(3, (30, 8), 700, 10)], mixes)
@@ -184,7 +189,7 @@ pub fn check_lossy_network<N: Store>(t: &mut Test, vary: Vary<N>) {
     mixes.extend([sluggish(), stormy(), echoing(), echoing()]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 360);
     t.judge(&vary(large_runs(long_partitions())), (AtMostOnce, Linearizable(Texts), PATIENT), 12);
-    t.search(&vary(comebacks()), PROMISES, search().aiming_at_old_answers(), 900_000);
+    t.search(&vary(comebacks()), PROMISES, old_answers(), 900_000);
 }
 
 pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
@@ -198,12 +203,7 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     ]);
     t.judge(&vary(clusters(&mixes)), PROMISES, 420);
     t.judge(&vary(large_runs(long_outages())), (AtMostOnce, Linearizable(Texts), PATIENT), 8);
-    t.search(
-        &vary(comebacks()),
-        PROMISES,
-        search().aiming_at_old_answers().with_crashes(),
-        200_000,
-    );
+    t.search(&vary(comebacks()), PROMISES, old_answers().with_crashes(), 200_000);
 }
 
 /// The fourth step.

@@ -132,6 +132,7 @@ impl<N: Node> Search<N> {
     /// leads, loses to a rival, and leads again. It is then cut off and receives old messages, and the others go on without it.
     ///
     /// Use it beside a general search, with five to ten clients. If the design elects a leader, some scenarios need five nodes.
+    /// Such a run has only the final probe, and does not go on [to the end](Search::to_the_end).
     pub fn aiming_at_old_answers(mut self) -> Self {
         self.settings.comebacks = true;
         self

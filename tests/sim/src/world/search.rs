@@ -27,13 +27,13 @@ mod schedule;
 
 use crate::erased::Erased;
 use crate::judge::Search;
-use crate::key::{Draw, FaultKey, FaultKind};
+use crate::key::{Draw, FaultKey, FaultKind, Tag};
 use crate::runs::{Finished, RunOptions};
 use crate::scenario::Scenario;
 use crate::time::micros;
 use crate::world::World;
 use node::Node;
-use phase::{Phase, Series};
+use phase::{Phase, PhaseKind, Series};
 use planner::{Activity, Planner};
 use redelivery::MessageLog;
 use schedule::{Entry, Mode, Schedule};
@@ -58,6 +58,17 @@ pub(crate) fn run<N: Node>(
     }
     let replay = options.clone().keeping(found.outcome.faults);
     run(search, scenario, checker, &replay)
+}
+
+/// Whether `search` plans phases like those among the `kept` keys. A test can have a general search, and one with comebacks.
+pub(crate) fn plans<N: Node>(search: &Search<N>, kept: &[FaultKey]) -> bool {
+    let starts = kept.iter().filter(|key| Tag::Start.marks(key));
+    let mut phases = Phase::all_among(kept);
+    phases.extend(starts.map(|key| Phase::from_code(key.a)));
+    phases.iter().all(|phase| match phase.kind() {
+        PhaseKind::Main { series, .. } => (series == Series::Comeback) == search.settings.comebacks,
+        PhaseKind::ProbeStep { .. } => true,
+    })
 }
 
 /// A world with what the search remembers of it. A node is named by its index in the scenario.
@@ -132,10 +143,7 @@ impl<N: Node> SearchRun<N> {
             }
             handlers_in_probes += copy.world.handlers() - self.world.handlers();
         }
-        match series {
-            Series::Comeback => self.world.check_so_far(),
-            _ => self.play_and_check(&Phase::final_probe()),
-        }
+        self.play_and_check(&Phase::final_probe());
         self.world.core.handlers += handlers_in_probes;
         self.world
     }
