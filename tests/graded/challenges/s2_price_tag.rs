@@ -173,9 +173,11 @@ impl Race {
         }
         match story.draw().below(5) {
             0 | 1 => story.cut(&FRONTS, &[reader]),
-            2 if reader != writer => story.pause(reader),
-            3 => story.stop_holding(),
+            2 => story.stop_holding(),
             _ => {}
+        }
+        if story.draw().chance(0.25) && reader != writer {
+            story.pause(reader);
         }
         if is_put_late {
             story.release();
