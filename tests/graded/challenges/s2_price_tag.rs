@@ -2,7 +2,9 @@
 
 use crate::support::price_tag::{DATABASE, next_tag, with_items};
 use crate::support::price_tag::{FRONTS, Promises, Shop, busy, few_items, search, with_clients};
-use crate::support::{Failing, episodes, long_outages, long_partitions, restart, wait_a_moment};
+use crate::support::{
+    Failing, episodes, idle_client, long_outages, long_partitions, restart, wait_a_moment,
+};
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use challenges::given::price_tag::{Item, Op};
 use node::Addr;
@@ -101,6 +103,7 @@ const MOST_LATE: Duration = ms(890);
 
 /// Reads race with changes. In the end, a front or a link may be gone, and the other fronts must still work.
 fn races(story: &mut Story<Shop>, failing: Failing) {
+    story.allow_late_timers();
     // Some designs wait out all leases after a start.
     let start = story.one_of(&[0, 0, 500, 1_300]);
     story.wait_until(ms(start));
@@ -136,10 +139,8 @@ struct Race {
 
 impl Race {
     fn read(&self, story: &mut Story<Shop>, front: Addr) {
-        let mut shoppers = (front.0 - 1..SHOPPERS).step_by(FRONTS.len());
-        if let Some(shopper) = shoppers.find(|it| story.is_idle(*it)) {
-            story.ask(shopper, front, &|_| Op::Read { item: self.item });
-        }
+        let shopper = idle_client(story, (front.0 - 1..SHOPPERS).step_by(FRONTS.len()));
+        story.ask(shopper, front, &|_| Op::Read { item: self.item });
     }
 
     fn change(&self, story: &mut Story<Shop>, item: Item) {

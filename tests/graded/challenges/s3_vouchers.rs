@@ -2,7 +2,7 @@
 
 use crate::support::vouchers::{OFFICES, OneHolder, new_customer, three_customers};
 use crate::support::vouchers::{Promises, offices, search, with_customers, with_queues};
-use crate::support::{Failing, disturb, episodes, interrupt, restart, sit_out};
+use crate::support::{Failing, disturb, episodes, idle_client, interrupt, restart, sit_out};
 use crate::support::{PATIENT, beside_crashes, beside_scenes, crashing, large, lossy, under};
 use crate::support::{long_outages, long_partitions};
 use challenges::vouchers::Office;
@@ -114,9 +114,8 @@ const QUEUES: u32 = 6;
 /// New customers come to one office, as far as queues are free.
 fn send_customers(story: &mut Story<Office>, office: Addr, count: u64) {
     for _ in 0..count {
-        if let Some(queue) = (0..QUEUES).find(|queue| story.is_idle(*queue)) {
-            story.ask(queue, office, &new_customer);
-        }
+        let queue = idle_client(story, 0..QUEUES);
+        story.ask(queue, office, &new_customer);
         story.wait(ms(0)..ms(2));
     }
 }

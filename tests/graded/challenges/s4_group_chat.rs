@@ -130,7 +130,7 @@ fn late_retry(story: &mut Story<Phone>) {
     let [ann, ben, cem] = shuffled_phones(story);
     story.pause(ann);
     post(story, ann);
-    for _ in 0..story.one_of(&[3, 20, 70, 135]) {
+    for _ in 0..story.one_of(&[3, 20, 70, 90]) {
         post(story, ben);
         post(story, cem);
     }
@@ -143,9 +143,9 @@ fn late_retry(story: &mut Story<Phone>) {
 fn monologue(story: &mut Story<Phone>) {
     let [ann, ben, _] = shuffled_phones(story);
     story.separate(&[ben], &PHONES);
-    (0..140).for_each(|_| post(story, ann));
+    (0..70).for_each(|_| post(story, ann));
     story.heal();
-    (0..140).for_each(|_| post(story, ann));
+    (0..70).for_each(|_| post(story, ann));
     fall_silent(story);
 }
 

@@ -1,7 +1,7 @@
 //! Roll Call: fifty servers find out who is alive.
 
 use crate::support::roll_call::{FAULTS_FOR, Promises, QUIET_FOR, SMALL, asked, polled};
-use challenges::given::roll_call::{DEADLINE, Op};
+use challenges::given::roll_call::DEADLINE;
 use challenges::roll_call::Server;
 use node::Addr;
 use sim::judge::{Plot, Story};
@@ -110,8 +110,8 @@ const END: Duration = FAULTS_FOR.saturating_add(QUIET_FOR);
 fn poll_until(story: &mut Story<Server>, end: Duration) {
     let next = story.now().as_millis() as u64 / POLL_MS + 1;
     for poll in next..=(end.as_millis() as u64).div_ceil(POLL_MS) {
-        for (client, server) in (0..).zip(story.nodes()) {
-            story.ask(client, server, &|_| Op::WhoIsAlive);
+        for client in 0..story.nodes().len() as u32 {
+            story.prompt(client);
         }
         story.wait_until(ms(poll * POLL_MS).min(end));
     }
@@ -227,6 +227,7 @@ fn three_are_down(story: &mut Story<Server>) {
     let servers = circle(story);
     let gone = story.one_of(&servers[..3]);
     stop_within(story, gone, 1..5);
+    // Each crash is an order of its own, so that shrinking can leave it out.
     servers[..3].iter().for_each(|server| story.crash(&[*server]));
     poll_until(story, END);
 }

@@ -2,7 +2,7 @@
 
 use crate::support::understudy::{Counters, FAULTS_FOR, Recovery, SERVERS, Store};
 use crate::support::understudy::{SERVICE, operation, promises, search, with_clients};
-use crate::support::{Failing, episodes, repeat_old_messages, restart, wait_a_moment};
+use crate::support::{Failing, episodes, idle_client, repeat_old_messages, restart, wait_a_moment};
 use crate::support::{PATIENT, beside_scenes, large, long_partitions, lossy, under};
 use challenges::given::understudy::Wire;
 use node::Addr;
@@ -114,9 +114,8 @@ fn wait_for_view(story: &mut Story<Store>) {
 /// An idle client adds with the chance `writes`, and otherwise reads.
 fn ask(story: &mut Story<Store>, server: Addr, writes: f64) {
     let keys = story.one_of(&[1, 1, 2]);
-    if let Some(client) = (0..CLIENTS).find(|client| story.is_idle(*client)) {
-        story.ask(client, server, &|turn| operation(turn, keys, writes));
-    }
+    let client = idle_client(story, 0..CLIENTS);
+    story.ask(client, server, &|turn| operation(turn, keys, writes));
 }
 
 fn add_at_primary(story: &mut Story<Store>) {

@@ -36,14 +36,15 @@ fn a_failure_shrinks_and_replays_from_its_keys() {
     let report = panic.downcast_ref::<String>().unwrap();
     let (_, options) = report.split_once("--seed ").unwrap();
     let (seed, keys) = options.split_once(" --keep ").unwrap();
-    assert_eq!(keys, "\"aim:1000@2,scene:1000#0\"");
+    assert_eq!(keys, "\"aim:1000@2,scene:1000#1\"");
     let fails = |keys| {
         let run = KeptRun::of(loses_a_write, 1, seed.parse().unwrap()).with(keys);
         let panic = catch_unwind(|| run.check()).err();
         panic.is_some_and(|it| it.downcast_ref::<String>().unwrap().contains("Value(0)"))
     };
-    assert!(fails("aim:1000@2,scene:1000#0"));
-    assert!(!fails("scene:1000#0"), "the crash is left out");
+    assert!(fails("aim:1000@2,scene:1000#1"));
+    assert!(!fails("scene:1000#1"), "the crash is left out");
+    assert!(!fails("aim:1000@2,scene:1000#2"), "another part");
     assert!(!fails("aim:1000@2,scene:0#0"), "a search has these keys");
 }
 

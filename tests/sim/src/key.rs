@@ -167,8 +167,13 @@ impl FaultKey {
     /// In `n` of a [`FaultKind::Skip`]: the client leaves out all further operations.
     pub const REST: u64 = 9_999;
 
-    /// Marks the run of a [story](crate::judge::Story).
-    pub(crate) const STORY: FaultKey = FaultKey::node(FaultKind::Scene, 1_000, 0);
+    /// Marks the run of a [story](crate::judge::Story) in this part of its test.
+    pub(crate) const fn story(part: u64) -> Self {
+        FaultKey::node(FaultKind::Scene, 1_000, part)
+    }
+    pub(crate) fn is_story(&self) -> bool {
+        *self == FaultKey::story(self.n)
+    }
 
     /// A fault of one message, or of its handler.
     pub const fn link(kind: FaultKind, from: u32, to: u32, n: u64) -> Self {

@@ -149,7 +149,11 @@ fn shrink_with(
     } else {
         shrinker.skip_operations();
     }
-    if shrinker.best.iter().any(FaultKey::is_phase) && !shrinker.best.contains(&FaultKey::STORY) {
+    if shrinker
+        .best
+        .iter()
+        .any(|key| key.is_phase() && !key.is_story())
+    {
         shrinker.shrink_schedule();
     }
     Some(Shrunk {

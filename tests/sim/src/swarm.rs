@@ -163,9 +163,9 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
 /// Whether a scenario of this kind has made a run. The keys tell a search, a story and a plain random run apart.
 fn has_made<N: Node>(scenario: &Scenario<N>, kept: Option<&[FaultKey]>) -> bool {
     let keys = kept.unwrap_or_default();
-    let is_story = scenario.search.is_some_and(|it| it.plot.is_some());
+    let story = scenario.search.and_then(|it| it.story).map(|(key, _)| key);
     keys.iter().any(FaultKey::is_phase) == scenario.search.is_some()
-        && keys.contains(&FaultKey::STORY) == is_story
+        && keys.iter().copied().find(FaultKey::is_story) == story
 }
 
 struct Seeds<'c, N: Node, C> {

@@ -7,12 +7,14 @@ use sim::judge::{Progress, Story};
 use sim::{After, Faults, Scenario, Show, Strike, ms};
 use std::time::Duration;
 
+const FAULTS_END: Duration = ms(2_000);
+
 /// A scenario without nodes and clients. Faults happen for 2 s. Clients begin operations for 0.5 s more, and the run ends 2.5 s later.
 pub fn empty_scenario<N: Node>(title: &str) -> Scenario<N> {
     Scenario::new("challenges")
         .titled(title)
         .shown(Show::neutral())
-        .lasting(ms(2_000), ms(3_000))
+        .lasting(FAULTS_END, ms(3_000))
         .asking_after_faults(ms(500))
         .over_the_wire()
 }
@@ -114,6 +116,13 @@ pub enum Failing {
     Machines,
 }
 
+/// A random one of these clients, if possible an idle one. The first idle one would ask nearly all, and shrinking could not remove it.
+pub fn idle_client<N: Node>(story: &mut Story<N>, clients: impl Iterator<Item = u32>) -> u32 {
+    let draw = story.draw();
+    let rank = |client: &u32| (story.is_idle(*client), draw.again((*client).into()).bits());
+    clients.max_by_key(rank).expect("a story has clients")
+}
+
 /// The nodes crash, and are up again a millisecond later.
 pub fn restart<N: Node>(story: &mut Story<N>, nodes: &[Addr]) {
     story.crash(nodes);
@@ -167,7 +176,8 @@ pub fn interrupt<N: Node>(story: &mut Story<N>, nodes: &[Addr], failing: Failing
 /// The faults last for a while, seldom for longer than any usual timeout. Held messages may stay held, and so arrive during later work.
 pub fn sit_out<N: Node>(story: &mut Story<N>) {
     let longest = story.one_of(&[10, 10, 60, 60, 150, 400, 400, 1_500]);
-    story.wait(ms(longest / 2)..ms(longest));
+    let end = story.now() + story.within(ms(longest / 2)..ms(longest));
+    story.wait_until(end.min(FAULTS_END));
     story.heal();
     story.start(&story.nodes());
     if story.draw().chance(0.5) {

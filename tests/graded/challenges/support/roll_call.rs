@@ -80,8 +80,11 @@ pub fn asked(size: u32, faults: Faults<Server>) -> Scenario<Server> {
 
 /// For stories: client `n` asks server `n`, and only when the story says so.
 pub fn polled(size: u32) -> Scenario<Server> {
+    let client = |turn: &Turn<'_, Server>| {
+        Some(Ask { node: Addr(turn.client + 1), op: Op::WhoIsAlive, after: PATIENCE })
+    };
     (1..=size)
-        .fold(servers(size), |run, number| run.client(format!("client {number}"), |_| None))
+        .fold(servers(size), |run, number| run.client(format!("client {number}"), client))
         .retrying(Retries { timeout: PATIENCE, most: 1, ..Retries::new(|_| false) })
         .asking_after_faults(QUIET_FOR - ms(100))
 }

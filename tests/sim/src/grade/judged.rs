@@ -116,7 +116,7 @@ impl Test {
         let mut stories = Vec::new();
         for scenario in scenarios {
             stories.extend(plots.iter().map(|plot| Scenario {
-                search: Some(Search::following(*plot)),
+                search: Some(Search::following(*plot, self.settings.parts + 1)),
                 wire: false,
                 ..scenario.clone()
             }));

@@ -1,6 +1,7 @@
 //! [`Search`]: runs that look for a mistake, and do not wait for chance.
 
 use crate::erased::Erased;
+use crate::key::FaultKey;
 use crate::runs::{Finished, RunOptions};
 use crate::scenario::{Scenario, Turn};
 use crate::world::search;
@@ -34,7 +35,7 @@ type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -
 /// time, [`Test::search`](crate::Test::search) encodes no message, even under [`Scenario::over_the_wire`].
 ///
 /// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. Each
-/// phase, probe and redelivery has a [`FaultKey`](crate::FaultKey) (`scene`, `probe` and `echo`), so a failure is an ordinary run:
+/// phase, probe and redelivery has a [`FaultKey`] (`scene`, `probe` and `echo`), so a failure is an ordinary run:
 /// a seed, and the faults to keep.
 ///
 /// ```should_panic
@@ -48,8 +49,8 @@ pub struct Search<N: Node> {
     pub(crate) question: Question<N>,
     /// What the builder's methods have set.
     pub(crate) settings: SearchSettings,
-    /// In a story, it takes the place of the phases and probes.
-    pub(crate) plot: Option<Plot<N>>,
+    /// The key and the plot of a story, which has no phases and probes.
+    pub(crate) story: Option<(FaultKey, Plot<N>)>,
     /// A pointer, so that only the tests that search compile the search.
     pub(crate) run: DirectedRun<N>,
 }
@@ -100,17 +101,17 @@ impl<N: Node> Search<N> {
         Search {
             question,
             settings: SearchSettings::default(),
-            plot: None,
+            story: None,
             run: search::run,
         }
     }
 
     /// Directs the runs of [`Test::stories`](crate::Test::stories).
-    pub(crate) fn following(plot: Plot<N>) -> Self {
+    pub(crate) fn following(plot: Plot<N>, part: u64) -> Self {
         Search {
             question: |_, _| None,
             settings: SearchSettings::default(),
-            plot: Some(plot),
+            story: Some((FaultKey::story(part), plot)),
             run: story::run,
         }
     }

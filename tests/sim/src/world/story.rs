@@ -12,7 +12,6 @@ use crate::scenario::{Ask, Scenario, Turn};
 use crate::time::micros;
 use crate::world::World;
 use crate::world::injector::draw_within;
-use crate::world::random::CLIENT;
 use node::{Addr, Node};
 use std::ops::Range;
 use std::sync::Arc;
@@ -29,13 +28,14 @@ pub type Plot<N> = fn(&mut Story<N>);
 /// A run in which a [`Plot`] orders the faults and the operations, for [`Test::stories`](crate::Test::stories).
 ///
 /// Unlike a [`Script`](crate::Script), a story has a seed, so it suits a node of any design: delays and `cx.choose` are random, and
-/// the scenario's own [`Faults`](crate::Faults) happen too. Timers can be [late](Search::with_late_timers) after a pause.
-/// A failure is shrunk and replayed as that of any random run.
+/// the scenario's own [`Faults`](crate::Faults) happen too. A failure is shrunk and replayed as that of any random run.
 ///
 /// A plot leaves the verdict to the checker, because shrinking can leave out any of its faults and operations. An order that is not possible, such as the
 /// crash of a node that is down, does nothing. The ordered faults end with the scenario's time for faults, at the latest.
 pub struct Story<N: Node> {
     world: World<N, Erased<N>>,
+    /// Marks the run among the keys of its faults.
+    key: FaultKey,
     /// How many random numbers the plot has drawn.
     draws: u64,
     /// How many faults it has ordered.
@@ -51,24 +51,25 @@ pub(crate) fn run<N: Node>(
     checker: Erased<N>,
     options: &RunOptions,
 ) -> Finished<N> {
+    let (key, plot) = search.story.expect("only a story runs here");
     let mut story = Story {
         world: World::of_run(scenario, checker, options),
+        key,
         draws: 0,
         orders: 0,
         partitions: Vec::new(),
     };
     // Without this key nothing happens, so shrinking keeps it.
-    if story.world.core.net.injector.allows(FaultKey::STORY) {
-        story.play(search.plot.expect("a story has a plot"));
+    if story.world.core.net.injector.allows(key) {
+        story.play(plot);
     }
     story.world.into_finished(options)
 }
 
 impl<N: Node> Story<N> {
     fn play(&mut self, plot: Plot<N>) {
-        self.world.core.net.injector.record(FaultKey::STORY);
+        self.world.core.net.injector.record(self.key);
         self.world.core.chaos.drifts_to_the_bound = true;
-        self.world.core.chaos.has_late_timers = true;
         self.world.begin();
         self.world.rest_clients();
         plot(self);
@@ -108,7 +109,7 @@ impl<N: Node> Story<N> {
     pub fn draw(&mut self) -> Draw {
         self.draws += 1;
         let seed = self.world.core.net.injector.seed;
-        FaultKey::STORY.draw(seed).again(self.draws)
+        self.key.draw(seed).again(self.draws)
     }
 
     /// One of `choices`, drawn at random.
@@ -162,7 +163,7 @@ impl<N: Node> Story<N> {
         self.world.is_idle(client)
     }
 
-    /// If the client is idle, it begins this operation now. It retries as usual.
+    /// If the client is idle, and the scenario still lets clients ask, it begins this operation now. It retries as usual.
     pub fn ask(&mut self, client: u32, node: Addr, op: &dyn Fn(&Turn<'_, N>) -> N::Op) {
         self.begin_operation(client, &|turn| {
             Some(Ask {
@@ -185,8 +186,7 @@ impl<N: Node> Story<N> {
     }
 
     fn begin_operation(&mut self, client: u32, next: &dyn Fn(&Turn<'_, N>) -> Option<Ask<N>>) {
-        let key = Draw::key(CLIENT, client, 0, self.world.turn_of(client).into());
-        let draw = Draw::new(self.world.core.net.injector.seed, key);
+        let draw = self.draw();
         if !self.world.failed()
             && self.is_idle(client)
             && let Some(ask) = next(&self.world.next_turn(client, draw))
@@ -203,6 +203,6 @@ impl<N: Node> Story<N> {
     /// The key of the plot's next order.
     fn next_order(&mut self) -> FaultKey {
         self.orders += 1;
-        FaultKey::node(FaultKind::Aimed, FaultKey::STORY.a, self.orders)
+        FaultKey::node(FaultKind::Aimed, self.key.a, self.orders)
     }
 }

@@ -100,6 +100,11 @@ impl<N: Node> Story<N> {
         self.inject(is_ready, &|story| story.world.pause(place));
     }
 
+    /// From here on, timers can be [late](crate::judge::Search::with_late_timers) after a pause.
+    pub fn allow_late_timers(&mut self) {
+        self.world.core.chaos.has_late_timers = true;
+    }
+
     /// Those of the nodes that are paused resume, and those that are down restart.
     pub fn start(&mut self, nodes: &[Addr]) {
         for node in nodes {
