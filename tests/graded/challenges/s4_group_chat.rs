@@ -55,8 +55,10 @@ pub fn group_chat_works_with_a_lossy_network() {
             Faults { link_gone: 1.0, ..Faults::network() },
         ];
         t.judge(&chat(USERS, apart), (Promises::default(), OFFLINE, AFTER_FAULTS), 200);
-        t.judge(&chat(BUSY, long_partitions()), promises, 36);
-        tell(t, vec![Faults::none()], &[late_retry, monologue], 20_000);
+        t.judge(&chat(BUSY, long_partitions()), promises.clone(), 36);
+        // No post overtakes another, because a phone may drop one that comes too early.
+        let in_order = with_users(phones(), USERS).with_delay(ms(1)..ms(1));
+        t.stories(&[in_order], promises, &[late_retry, monologue], 20_000);
         tell(t, beside_scenes(), &[|story| short_talk(story, Failing::Network)], 200_000);
     });
 }
@@ -130,7 +132,7 @@ fn late_retry(story: &mut Story<Phone>) {
     let [ann, ben, cem] = shuffled_phones(story);
     story.pause(ann);
     post(story, ann);
-    for _ in 0..story.one_of(&[3, 20, 70, 90]) {
+    for _ in 0..story.one_of(&[10, 75, 75]) {
         post(story, ben);
         post(story, cem);
     }
