@@ -6,9 +6,10 @@ use std::collections::BTreeMap;
 
 /// A value of at most this number of bytes is shown whole, and not by its parts.
 const SHORT: usize = 44;
-/// The most bytes of a value in a change, and the most changes of one event.
+/// The most bytes of a value in a change.
 const LONGEST: usize = 2_000;
-const MOST: usize = 60;
+/// The most changes of one event. One message of gossip can change several fields for each of 50 servers.
+const MOST: usize = 400;
 
 /// The last text of a value, in the notation of `Debug` or in JSON.
 #[derive(Clone, Default)]

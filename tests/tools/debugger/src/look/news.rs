@@ -96,6 +96,14 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
         let rank = if change.goes_back() { Lead } else { Support };
         findings.push(rank.at(step).about(change));
     }
+    // A list of changes that the trace has cut off may hide later news, so the notes could be false.
+    let is_cut_off = |step: usize| run.changes(step).last().is_some_and(|it| it.path == "…");
+    if steps_of(observer)
+        .take_while(|step| *step > since)
+        .any(is_cut_off)
+    {
+        return findings.iter().map(|it| it.rank.at(it.step)).collect();
+    }
     findings
 }
 
@@ -148,6 +156,20 @@ mod tests {
         });
         assert_eq!(found(&run(&events, true)), [2, 1, 0]);
         assert!(found(&run(&events, false)).is_empty());
+    }
+
+    #[test]
+    fn no_silence_is_claimed_after_changes_that_were_cut_off() {
+        for (later, has_note) in [("heard[n3]", true), ("…", false)] {
+            let events = ["heard[n2]", later].map(|path| {
+                let change = json!({"path": path, "now": "2"});
+                json!({"k": "timer", "t": 0, "n": 1, "m": "Tick", "d": {"changes": [change]}})
+            });
+            let run = run(&events, true);
+            let focus = Focus::of(&run, None);
+            let findings = last_news(&Case::of(&run, &focus).unwrap());
+            assert_eq!(findings[0].note.is_some(), has_note);
+        }
     }
 
     #[test]
