@@ -96,15 +96,17 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
         let rank = if change.goes_back() { Lead } else { Support };
         findings.push(rank.at(step).about(change));
     }
-    // A list of changes that the trace has cut off may hide later news, so the notes could be false.
-    let is_cut_off = |step: usize| run.changes(step).last().is_some_and(|it| it.path == "…");
-    if steps_of(observer)
-        .take_while(|step| *step > since)
-        .any(is_cut_off)
-    {
-        return findings.iter().map(|it| it.rank.at(it.step)).collect();
+    if may_hide_news(run, observer, since) {
+        findings.iter_mut().for_each(|it| it.note = None);
     }
     findings
+}
+
+/// Whether the trace has cut off the list of changes of one of the node's later steps.
+fn may_hide_news(run: &Run, node: u32, since: usize) -> bool {
+    (since + 1..run.length())
+        .filter(|step| run.node(*step) == Some(node))
+        .any(|step| run.changes(step).last().is_some_and(|it| it.path == "…"))
 }
 
 /// To which nodes the step's node sends in the second half of the rest of the run.
