@@ -134,7 +134,11 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
     file.set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_secs(1 << 30))
         .unwrap();
     assert_eq!(workbook.lab("list").1, "lab-learn has list\n");
-    assert_eq!(workbook.without_cargo("check").0, 7);
+
+    // `check` uses the code of `learn`, but not the other way round.
+    assert_eq!(workbook.without_cargo("check").0, 3);
+    workbook.write("tests/tools/check/src/main.rs", "fn main() {}");
+    assert_eq!(workbook.without_cargo("list").0, 7);
 
     workbook.write(main, "fn main() { missing() }");
     let (code, out, err) = workbook.lab("list");
