@@ -5,6 +5,7 @@ use crate::judge::{JUDGE, scenario};
 use sim::judge::Search;
 use sim::key::parse_keys;
 use sim::runs::{Finished, RunOptions, run_with};
+use sim::scenario::Takeover;
 use sim::shrink::shrink;
 use sim::trace::{Kind, Trace};
 use sim::{After, FaultKey, Faults, Scenario, SimTime, Strike};
@@ -57,6 +58,29 @@ fn a_schedule_is_the_same_run_as_its_phases() {
             assert_eq!(scheduled.faults, whole.faults, "seed {seed}");
         }
     }
+}
+
+#[test]
+fn a_run_that_is_taken_over_lists_a_cut_before_its_first_loss() {
+    let mut scenario = scenario(Design::Right, Faults::all());
+    scenario.detailed = true;
+    let mut without_loss = 0;
+    for seed in 0..10 {
+        let options = RunOptions::new(seed).traced(true);
+        scenario.takeover = None;
+        let whole = run_with(&scenario, JUDGE, &options).outcome.trace.unwrap();
+        let Some(cut) = whole.events.iter().position(|it| it.k == Kind::Part) else {
+            continue;
+        };
+        scenario.takeover = Some(Takeover {
+            after: cut + 1,
+            choices: Vec::new(),
+        });
+        let facts = run_with(&scenario, JUDGE, &options).facts;
+        let listed = facts.faults.iter().find(|it| it.cuts_links);
+        without_loss += usize::from(listed.expect("the cut is listed").lost.is_empty());
+    }
+    assert!(without_loss > 0);
 }
 
 #[test]

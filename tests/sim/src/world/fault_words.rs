@@ -77,13 +77,21 @@ impl Lines {
         }
     }
 
-    /// The faults that a reader can notice, and the impact of each. A cut that has lost no message is not among them.
+    /// The faults that a reader can notice, and the impact of each. A cut that has lost no message is not among them, unless the
+    /// reader takes over while it lasts.
     pub(super) fn listed_faults(&self) -> (Vec<Fault>, Vec<FaultImpact>) {
         let mut faults = Vec::new();
         let mut impacts = Vec::new();
         for group in self.fault_groups() {
             let impact = self.impact(&group);
-            if impact.cuts_links && impact.lost.is_empty() {
+            let is_by_hand = !self.head.offers.is_empty() || !self.head.chosen.is_empty();
+            let lasts = |last: &&InjectedFault| {
+                self.end_of_cut(last)
+                    .is_none_or(|end| end.event >= self.end)
+            };
+            let is_in_force =
+                is_by_hand && group[0].events.start < self.end && group.last().is_some_and(lasts);
+            if impact.cuts_links && impact.lost.is_empty() && !is_in_force {
                 continue;
             }
             faults.push(Fault {

@@ -49,7 +49,7 @@ pub(super) struct Lines {
     /// Until the reader has taken over.
     takeover: Option<Takeover>,
     /// The number of the lines that belong to the trace. A script or a search can add more before it notices the run's end.
-    end: usize,
+    pub(super) end: usize,
     /// Where the output of the running handler begins.
     printed: Printed,
     group: u64,

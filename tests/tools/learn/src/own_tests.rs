@@ -143,13 +143,46 @@ fn source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
             fault.key
         );
     }
-    if !others.is_empty() {
-        text += "        // Which operations the clients ask.\n";
+    text += &unlisted_keys(others);
+    text + "        .check();\n}\n"
+}
+
+/// The lines for the keys that belong to no listed fault.
+fn unlisted_keys(keys: Vec<&str>) -> String {
+    let is_of_clients =
+        |key: &&str| matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
+    let (operations, faults): (Vec<_>, Vec<_>) = keys.into_iter().partition(is_of_clients);
+    let groups = [
+        (
+            "Faults that the replay does not list, such as a cut that loses no message",
+            faults,
+        ),
+        ("Which operations the clients ask", operations),
+    ];
+    let mut text = String::new();
+    for (comment, keys) in groups.iter().filter(|(_, keys)| !keys.is_empty()) {
+        text += &format!("        // {comment}.\n");
         text.extend(
-            others
-                .chunks(6)
+            keys.chunks(6)
                 .map(|keys| format!("        .with({:?})\n", keys.join(","))),
         );
     }
-    text + "        .check();\n}\n"
+    text
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_cut_without_a_loss_is_not_called_an_operation() {
+        let text = super::unlisted_keys(vec!["skip:1#4", "part:0#1"]);
+        let (faults, operations) = text.split_once("Which operations").unwrap();
+        assert!(
+            faults.contains("a cut") && faults.contains("part:0#1"),
+            "{text}"
+        );
+        assert!(
+            operations.contains("skip:1#4") && !operations.contains("part"),
+            "{text}"
+        );
+    }
 }

@@ -22,7 +22,7 @@ pub(super) struct Cut {
 #[derive(Clone, Copy)]
 pub(super) struct End {
     /// The index of the first event after the cut.
-    event: usize,
+    pub(super) event: usize,
     /// True time in microseconds.
     pub(super) time: u64,
 }

@@ -179,7 +179,7 @@ impl Lines {
         let routes = self.routes();
         let has_lost = |link| lost.iter().any(|id| routes.get(id) == Some(&link));
         let mut used = all.clone();
-        used.retain(|&(from, to)| has_lost((from, to)) || has_lost((to, from)));
+        used.retain(|&(from, to)| lost.is_empty() || has_lost((from, to)) || has_lost((to, from)));
         let nodes = &self.head.nodes;
         let subjects = [&used, all].map(|links| match links.len() {
             1 => format!("the link {} is", listed(links, nodes)),
