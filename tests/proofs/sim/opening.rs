@@ -225,6 +225,29 @@ fn an_unanswered_operation_shows_the_ignored_message() {
 }
 
 #[test]
+fn a_message_that_never_arrives_is_shown_with_its_receiver() {
+    let mut file = play(Mistake::TakesAnyUpdate, |w| {
+        w.crash(BACKUP);
+        let write = w.op(PRIMARY, Op::Write(700));
+        w.run_for(ms(100));
+        vec![write]
+    });
+    file.trace.violation.as_mut().unwrap().t += 1;
+    let lost = ["Write(700)", "to backup (lost, and no resend arrives)"];
+    assert_points_to(&story(file), &[&lost]);
+}
+
+#[test]
+fn the_wrong_answer_is_shown_with_the_fields_that_it_comes_from() {
+    let story = story(play(Mistake::TakesAnyUpdate, |w| {
+        write_and_restart(w, 0);
+        vec![overtake(w, [800, 900]), w.op(BACKUP, Op::Read)]
+    }));
+    let answer = ["backup is asked Read while value = 800", "answers 800"];
+    assert_points_to(&story, &[&answer]);
+}
+
+#[test]
 fn a_slow_operation_is_followed_to_the_timer_that_it_has_waited_for() {
     let mut file = play(Mistake::DropsEarlyUpdates, |w| {
         overtake(w, [700, 800]);

@@ -2,7 +2,7 @@
 
 use crate::format::Change;
 use crate::parts::{entry, parts};
-use crate::words::{has_local_time, outer_variant};
+use crate::words::{has_local_time, is_address, outer_variant, pair, values_of};
 
 impl Change {
     /// The old and the new value, as far as they exist.
@@ -14,6 +14,10 @@ impl Change {
     pub(crate) fn field(&self) -> String {
         // Every second piece stands in brackets.
         self.path.split(['[', ']']).step_by(2).collect()
+    }
+
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+        keys_of(&self.path)
     }
 
     /// Whether it changes the place `path`, a part of it, or the value around it.
@@ -48,9 +52,17 @@ impl Change {
         (fall > 0).then_some(fall)
     }
 
+    /// Whether a value that begins with a [`pair`] gets a lower one.
+    pub(crate) fn lowers_pair(&self) -> bool {
+        let leading = |value: &str| {
+            std::iter::successors(Some(value), |it| values_of(it).next()).find_map(pair)
+        };
+        matches!(Vec::from_iter(self.values().filter_map(leading))[..], [was, now] if now < was)
+    }
+
     /// Whether a number gets smaller, or a value is removed.
     pub(crate) fn goes_back(&self) -> bool {
-        self.fall().is_some() || self.now.as_deref().is_none_or(is_nothing)
+        self.fall().is_some() || self.lowers_pair() || self.now.as_deref().is_none_or(is_nothing)
     }
 
     /// The fields and entries that differ. The simulator records a short value whole.
@@ -60,7 +72,9 @@ impl Change {
 
     fn of_parts(&self) -> Option<Vec<Change>> {
         let (old, new) = (parts(self.was.as_ref()?)?, parts(self.now.as_ref()?)?);
-        if (old.name, old.open) != (new.name, b'{') || new.items.is_empty() {
+        let is_of_node = self.path.is_empty() || self.keys().any(is_address);
+        let is_pair = !is_of_node && self.values().all(|it| pair(it).is_some());
+        if is_pair || (old.name, old.open) != (new.name, b'{') || new.items.is_empty() {
             return None;
         }
         let (was, now) = (entries(&old.items)?, entries(&new.items)?);
@@ -77,6 +91,12 @@ impl Change {
         let differing = changes.filter(|change| change.was != change.now);
         Some(differing.flat_map(|change| change.refined()).collect())
     }
+}
+
+/// The keys on a path, without ranges: `7` for `trips[7].legs[2..]`.
+pub(crate) fn keys_of(path: &str) -> impl Iterator<Item = &str> {
+    let keys = path.split(['[', ']']).skip(1).step_by(2);
+    keys.filter(|key| !key.ends_with(".."))
 }
 
 /// The keys and values of a struct or a map; `None` for the items of anything else.
@@ -103,7 +123,7 @@ fn without_range(path: &str) -> &str {
     &path[..start.unwrap_or(path.len())]
 }
 
-fn is_within(inner: &str, outer: &str) -> bool {
+pub(crate) fn is_within(inner: &str, outer: &str) -> bool {
     let rest = inner.strip_prefix(outer);
     outer.is_empty() || rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }

@@ -13,7 +13,7 @@ use crate::text::height;
 use std::collections::BTreeSet;
 
 /// The lines that the steps of a story aim at.
-const LINES: usize = 55;
+const LINES: usize = 50;
 /// The same for a verdict on load, whose chart says more.
 const LINES_BESIDE_CHART: usize = 40;
 /// This number of findings is shown even if the faults have taken all room.

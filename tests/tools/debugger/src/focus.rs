@@ -71,7 +71,7 @@ impl Focus {
         };
         let mut subject = verdict_subject(earlier.unwrap_or(run));
         for call in call_ids.iter().map(|id| &run.calls[id]) {
-            subject.add_value(run.head(call.asked_in).full_text());
+            subject.add_operation(run.head(call.asked_in).full_text());
             for index in &call.answers {
                 let answer = run.event(*index).full_text();
                 if answer.len() <= MAX_ANSWER_BYTES {
@@ -116,6 +116,12 @@ impl Focus {
             // A checker that names only a retry takes it for an operation of its own.
             if named.contains(id) && !named.contains(&call.first_try) {
                 operation.first = call;
+            }
+        }
+        for operation in operations.values_mut() {
+            // A paused node can handle the first try after another node has answered the last.
+            if operation.first.asked_in > operation.last_step() {
+                operation.first = operation.last;
             }
         }
         operations.into_values().collect()

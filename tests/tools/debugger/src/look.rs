@@ -4,17 +4,21 @@
 //! |---|---|
 //! | [`restart`] | what a node had before its crash and not after it, and the step that had set it |
 //! | [`stale`] | the last late, copied, overtaken or outdated message that has changed its receiver |
-//! | [`value`] | the last change of the value that was answered, the last change of a role, and a field that has gone backwards |
-//! | [`wait`] | where an operation waits, and the message that was ignored or lost |
+//! | [`value`] | where the answered value comes from, the vote or news that has let its node answer, and a rollback |
+//! | [`lost`] | a lost message that never arrives, and what its sender does instead of repeating it |
+//! | [`wait`] | where an operation or a value waits, and the message that was ignored |
+//! | [`budget`] | the way of the slowest operation, or the most frequent messages |
 //! | [`news`] | a node's last news of the node that it is wrong about |
 //! | [`tasks`] | in async code, instead of the rules above: the calls before an answer or a write |
 //! | [`contrast`] | a node that reacts to the same input in another way without one fault |
-//! | [`verdict`] | the answers that contradict each other, and the messages that have led to them |
+//! | [`verdict`] | the answers that contradict each other, a request that causes no work, and the messages that have led to them |
 //!
-//! The findings are ordered by their [`Rank`], and then by their rule. The first four steps open a report, and the default replay
-//! shows as many as it has room for.
+//! The findings are ordered by their [`Rank`], and then by their rule. The first four steps open a report, and the wrong answer is
+//! always among them. The default replay shows as many as it has room for.
 
+mod budget;
 mod contrast;
+mod lost;
 mod news;
 mod restart;
 mod stale;
@@ -28,6 +32,7 @@ pub(crate) use news::Claim;
 use crate::focus::{Focus, verdict_subject};
 use crate::format::{Change, Kind};
 use crate::run::Run;
+use crate::standing::Standing;
 use crate::subject::Subject;
 
 /// How much a finding says.
@@ -50,6 +55,12 @@ pub(crate) struct Finding {
     pub(crate) path: Option<String>,
     /// A fact that the step alone does not show.
     pub(crate) note: Option<String>,
+    /// The id of a message that the step sends, and that never arrives.
+    pub(crate) lost: Option<u64>,
+    /// Whether the fields that the step leaves alone matter too.
+    pub(crate) is_decision: bool,
+    /// Whether it is only the step of the wrong answer, which the verdict has told.
+    pub(crate) is_told: bool,
 }
 
 impl Rank {
@@ -59,6 +70,9 @@ impl Rank {
             rank: self,
             path: None,
             note: None,
+            lost: None,
+            is_decision: false,
+            is_told: false,
         }
     }
 }
@@ -66,6 +80,11 @@ impl Rank {
 impl Finding {
     fn about(mut self, change: &Change) -> Finding {
         self.path = Some(change.path.clone());
+        self
+    }
+
+    fn deciding(mut self) -> Finding {
+        self.is_decision = true;
         self
     }
 
@@ -77,23 +96,20 @@ impl Finding {
 
 type Rule = fn(&Case<'_>) -> Vec<Finding>;
 
-const RULES: [Rule; 17] = [
+const RULES: [Rule; 14] = [
     news::last_news,
-    wait::slow_operation,
-    wait::most_frequent_message,
-    restart::lost_write,
-    stale::last_stale_message,
-    stale::outdated_message,
-    restart::lost_field,
+    budget::over_budget,
+    restart::lost_in_restart,
+    verdict::shortcut,
+    stale::stale_message,
     value::rollback,
-    wait::unanswered_operation,
-    wait::dropped_message,
-    wait::missing_value,
-    wait::postponed_timer,
-    value::last_change,
+    lost::lost_message,
     value::last_decision,
+    wait::unanswered_operation,
+    wait::missing_value,
     verdict::answers,
-    wait::lost_message,
+    value::first_news,
+    value::last_change,
     contrast::without_a_fault,
 ];
 
@@ -107,6 +123,11 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
         all.extend(RULES.iter().flat_map(|rule| rule(&case)));
     }
     all.extend(verdict::history(&case));
+    for finding in &mut all {
+        if finding.rank == Rank::Support && case.is_about_other_key(finding.step) {
+            finding.rank = Rank::Context;
+        }
+    }
     all.sort_by_key(|finding| finding.rank);
     let mut merged: Vec<Finding> = Vec::new();
     for finding in all {
@@ -114,10 +135,13 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
             Some(better) => {
                 better.path = better.path.take().or(finding.path);
                 better.note = better.note.take().or(finding.note);
+                better.lost = better.lost.or(finding.lost);
+                better.is_decision |= finding.is_decision && finding.rank < Rank::Context;
             }
             None => merged.push(finding),
         }
     }
+    verdict::include_answer(&case, &mut merged);
     merged
 }
 
@@ -135,6 +159,8 @@ struct Case<'r> {
     end: usize,
     /// Whether the verdict is about an answer that has not come in time.
     is_waiting: bool,
+    /// Whether it is about that, or about the state in which the run has come to rest.
+    is_stuck: bool,
 }
 
 impl<'r> Case<'r> {
@@ -158,6 +184,7 @@ impl<'r> Case<'r> {
             steps,
             answers,
             end,
+            is_stuck: is_seen_later && !run.is_about_load(),
             is_waiting: is_seen_later && operations.iter().any(|it| it.is_open(run)),
         })
     }
@@ -187,6 +214,20 @@ impl<'r> Case<'r> {
     /// Whether the step names a value of the verdict.
     fn concerns(&self, step: usize) -> bool {
         self.focus.subject.is_in(&self.focus.contents[step])
+    }
+
+    fn is_about_other_key(&self, step: usize) -> bool {
+        !self.run.is_fault(step) && self.focus.subject.is_other_in(&self.focus.contents[step])
+    }
+
+    /// Whether the step changes more than times and the list of waiting clients.
+    fn advances(&self, step: usize) -> bool {
+        let mut changes = self.run.changes(step).iter();
+        changes.any(|it| !it.is_about_calls() && !it.is_about_time())
+    }
+
+    fn standing(&self, step: usize) -> Standing<'r> {
+        Standing::before(self.run, step, self.focus.subject.key())
     }
 
     /// Whether the step names an id of the verdict's sentence, which says more than a small number.

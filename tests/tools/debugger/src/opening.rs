@@ -1,13 +1,16 @@
 //! [`Opening`]: what follows the verdict in a report, in the window, in a replay and on its page.
 
+mod effects;
+mod fields;
 mod sentence;
 mod transcript;
 
 use crate::describe::Describer;
 use crate::focus::{Focus, Operation};
-use crate::format::Kind;
+use crate::format::{Kind, Violation};
 use crate::look::{Finding, Rank, findings};
 use crate::run::Run;
+use crate::story::name_of;
 use crate::words::{time, wrapped};
 use sentence::{BREVITIES, Sentence};
 use serde::Serialize;
@@ -18,13 +21,17 @@ pub(crate) const MAX_POINTERS: usize = 4;
 const MIN_POINTERS: usize = 2;
 /// A window of 80 × 24 has these columns and rows for the test's name, the verdict and the steps.
 const COLUMNS: usize = 78;
-const ROWS: usize = 16;
+const ROWS: usize = 17;
 /// The rows if the window also has a backtrace or hints.
 const FEWER_ROWS: usize = 12;
+/// The most rows for the steps of a panic, whose backtrace says more.
+const ROWS_BESIDE_BACKTRACE: usize = 7;
 /// A longer verdict is cut there.
 const MAX_VERDICT_ROWS: usize = 5;
-/// The sentence of the best finding is this number of turns ahead of the others.
+/// The sentence of the best finding, or of a decision, is this number of turns ahead of the others.
 const HEAD_START: usize = 1;
+/// The sentence of an answer that the verdict has told is this number of turns behind.
+const DELAY: usize = 4;
 /// The most operations that are listed: the last ones.
 const MAX_OPERATIONS: usize = 6;
 /// The characters of an operation or an answer in that list.
@@ -156,17 +163,12 @@ fn number_width(pointers: &[Pointer]) -> usize {
     widths.max().unwrap_or(0)
 }
 
-/// The sentences grow in turns, the best finding first, as long as all fit into the window.
-fn pointers(
-    describer: Describer<'_>,
-    findings: &[Finding],
-    shows_times: bool,
-    height: usize,
-) -> Vec<Pointer> {
-    let Some(violation) = describer.run.violation() else {
-        return Vec::new();
-    };
-    let rows = |text: &str| wrapped(text, COLUMNS).lines().count();
+fn rows(text: &str) -> usize {
+    wrapped(text, COLUMNS).lines().count()
+}
+
+/// The rows that the test's name and the verdict leave for the steps.
+fn room(describer: Describer<'_>, violation: &Violation, height: usize) -> usize {
     let trace = describer.run.trace();
     let mut verdict = format!(
         "  {}: {}",
@@ -178,7 +180,27 @@ fn pointers(
         verdict += &format!(" (at {})", time(violation.t));
     }
     let title_rows = rows(&format!("FAILED {}", trace.title)).min(2);
-    let room = height - title_rows - rows(&verdict).min(MAX_VERDICT_ROWS);
+    let mut room = height - title_rows - rows(&verdict).min(MAX_VERDICT_ROWS);
+    if name_of(&violation.invariant) == "a panic" {
+        room = room.min(ROWS_BESIDE_BACKTRACE);
+    }
+    room
+}
+
+/// The sentences grow in turns, the best finding first, as long as all fit into the window.
+fn pointers(
+    describer: Describer<'_>,
+    findings: &[Finding],
+    shows_times: bool,
+    height: usize,
+) -> Vec<Pointer> {
+    // These verdicts are about several runs, so no step of this one shows them.
+    let is_about_steps =
+        |it: &&Violation| !["determinism", "independent clones"].contains(&name_of(&it.invariant));
+    let Some(violation) = describer.run.violation().filter(is_about_steps) else {
+        return Vec::new();
+    };
+    let room = room(describer, violation, height);
     let telling = findings
         .iter()
         .take_while(|it| it.rank < Rank::Context)
@@ -186,29 +208,47 @@ fn pointers(
     let best = &findings[..findings
         .len()
         .min(telling.clamp(MIN_POINTERS, MAX_POINTERS))];
-    let pointer = |finding, brevity| {
+    let fields = Vec::from_iter(best.iter().map(|it| fields::fields(describer, it)));
+    let pointer = |index: usize, level: usize| {
         let sentence = Sentence {
             describer,
-            finding,
-            brevity,
+            finding: &best[index],
+            fields: &fields[index],
+            brevity: BREVITIES[level.min(BREVITIES.len() - 1)],
             shows_times,
         };
         sentence.pointer()
     };
-    let mut pointers = Vec::from_iter(best.iter().map(|it| pointer(it, BREVITIES[0])));
-    let width = number_width(&pointers);
-    for turn in 1..BREVITIES.len() {
-        for (index, finding) in best.iter().enumerate() {
-            let level = if index == 0 { turn + HEAD_START } else { turn };
-            let longer = pointer(finding, BREVITIES[level.min(BREVITIES.len() - 1)]);
-            let shorter = std::mem::replace(&mut pointers[index], longer);
-            if pointers
-                .iter()
-                .map(|it| rows(&it.line(width)))
-                .sum::<usize>()
-                > room
-            {
-                pointers[index] = shorter;
+    let fit = |pointers: &[Pointer]| {
+        let width = number_width(pointers);
+        pointers
+            .iter()
+            .map(|it| rows(&it.line(width)))
+            .sum::<usize>()
+            <= room
+    };
+    let mut shown = Vec::from_iter(0..best.len());
+    let mut pointers = Vec::from_iter(shown.iter().map(|index| pointer(*index, 0)));
+    // The window would cut off the last step, which is that of the verdict.
+    let last = best.iter().map(|it| it.step).max();
+    while !fit(&pointers)
+        && shown.len() > MIN_POINTERS
+        && let Some(place) = shown.iter().rposition(|it| Some(best[*it].step) != last)
+    {
+        shown.remove(place);
+        pointers.remove(place);
+    }
+    for turn in 0..BREVITIES.len() + DELAY {
+        for (place, &index) in shown.iter().enumerate() {
+            let level = match index {
+                0 => turn + HEAD_START,
+                _ if best[index].is_told => turn.saturating_sub(DELAY),
+                _ if best[index].is_decision => turn + HEAD_START,
+                _ => turn,
+            };
+            let shorter = std::mem::replace(&mut pointers[place], pointer(index, level));
+            if !fit(&pointers) {
+                pointers[place] = shorter;
             }
         }
     }

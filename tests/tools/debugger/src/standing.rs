@@ -1,167 +1,269 @@
-//! The fields that a node could have compared a message with, such as its own term.
+//! The fields that a node could have decided by, such as its own term.
 
-use crate::change::{below, entries, is_nothing};
+use crate::change::{below, entries, is_nothing, is_within, keys_of};
+use crate::format::Kind;
 use crate::parts::parts;
 use crate::run::Run;
 use crate::state::fields_after;
-use crate::subject::values_in;
-use crate::words::{address, outer_variant, values_of};
+use crate::words::{address, has_local_time, has_phrase, is_address, outer_variant, pair};
 
-/// The most bytes of a value that is compared.
-const SMALL: usize = 24;
+/// A map with more bytes says little unless one of its entries is meant.
+const SMALL: usize = 40;
 
 /// What the field calls the number with which a design wraps all its messages, as in `Msg(3, Vote)`.
-const GENERATIONS: [&str; 4] = ["term", "epoch", "view", "view.number"];
+const GENERATIONS: [&str; 5] = ["term", "current_term", "epoch", "view", "view.number"];
 
-/// A value without named parts.
-pub(crate) struct Leaf {
+/// A part of a node or of a message.
+#[derive(Clone)]
+pub(crate) struct Part {
     pub(crate) path: String,
     pub(crate) value: String,
 }
 
-impl Leaf {
+impl Part {
     fn name(&self) -> &str {
         self.path.rsplit('.').next().unwrap_or_default()
     }
 
-    /// Whether both are numbers of one name, or have one type such as `Ballot`.
-    fn is_like(&self, sent: &Leaf) -> bool {
-        if self.is_number() && sent.is_number() {
-            let is_named = |name| {
-                name == sent.name() || self.path.ends_with(&format!("{}.number", sent.name()))
-            };
-            return !sent.name().is_empty() && is_named(self.name());
+    fn is_generation(&self) -> bool {
+        GENERATIONS
+            .iter()
+            .any(|it| self.name() == *it || self.path == *it)
+    }
+
+    /// Whether both are numbers of one name, or pairs of one type such as `Ballot`.
+    fn is_like(&self, sent: &Part) -> bool {
+        match (pair(&self.value), pair(&sent.value)) {
+            (None, None) if sent.path.is_empty() || sent.is_generation() => self.is_generation(),
+            (None, None) => {
+                self.name() == sent.name()
+                    || self.path.ends_with(&format!("{}.number", sent.name()))
+            }
+            _ => outer_variant(&self.value) == outer_variant(&sent.value),
         }
-        let kind = outer_variant(&self.value);
-        self.value.ends_with(')') && !kind.is_empty() && kind == outer_variant(&sent.value)
     }
 
-    fn is_number(&self) -> bool {
-        self.value.parse::<u64>().is_ok()
+    fn order(&self) -> Option<[u64; 2]> {
+        // A term may print as `t3`, and an index as `#3`.
+        let number = self.value.trim_start_matches(['t', '#']);
+        pair(&self.value).or_else(|| Some([number.parse().ok()?, 0]))
     }
 
-    fn numbers(&self) -> Vec<u64> {
-        values_in(&self.value)
-            .iter()
-            .filter_map(|it| it.parse().ok())
-            .collect()
-    }
-}
-
-/// The values of a step's message, and those of its receiver before the step.
-pub(crate) struct Standing {
-    sent: Vec<Leaf>,
-    /// Without the entries for other keys and other senders.
-    own: Vec<Leaf>,
-    /// Those entries.
-    others: Vec<Leaf>,
-}
-
-impl Standing {
-    pub(crate) fn before(run: &Run, step: usize) -> Standing {
-        let (head, mut own, mut sent) = (run.head(step), Vec::new(), Vec::new());
-        let fields = fields_after(run, head.node(), step.saturating_sub(1));
-        add_leaves(String::new(), &fields, &mut own);
-        add_leaves(String::new(), run.source(head).full_text(), &mut sent);
-        let sender = address(run.source(head).node());
-        own.retain(|leaf| !leaf.path.is_empty());
-        let (own, others) = own.into_iter().partition(|leaf| {
-            let mut keys = leaf.path.split(['[', ']']).skip(1).step_by(2);
-            keys.all(|key| key == sender || sent.iter().any(|it| it.value == key))
-        });
-        Standing { sent, own, others }
+    /// Its numbers and pairs, outside of collections.
+    fn numbers(&self) -> Vec<Part> {
+        let mut numbers = Vec::from_iter(self.order().map(|_| self.clone()));
+        let is_record = parts(&self.value).is_some_and(|it| it.open == b'(' || !it.name.is_empty());
+        if is_record {
+            numbers.extend(self.parts().iter().flat_map(Part::numbers));
+        }
+        numbers
     }
 
-    /// A field that is ahead of its like in the message, if no field of that kind agrees with the message.
-    pub(crate) fn ahead(&self) -> Option<&Leaf> {
-        self.later_generation().or_else(|| self.ahead_of_its_like())
-    }
-
-    fn later_generation(&self) -> Option<&Leaf> {
-        let sent = self
-            .sent
-            .iter()
-            .find(|it| it.is_number())
-            .filter(|it| it.path.is_empty())?;
-        let is_generation = |own: &&Leaf| {
-            own.is_number()
-                && GENERATIONS
-                    .iter()
-                    .any(|it| own.name() == *it || own.path == *it)
-        };
-        self.own
-            .iter()
-            .find(is_generation)
-            .filter(|own| own.numbers() > sent.numbers())
-    }
-
-    fn ahead_of_its_like(&self) -> Option<&Leaf> {
-        self.sent.iter().find_map(|sent| {
-            let likes = || self.own.iter().filter(|own| own.is_like(sent));
-            let is_sent = |own: &Leaf| {
-                self.sent
-                    .iter()
-                    .any(|it| own.is_like(it) && it.value == own.value)
-            };
-            let ahead = likes().rfind(|own| own.numbers() > sent.numbers());
-            ahead.filter(|_| !likes().any(is_sent))
-        })
-    }
-
-    /// The node's short lists, and its numbers above 0.
-    pub(crate) fn contents(&self) -> Vec<&Leaf> {
-        let is_telling = |leaf: &&Leaf| {
-            (leaf.is_number() || leaf.value.starts_with('['))
-                && leaf.value != "0"
-                && !is_nothing(&leaf.value)
-        };
-        let mut leaves = Vec::from_iter(self.own.iter().filter(is_telling));
-        leaves.sort_by_key(|leaf| {
-            (
-                leaf.numbers().is_empty(),
-                leaf.is_number(),
-                !leaf.path.contains('['),
-            )
-        });
-        leaves
-    }
-
-    /// If `path` is the entry of one node, such as `acked[n1]`, the same entries of the other nodes.
-    pub(crate) fn beside(&self, path: &str, node: u32) -> Vec<&Leaf> {
-        let Some((before, after)) = path.split_once(&format!("[{}]", address(node))) else {
+    /// Its fields, entries or items.
+    fn parts(&self) -> Vec<Part> {
+        let Some(whole) = parts(&self.value) else {
             return Vec::new();
         };
-        let is_beside = |leaf: &&Leaf| {
-            leaf.path.starts_with(&format!("{before}["))
-                && leaf.path.ends_with(&format!("]{after}"))
+        let part = |path, value: &str| Part {
+            path,
+            value: value.into(),
         };
-        self.others.iter().filter(is_beside).collect()
+        match entries(&whole.items) {
+            Some(all) => all
+                .iter()
+                .map(|(key, it)| part(below(&self.path, whole.name, key), it))
+                .collect(),
+            None => whole
+                .items
+                .iter()
+                .map(|it| part(self.path.clone(), it))
+                .collect(),
+        }
     }
 }
 
-fn add_leaves(path: String, value: &str, leaves: &mut Vec<Leaf>) {
-    let is_small = value.len() <= SMALL;
-    match parts(value) {
-        Some(record) if record.open == b'{' => {
-            for (key, value) in entries(&record.items).unwrap_or_default() {
-                add_leaves(below(&path, record.name, key), value, leaves);
-            }
-        }
-        Some(tuple) if tuple.open == b'(' && (path.is_empty() || tuple.items.len() == 1) => {
-            if is_small && path.is_empty() {
-                leaves.push(Leaf {
-                    path: String::new(),
-                    value: value.into(),
-                });
-            }
-            for item in values_of(value) {
-                add_leaves(path.clone(), item, leaves);
-            }
-        }
-        _ if is_small => leaves.push(Leaf {
-            path,
+/// The fields of a node before a step, and the numbers in the step's input.
+pub(crate) struct Standing<'r> {
+    run: &'r Run,
+    step: usize,
+    /// Whether the verdict has a key, so that the entries of other keys do not matter.
+    has_key: bool,
+    node: Part,
+    sent: Vec<Part>,
+    /// Of a map, only the entry for the step's key or sender, if it has one.
+    own: Vec<Part>,
+}
+
+impl<'r> Standing<'r> {
+    /// `key` is that of the verdict.
+    pub(crate) fn before(run: &'r Run, step: usize, key: Option<&str>) -> Self {
+        let whole = |value: &str| Part {
+            path: String::new(),
             value: value.into(),
-        }),
-        _ => {}
+        };
+        let source = run.source(run.head(step));
+        let sent = whole(source.full_text()).numbers();
+        let node = whole(&fields_after(
+            run,
+            run.head(step).node(),
+            step.saturating_sub(1),
+        ));
+        // An unnamed first number is the key, as in `Prepare(4, …)`, unless the design has generations.
+        let names = |key: &&str| match sent.first() {
+            _ if run.is_fault(step) || run.is_about_news() => true,
+            Some(first) if first.path.is_empty() => {
+                first.value == *key && !node.numbers().iter().any(Part::is_generation)
+            }
+            _ => sent
+                .iter()
+                .any(|it| it.value == *key && !it.is_generation()),
+        };
+        let mut keys = Vec::from_iter(key.filter(names).map(String::from));
+        keys.extend(run.cause(step).map(|_| address(source.node())));
+        let mut standing = Standing {
+            run,
+            step,
+            has_key: key.is_some(),
+            node: node.clone(),
+            sent,
+            own: Vec::new(),
+        };
+        standing.add(node, &keys);
+        standing
+    }
+
+    fn add(&mut self, part: Part, keys: &[String]) {
+        let has_key = |it: &&Part| {
+            keys.iter()
+                .any(|key| it.path.ends_with(&format!("[{key}]")))
+        };
+        let inner = part.parts();
+        if part.value.starts_with('{') {
+            let entry = inner.iter().find(has_key);
+            self.own.push(entry.cloned().unwrap_or(part));
+        } else if part.path.is_empty()
+            || (part.value.ends_with('}') && part.order().is_none() && !self.is_role(&part))
+        {
+            inner.into_iter().for_each(|it| self.add(it, keys));
+        } else {
+            self.own.push(part);
+        }
+    }
+
+    fn is_role(&self, part: &Part) -> bool {
+        let mut changes = self
+            .run
+            .earlier_steps(self.step)
+            .flat_map(|it| self.run.changes(it));
+        changes.any(|it| it.path == part.path && it.is_of_variant())
+    }
+
+    /// The field that is ahead of the message's first number with a like. Unless the message is old, no such field may agree with it.
+    pub(crate) fn ahead(&self) -> Option<Part> {
+        let message = self.run.message(self.run.head(self.step))?;
+        // A node in two roles has an entry for each.
+        let changes = self.run.changes(self.step);
+        let is_used = |part: &&Part| {
+            !part.path.ends_with(']') || changes.iter().any(|it| it.touches(&part.path))
+        };
+        let mut own = Vec::from_iter(self.own.iter().filter(is_used).flat_map(Part::numbers));
+        // Both ends of a link have counters with the same names.
+        own.retain(|part| {
+            !keys_of(&part.path).any(is_address) || changes.iter().any(|it| it.touches(&part.path))
+        });
+        let sent = self.sent.iter().enumerate();
+        // Only a number that begins the message can be told without a name.
+        let text = self.run.input(self.step).2;
+        let is_leading = text.split(',').next().is_some_and(|it| {
+            it.rsplit('(')
+                .next()
+                .is_some_and(|it| it.parse::<u64>().is_ok())
+        });
+        let mut named = sent.filter(|(nth, it)| {
+            (*nth == 0 && is_leading) || !it.path.is_empty() || pair(&it.value).is_some()
+        });
+        // A reply to an earlier request is not outdated.
+        let (_, sent) = named
+            .find(|(_, sent)| sent.name() != "request" && own.iter().any(|it| it.is_like(sent)))?;
+        let likes = || own.iter().filter(|it| it.is_like(sent));
+        let ahead = likes().rfind(|it| it.order() > sent.order());
+        ahead
+            .filter(|_| message.is_late_or_copy() || likes().all(|it| it.order() != sent.order()))
+            .cloned()
+    }
+
+    /// The entries for the step's key or sender.
+    pub(crate) fn entries(&self) -> Vec<Part> {
+        let mut entries = self.telling();
+        entries.retain(|it| keys_of(&it.path).next().is_some());
+        entries
+    }
+
+    /// Those entries, and then the fields that have changed last. A number that the message repeats says nothing.
+    pub(crate) fn telling(&self) -> Vec<Part> {
+        let run = self.run;
+        let is_asked = run.head(self.step).kind() == Kind::Op;
+        let mut ranked = Vec::new();
+        for part in &self.own {
+            let is_entry = keys_of(&part.path).next().is_some();
+            let is_reported = run
+                .events_of_kind(self.step, Kind::Send)
+                .any(|it| has_phrase(it.label(), part.name()));
+            let is_repeated = self
+                .sent
+                .iter()
+                .any(|it| it.value == part.value && part.is_like(it));
+            let is_bulk = !is_entry
+                && part.value.starts_with('{')
+                && (part.value.len() > SMALL
+                    || (self.has_key && part.value[1..].starts_with(char::is_numeric)));
+            let last_change = run
+                .earlier_steps(self.step)
+                .enumerate()
+                .find_map(|(age, step)| {
+                    Some((
+                        age,
+                        run.changes(step).iter().find(|it| it.touches(&part.path))?,
+                    ))
+                });
+            let is_routine = last_change.is_some_and(|(_, it)| it.is_about_calls())
+                && !part.value.starts_with(char::is_uppercase);
+            let counts_requests = part.name().ends_with("request") && part.order().is_some();
+            if is_repeated
+                || counts_requests
+                || is_bulk
+                || is_routine
+                || (last_change.is_none() && !is_entry && !(is_reported && is_nothing(&part.value)))
+            {
+                continue;
+            }
+            let is_first = is_entry || (is_asked && (part.is_generation() || self.is_role(part)));
+            let is_last =
+                part.value == "{}" || (has_local_time(&part.value) && !run.is_about_time());
+            let rank = (
+                !is_first,
+                is_last,
+                !is_entry,
+                last_change.map(|(age, _)| age),
+            );
+            ranked.push((rank, part));
+        }
+        ranked.sort_by_key(|(rank, _)| *rank);
+        ranked.into_iter().map(|(_, part)| part.clone()).collect()
+    }
+
+    /// If `path` is the sender's entry, such as `acked[n1]`, the whole map.
+    pub(crate) fn around(&self, path: &str) -> Option<Part> {
+        let (_, sender, _) = self.run.input(self.step);
+        self.at(path.strip_suffix(&format!("[{}]", address(sender)))?)
+    }
+
+    pub(crate) fn at(&self, path: &str) -> Option<Part> {
+        let inner = |part: &Part| {
+            part.parts()
+                .into_iter()
+                .find(|it| is_within(path, &it.path))
+        };
+        std::iter::successors(Some(self.node.clone()), inner).find(|it| it.path == path)
     }
 }

@@ -107,7 +107,7 @@ impl Verdict {
     }
 }
 
-/// An invariant's name without its prefix: `Fencing` for `D-I2 Fencing`, and `no panic` for `the kit: no panic`.
+/// An invariant's name without its prefix: `Fencing` for `D-I2 Fencing`, and `a panic` for `the kit: no panic`.
 pub fn name_of(invariant: &str) -> &str {
     let is_code = |word: &str| {
         word.split_once("-I")
@@ -115,6 +115,7 @@ pub fn name_of(invariant: &str) -> &str {
     };
     match invariant.split_once(' ') {
         Some((code, name)) if is_code(code) => name,
+        _ if invariant.ends_with("no panic") => "a panic",
         _ => invariant.trim_start_matches("the kit: "),
     }
 }

@@ -9,7 +9,7 @@ mod mention;
 pub(crate) use content::{Content, differing_items};
 
 use crate::format::Change;
-use crate::parts::parts;
+use crate::parts::{entry, parts};
 use crate::run::Run;
 use crate::words::{address, has_phrase, values_of, without_phrase};
 use mention::{Mention, mentions};
@@ -30,11 +30,41 @@ pub(crate) struct Subject {
     compound_ids: HashSet<String>,
     /// The other values, each with a word after which it counts.
     small_numbers: HashSet<Mention>,
+    /// What the operations work on: their first small number with a name, such as `key: 3`, or else the id that begins the verdict.
+    key: Option<Mention>,
     /// The address and the name of the node that a [`Claim`](crate::look::Claim) is about.
     node_names: Vec<String>,
 }
 
 impl Subject {
+    /// Adds the values of an operation, and takes its key.
+    pub(crate) fn add_operation(&mut self, text: &str) {
+        self.add_value(text);
+        let fields = parts(text).map_or(Vec::new(), |it| it.items);
+        let is_number =
+            |field: &&str| entry(field).is_some_and(|(_, it)| it.parse::<u64>().is_ok());
+        let key = fields
+            .into_iter()
+            .find(is_number)
+            .and_then(|it| mentions(it).pop());
+        if let Some(key) = key.filter(|it| !it.is_id()) {
+            self.key = Some(key);
+        }
+    }
+
+    /// The key under which a node may keep the subject.
+    pub(crate) fn key(&self) -> Option<&str> {
+        let key = self.key.as_ref().map(|it| &it.value);
+        self.node_names.first().or(key).map(String::as_str)
+    }
+
+    /// Whether a step names other keys, and not that of the subject.
+    pub(crate) fn is_other_in(&self, content: &Content) -> bool {
+        self.key.as_ref().is_some_and(|key| {
+            !content.mentions.contains(key) && content.mentions.iter().any(|it| it.word == key.word)
+        })
+    }
+
     /// Adds the values of an operation, or of a short answer.
     pub(crate) fn add_value(&mut self, text: &str) {
         let mut rest = text.to_string();
@@ -56,6 +86,9 @@ impl Subject {
         for name in names {
             rest = without_phrase(&rest, name);
         }
+        let is_key =
+            |it: &Mention| it.is_id() && rest.starts_with(&format!("{} {}", it.word, it.value));
+        self.key = mentions(&rest).into_iter().find(is_key);
         self.add(mentions(&rest));
     }
 
@@ -140,12 +173,10 @@ impl Subject {
 
     /// Whether a key on the change's path, or an item that it adds or removes, may be about the subject.
     pub(crate) fn is_changed_by(&self, change: &Change) -> bool {
-        let keys = change.path.split(['[', ']']).skip(1).step_by(2);
-        let mut keys = keys.filter(|key| !key.ends_with(".."));
         // A counter passes through every small number.
         let is_telling = |item: &&str| item.len() > 2 || !change.values().any(|it| it == *item);
         let mut items = differing_items(change).into_iter().filter(is_telling);
-        keys.any(|key| self.may_be_in(key)) || items.any(|item| self.may_be_in(item))
+        change.keys().any(|key| self.may_be_in(key)) || items.any(|item| self.may_be_in(item))
     }
 
     fn may_mean(&self, mention: &Mention) -> bool {
@@ -154,7 +185,11 @@ impl Subject {
         }
         // An item that is only a number has no word before it.
         let has_same_value = |known: &Mention| known.value == mention.value;
-        mention.word.is_empty() && self.small_numbers.iter().any(has_same_value)
+        mention.word.is_empty()
+            && match &self.key {
+                Some(key) => has_same_value(key),
+                None => self.small_numbers.iter().any(has_same_value),
+            }
     }
 }
 

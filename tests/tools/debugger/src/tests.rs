@@ -89,7 +89,7 @@ fn a_run_without_the_crash_shows_the_other_reaction_and_a_fault_has_its_step() {
     let opening = Opening::of(&run);
     let text = opening.look_at_text();
     assert!(
-        text.contains("answers 0; without fault 1, it sends 7"),
+        text.contains("answers 0; without the fault in #1, it answers 7"),
         "{text}"
     );
     assert_eq!(opening.faults[0].step, Some(1));
@@ -114,4 +114,29 @@ fn async_code_is_told_by_the_calls_of_one_request() {
         text.contains("for ann-1: void pay/1 → Paid; answers Failed"),
         "{text}"
     );
+}
+
+#[test]
+fn a_shortened_value_keeps_its_ballots_and_counts_its_hidden_items() {
+    let shortest = |value| crate::words::terse(value, 16, &|_| false);
+    let promise =
+        "Promise(0, Ballot { round: 2, node: 1 }, Some((Ballot { round: 1, node: 3 }, 2000)))";
+    assert_eq!(
+        shortest(promise),
+        "Promise(0, Ballot{2, 1}, (Ballot{1, 3}, 2000))"
+    );
+    let log = "[Entry { term: 1 }, Entry { term: 2 }, Entry { term: 4 }]";
+    assert_eq!(shortest(log), "[2 more, Entry{4}]");
+}
+
+#[test]
+fn a_copy_of_a_message_that_a_cut_has_lost_takes_a_detour() {
+    let cut = json!({"k": "part", "t": 0, "n": 1, "to": 12});
+    let send = json!({"k": "send", "t": 0, "n": 1, "to": 12, "id": 1, "m": "Vote"});
+    for (first, second, words) in [(&cut, &send, "a detour"), (&send, &cut, "already past")] {
+        let events = json!([first, second,
+            {"k": "dup", "t": 1, "n": 1, "id": 2, "of": 1}, {"k": "recv", "t": 1, "n": 12, "id": 2}]);
+        let receipt = heads(&file(json!([]), events), "").pop().unwrap();
+        assert!(receipt.contains(words), "{receipt}");
+    }
 }

@@ -6,16 +6,14 @@ use crate::format::{Kind, Offer};
 use crate::run::Run;
 use crate::state::{NodeState, Status};
 use crate::story::{Row, Story, Verdict};
-use crate::words::{short_place, time, wrapped};
+use crate::words::{has_phrase, short_place, time, wrapped};
 
 /// Where the lines below a step begin.
 const MARGIN: &str = "          ";
 /// The most columns of a story.
 const COLUMNS: usize = 120;
-/// A brief story has no line for fewer folded steps. The gap in the numbers shows them.
-const MIN_FOLD: usize = 10;
 /// A brief story ends with the fields of at most this number of nodes.
-const MAX_NODES: usize = 2;
+const MAX_NODES: usize = 3;
 /// The most entries in the list of a node's timers.
 const MAX_TIMERS: usize = 4;
 /// The columns for the name of a chart's row.
@@ -43,7 +41,6 @@ impl Story {
                     text += &self.parting_text(step.number);
                     text += &description_text(step, has_timers);
                 }
-                Row::Fold { from, to, .. } if self.is_brief && to + 1 - from < MIN_FOLD => {}
                 Row::Fold { text: summary, .. } => text += &format!("{MARGIN}⋮ {summary}\n"),
             }
         }
@@ -86,7 +83,7 @@ impl Story {
             .any(|it| it.number == step.number)
     }
 
-    /// A brief story of a failure has only the nodes of the last steps to look at, each as one paragraph.
+    /// A brief story of a failure has only the nodes of the steps to look at, then those that they or the verdict name, each as one paragraph.
     fn end_text(&self) -> String {
         let heading = format!("\n  After the last step, #{}:\n", self.length);
         if !self.is_brief || self.verdict.is_none() {
@@ -100,7 +97,12 @@ impl Story {
                 .rposition(|row| matches!(row, Row::Step(step) if is_own(step)))
         };
         let mut nodes = Vec::from_iter(self.end.iter().filter(|it| !it.fields.is_empty()));
-        nodes.sort_by_key(last_pointer);
+        let sentences = self.opening.look_at.iter().map(|it| &it.text);
+        let texts = Vec::from_iter(sentences.chain(self.verdict.iter().map(|it| &it.message)));
+        let mentions =
+            |node: &NodeState| texts.iter().filter(|it| has_phrase(it, &node.name)).count();
+        nodes.retain(|node| mentions(node) > 0);
+        nodes.sort_by_key(|node| (last_pointer(node), mentions(node)));
         let paragraphs = nodes.into_iter().rev().take(MAX_NODES).map(|node| {
             let text = state_text(node);
             let lines = Vec::from_iter(text.lines().map(str::trim));

@@ -132,6 +132,9 @@ pub(crate) fn inner_variant(value: &str) -> Option<&str> {
 
 /// The first words of a label, without its values: `not swapped`.
 pub(crate) fn first_words(label: &str) -> String {
+    if label == "()" {
+        return label.into();
+    }
     let is_word = |word: &&str| !word.is_empty() && word.chars().all(char::is_alphabetic);
     let phrase = label.split([',', ':']).next().unwrap_or_default();
     let mut words: Vec<&str> = phrase
@@ -150,6 +153,21 @@ pub(crate) fn first_words(label: &str) -> String {
 /// The `Debug` text of a node's address.
 pub(crate) fn address(node: u32) -> String {
     format!("n{node}")
+}
+
+pub(crate) fn is_address(text: &str) -> bool {
+    text.strip_prefix('n')
+        .is_some_and(|id| id.parse::<u32>().is_ok())
+}
+
+/// The numbers of a named pair such as `Ballot(2, n1)`, which is compared as a whole.
+pub(crate) fn pair(value: &str) -> Option<[u64; 2]> {
+    let numbers = values_of(value).map(|it| it.trim_start_matches('n').parse().ok());
+    let numbers: Vec<u64> = numbers.collect::<Option<_>>()?;
+    numbers
+        .try_into()
+        .ok()
+        .filter(|_| !outer_variant(value).is_empty())
 }
 
 /// Replaces each address outside of strings, such as `n3`, with the name of its node. `hotel (n3)` becomes `hotel`.

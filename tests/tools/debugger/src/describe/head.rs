@@ -14,7 +14,10 @@ impl Describer<'_> {
         };
         if let Some(message) = run.message(event) {
             line.is_unusual = message.is_late_or_copy();
-            if run.crosses_cut(step) {
+            let (to, from, _) = run.input(step);
+            if message.is_copy && run.is_cut(message.sent_in, (from, to)) {
+                line.text += "; it took a detour around the cut";
+            } else if run.is_cut(step, (from, to)) {
                 line.text += "; it was already past the cut";
             }
         }

@@ -7,7 +7,7 @@ use super::{Case, Finding};
 use crate::format::{Change, Kind};
 use crate::run::Run;
 use crate::subject::differing_items;
-use crate::words::{address, count, has_phrase, short_time};
+use crate::words::{address, has_phrase, short_time};
 use std::collections::BTreeSet;
 
 /// The two nodes of a verdict that [is about news](crate::format::Violation::is_about_news).
@@ -55,13 +55,13 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
                 .saturating_sub(run.head(step).time()),
         );
         let note = format!(
-            "no such change in the next {time}; {}",
+            "no such change in the next {time}{}",
             recent_receivers(run, step, about)
         );
         findings.push(Lead.at(step).about(change).noting(note));
     } else if let Some(start) = steps_of(observer).find(|step| case.is(*step, Kind::Up)) {
         let note = format!(
-            "no later step changes a field that names {}; {}",
+            "no later step changes a field that names {}{}",
             run.name(about),
             recent_receivers(run, start, about)
         );
@@ -109,22 +109,25 @@ fn may_hide_news(run: &Run, node: u32, since: usize) -> bool {
         .any(|step| run.changes(step).last().is_some_and(|it| it.path == "…"))
 }
 
-/// To which nodes the step's node sends in the second half of the rest of the run.
+/// A clause that names the few nodes to which the step's node still sends in the second half of the rest of the run.
 fn recent_receivers(run: &Run, step: usize, about: u32) -> String {
-    const MAX_NAMES: usize = 2;
+    const MAX_NAMES: usize = 3;
+    const MIN_STEPS: usize = 100;
     let later =
         (step.midpoint(run.length())..run.length()).filter(|it| run.node(*it) == run.node(step));
     let sendings = later.flat_map(|it| run.events_of_kind(it, Kind::Send));
     let receivers = BTreeSet::from_iter(sendings.filter_map(|it| it.to));
-    let whom = match receivers.len() {
-        1..=MAX_NAMES => {
-            let names = Vec::from_iter(receivers.iter().map(|it| run.name(*it)));
-            format!("only to {}", names.join(" and "))
-        }
-        all if receivers.contains(&about) => format!("to {}", count(all, "node")),
-        all => format!("to {}, never to {}", count(all, "node"), run.name(about)),
+    if receivers.len() > MAX_NAMES || receivers.contains(&about) || run.length() < step + MIN_STEPS
+    {
+        return String::new();
+    }
+    let names = Vec::from_iter(receivers.iter().map(|it| run.name(*it)));
+    let whom = if names.is_empty() {
+        "nothing".into()
+    } else {
+        format!("only to {}", names.join(" and "))
     };
-    format!("towards the end, it sends {whom}")
+    format!("; after #{}, it sends {whom}", step.midpoint(run.length()))
 }
 
 #[cfg(test)]

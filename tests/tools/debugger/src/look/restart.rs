@@ -1,12 +1,20 @@
 //! Lost in a restart: what a node had before its crash, and does not have after it.
 
 use super::Rank::{Context, Lead, Support};
-use super::{Case, Finding};
+use super::{Case, Finding, Rank};
 use crate::facts::Damage;
 use crate::format::{Change, Kind};
 
+pub(super) fn lost_in_restart(case: &Case<'_>) -> Vec<Finding> {
+    let mut findings = lost_write(case);
+    // A destroyed write already explains what the restart lacks.
+    let is_explained = !findings.is_empty() || case.run.is_about_news();
+    findings.extend(lost_field(case, if is_explained { Context } else { Lead }));
+    findings
+}
+
 /// A crash has destroyed a write of which others already knew, or has left a torn record in front of later ones.
-pub(super) fn lost_write(case: &Case<'_>) -> Vec<Finding> {
+fn lost_write(case: &Case<'_>) -> Vec<Finding> {
     let restarts = || case.backwards().filter(|step| case.run.is_restart(*step));
     if let Some(findings) = restarts().find_map(|restart| behind_torn_record(case, restart)) {
         return findings;
@@ -84,7 +92,7 @@ fn damaged_steps(case: &Case<'_>, restart: usize, damage: &Damage) -> Vec<usize>
 }
 
 /// The field that a restart has changed, the step that had set it, and the step that sets it next.
-pub(super) fn lost_field(case: &Case<'_>) -> Vec<Finding> {
+fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
     let run = case.run;
     let restarts = || case.backwards().filter(|step| run.is_restart(*step));
     let losses =
@@ -92,16 +100,17 @@ pub(super) fn lost_field(case: &Case<'_>) -> Vec<Finding> {
     let best = losses.max_by_key(|(restart, change)| (weight(case, *restart, change), *restart));
     let mut findings = Vec::new();
     if let Some((restart, change)) = best {
-        // A destroyed write already explains what the restart lacks.
-        let rank = if lost_write(case).is_empty() && !run.is_about_news() {
-            Lead
-        } else {
-            Context
-        };
+        // Every design forgets its role.
+        let is_role =
+            change.is_of_variant() && change.keys().next().is_none() && !run.is_ever_saved(change);
+        let rank = if is_role { Context } else { rank };
         findings.push(rank.at(restart).about(change));
         if let Some(setter) = case.setter(restart, change) {
-            let is_needed =
-                run.is_ever_saved(change) || case.has_id(change) || run.trace().faults.len() <= 1;
+            let is_needed = run.is_ever_saved(change)
+                || case.has_id(change)
+                || run.changes(restart).len() == 1
+                || case.focus.subject.is_changed_by(change)
+                || run.trace().faults.len() <= 1;
             let best = if change.is_about_calls() {
                 Context
             } else if is_needed {
@@ -115,14 +124,46 @@ pub(super) fn lost_field(case: &Case<'_>) -> Vec<Finding> {
                 || (run.is_complete(setter) && !run.has(setter, Kind::Write))
             {
                 finding = finding.noting("writes nothing to its disk");
+            } else if run.damages_before(restart).next().is_none() {
+                finding.note = saved_instead(case, setter);
             }
             findings.push(finding);
         }
-        findings.extend(next_change(case, restart, change));
+        // A saved field that takes another value, such as a vote, breaks what the node had promised.
+        let best = if run.is_ever_saved(change) && !case.is_stuck {
+            Lead
+        } else {
+            Support
+        };
+        findings.extend(
+            next_change(case, restart, change).map(|it| rank.max(best).at(it.step).about(change)),
+        );
     }
-    findings.extend(restarts().next().map(|step| Support.at(step)));
+    // A node that has lost nothing may still not go on with its work.
+    let rank = if case.is_stuck || best.is_none() {
+        Support
+    } else {
+        Context
+    };
+    findings.extend(restarts().next().map(|step| rank.at(step).deciding()));
     findings.extend(restarts().map(|step| Context.at(step)));
     findings
+}
+
+/// All that the step changes in its files, if that is a few fields.
+fn saved_instead(case: &Case<'_>, step: usize) -> Option<String> {
+    const FEW: usize = 3;
+    let writes = case.run.events_of_kind(step, Kind::Write);
+    let changes = writes.flat_map(|it| it.changes()).flat_map(Change::refined);
+    let texts = changes.map(|it| {
+        let value = it
+            .now
+            .filter(|now| !it.path.is_empty() && !now.contains(' '))?;
+        Some(format!("{} = {value}", it.path))
+    });
+    let texts: Vec<String> = texts.collect::<Option<_>>()?;
+    let is_known = case.run.is_complete(step) && (1..=FEW).contains(&texts.len());
+    is_known.then(|| format!("its file gets only {}", texts.join(", ")))
 }
 
 fn next_change(case: &Case<'_>, restart: usize, change: &Change) -> Option<Finding> {

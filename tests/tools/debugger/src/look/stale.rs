@@ -1,9 +1,8 @@
-//! The last late, copied or overtaken message that has changed its receiver.
+//! The last late, copied, overtaken or outdated message that has changed its receiver.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
-use crate::standing::Standing;
 
 /// In a run with more faults, many of them have only affected the timing.
 const FEW_FAULTS: usize = 3;
@@ -11,7 +10,7 @@ const FEW_FAULTS: usize = 3;
 const COMPARED: usize = 40;
 
 /// The receipt, the step whose work it overwrites or repeats, and the sending.
-pub(super) fn last_stale_message(case: &Case<'_>) -> Vec<Finding> {
+pub(super) fn stale_message(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
     let is_late = |step: usize| {
         run.message(run.head(step))
@@ -25,14 +24,18 @@ pub(super) fn last_stale_message(case: &Case<'_>) -> Vec<Finding> {
     let is_stale = |step: usize| {
         is_late(step) || run.overtaker(step).is_some() || run.has_outlived_restart(step)
     };
+    let outdated = outdated_messages(case);
     let mut receipts: Vec<usize> = case
         .backwards()
-        .filter(|&step| is_listed(step) || (has_effect(step) && is_stale(step)))
+        .filter(|&step| {
+            is_listed(step) || outdated.contains(&step) || (has_effect(step) && is_stale(step))
+        })
         .collect();
     // Shrinking has kept a listed fault because the failure needs it.
     receipts.sort_by_key(|&step| {
         (
             !has_effect(step),
+            !outdated.contains(&step),
             !is_listed(step),
             !case.names_id(step),
             !case.concerns(step),
@@ -44,12 +47,14 @@ pub(super) fn last_stale_message(case: &Case<'_>) -> Vec<Finding> {
         let faults = run.trace().faults.len();
         let is_about = case.concerns(step) || run.node(step) == run.node(case.end);
         let best = if is_listed(step) || (is_late(step) && faults == 0) {
-            if has_effect(step) && (is_about || faults <= FEW_FAULTS) {
+            if has_effect(step) && (is_about || outdated.contains(&step) || faults <= FEW_FAULTS) {
                 Lead
             } else {
                 Support
             }
-        } else if faults == 0 && case.names_id(step) && !case.is_waiting && !run.is_about_load() {
+        } else if outdated.contains(&step)
+            || (faults == 0 && case.names_id(step) && !case.is_waiting && !run.is_about_load())
+        {
             Lead
         } else if is_late(step) && case.concerns(step) {
             Support
@@ -59,43 +64,39 @@ pub(super) fn last_stale_message(case: &Case<'_>) -> Vec<Finding> {
         let rank = rank.max(best);
         let below = if rank == Lead { Support } else { Context };
         findings.push(rank.at(step));
-        let change = run
-            .changes(step)
-            .iter()
-            .min_by_key(|it| it.is_about_calls());
-        let overwritten = change.and_then(|it| Some(below.at(case.setter(step, it)?).about(it)));
+        let changes = run.changes(step).iter().filter(|it| !it.is_about_calls());
+        let setters = changes.filter_map(|it| Some(below.at(case.setter(step, it)?).about(it)));
+        let overwritten = setters.max_by_key(|it| it.step);
         findings.extend(overwritten.or(run.overtaker(step).map(|newer| below.at(newer))));
-        findings.extend(run.cause(step).map(|sending| below.at(sending)));
+        let replies = run
+            .events_of_kind(step, Kind::Send)
+            .filter_map(|it| run.message(it)?.received_in);
+        findings.extend(
+            replies
+                .filter(|it| case.names_id(*it) && case.advances(*it))
+                .take(1)
+                .map(|it| rank.at(it)),
+        );
+        // The receipt says when the message was sent.
+        findings.extend(run.cause(step).map(|sending| Context.at(sending)));
     }
     findings
 }
 
-/// The last message that has changed its receiver, although a field of the receiver was ahead of its like in the message.
-pub(super) fn outdated_message(case: &Case<'_>) -> Vec<Finding> {
+/// The last messages that have changed their receiver, although one of its fields was ahead of its like in the message.
+fn outdated_messages(case: &Case<'_>) -> Vec<usize> {
     let run = case.run;
     if run.is_about_load() || run.is_about_news() {
         return Vec::new();
     }
     let is_taken = |step: &usize| {
         case.is(*step, Kind::Recv)
-            && run
-                .changes(*step)
-                .iter()
-                .any(|it| !it.is_about_time() || case.concerns(*step))
-    };
-    let is_outdated = |step: &usize| {
-        // A field that takes the message's value is no guard.
-        let is_set = |path: &str| {
-            run.changes(*step)
-                .iter()
-                .any(|it| it.touches(path) && it.now.is_some())
-        };
-        Standing::before(run, *step)
-            .ahead()
-            .is_some_and(|field| !is_set(&field.path))
+            && (case.advances(*step) || (run.changes_state(*step) && case.concerns(*step)))
+            && !case.is_about_other_key(*step)
     };
     let mut receipts = Vec::from_iter(case.backwards().filter(is_taken));
-    receipts.sort_by_key(|step| !case.concerns(*step));
-    let found = receipts.into_iter().take(COMPARED).find(is_outdated);
-    Vec::from_iter(found.map(|step| Lead.at(step)))
+    receipts.sort_by_key(|step| (run.steps[*step].faults.is_empty(), !case.concerns(*step)));
+    receipts.truncate(COMPARED);
+    receipts.retain(|step| case.standing(*step).ahead().is_some());
+    receipts
 }

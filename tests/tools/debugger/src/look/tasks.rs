@@ -62,6 +62,7 @@ pub(super) fn tasks(case: &Case<'_>) -> Vec<Finding> {
             !is_telling(*step, task),
             task.is_request && !is_named(*step, task),
             !has_written(task),
+            task.is_request,
         )
     });
     tasks.truncate(MAX_TASKS);

@@ -1,10 +1,11 @@
 //! Where the answered value comes from.
 
-use super::Rank::{Lead, Support};
+use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::change::is_nothing;
-use crate::format::{Change, Kind};
+use crate::format::{Change, Event, Kind};
 use crate::subject::values_in;
+use crate::words::is_address;
 use std::collections::BTreeMap;
 
 /// A field that advances more than this many times as often as it goes back is meant to advance.
@@ -28,9 +29,10 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     let is_about = |change: &Change| case.focus.subject.is_changed_by(change);
     let has_id = |change: &Change| case.has_id(change);
     // A verdict at the end of the run is also about what has followed the answer.
+    let holder = run.node(answer_source(case));
     let own_steps = || {
         case.backwards()
-            .filter(|step| run.node(*step) == run.node(case.end))
+            .filter(|step| run.node(*step) == holder && !case.is_about_other_key(*step))
     };
     let is_source = |change: &Change| brings_value(change) && is_about(change);
     let last = first_change(case, own_steps(), is_source)
@@ -46,7 +48,8 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
     } else {
         Support
     };
-    let mut findings = vec![rank.at(step).about(change)];
+    let mut findings = Vec::new();
+    let last = rank.at(step).about(change);
     let creates =
         |it: &Change| it.touches(&change.path) && it.was.as_deref().is_none_or(is_nothing);
     let receipts = case
@@ -60,44 +63,129 @@ pub(super) fn last_change(case: &Case<'_>) -> Vec<Finding> {
         Support
     };
     findings.extend(handed_over.map(|(step, change)| rank.at(step).about(change)));
-    let first = first_change(case, case.steps.iter().copied(), |it| {
-        is_source(it) || has_id(it)
-    });
-    findings.extend(first.map(|(step, change)| Support.at(step).about(change)));
+    findings.push(last);
     let setter = case.setter(step, change).filter(|_| change.was.is_some());
-    findings.extend(setter.map(|it| Support.at(it).about(change)));
-    findings.extend(run.cause(step).map(|sending| Support.at(sending)));
+    findings.extend(setter.map(|it| rank.at(it).about(change)));
+    let on_topic = case
+        .steps
+        .iter()
+        .copied()
+        .filter(|it| !case.is_about_other_key(*it));
+    let first = first_change(case, on_topic, |it| is_source(it) || has_id(it));
+    findings.extend(first.map(|(step, change)| Support.at(step).about(change)));
+    let receipt = handed_over.map_or(step, |(step, _)| step);
+    findings.extend(run.cause(receipt).map(|sending| Support.at(sending)));
+    findings.extend(last_report(case, !answered.is_empty()));
     findings
 }
 
-/// The last change of a role or a phase on the answering node, and the step that has sent the message for it.
-pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
-    let steps = case
-        .before(case.end)
-        .filter(|step| !case.is(*step, Kind::Up));
-    let is_decision = |it: &Change| {
-        it.is_of_variant() && (!it.path.contains('[') || case.focus.subject.is_changed_by(it))
-    };
-    let Some((step, change)) = first_change(case, steps, is_decision) else {
-        return Vec::new();
-    };
-    // An answer that contradicts no other has not come from a change of the leader.
-    let rank = if case.answers.len() > 1 {
+/// The step in which another node has sent what the answering node has learnt last. An answer without a value rests on such reports.
+fn last_report(case: &Case<'_>, has_value: bool) -> Option<Finding> {
+    let run = case.run;
+    let news = [case.end]
+        .into_iter()
+        .chain(case.before(case.end))
+        .find(|it| case.is(*it, Kind::Recv) && case.advances(*it) && !case.is_about_other_key(*it));
+    let report = news
+        .and_then(|it| run.cause(it))
+        .filter(|_| case.focus.subject.key().is_none());
+    let rank = if case.answers.len() == 1 && !has_value {
         Lead
     } else {
         Support
     };
-    let decision = rank.at(step).about(change);
-    match case.run.cause(step) {
+    report.map(|it| rank.at(it).deciding())
+}
+
+/// The step that has computed the answer, which another node may only have passed on.
+fn answer_source(case: &Case<'_>) -> usize {
+    let run = case.run;
+    let is_in_input = |answer: &Event| run.input(case.end).2.contains(answer.label());
+    let is_passed_on =
+        !case.advances(case.end) && run.events_of_kind(case.end, Kind::Ret).any(is_in_input);
+    run.cause(case.end)
+        .filter(|_| is_passed_on)
+        .unwrap_or(case.end)
+}
+
+/// How the answering node has come to decide: its last change of a role or a phase, and the vote for it.
+pub(super) fn last_decision(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let is_own = |step| case.is_waiting || run.node(step) == run.node(case.end);
+    let steps = case
+        .backwards()
+        .filter(|it| is_own(*it) && (*it < case.end || case.is_stuck) && !case.is(*it, Kind::Up));
+    let is_decision = |it: &Change| {
+        it.is_of_variant() && (!it.path.contains('[') || case.focus.subject.is_changed_by(it))
+    };
+    // A node that steps down sends at most a reply.
+    let steps =
+        steps.filter(|it| !case.is_waiting || run.events_of_kind(*it, Kind::Send).count() > 1);
+    let mut findings = Vec::new();
+    if let Some((step, change)) = first_change(case, steps, is_decision) {
+        let is_role = !change.path.contains('[');
+        // The first election, and one before the answer that is contradicted, have overlooked nothing.
+        let earlier = case.answers.iter().rev().nth(1);
+        let is_after_fault = (0..step).any(|it| !run.steps[it].faults.is_empty());
+        let rank = match earlier {
+            Some(earlier) if is_role && step < *earlier => Context,
+            Some(_) => Lead,
+            None if is_role && case.is_waiting && is_after_fault => Lead,
+            None if is_role => Context,
+            None => Support,
+        };
         // A vote says more than the counting of votes.
-        Some(sending) if !change.path.contains('[') => {
-            vec![rank.at(sending), Support.at(step).about(change)]
-        }
-        sending => [decision]
-            .into_iter()
-            .chain(sending.map(|it| Support.at(it)))
-            .collect(),
+        let (counting, vote) = if is_role {
+            (rank.max(Support), rank)
+        } else {
+            (rank, Context)
+        };
+        findings.extend(run.cause(step).map(|it| vote.at(it).deciding()));
+        findings.push(counting.at(step).about(change));
     }
+    findings
+}
+
+/// The first message that changes the answering node after another node's answer, and what the node then tells the sender.
+pub(super) fn first_news(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let source = answer_source(case);
+    let Some(&earlier) = case
+        .answers
+        .iter()
+        .rfind(|it| run.node(**it) != run.node(source))
+    else {
+        return Vec::new();
+    };
+    let since = case.before(source).take_while(|it| *it > earlier);
+    let Some(step) = since
+        .filter(|it| {
+            case.is(*it, Kind::Recv) && case.advances(*it) && !case.is_about_other_key(*it)
+        })
+        .last()
+    else {
+        return Vec::new();
+    };
+    let (_, sender, _) = run.input(step);
+    let tells = |step: &usize| {
+        run.events_of_kind(*step, Kind::Send)
+            .any(|it| it.to == Some(sender))
+    };
+    let reply = [step].into_iter().chain(case.after(step)).find(tells);
+    // News from a node without clients, such as a view, may be what has made this node answer.
+    let rank = if run
+        .calls
+        .values()
+        .any(|it| run.node(it.asked_in) == Some(sender))
+        || run.is_about_time()
+    {
+        Support
+    } else {
+        Lead
+    };
+    let mut findings = Vec::from_iter(reply.map(|it| rank.at(it).deciding()));
+    findings.push(Support.at(step));
+    findings
 }
 
 fn first_change<'r>(
@@ -133,20 +221,34 @@ pub(super) fn rollback(case: &Case<'_>) -> Vec<Finding> {
     let rollbacks = by_field.into_values().flat_map(|changes| {
         let (back, mut ahead): (Vec<_>, Vec<_>) = changes
             .into_iter()
-            .partition(|(_, it)| it.fall().is_some() || it.now.is_none());
+            .partition(|(_, it)| it.fall().is_some() || it.lowers_pair() || it.now.is_none());
         ahead.dedup_by_key(|(step, _)| *step);
         let is_rare = ahead.len() > ADVANCES_PER_ROLLBACK * back.len();
-        back.into_iter().filter(move |_| is_rare)
+        back.into_iter()
+            .filter(move |(_, it)| is_rare || it.lowers_pair())
     });
     let is_about = |change| case.focus.subject.is_changed_by(change);
-    let best = rollbacks.max_by_key(|&(step, change)| (is_about(change), std::cmp::Reverse(step)));
-    let finding = best.map(|(step, change)| {
-        let rank = if is_about(change) || case.run.overtaker(step).is_some() {
-            Lead
-        } else {
-            Support
-        };
-        rank.at(step).about(change)
+    // What a node assumes about another one may go back, unless an old message is the reason.
+    let is_overtaken = |step| case.run.overtaker(step).is_some();
+    let rollbacks =
+        rollbacks.filter(|(step, it)| is_overtaken(*step) || !it.keys().any(is_address));
+    let best = rollbacks.max_by_key(|&(step, change)| {
+        (
+            is_about(change),
+            change.lowers_pair(),
+            std::cmp::Reverse(step),
+        )
     });
-    Vec::from_iter(finding)
+    let Some((step, change)) = best else {
+        return Vec::new();
+    };
+    let rank = if is_about(change) || is_overtaken(step) {
+        Lead
+    } else {
+        Support
+    };
+    let mut findings = vec![rank.at(step).about(change)];
+    let setter = case.setter(step, change).filter(|_| change.lowers_pair());
+    findings.extend(setter.map(|it| rank.at(it).about(change).deciding()));
+    findings
 }

@@ -3,10 +3,14 @@
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
+use crate::opening::MAX_POINTERS;
+use crate::words::terse;
 use std::collections::HashMap;
 
 /// The most messages that are followed backwards from an answer.
 const CHAIN: usize = 3;
+/// The characters of an answer in a note.
+const ANSWER_WIDTH: usize = 30;
 /// The most steps that are found only because they name the subject, or are recent.
 const HISTORY: usize = 30;
 /// If this number of steps names an id of the verdict, the steps for other ids are left out.
@@ -27,7 +31,28 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
         .zip([Lead, Support, Context]);
     for (step, rank) in earlier.chain([(&case.end, Lead)]) {
         findings.push(rank.at(*step));
+        // The step that an earlier answer builds on may not have reached everyone.
+        let setters = run
+            .changes(*step)
+            .iter()
+            .filter_map(|it| Some(rank.at(case.setter(*step, it)?).about(it)));
+        let loses = |it: &Finding| {
+            run.events(it.step)
+                .any(|it| run.message(it).is_some_and(|it| it.is_lost()))
+        };
+        let is_earlier_receipt = *step != case.end && case.is(*step, Kind::Recv);
+        findings.extend(
+            setters
+                .filter(|it| is_earlier_receipt && loses(it))
+                .max_by_key(|it| it.step),
+        );
         let timer = run.start_of_timer(*step);
+        let has_stale = run.trace().faults.iter().any(|it| !it.messages.is_empty());
+        let rank = if has_stale && *step != case.end {
+            rank.max(Support)
+        } else {
+            rank
+        };
         findings.extend(timer.map(|(set_in, _)| rank.at(set_in)));
     }
     if case.answers.is_empty() {
@@ -37,19 +62,66 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
         let last = case.backwards().filter(|step| run.has(*step, Kind::Ret));
         findings.extend(last.zip([Lead, Support]).map(|(step, rank)| rank.at(step)));
     }
-    // Such a request has joined work that had begun before it.
-    let requests = case
-        .focus
-        .operations(run)
-        .into_iter()
-        .map(|it| it.last.asked_in);
-    let silent = requests.filter(|step| !run.has(*step, Kind::Send) && !run.has(*step, Kind::Ret));
-    findings.extend(
-        silent
-            .filter(|step| run.is_complete(*step))
-            .map(|step| Lead.at(step)),
-    );
     findings
+}
+
+/// A request that causes no work of its own: a retry that is answered at once, or one that joins work which had begun before it.
+pub(super) fn shortcut(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let is_shortcut = |&step: &usize| match run.has(step, Kind::Ret) {
+        true => run.head(step).of.is_some() && run.shows_state(step) && !run.changes_state(step),
+        false => {
+            run.is_complete(step) && case.answers.iter().all(|it| *it == case.end || *it < step)
+        }
+    };
+    let operations = case.focus.operations(run);
+    let requests = operations.iter().map(|it| it.last.asked_in);
+    let silent = requests.filter(|step| !case.is_waiting && !run.has(*step, Kind::Send));
+    silent
+        .filter(is_shortcut)
+        .map(|step| Lead.at(step))
+        .collect()
+}
+
+/// Moves the step of a wrong answer among the steps to look at. It names the answer that it contradicts, if that is not among them.
+pub(super) fn include_answer(case: &Case<'_>, findings: &mut Vec<Finding>) {
+    let run = case.run;
+    let place = findings.iter().position(|it| it.step == case.end);
+    let Some(place) = place.filter(|_| !case.is_stuck && !run.has_chosen_steps()) else {
+        return;
+    };
+    let mut answer = findings.remove(place);
+    let is_routine = run
+        .message(run.head(case.end))
+        .is_some_and(|it| !it.is_late_or_copy());
+    answer.is_told = is_routine
+        && place > 0
+        && (case.answers.len() > 1 || (answer.path.is_none() && !case.answers.is_empty()));
+    let is_shown = |step: &&usize| {
+        **step == case.end
+            || findings
+                .iter()
+                .take(MAX_POINTERS - 1)
+                .any(|it| it.step == **step)
+    };
+    if let Some(&earlier) = case.answers.iter().rev().nth(1).filter(|it| !is_shown(it))
+        && let Some(other) = run
+            .events_of_kind(earlier, Kind::Ret)
+            .find(|it| it.id.is_some_and(|id| case.focus.has_call(id)))
+    {
+        let (node, value) = (
+            run.name(other.node()),
+            terse(other.label(), ANSWER_WIDTH, &|_| false),
+        );
+        answer
+            .note
+            .get_or_insert(format!("{node} answered {value} in #{}", earlier + 1));
+    }
+    // An invariant on the nodes' fields breaks in the step that changes them, so that step gets most room.
+    let is_breach =
+        case.answers.is_empty() && !run.has(case.end, Kind::Ret) && case.advances(case.end);
+    let latest = if is_breach { 0 } else { MAX_POINTERS - 1 };
+    findings.insert(place.min(latest), answer);
 }
 
 /// The messages that have led to the answers, the requests, the last changes of the subject, and the last steps.

@@ -1,9 +1,8 @@
-//! For progress and budgets: follows one operation to where it waits.
+//! For progress: follows one operation to where it waits.
 
 use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
-use crate::words::{count, short_time};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +15,8 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
         return Vec::new();
     };
     let asked = operation.first.asked_in;
-    let mut findings = ignored_messages(case, asked);
+    let mut findings = switched_off(case);
+    findings.extend(postponed_timer(case));
 
     let sets_timer = |step| run.has(step, Kind::Set);
     let is_last_timer =
@@ -26,20 +26,19 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
         .filter(is_last_timer)
         .find(|step| run.changes_state(*step) || run.node(*step) == run.node(case.end));
     findings.extend(stopped.map(|step| {
-        let rank = if run.changes_state(step) {
+        let rank = if run.changes_state(step) || run.is_restart(step) || case.concerns(step) {
             Lead
         } else {
-            Support
+            Context
         };
         rank.at(step).noting("has no timer from here on")
     }));
 
-    let advances = |step: &usize| {
-        let mut changes = run.changes(*step).iter();
-        changes.any(|it| !it.is_about_calls() && !it.is_about_time())
-    };
+    findings.extend(ignored_messages(case, asked));
+    findings.extend(dropped_message(case));
+
     // A change that is made again and again is no progress.
-    let changes = groups(case, case.backwards().filter(advances));
+    let changes = groups(case, case.backwards().filter(|it| case.advances(*it)));
     let last = changes
         .iter()
         .filter(|all| all.len() <= 2)
@@ -47,17 +46,33 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
     findings.extend(last.max().map(|step| Support.at(step)));
     findings.push(Support.at(operation.last.asked_in));
     findings.push(Support.at(asked));
-    let retirement = case
-        .backwards()
-        .find(|it| case.is(*it, Kind::Crash) && run.is_retirement(*it));
-    findings.extend(
-        retirement
-            .and_then(|it| case.before(it).find(advances))
-            .map(|step| {
-                Lead.at(step)
-                    .noting("its last change before it is switched off")
-            }),
-    );
+    findings
+}
+
+/// A node that is switched off while it holds the verdict's key, and the operation that has allowed it.
+fn switched_off(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let holds_key = |step| {
+        case.standing(step)
+            .entries()
+            .iter()
+            .any(|it| it.value.ends_with(['}', ')']))
+    };
+    let is_it =
+        |step: &usize| case.is(*step, Kind::Crash) && run.is_retirement(*step) && holds_key(*step);
+    let Some(step) = case.backwards().find(is_it) else {
+        return Vec::new();
+    };
+    let answer = (0..step).rfind(|it| run.has(*it, Kind::Ret));
+    let mut findings = vec![Lead.at(step).deciding()];
+    let answers = answer
+        .into_iter()
+        .flat_map(|it| run.events_of_kind(it, Kind::Ret));
+    let request = answers
+        .filter_map(|it| run.calls.get(&it.id?))
+        .map(|it| it.asked_in)
+        .next();
+    findings.extend(request.into_iter().chain(answer).map(|it| Lead.at(it)));
     findings
 }
 
@@ -86,9 +101,13 @@ fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
         ))
     });
     let mut seen = BTreeSet::new();
-    ignored.retain(|all| seen.insert(kind(all[0])));
+    ignored.retain(|all| {
+        let is_new = seen.insert(kind(all[0]));
+        seen.extend(run.cause(all[0]).map(kind));
+        is_new
+    });
     for (all, rank) in ignored.into_iter().zip([Lead, Support, Context]) {
-        let rank = if all.len() > 2 {
+        let rank = if all.len() > 2 && !case.is_about_other_key(all[0]) {
             rank
         } else {
             rank.max(Support)
@@ -130,13 +149,14 @@ pub(super) fn missing_value(case: &Case<'_>) -> Vec<Finding> {
         .before(case.end)
         .take_while(|it| *it > origin)
         .find(|it| case.is(*it, Kind::Timer));
-    [origin]
+    let steps = [origin]
         .into_iter()
         .chain(offered)
         .chain(reactions.take(1))
-        .chain(request)
-        .map(|step| Lead.at(step))
-        .collect()
+        .chain(request);
+    let mut findings = postponed_timer(case);
+    findings.extend(steps.map(|step| Lead.at(step)));
+    findings
 }
 
 fn origin_of_missing_value(case: &Case<'_>) -> Option<usize> {
@@ -145,18 +165,22 @@ fn origin_of_missing_value(case: &Case<'_>) -> Option<usize> {
     own_steps
         .all(|it| !stores_id(case, it))
         .then_some(origin)
-        .filter(|_| !case.is_waiting && case.run.shows_state(case.end))
+        .filter(|_| {
+            !case.is_waiting && case.focus.subject.key().is_none() && case.run.shows_state(case.end)
+        })
 }
 
 fn stores_id(case: &Case<'_>, step: usize) -> bool {
-    case.names_id(step) && case.run.changes(step).iter().any(|it| case.has_id(it))
+    case.names_id(step)
+        && case
+            .run
+            .changes(step)
+            .iter()
+            .any(|it| case.has_id(it) && !it.is_about_calls())
 }
 
 /// The first message that a waiting run has ignored and never taken in, although most messages of its kind change their receiver.
-pub(super) fn dropped_message(case: &Case<'_>) -> Vec<Finding> {
-    if !case.is_waiting {
-        return Vec::new();
-    }
+fn dropped_message(case: &Case<'_>) -> Vec<Finding> {
     let mut by_kind: BTreeMap<String, Vec<Vec<usize>>> = BTreeMap::new();
     for same in groups(
         case,
@@ -192,12 +216,9 @@ pub(super) fn dropped_message(case: &Case<'_>) -> Vec<Finding> {
 }
 
 /// A timer that a waiting node sets again and again, so that it never fires.
-pub(super) fn postponed_timer(case: &Case<'_>) -> Vec<Finding> {
+fn postponed_timer(case: &Case<'_>) -> Vec<Finding> {
     const MANY: usize = 5;
     let run = case.run;
-    if !case.is_waiting && origin_of_missing_value(case).is_none() {
-        return Vec::new();
-    }
     let mut starts: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
     for step in run
         .all_steps()
@@ -238,94 +259,4 @@ fn repeated(finding: Finding, times: usize) -> Finding {
         1 => finding,
         _ => finding.noting(format!("the same {times} times")),
     }
-}
-
-/// The slowest operation, the timer that it has waited for, and the message that had come before and was ignored.
-pub(super) fn slow_operation(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let operations = case.focus.operations(run);
-    let Some(operation) = operations
-        .first()
-        .filter(|_| run.file().facts.is_about_latency)
-    else {
-        return Vec::new();
-    };
-    let asked = operation.first.asked_in;
-    let waited = |step: usize| {
-        let time = short_time(run.head(step).time() - run.head(asked).time());
-        Lead.at(step).noting(format!("{time} after #{}", asked + 1))
-    };
-    let causes = std::iter::successors(Some(case.end), |step| run.cause(*step));
-    let chain: Vec<usize> = causes.take_while(|step| *step > asked).collect();
-    let mut findings = vec![Lead.at(asked), waited(case.end)];
-    let Some(&trigger) = chain.last() else {
-        return findings;
-    };
-    findings.push(waited(trigger));
-    let ignored = (asked..trigger).filter(|step| case.is_ignored(*step));
-    let is_sent_again = |step| {
-        chain
-            .iter()
-            .any(|later| run.input(*later) == run.input(step))
-    };
-    let best = ignored.min_by_key(|&step| (!is_sent_again(step), !case.names_id(step)));
-    findings.extend(best.map(|step| Lead.at(step)));
-    findings.extend(chain.iter().map(|step| Support.at(*step)));
-    findings
-}
-
-/// For any other budget: one sending and one receipt of each of the two most frequent kinds of messages.
-pub(super) fn most_frequent_message(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    if !run.is_about_load() || run.file().facts.is_about_latency {
-        return Vec::new();
-    }
-    let mut by_kind: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-    for step in case.backwards().filter(|step| case.is(*step, Kind::Recv)) {
-        let kind = run.kind_of(run.source(run.head(step)).label());
-        by_kind.entry(kind).or_default().push(step);
-    }
-    let mut kinds = Vec::from_iter(by_kind.into_values());
-    kinds.sort_by_key(Vec::len);
-    let mut findings = Vec::new();
-    for receipts in kinds.iter().rev().take(2) {
-        let step = receipts[receipts.len() / 2];
-        let idle = receipts.iter().filter(|it| case.is_ignored(**it)).count();
-        let all = count(receipts.len(), "such message");
-        findings.push(
-            Lead.at(step)
-                .noting(format!("{all}, of which {idle} change nothing")),
-        );
-        findings.extend(run.cause(step).map(|sending| Lead.at(sending)));
-    }
-    findings
-}
-
-/// The last sending of a message that a listed fault, or a script, has lost.
-pub(super) fn lost_message(case: &Case<'_>) -> Vec<Finding> {
-    let run = case.run;
-    let loses = |step: &usize| {
-        let mut sent = run
-            .events_of_kind(*step, Kind::Send)
-            .filter_map(|it| run.message(it));
-        sent.any(|message| message.is_lost())
-    };
-    let is_listed = |step: usize| !run.steps[step].faults.is_empty() || run.trace().seed.is_none();
-    let sendings = case.backwards().filter(loses);
-    let best = sendings.max_by_key(|&step| {
-        (
-            is_listed(step),
-            case.names_id(step),
-            run.changes_state(step),
-            step,
-        )
-    });
-    let finding = best.map(|step| {
-        if is_listed(step) && (case.concerns(step) || run.trace().faults.len() <= 1) {
-            Lead.at(step)
-        } else {
-            Support.at(step)
-        }
-    });
-    Vec::from_iter(finding)
 }

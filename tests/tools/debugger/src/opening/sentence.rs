@@ -5,9 +5,9 @@ use crate::change::is_nothing;
 use crate::describe::Describer;
 use crate::format::{Change, Event, Kind};
 use crate::look::Finding;
-use crate::standing::Standing;
+use crate::standing::Part;
 use crate::task::Task;
-use crate::words::{fall_text, short_place, short_time};
+use crate::words::{fall_text, has_phrase, short_place, short_time, terse};
 
 /// How much a sentence says.
 #[derive(Clone, Copy)]
@@ -17,13 +17,13 @@ pub(super) struct Brevity {
     /// The number of changes.
     changes: usize,
     /// The number of messages and answers, of timers, and of fields that stay as they are.
-    others: usize,
+    pub(super) others: usize,
 }
 
 impl Brevity {
     /// The number of a task's calls.
     pub(super) fn calls(self) -> usize {
-        2 + self.changes + 2 * self.others
+        1 + self.changes + 2 * self.others
     }
 }
 
@@ -36,27 +36,28 @@ const fn brevity(width: usize, changes: usize, others: usize) -> Brevity {
 }
 
 /// From the shortest form to the longest.
-pub(super) const BREVITIES: [Brevity; 9] = [
+pub(super) const BREVITIES: [Brevity; 10] = [
     brevity(16, 1, 0),
-    brevity(28, 1, 1),
-    brevity(40, 1, 1),
-    brevity(40, 2, 1),
-    brevity(52, 2, 1),
+    brevity(16, 1, 1),
+    brevity(30, 1, 1),
+    brevity(30, 2, 1),
+    brevity(40, 2, 2),
+    brevity(52, 2, 2),
     brevity(52, 3, 2),
-    brevity(70, 3, 2),
-    brevity(70, 4, 2),
+    brevity(70, 3, 3),
+    brevity(70, 4, 3),
     brevity(100, 5, 3),
 ];
 /// The characters of what a crash has prevented.
-const CRASH_WIDTH: usize = 30;
-/// A message that has not arrived after this number of microseconds is held up.
-const HELD_UP: u64 = 50_000;
+const CRASH_WIDTH: usize = 48;
 
 pub(super) struct Sentence<'r> {
     pub(super) describer: Describer<'r>,
     pub(super) finding: &'r Finding,
     pub(super) brevity: Brevity,
     pub(super) shows_times: bool,
+    /// See [`fields`](super::fields::fields).
+    pub(super) fields: &'r [Part],
 }
 
 impl Sentence<'_> {
@@ -71,7 +72,7 @@ impl Sentence<'_> {
 
     fn handler(&self) -> String {
         let (run, step) = (self.describer.run, self.finding.step);
-        let mut clauses = vec![self.moment() + &self.input()];
+        let mut clauses = vec![self.moment() + &self.input() + &self.standing()];
         let has_panicked = run
             .violation()
             .is_some_and(|it| it.invariant.ends_with("no panic"));
@@ -79,7 +80,9 @@ impl Sentence<'_> {
             return format!("{}; panics", clauses[0]);
         }
         clauses.extend(self.damage());
-        clauses.extend(self.changes());
+        if !self.finding.is_told || self.brevity.others > 0 {
+            clauses.extend(self.changes());
+        }
         clauses.extend(self.effects());
         if let Some(prevented) = run.prevented_effects(step).next() {
             clauses.push(format!(
@@ -87,7 +90,7 @@ impl Sentence<'_> {
                 self.describer.terse(CRASH_WIDTH, prevented.label())
             ));
         }
-        clauses.extend(self.finding.note.clone());
+        clauses.extend(self.finding.note.iter().map(|it| self.describer.named(it)));
         clauses.extend(self.contrast());
         clauses.join("; ").replace("; …", ", …")
     }
@@ -97,7 +100,7 @@ impl Sentence<'_> {
     }
 
     /// A lab's label of a message leaves out values, so it is only for the shortest forms.
-    fn text_of<'e>(&self, event: &'e Event) -> &'e str {
+    pub(super) fn text_of<'e>(&self, event: &'e Event) -> &'e str {
         if event.kind() == Kind::Send && self.brevity.changes > 1 {
             event.full_text()
         } else {
@@ -115,15 +118,14 @@ impl Sentence<'_> {
         match head.kind() {
             Kind::Recv if run.cause(step).is_some() => {
                 let sender = run.name(run.source(head).node());
-                format!(
-                    "{node} gets {value} from {sender}{}{}",
-                    self.staleness(),
-                    self.standing()
-                )
+                format!("{node} gets {value} from {sender}{}", self.staleness())
             }
-            Kind::Op if head.of.is_some() => format!("{node} is asked {value} again"),
+            Kind::Op if head.of.is_some() => format!("{node} is asked {value} (a retry)"),
             Kind::Op => format!("{node} is asked {value}"),
-            Kind::Timer => match run.start_of_timer(step) {
+            Kind::Timer => match run
+                .start_of_timer(step)
+                .filter(|_| self.shows_times || self.brevity.others > 1)
+            {
                 Some((set_in, start)) => {
                     let duration = short_time(start.details().time.unwrap_or_default());
                     format!(
@@ -135,6 +137,7 @@ impl Sentence<'_> {
             },
             Kind::Up if run.is_restart(step) => format!("{node} restarts"),
             Kind::Up => format!("{node} starts"),
+            Kind::Crash if run.is_retirement(step) => format!("{node} is switched off"),
             _ => self
                 .describer
                 .cause(step)
@@ -165,42 +168,24 @@ impl Sentence<'_> {
         }
     }
 
-    /// What the receiver of a message could have compared it with.
+    /// The fields that the node could have decided by.
     fn standing(&self) -> String {
-        let (run, step) = (self.describer.run, self.finding.step);
-        let Some(message) = run.message(run.head(step)).filter(|_| !run.is_about_news()) else {
-            return String::new();
-        };
-        let standing = Standing::before(run, step);
-        let mut fields = Vec::from_iter(standing.ahead());
-        if fields.is_empty() && (message.is_late_or_copy() || !run.changes_state(step)) {
-            let changes_in = |step, path| run.changes(step).iter().any(|it| it.touches(path));
-            fields = standing.contents();
-            fields.retain(|it| {
-                !changes_in(step, &it.path)
-                    && run
-                        .earlier_steps(step)
-                        .any(|step| changes_in(step, &it.path))
-            });
-        } else if fields.is_empty() && run.has(step, Kind::Ret) {
-            // An answer on one node's acknowledgement: how far are the others?
-            let sender = run.source(run.head(step)).node();
-            fields.extend(
-                run.changes(step)
-                    .iter()
-                    .rev()
-                    .flat_map(|it| standing.beside(&it.path, sender))
-                    .take(1),
-            );
-        }
-        fields.truncate(self.brevity.others + 1);
+        let most = self.brevity.others.max(self.finding.is_decision.into())
+            + usize::from(self.brevity.changes > 1);
+        let is_restart = self.describer.run.is_restart(self.finding.step);
         let mut text = String::new();
-        for (nth, field) in fields.into_iter().enumerate() {
-            let link = if nth == 0 { " while" } else { "," };
+        for (nth, field) in self.fields.iter().take(most).enumerate() {
+            let link = match nth {
+                0 if is_restart => " with",
+                0 => " while",
+                _ => ",",
+            };
+            // Of a list, the end matters.
+            let value = terse(&field.value, self.brevity.width * 3 / 2, &|_| false);
             text += &format!(
                 "{link} {} = {}",
                 self.path(&field.path),
-                self.value(&field.value)
+                self.describer.named(&value)
             );
         }
         text
@@ -234,7 +219,16 @@ impl Sentence<'_> {
         let is_input = matches!(run.head(step).kind(), Kind::Recv | Kind::Op | Kind::Timer);
         if is_input && run.shows_state(step) && !run.changes_state(step) {
             return vec![match run.events_of_kind(step, Kind::Set).next() {
-                Some(timer) => format!("changes only its timer {}", self.value(timer.label())),
+                Some(timer) if timer.label() != run.head(step).label() => {
+                    format!("changes only its timer {}", self.value(timer.label()))
+                }
+                Some(_) => "changes no field".into(),
+                None if run.head(step).kind() == Kind::Timer
+                    && self.finding.note.is_none()
+                    && !run.has(step, Kind::Ret) =>
+                {
+                    "changes nothing, sets no timer".into()
+                }
                 None => "changes nothing".into(),
             }];
         }
@@ -250,19 +244,31 @@ impl Sentence<'_> {
             changes.retain(|it| self.describer.subject.is_changed_by(it));
         }
         // That a client no longer waits is plain from the answer.
+        let answered = Vec::from_iter(
+            run.events_of_kind(step, Kind::Ret)
+                .filter_map(|it| Some(format!("call#{}", it.id?))),
+        );
+        let is_plain = |it: &Change| {
+            it.values()
+                .chain([&*it.path])
+                .any(|text| answered.iter().any(|call| has_phrase(text, call)))
+        };
         changes.retain(|it| {
             is_found(it)
-                || !it.is_about_calls()
-                || !run.has(step, Kind::Ret)
+                || !is_plain(it)
                 || self.brevity.others > 1
+                || (run.changes(step).len() == 1 && !self.finding.is_told)
         });
         changes.sort_by_cached_key(|it| {
             let is_about = self.describer.subject.is_changed_by(it);
             (
                 !is_found(it),
-                it.is_about_calls(),
-                it.fall().is_none(),
+                is_plain(it),
+                !it.is_of_variant(),
+                it.fall().is_none() && (it.now.is_some() || it.keys().next().is_some()),
                 !is_about,
+                // Counters move in most steps.
+                it.values().all(|it| it.parse::<u64>().is_ok()),
             )
         });
         // One change of each field says more than many of one.
@@ -316,115 +322,28 @@ impl Sentence<'_> {
         }
     }
 
-    /// In the order in which they happen, because a message before a sync is a common mistake.
-    fn effects(&self) -> Vec<String> {
-        let (run, step) = (self.describer.run, self.finding.step);
-        let is_output = |it: &&Event| matches!(it.kind(), Kind::Send | Kind::Ret);
-        let mut outputs = Vec::from_iter(run.events(step).filter(is_output));
-        outputs.dedup_by_key(|it| self.text_of(it));
-        let all = outputs.len();
-        outputs.sort_by_key(|it| {
-            (
-                it.kind() != Kind::Ret,
-                !self.describer.subject.has_id_in_text(it.label()),
-                !self.describer.subject.may_be_in(it.label()),
-            )
-        });
-        outputs.truncate(self.brevity.others.max(1));
-        // Without a crash, the disk explains nothing.
-        let has_crash = run
-            .all_steps()
-            .any(|it| run.node(it) == run.node(step) && run.is_restart(it));
-        let is_synced = run
-            .events_of_kind(step, Kind::Sync)
-            .any(|it| it.details().asked.is_none());
-        let mut clauses = Vec::new();
-        for event in run.events(step) {
-            let file = event.file().unwrap_or_default();
-            clauses.push(match event.kind() {
-                _ if outputs.iter().any(|it| std::ptr::eq(*it, event)) => self.output(event),
-                // An earlier handler has asked for it.
-                Kind::Sync if event.details().asked.is_some() => continue,
-                Kind::Write if run.is_restart(step) && !event.details().is_save => continue,
-                Kind::Write if has_crash && event.details().is_unsynced => {
-                    format!("writes {file:?} without a sync")
-                }
-                Kind::Write if has_crash && !is_synced => {
-                    format!("writes {file:?} (not synced yet)")
-                }
-                Kind::Sync if has_crash => format!("syncs {file:?}"),
-                _ => continue,
-            });
-        }
-        let is_silence_notable = match run.head(step).kind() {
-            Kind::Recv | Kind::Timer => !run.changes_state(step),
-            kind => kind == Kind::Op || run.is_restart(step),
-        };
-        if all > outputs.len() {
-            clauses.push("…".into());
-        } else if all == 0 && is_silence_notable && run.is_complete(step) {
-            clauses.push("sends nothing".into());
-        }
-        clauses.dedup();
-        clauses.extend(self.timers().take(self.brevity.others.saturating_sub(1)));
-        clauses
-    }
-
-    fn output(&self, event: &Event) -> String {
-        let run = self.describer.run;
-        let value = self.value(self.text_of(event));
-        if event.kind() == Kind::Ret {
-            return match run.request(event.id) {
-                Some(request) if !std::ptr::eq(request, run.head(self.finding.step)) => {
-                    format!(
-                        "answers {} with {value}",
-                        self.describer
-                            .terse(self.brevity.width * 2 / 3, request.label())
-                    )
-                }
-                _ => format!("answers {value}"),
-            };
-        }
-        let sendings = run.events_of_kind(self.finding.step, Kind::Send);
-        let same = Vec::from_iter(sendings.filter(|it| self.text_of(it) == self.text_of(event)));
-        let is_lost = |sending: &Event| run.message(sending).is_some_and(|it| it.is_lost());
-        let has_arrived = |sending: &Event| {
-            run.message(sending)
-                .is_some_and(|it| it.received_in.is_some())
-        };
-        let is_old = run
-            .violation()
-            .is_some_and(|it| it.t > event.time() + HELD_UP);
-        let receivers = match same[..] {
-            [only] => run.name(only.to.unwrap_or_default()).to_string(),
-            _ => format!("{} nodes", same.len()),
-        };
-        match same.iter().filter(|it| is_lost(it)).count() {
-            0 if is_old && same.iter().any(|it| !has_arrived(it)) => {
-                format!("sends {value} to {receivers} (held up)")
-            }
-            0 => format!("sends {value} to {receivers}"),
-            lost if lost == same.len() => format!("sends {value} to {receivers} (lost)"),
-            lost => format!("sends {value} to {receivers} ({lost} lost)"),
-        }
-    }
-
-    fn timers(&self) -> impl Iterator<Item = String> {
-        let run = self.describer.run;
-        let timers = run.events_of_kind(self.finding.step, Kind::Set);
-        timers.filter(|_| self.shows_times).map(|timer| {
-            let duration = short_time(timer.details().time.unwrap_or_default());
-            format!("sets timer {} to {duration}", self.value(timer.label()))
-        })
-    }
-
     fn contrast(&self) -> Option<String> {
         let contrast = self.describer.run.file().facts.contrast.as_ref();
-        let contrast = contrast.filter(|it| it.step == self.finding.step + 1)?;
+        let contrast =
+            contrast.filter(|it| it.step == self.finding.step + 1 && self.brevity.others > 1)?;
+        let run = self.describer.run;
+        let step = run
+            .steps
+            .iter()
+            .position(|it| it.faults.contains(&contrast.fault))?;
+        let kind = run.kind_of(&contrast.instead);
+        let like = run.trace().events.iter().find(|it| {
+            matches!(it.kind(), Kind::Send | Kind::Ret) && run.kind_of(it.label()) == kind
+        });
+        let verb = match like.map(Event::kind) {
+            Some(Kind::Send) => "sends",
+            Some(_) => "answers",
+            None => "reacts with",
+        };
         let instead = self.value(&contrast.instead);
         Some(format!(
-            "without fault {}, it sends {instead}",
-            contrast.fault
+            "without the fault in #{}, it {verb} {instead}",
+            step + 1
         ))
     }
 
@@ -432,6 +351,9 @@ impl Sentence<'_> {
         let (run, step) = (self.describer.run, self.finding.step);
         let placed = run.events(step).filter(|it| !it.details().at.is_empty());
         let effects = placed.filter(|it| !matches!(it.kind(), Kind::Set | Kind::Unset));
+        // Truncating a file is routine in a restart.
+        let effects = effects
+            .filter(|it| !run.is_restart(step) || it.file().is_none() || it.details().is_save);
         let best = effects.min_by_key(|it| {
             (
                 !it.details().is_unsynced,

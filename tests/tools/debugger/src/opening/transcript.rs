@@ -7,8 +7,8 @@ use crate::words::short_time;
 
 /// The characters of a call's value that always stay.
 const MIN_VALUE_WIDTH: usize = 26;
-/// A result gets this many characters more, because the code decides by it.
-const RESULT_BONUS: usize = 12;
+/// A result gets this many times the characters of a value, because the code decides by it.
+const RESULT_FACTOR: usize = 2;
 
 impl Sentence<'_> {
     /// Such as `until 40 ms, shop-1 calls for ann-1: void payment/ann-1 → Paid(25); answers Failed`.
@@ -45,7 +45,9 @@ impl Sentence<'_> {
         let result = call.result.map(|it| {
             format!(
                 " → {}",
-                self.describer.terse(self.brevity.width + RESULT_BONUS, it)
+                self.describer
+                    .terse(self.brevity.width * RESULT_FACTOR, it)
+                    .replace('"', "")
             )
         });
         let result = result.unwrap_or_default();

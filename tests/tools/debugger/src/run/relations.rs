@@ -165,11 +165,10 @@ impl Run {
         })
     }
 
-    /// Whether the step receives a message over a link that is cut by now.
-    pub(crate) fn crosses_cut(&self, step: usize) -> bool {
-        let (to, from, _) = self.input(step);
+    /// Whether the link from one node to another is cut during the step.
+    pub(crate) fn is_cut(&self, step: usize, link: (u32, u32)) -> bool {
         let last_change = self.steps[step].last_link_change;
         let cut = last_change.and_then(|it| self.steps[it].cut_links.as_ref());
-        cut.is_some_and(|links| links.contains(&(from, to)))
+        cut.is_some_and(|links| links.contains(&link))
     }
 }

@@ -1,7 +1,7 @@
 //! [`Row`]: the shown steps, and a summary of the steps between them.
 
 use crate::describe::{Describer, Description};
-use crate::format::{Event, Kind};
+use crate::format::Kind;
 use crate::run::Run;
 use crate::words::count;
 use serde::Serialize;
@@ -50,7 +50,7 @@ pub(super) fn rows(describer: Describer<'_>, shown: &BTreeSet<usize>) -> Vec<Row
 fn fold(run: &Run, steps: Range<usize>) -> Row {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for step in steps.clone() {
-        *counts.entry(kind_text(run, run.head(step))).or_default() += 1;
+        *counts.entry(kind_text(run, step)).or_default() += 1;
     }
     let mut kinds = Vec::from_iter(counts);
     kinds.sort_by_key(|(_, times)| Reverse(*times));
@@ -69,10 +69,12 @@ fn fold(run: &Run, steps: Range<usize>) -> Row {
     }
 }
 
-fn kind_text(run: &Run, head: &Event) -> String {
+fn kind_text(run: &Run, step: usize) -> String {
+    let head = run.head(step);
     match head.kind() {
         Kind::Recv | Kind::Op | Kind::Send => run.kind_of(run.source(head).label()),
         Kind::Timer => format!("timer {}", run.kind_of(head.label())),
+        Kind::Crash if run.is_retirement(step) => "switch-off".into(),
         Kind::Up => "start".into(),
         Kind::Part | Kind::Heal => "change of the links".into(),
         Kind::Note if head.abandoned_call().is_some() => "client stops waiting".into(),

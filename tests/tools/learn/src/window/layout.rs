@@ -7,8 +7,11 @@ use std::collections::BTreeMap;
 /// The parts of a screen, from top to bottom.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// Down to the first row of the stage's line.
+    /// All above the book's line.
     Header,
+    Book,
+    /// Down to the first row of the stage's line.
+    Stage,
     /// The rest of that line.
     Files,
     /// The counts of the verdicts.
@@ -33,17 +36,21 @@ pub enum Part {
     Task,
 }
 
+/// What the header's line with the book's address begins with.
+const BOOK_LABEL: &str = "  book";
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 23] = [
+const URGENCY: [(Part, usize); 25] = [
     (Part::Header, ALL),
+    (Part::Stage, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
     (Part::Next, ALL),
     (Part::Hints, 3),
     (Part::Backtrace, 4),
     (Part::LookAt, ALL),
+    (Part::Book, ALL),
     (Part::Files, ALL),
     (Part::Printed, 2),
     (Part::Context, ALL),
@@ -78,8 +85,16 @@ impl Layout {
         let (above, stage) = text.trim_end().rsplit_once('\n').unwrap_or(("", text));
         let stage = wrap::lines(stage, self.width);
         let (first, rest) = stage.split_once('\n').unwrap_or((&stage, ""));
-        self.add_prose(Part::Header, above);
-        self.add_verbatim(Part::Header, first);
+        let mut part = Part::Header;
+        for line in above.lines() {
+            if line.starts_with(BOOK_LABEL) {
+                self.add_prose(Part::Book, line);
+                part = Part::Stage;
+            } else {
+                self.add_prose(part, line);
+            }
+        }
+        self.add_verbatim(Part::Stage, first);
         self.add_verbatim(Part::Files, rest);
     }
 
@@ -152,12 +167,13 @@ mod tests {
     use super::{Layout, Part};
 
     #[test]
-    fn the_steps_to_look_at_get_their_rows_before_the_files_and_the_advice() {
+    fn the_steps_to_look_at_get_their_rows_before_the_book_the_files_and_the_advice() {
         let mut layout = Layout::new(12);
-        layout.add_header("title\nstage one.rs two.rs\n");
+        layout.add_header("title\n  book\nstage one.rs two.rs\n");
         layout.add_prose(Part::LookAt, "#1\n#2\n");
         layout.add_prose(Part::Advice, "Press p\n");
         assert_eq!(layout.render(4), "title\nstage one.rs\n#1\n#2\n");
-        assert!(layout.render(6).ends_with("two.rs\n#1\n#2\nPress p\n"));
+        assert!(layout.render(5).starts_with("title\n  book\nstage"));
+        assert!(layout.render(7).ends_with("two.rs\n#1\n#2\nPress p\n"));
     }
 }
