@@ -162,3 +162,20 @@ fn each_fault_has_its_end_and_its_event_and_each_cut_has_lost_a_message() {
         assert!(texts.contains(words), "no fault has {words:?}");
     }
 }
+
+#[test]
+fn the_delays_on_one_link_are_one_fault() {
+    let faults = Faults {
+        late: 1.0,
+        ..Faults::none()
+    };
+    let options = RunOptions::new(0).traced(true);
+    let outcome = run_with(&scenario(Design::Right, faults), JUDGE, &options).outcome;
+    let listed = outcome.trace.unwrap().faults;
+    let keys = listed
+        .iter()
+        .flat_map(|fault| parse_keys(&fault.key).unwrap());
+    assert_eq!(keys.count(), outcome.faults.len());
+    assert!(listed.len() <= 9, "three nodes have nine links: {listed:?}");
+    assert!(listed[0].text.contains("more on this link until"));
+}

@@ -7,6 +7,7 @@
 //! | `regressions.json` | shrunk failures, as in a learner's `.lab` | never |
 //! | `*.trace.json` | the detailed traces of these failures | never |
 //! | `fresh-runs.txt` | a scenario, a range of seeds, and the digest of these runs | with a deliberate change of the search |
+//! | `faults.txt` | the faults that a replay of each failure lists today | with a deliberate change of their words |
 //! | `*.story.txt` | what the debugger says about each trace | with a deliberate change of the debugger |
 
 mod cases;

@@ -75,9 +75,13 @@ fn a_stored_trace_has_its_story() {
 
 #[test]
 fn a_kept_run_fails_with_its_story() {
+    let mut listed = String::new();
     for Regression { test, .. } in failures() {
         let stored = TraceFile::from_json(&read_fixture(&format!("{test}.trace.json"))).unwrap();
         let mut replayed = TraceFile::from_json(&replay(&test)).unwrap();
+        for fault in &replayed.trace.faults {
+            listed += &format!("{test}, {} µs, {}: {}\n", fault.t, fault.key, fault.text);
+        }
         // The run is the same, but its faults are listed in another way, and it has further facts.
         replayed.trace.faults = stored.trace.faults;
         replayed.facts.faults = stored.facts.faults;
@@ -85,6 +89,7 @@ fn a_kept_run_fails_with_its_story() {
         replayed.facts.held_calls.clear();
         assert_matches_fixture(&format!("{test}.story.txt"), &story(&replayed.to_json()));
     }
+    assert_matches_fixture("faults.txt", &listed);
 }
 
 #[test]

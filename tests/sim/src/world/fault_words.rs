@@ -10,7 +10,7 @@ use crate::world::lines::Lines;
 use cuts::Cut;
 use std::ops::Range;
 
-/// The least number of losses on one link that are a series.
+/// The least number of losses, or of delays, on one link that are a series.
 const SERIES: usize = 3;
 
 /// A fault that has happened, and its place among the lines.
@@ -43,9 +43,10 @@ pub(super) enum Sequel {
 }
 
 impl InjectedFault {
-    /// The sender and the receiver, if the fault loses a message.
-    fn lossy_link(&self) -> Option<(u32, u32)> {
-        (self.key.kind == FaultKind::Drop).then_some((self.key.a, self.key.b))
+    /// The kind, the sender and the receiver, if the fault loses or delays a message.
+    fn series(&self) -> Option<(FaultKind, u32, u32)> {
+        let FaultKey { kind, a, b, .. } = self.key;
+        matches!(kind, FaultKind::Drop | FaultKind::Late).then_some((kind, a, b))
     }
 }
 
@@ -108,15 +109,15 @@ impl Lines {
         (faults, impacts)
     }
 
-    /// A series of losses on one link is one fault for a reader, and so is a cut that lasts for several phases.
+    /// A series of losses or delays on one link is one fault for a reader, and so is a cut that lasts for several phases.
     fn fault_groups(&self) -> Vec<Vec<&InjectedFault>> {
         let mut groups: Vec<Vec<&InjectedFault>> = Vec::new();
         for fault in self.faults.iter().filter(|fault| fault.key.is_fault()) {
-            let link = fault.lossy_link();
-            let on_link = self.faults.iter().filter(|it| it.lossy_link() == link);
-            let is_series = link.is_some() && on_link.count() >= SERIES;
+            let series = fault.series();
+            let on_link = self.faults.iter().filter(|it| it.series() == series);
+            let is_series = series.is_some() && on_link.count() >= SERIES;
             let goes_on = |last: &&InjectedFault| {
-                (is_series && last.lossy_link() == link) || fault.prolongs(last)
+                (is_series && last.series() == series) || fault.prolongs(last)
             };
             match groups
                 .iter_mut()

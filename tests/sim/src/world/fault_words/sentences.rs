@@ -33,6 +33,18 @@ fn span_text(fault: &InjectedFault, lasts: Option<u64>) -> String {
     }
 }
 
+/// The words for all faults of a series but the first.
+fn rest_of_series(series: &[&InjectedFault]) -> String {
+    let [_, .., last] = series else {
+        return String::new();
+    };
+    let more = series.len() - 1;
+    format!(
+        ", and {more} more on this link until {}",
+        clock_text(last.time)
+    )
+}
+
 /// A chain of links is shorter to say node by node, each with its links to the later nodes.
 fn shortest_list(links: &[Link], nodes: &[Lane]) -> String {
     let mut parts = Vec::new();
@@ -69,8 +81,13 @@ impl Lines {
         let node = self.name(fault.key.a);
         let first_event = self.events(fault.events.start).next();
         Some(match (fault.key.kind, fault.sequel) {
-            (FaultKind::Drop, _) => self.loss_words(group)?,
-            (FaultKind::Duplicate | FaultKind::Late, _) => self.delay_words(fault)?,
+            (FaultKind::Drop, _) => {
+                let message = self.message(self.last_sent(fault)?);
+                format!("the network loses {message}{}", rest_of_series(group))
+            }
+            (FaultKind::Duplicate | FaultKind::Late, _) => {
+                self.delay_words(fault)? + &rest_of_series(group)
+            }
             (FaultKind::Echo, _) => self.redelivery_words(fault)?,
             (FaultKind::Drift, _) => format!("the clock of {node} drifts: {}", first_event?.m),
             (FaultKind::SlowSync, _) => {
@@ -112,21 +129,6 @@ impl Lines {
             _ if fault.events.is_empty() => return None,
             _ => format!("{}: {}", self.name(first_event?.n), first_event?.m),
         })
-    }
-
-    fn loss_words(&self, series: &[&InjectedFault]) -> Option<String> {
-        let mut text = format!(
-            "the network loses {}",
-            self.message(self.last_sent(series[0])?)
-        );
-        if let [_, .., last] = series {
-            let more = series.len() - 1;
-            text += &format!(
-                ", and {more} more on this link until {}",
-                clock_text(last.time)
-            );
-        }
-        Some(text)
     }
 
     fn delay_words(&self, fault: &InjectedFault) -> Option<String> {
