@@ -14,6 +14,9 @@ impl<T: Clone + Ord + Hash + fmt::Debug + Send + 'static> Plain for T {}
 pub trait Data: Plain + Serialize + DeserializeOwned {}
 impl<T: Plain + Serialize + DeserializeOwned> Data for T {}
 
+/// The most bytes of an encoded message that a real server accepts by default: 16 MiB.
+pub const MAX_MESSAGE_BYTES: usize = 16 << 20;
+
 /// A node's address: a small number that the driver maps to a socket, or to a lane of a trace.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Addr(pub u32);
@@ -73,6 +76,9 @@ pub enum AfterFailedSync {
 /// One call of a handler is one atomic step. Its effects happen in the order in which it asked for
 /// them, after it has returned and behind those of earlier handlers, and a crash may fall between any
 /// two of them.
+///
+/// The simulator tries events on clones of a node. So a clone must behave as its original, and share no changing state with it,
+/// such as an `Arc<Mutex<_>>`. `Eq` tells the search whether an old message would change the node.
 pub trait Node: Clone + Eq + Hash + Send + 'static {
     /// Fixed for a node's whole life, outside its state; read through [`Ctx::cfg`].
     type Config: Send + Sync + 'static;

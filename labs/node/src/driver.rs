@@ -113,6 +113,10 @@ pub trait Env {
     fn origins(&mut self) -> Option<&mut Vec<Origin>> {
         None
     }
+    /// False if the driver knows that only the node has changed its files.
+    fn may_be_damaged(&self) -> bool {
+        true
+    }
 }
 
 /// Where and when a handler runs.

@@ -39,7 +39,7 @@ mod save;
 pub mod shell;
 mod time;
 
-pub use contract::{Addr, AfterFailedSync, Data, Node, OpId, Plain};
+pub use contract::{Addr, AfterFailedSync, Data, MAX_MESSAGE_BYTES, Node, OpId, Plain};
 pub use ctx::Ctx;
 pub use disk::{DiskFull, DiskRef};
 pub use role::{Answer, Role};

@@ -1,11 +1,14 @@
 //! Values on a disk: one value in a file, or a log of records.
 
 mod describe;
+mod encoding;
 
 use crate::driver::Env;
 use crate::{DiskRef, Node};
+use encoding::{Unreadable, decode, encode};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use std::any::type_name;
 
 /// Puts `value` in place of the content of `file`. It is durable after `disk.sync(file)`.
 #[track_caller]
@@ -24,20 +27,19 @@ fn describe_last_write(env: &mut dyn Env, value: &impl Serialize) {
 ///
 /// # Panics
 /// If the file does not decode, or has bytes behind the value. `replace` is atomic, so no crash
-/// leaves such a file: the disk is broken, and a node that went on would forget what it promised.
+/// leaves such a file: the type does not fit or the disk is broken, and a node that went on would forget what it promised.
+/// If the disk can be the cause, the message begins with `broken disk:`.
+#[track_caller]
 pub fn load<N: Node, T: DeserializeOwned>(disk: &DiskRef<'_, N>, file: &str) -> Option<T> {
-    let bytes = disk.read(file)?;
-    // postcard ignores bytes behind the value, and zeros decode as many a type: refuse a remainder.
-    match postcard::take_from_bytes(&bytes) {
-        Ok((value, [])) => Some(value),
-        Ok((_, rest)) => panic!(
-            "broken disk: {} bytes behind the value in file {file:?}; restore it from a copy",
-            rest.len()
-        ),
-        Err(why) => {
-            panic!("broken disk: file {file:?} does not decode ({why}); restore it from a copy")
-        }
+    let why = match decode(&disk.read(file)?) {
+        Ok(value) => return Some(value),
+        Err(why) => why,
+    };
+    let problem = why.explain(file, type_name::<T>());
+    if disk.env.may_be_damaged() && !matches!(why, Unreadable::Unsupported) {
+        panic!("broken disk: {problem}; restore it from a copy");
     }
+    panic!("{problem}. {}", why.advice())
 }
 
 /// What [`read_records`] found.
@@ -66,6 +68,7 @@ pub fn append_record<N: Node>(disk: &mut DiskRef<'_, N>, file: &str, value: &imp
 }
 
 /// The bytes of one record of a log: length (u32), CRC-32 (u32), both little-endian, then the value.
+#[track_caller]
 pub fn record(value: &impl Serialize) -> Vec<u8> {
     let body = encode(value);
     let mut bytes = Vec::with_capacity(HEADER + body.len());
@@ -76,6 +79,10 @@ pub fn record(value: &impl Serialize) -> Vec<u8> {
 }
 
 /// Reads a log up to its first bad record. An absent file is an empty log.
+///
+/// # Panics
+/// If a record has the right checksum, but is not a `T`.
+#[track_caller]
 pub fn read_records<N: Node, T: DeserializeOwned>(disk: &DiskRef<'_, N>, file: &str) -> Records<T> {
     let bytes = disk.read(file).unwrap_or_default();
     let mut records = Vec::new();
@@ -83,6 +90,12 @@ pub fn read_records<N: Node, T: DeserializeOwned>(disk: &DiskRef<'_, N>, file: &
     while let Some((record, after)) = first_record(rest) {
         records.push(record);
         rest = after;
+    }
+    // Zeros that were never written look like an empty record with the right checksum.
+    if let Some((body @ [_, ..], _)) = first_body(rest)
+        && let Err(why) = decode::<T>(body)
+    {
+        panic!("{}. {}", why.explain(file, type_name::<T>()), why.advice());
     }
     let bad_len = rest.len() as u64;
     let good_len = bytes.len() - rest.len();
@@ -123,21 +136,16 @@ fn is_damaged<T: DeserializeOwned>(bytes: &[u8], bad: usize) -> bool {
 }
 
 fn first_record<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, &[u8])> {
+    let (body, after) = first_body(bytes)?;
+    Some((decode(body).ok()?, after))
+}
+
+/// The content of the first record, if it has the right checksum, and the bytes behind it.
+fn first_body(bytes: &[u8]) -> Option<(&[u8], &[u8])> {
     let (header, rest) = bytes.split_at_checked(HEADER)?;
     let (len, crc) = header.split_at(4);
     let len = u32::from_le_bytes(len.try_into().ok()?) as usize;
     let crc = u32::from_le_bytes(crc.try_into().ok()?);
     let (body, after) = rest.split_at_checked(len)?;
-    if crc32fast::hash(body) != crc {
-        return None;
-    }
-    match postcard::take_from_bytes(body) {
-        Ok((value, [])) => Some((value, after)),
-        _ => None,
-    }
-}
-
-fn encode(value: &impl Serialize) -> Vec<u8> {
-    // Fails only for types that postcard cannot hold (a sequence of unknown length).
-    postcard::to_stdvec(value).expect("a saved value has a postcard encoding")
+    (crc32fast::hash(body) == crc).then_some((body, after))
 }

@@ -35,7 +35,7 @@ impl ShellConfig {
             capacity: u64::MAX,
             peers: BTreeMap::new(),
             peer_queue: 1024,
-            max_frame: 16 << 20,
+            max_frame: crate::MAX_MESSAGE_BYTES,
         }
     }
 }

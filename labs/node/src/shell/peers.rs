@@ -2,7 +2,7 @@
 //!
 //! A connection carries one direction. It begins with a hello (magic number, then the sender's
 //! address); the network is trusted, so the address is believed. A frame that is too long or does
-//! not decode ends the connection. What does not fit a peer's queue is dropped: a node must live
+//! not decode ends the connection, with a line on standard error. What does not fit a peer's queue is dropped: a node must live
 //! with lost messages anyway, and it must not wait for a slow peer.
 
 use super::{Shell, ShellConfig};
@@ -89,18 +89,23 @@ impl Peers {
         let Some(Peer { queue, bytes, .. }) = self.queues.get(&to) else {
             return;
         };
-        let frame = postcard::to_extend(msg, vec![0; 4]);
-        if let Ok(mut frame) = frame {
-            let len = (frame.len() - 4) as u32;
-            frame[..4].copy_from_slice(&len.to_le_bytes());
-            let counted = if frame.len() > SHORT {
-                frame.len().min(QUEUED_BYTES)
-            } else {
-                0
-            };
-            if let Ok(room) = Arc::clone(bytes).try_acquire_many_owned(counted as u32) {
-                let _lost = queue.try_send((frame, room));
+        let mut frame = match postcard::to_extend(msg, vec![0; 4]) {
+            Ok(frame) => frame,
+            Err(why) => {
+                return eprintln!(
+                    "a message to {to} is lost, because postcard cannot encode it: {why}"
+                );
             }
+        };
+        let len = (frame.len() - 4) as u32;
+        frame[..4].copy_from_slice(&len.to_le_bytes());
+        let counted = if frame.len() > SHORT {
+            frame.len().min(QUEUED_BYTES)
+        } else {
+            0
+        };
+        if let Ok(room) = Arc::clone(bytes).try_acquire_many_owned(counted as u32) {
+            let _lost = queue.try_send((frame, room));
         }
     }
 
@@ -196,6 +201,9 @@ async fn read_frames<N: Node>(
     loop {
         let len = reader.read_u32_le().await? as usize;
         if len > max_frame {
+            eprintln!(
+                "a message from {from} is refused: it has {len} bytes, and the limit is {max_frame}"
+            );
             return Err(broken());
         }
         body.clear();
@@ -209,7 +217,13 @@ async fn read_frames<N: Node>(
         }
         let msg = match postcard::take_from_bytes(&body) {
             Ok((msg, [])) => msg,
-            _ => return Err(broken()),
+            _ => {
+                let wanted = std::any::type_name::<N::Msg>();
+                eprintln!(
+                    "a message from {from} is refused: postcard cannot read it as a `{wanted}`"
+                );
+                return Err(broken());
+            }
         };
         shell.room(MAX_QUEUED).await;
         shell.deliver(from, msg);

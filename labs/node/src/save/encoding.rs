@@ -1,0 +1,57 @@
+//! A value's bytes in postcard, and the words for a type that does not fit this format.
+
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+#[track_caller]
+pub(super) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
+    match postcard::to_stdvec(value) {
+        Ok(bytes) => bytes,
+        Err(why) => panic!(
+            "postcard cannot save a `{}` ({why}). Look for `#[serde(flatten)]`",
+            std::any::type_name::<T>()
+        ),
+    }
+}
+
+/// Why bytes are no value of the wanted type.
+pub(super) enum Unreadable {
+    /// The type asks the format what comes next, and postcard cannot tell.
+    Unsupported,
+    /// This number of bytes is left behind the value.
+    Remainder(usize),
+    Mismatch(postcard::Error),
+}
+
+pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Unreadable> {
+    match postcard::take_from_bytes(bytes) {
+        Ok((value, [])) => Ok(value),
+        // postcard ignores bytes behind the value, and zeros decode as many a type.
+        Ok((_, rest)) => Err(Unreadable::Remainder(rest.len())),
+        Err(postcard::Error::WontImplement) => Err(Unreadable::Unsupported),
+        Err(why) => Err(Unreadable::Mismatch(why)),
+    }
+}
+
+impl Unreadable {
+    pub(super) fn explain(&self, file: &str, type_name: &str) -> String {
+        let cause = match self {
+            Unreadable::Unsupported => format!("file {file:?} has no names of fields or types"),
+            Unreadable::Remainder(count) => {
+                format!("{count} bytes are behind the value in file {file:?}")
+            }
+            Unreadable::Mismatch(why) => format!("file {file:?} does not decode ({why})"),
+        };
+        format!("postcard cannot read a `{type_name}`, because {cause}")
+    }
+
+    /// What to do if the bytes are as they were written.
+    pub(super) fn advice(&self) -> &'static str {
+        match self {
+            Unreadable::Unsupported => {
+                "Remove `untagged` or `tag` from `#[serde(..)]`, and save no JSON `Value`"
+            }
+            _ => "Read the same type that was saved, and do not use `skip_serializing_if`",
+        }
+    }
+}
