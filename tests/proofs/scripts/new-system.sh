@@ -22,3 +22,11 @@ cargo fmt --check
 cargo clippy --quiet --all-targets --no-deps -- -D warnings
 echo "ok      new-system: the crate passes its tests and lints with the installed program's copy"
 timeout 900 node "$browser/own-system.mjs"
+
+sed -i 's/cx.set_timer(id, RESEND);/cx.set_timer(id, RESEND - 2 * RESEND);/' src/lib.rs
+line=$(grep -n 'RESEND - 2' src/lib.rs | cut -d: -f1)
+if said=$(cargo test --quiet --test simulation it_works 2>&1) || [[ $said != *"called from src/lib.rs:$line, while it handled"* ]]; then
+  echo "FAILED  new-system: a panic in std does not name line $line: $said"
+  exit 1
+fi
+echo "ok      new-system: a panic in std names the user's line"

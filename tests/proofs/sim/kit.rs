@@ -1,5 +1,6 @@
 //! The kit's own tests, as one program: what they have in common, the simulator of each toy, is compiled once.
 
+mod assumptions;
 mod consistency_page;
 mod debugger;
 mod explorer;
@@ -30,6 +31,7 @@ mod toys {
     pub mod jugs;
     pub mod lease;
     pub mod odd;
+    pub mod quirky;
     pub mod register;
     pub mod stage;
 }

@@ -116,6 +116,67 @@ fn no_message_is_faster_than_the_delay() {
 }
 
 #[test]
+fn no_fault_begins_after_the_horizon() {
+    let horizon = |draw: Draw| 50 + draw.below(500);
+    check(
+        stopping(),
+        &|it, draw| it.horizon = ms(horizon(draw)),
+        &|events, draw| {
+            let mut later = events.iter().filter(|it| it.t > 1_000 * horizon(draw));
+            later.all(|it| !matches!(it.k, Kind::Crash | Kind::Pause | Kind::Part | Kind::Dup))
+        },
+    );
+}
+
+#[test]
+fn no_operation_begins_after_its_time_and_no_event_after_the_end() {
+    let last_ask = |draw: Draw| 500 + draw.below(200);
+    let set = |it: &mut Scenario<Highest>, draw| {
+        (it.horizon, it.quiet) = (ms(500), ms(1_200));
+        // Only a detailed trace marks the retries.
+        it.detailed = true;
+        it.asks_after_faults = ms(last_ask(draw) - 500);
+    };
+    check(Faults::none(), &set, &|events, draw| {
+        let mut first_tries = of_kind(events, Kind::Op).filter(|it| it.of.is_none());
+        first_tries.all(|it| it.t <= 1_000 * last_ask(draw))
+            && events.iter().all(|it| it.t <= 1_700_000)
+    });
+}
+
+#[test]
+fn no_clock_drifts_beyond_the_bound() {
+    let ppm = |draw: Draw| 1_000 * draw.below(9) as u32;
+    let drifting = Faults {
+        drift: 1.0,
+        ..Faults::none()
+    };
+    check(
+        drifting,
+        &|it, draw| it.drift_ppm = ppm(draw),
+        &|events, draw| {
+            let words = of_kind(events, Kind::Clock).flat_map(|it| it.m.split(' '));
+            let mut percentages = words.filter_map(|word| word.parse::<f64>().ok());
+            percentages.all(|it| it <= f64::from(ppm(draw)) / 10_000.0)
+        },
+    );
+}
+
+#[test]
+fn no_more_disks_are_lost_than_max_amnesia() {
+    let limit = |draw: Draw| draw.below(2) as usize;
+    let forgetting = Faults {
+        amnesia: 0.3,
+        ..Faults::none()
+    };
+    check(
+        forgetting,
+        &|it, draw| it.faults.max_amnesia = limit(draw),
+        &|events, draw| events.iter().filter(|it| it.m.contains("disk")).count() <= limit(draw),
+    );
+}
+
+#[test]
 fn only_limits_each_kind_of_fault() {
     use FaultKind::{Aimed, Crash, Drift, Drop, Duplicate, Partition, Pause};
     let aimed = Faults::none().aim("any", |()| true, Strike::Step, 0.5);

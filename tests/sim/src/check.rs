@@ -24,6 +24,7 @@ pub struct Violation {
     /// When the invariant was broken, if that was before the checker noticed it. The replay ends there.
     pub broken_at: Option<SimTime>,
     /// See [`Violation::about_news`].
+    #[doc(hidden)]
     pub is_about_news: bool,
 }
 
@@ -58,6 +59,7 @@ impl Violation {
         self
     }
     /// Says that `speaker` is wrong about `other`. The replay then shows the last news that it had of that node.
+    #[doc(hidden)]
     pub fn about_news(mut self, speaker: Addr, other: Addr) -> Self {
         (self.nodes, self.is_about_news) = (vec![speaker, other], true);
         self
@@ -211,6 +213,7 @@ pub struct Step<'a, N: Node> {
 
 impl<'a, N: Node> Step<'a, N> {
     /// Creates a step. The simulator and the explorer call this.
+    #[doc(hidden)]
     pub fn new(now: SimTime, node: Addr, event: Event<'a, N>, look: &'a dyn Look<N>) -> Self {
         Step {
             now,

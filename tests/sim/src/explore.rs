@@ -9,15 +9,15 @@
 //! step did not change. For each state only its predecessor and the number of the step are kept, in 8 bytes. The words of a
 //! step are made when a schedule is printed.
 //!
-//! **Trade-offs.** The scope is small, and the search in it is complete: [`Verdict::Exhausted`] says so.
-//! [`Verdict::Unknown`] says that the search gave up, which does not count as passed. Equal messages on one link are one
+//! **Trade-offs.** The scope is small, and the search in it is complete. A search that has
+//! given up does not count as passed. Equal messages on one link are one
 //! message (see [`Scope::bag`]). At their first boot, before the search, nodes draw the least values.
-//!
-//! **Where to look.** A test writes a [`Scope`]. A [`Choice`] is one step in words. `expand.rs` lists what can happen next,
-//! `run.rs` and `settle.rs` do one step of one node, and `search.rs` searches. `audit.rs` looks for states that a node's own
-//! `Hash` confuses. `replay.rs` plays a schedule in the simulator, and `walk.rs` compares the two.
-//!
-//! `cargo lab explore`, where a person chooses the steps, is [`crate::interactive`].
+
+// A test writes a `Scope`. A `Choice` is one step in words. `expand.rs` lists what can happen next,
+// `run.rs` and `settle.rs` do one step of one node, and `search.rs` searches. `audit.rs` looks for states that a node's own
+// `Hash` confuses. `replay.rs` plays a schedule in the simulator, and `walk.rs` compares the two.
+//
+// `cargo lab explore`, where a person chooses the steps, is `crate::interactive`.
 
 mod audit;
 mod choice;
@@ -25,6 +25,7 @@ mod draft;
 mod draws;
 mod execution;
 mod expand;
+#[doc(hidden)]
 pub mod fasthash;
 mod keep;
 mod outside;
@@ -45,15 +46,21 @@ use crate::success::Tally;
 use node::{Addr, Node};
 use std::fmt;
 
+#[doc(hidden)]
 pub use choice::{Act, Choice, NotAChoice};
+#[doc(hidden)]
 pub use execution::{BadSync, Drawn, Execution};
+#[doc(hidden)]
 pub use outside::Outside;
+#[doc(hidden)]
 pub use replay::replay;
 pub use scope::{Budget, STATES, Scope};
+#[doc(hidden)]
 pub use walk::{Sight, wander};
 
 /// What an exploration found.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub struct Explored {
     /// Different states that were seen.
     pub states: usize,
@@ -69,6 +76,7 @@ pub struct Explored {
 
 /// The result of a search.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub enum Verdict {
     /// Every path of the scope was tried, and none breaks an invariant.
     Exhausted,
@@ -80,6 +88,7 @@ pub enum Verdict {
 
 /// A shortest path to a violation.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub struct Counterexample {
     /// The broken invariant.
     pub violation: Violation,
@@ -143,6 +152,7 @@ impl fmt::Display for Counterexample {
 
 /// A scope's prefix that cannot be followed.
 #[derive(Clone, PartialEq, Eq, Debug)]
+#[doc(hidden)]
 pub struct BadPrefix {
     /// The first step that cannot be taken.
     pub step: String,
@@ -160,6 +170,7 @@ impl std::error::Error for BadPrefix {}
 
 /// Explores `scenario` from the moment when all its nodes have booted. Its clients, faults and times are not used: the
 /// scope has its own.
+#[doc(hidden)]
 pub fn explore<N: Node, C: Checker<N>>(
     scenario: &Scenario<N>,
     checker: C,
@@ -173,6 +184,7 @@ pub fn explore<N: Node, C: Checker<N>>(
 }
 
 /// Explores from a script's current state. Use it to make a scope smaller that is too large.
+#[doc(hidden)]
 pub fn explore_from<N: Node, C: Checker<N>>(
     snapshot: Snapshot<N, C>,
     scope: &Scope<N>,

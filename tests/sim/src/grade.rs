@@ -7,6 +7,7 @@ mod verdict;
 
 pub use kept::KeptRun;
 
+use crate::breadcrumb::Watchdog;
 use crate::check::Checker;
 use crate::erased::Erased;
 use crate::explore::Scope;
@@ -104,6 +105,10 @@ fn run(invariant: &'static str, is_required: bool, body: &mut dyn FnMut(&mut Tes
         samples: Vec::new(),
     };
     let is_required = kept::narrow(&mut test.settings) || is_required;
+    // The runner has limits of its own.
+    let limit = test.settings.handler_seconds;
+    let _watchdog = (channel.is_none() && limit > 0)
+        .then(|| Watchdog::start(test.settings.test.clone(), limit));
     let result = panics::caught(|| body(&mut test));
     let stray = panics::first_stray(channel.is_some());
     let record = test.verdict(result.err(), stray, place).shortened();

@@ -28,6 +28,8 @@ pub struct Machine<N: Node> {
     paused: bool,
     syncing: bool,
     boots: u32,
+    /// Whether a script has damaged one of its files.
+    pub(crate) is_damaged: bool,
     /// If set, each handler adds the lines of code behind its effects. A copy of the machine collects none.
     pub(crate) origins: Option<Vec<Origin>>,
 }
@@ -43,6 +45,7 @@ impl<N: Node> Clone for Machine<N> {
             paused: self.paused,
             syncing: self.syncing,
             boots: self.boots,
+            is_damaged: self.is_damaged,
             origins: None,
         }
     }
@@ -99,6 +102,7 @@ impl<N: Node> Machine<N> {
             paused: false,
             syncing: false,
             boots: 0,
+            is_damaged: false,
             origins: None,
         }
     }
@@ -163,6 +167,7 @@ impl<N: Node> Machine<N> {
                     disk,
                     random,
                     origins,
+                    is_damaged: self.is_damaged,
                 },
                 out,
             )
@@ -194,6 +199,7 @@ impl<N: Node> Machine<N> {
                     disk,
                     random,
                     origins,
+                    is_damaged: self.is_damaged,
                 },
                 input,
                 out,

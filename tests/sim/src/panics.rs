@@ -1,7 +1,11 @@
 //! Catches panics of a learner's code, stores them with their location, and distinguishes them from a task that is still to
 //! do.
 
+mod frames;
+
+use crate::check::Violation;
 use crate::report::cut;
+use node::Addr;
 use std::backtrace::{Backtrace, BacktraceStatus};
 use std::cell::{Cell, RefCell};
 use std::panic::{self, AssertUnwindSafe, PanicHookInfo};
@@ -23,6 +27,40 @@ impl Panic {
         let text = self.message.strip_prefix("not yet implemented")?;
         Some(text.strip_prefix(": ").unwrap_or(text))
     }
+
+    /// Whether its location is outside of the user's code, and so tells little.
+    pub(crate) fn is_in_library(&self) -> bool {
+        self.location
+            .as_deref()
+            .is_some_and(frames::is_outside_of_workspace)
+    }
+
+    /// `, called from src/lib.rs:40`. It is empty unless this is the thread's last panic, and the program has line tables.
+    pub(crate) fn callers(&self) -> String {
+        BACKTRACE.with_borrow(|last| match (last, &self.location) {
+            (Some((Some(place), backtrace)), Some(location)) if place == location => {
+                let lines = frames::users_lines(&backtrace.to_string(), location);
+                lines
+                    .iter()
+                    .map(|line| format!(", called from {line}"))
+                    .collect()
+            }
+            _ => String::new(),
+        })
+    }
+
+    /// The panic of a handler. `circumstances` follow its location.
+    pub(crate) fn violation(&self, node: Addr, circumstances: &str) -> Violation {
+        let place = self
+            .location
+            .as_deref()
+            .map_or("an unknown place", frames::shortened);
+        let message = format!(
+            "{node} panicked at {place}{circumstances}: {}",
+            self.message
+        );
+        Violation::new("the kit: no panic", message).at([node])
+    }
 }
 
 thread_local! {
@@ -31,8 +69,8 @@ thread_local! {
     static LAST: RefCell<Option<Panic>> = const { RefCell::new(None) };
     /// The first panic of this thread.
     static OWN: RefCell<Option<Panic>> = const { RefCell::new(None) };
-    /// The location and the backtrace of this thread's last panic, if `RUST_BACKTRACE` asks for backtraces.
-    static BACKTRACE: Cell<Option<(Option<String>, Backtrace)>> = const { Cell::new(None) };
+    /// The location and the backtrace of this thread's last panic, if it was in a library or `RUST_BACKTRACE` is set.
+    static BACKTRACE: RefCell<Option<(Option<String>, Backtrace)>> = const { RefCell::new(None) };
 }
 
 static HOOK: Once = Once::new();
@@ -47,10 +85,11 @@ pub(crate) fn silence() {
     IS_SILENT.store(true, Ordering::Relaxed);
 }
 
-/// The backtrace of this thread's last panic, if that panic happened at `location`.
+/// The backtrace of this thread's last panic, if that panic happened at `location`, and `RUST_BACKTRACE` asks for it.
 pub(crate) fn backtrace_at(location: &str) -> Option<Backtrace> {
     let (place, backtrace) = BACKTRACE.take()?;
-    (place? == location && backtrace.status() == BacktraceStatus::Captured).then_some(backtrace)
+    (place? == location && Backtrace::capture().status() == BacktraceStatus::Captured)
+        .then_some(backtrace)
 }
 
 /// Installs the hook that records every panic with its location. Idempotent.
@@ -60,7 +99,11 @@ pub(crate) fn install() {
         panic::set_hook(Box::new(move |info| {
             let seen = describe(info);
             if seen.todo().is_none() {
-                BACKTRACE.set(Some((seen.location.clone(), Backtrace::capture())));
+                let backtrace = match seen.is_in_library() {
+                    true => Backtrace::force_capture(),
+                    false => Backtrace::capture(),
+                };
+                BACKTRACE.set(Some((seen.location.clone(), backtrace)));
             }
             if let Ok(mut first) = FIRST.lock() {
                 first.get_or_insert_with(|| seen.clone());

@@ -12,6 +12,9 @@ use std::path::{Path, PathBuf};
 /// The maximum length of a message, in bytes. The code under test may have written the message.
 const LONGEST: usize = 16 * 1024;
 
+/// The default of `LAB_HANDLER_SECONDS`. A usual handler takes microseconds.
+const HANDLER_SECONDS: u64 = 10;
+
 /// Truncates a text to `most` bytes, and says so at its end.
 pub(crate) fn cut(mut text: String, most: usize) -> String {
     let all = text.len();
@@ -111,6 +114,8 @@ pub(crate) struct Settings {
     pub(crate) key: u64,
     /// `LAB_KEYS`: how many fresh keys a swarm goes through in one process, each with its own seeds.
     pub(crate) keys: Option<u64>,
+    /// `LAB_HANDLER_SECONDS`: how long one handler may run under plain `cargo test`. 0 is no limit.
+    pub(crate) handler_seconds: u64,
     /// `LAB_TRACE`: where to write the trace.
     pub(crate) trace: Option<PathBuf>,
     /// `LAB_FAILURE`: where to write the trace of a run that failed, so that it can be shown without another one.
@@ -156,6 +161,7 @@ impl Settings {
             }),
             key: text("LAB_SEED_KEY").map_or(0, |t| fold_key(&t)),
             keys: number("LAB_KEYS"),
+            handler_seconds: number("LAB_HANDLER_SECONDS").unwrap_or(HANDLER_SECONDS),
             trace: env::var_os("LAB_TRACE").map(PathBuf::from),
             failure: env::var_os("LAB_FAILURE").map(PathBuf::from),
             schedule: env::var_os("LAB_SCHEDULE").map(PathBuf::from),

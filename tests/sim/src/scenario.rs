@@ -48,20 +48,28 @@ pub struct Scenario<N: Node> {
     /// How long the clients begin new operations in the quiet time. Zero by default.
     pub asks_after_faults: Duration,
     /// See [`Scenario::retiring`].
+    #[doc(hidden)]
     pub retired: Option<Retired<N>>,
     /// If set, a failure is judged from outside: its operations are shrunk too, and its report lists them. [`crate::Test::judge`] sets it.
+    #[doc(hidden)]
     pub focused: bool,
     /// If set, a trace has every event, with the node's fields and the lines of its code. `cargo lab replay` sets it.
+    #[doc(hidden)]
     pub detailed: bool,
     /// If set, a traced run ends with the choices of a reader. `cargo lab replay --from` sets it.
+    #[doc(hidden)]
     pub takeover: Option<Takeover>,
     /// See [`Scenario::showing_fields`].
+    #[doc(hidden)]
     pub fields: Option<fn(&N) -> String>,
     /// If set, it directs each random run. [`crate::Test::search`] sets it.
+    #[doc(hidden)]
     pub search: Option<Search<N>>,
     /// If set, it makes the trace from all recorded events, for a lab that shows its runs in its own way.
+    #[doc(hidden)]
     pub draw: Option<fn(&Recording<'_, N>, &mut Trace)>,
     /// What to look for when two runs of one seed differ.
+    #[doc(hidden)]
     pub replay_advice: &'static str,
     /// The faults that may happen.
     pub faults: Faults<N>,
@@ -79,6 +87,7 @@ pub struct Scenario<N: Node> {
     /// Which answers are a success. A graded test in which no operation has one does not pass.
     pub success: Option<IsGood<N>>,
     /// The minimum share of a swarm's operations that must succeed, and the test for a success.
+    #[doc(hidden)]
     pub coverage: Option<(f64, IsGood<N>)>,
     /// More effects in one handler are a violation.
     pub max_effects: usize,
@@ -304,7 +313,7 @@ impl<N: Node> Scenario<N> {
         self
     }
 
-    /// Encodes and decodes every message on its way.
+    /// Encodes and decodes every message on its way. It must come out equal, and have at most [`node::MAX_MESSAGE_BYTES`].
     pub fn over_the_wire(mut self) -> Self {
         self.wire = true;
         self

@@ -63,6 +63,7 @@ impl<N: Node> Script<N> {
     /// Boots the scenario's nodes and plays a schedule. A failed expectation names the invariant `label`. A failure before
     /// the schedule's first line or after its last line gets the location of this call.
     #[track_caller]
+    #[doc(hidden)]
     pub fn play<T>(
         scenario: &Scenario<N>,
         checker: impl Checker<N>,
@@ -75,6 +76,7 @@ impl<N: Node> Script<N> {
 
     /// As [`Script::play`], and also returns the facts beside the trace.
     #[track_caller]
+    #[doc(hidden)]
     pub fn play_with_facts<T>(
         scenario: &Scenario<N>,
         checker: impl Checker<N>,
@@ -296,6 +298,7 @@ impl<N: Node> Script<N> {
         self.world.calls()
     }
     /// The state now: an exploration can start from it.
+    #[doc(hidden)]
     pub fn snapshot(&self) -> Snapshot<N, Erased<N>> {
         self.world.snapshot()
     }

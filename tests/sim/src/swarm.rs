@@ -1,17 +1,18 @@
 //! [`Swarm`]: one scenario with many seeds, until one fails. The failure is then shrunk.
 
-use crate::check::{Checker, Violation};
+mod audit;
+
+use crate::check::Checker;
 use crate::judge::{Costs, explain};
 use crate::key::FaultKey;
 use crate::regress::Regression;
 use crate::report::Settings;
-use crate::runs::{Failure, Finished, Outcome, RunOptions, RunSpec, run_shared, run_shared_with};
+use crate::runs::{Finished, Outcome, RunSpec, run_shared, run_shared_with};
 use crate::scenario::Scenario;
 use crate::shrink::{Shrunk, shrink};
-use crate::time::SimTime;
-use crate::trace::{Facts, Narrator, Trace};
+use crate::trace::{Facts, Trace};
 use crate::world::search;
-use node::{Addr, Node};
+use node::Node;
 use std::sync::Arc;
 
 /// The number of seeds of each swarm that are run twice and compared.
@@ -93,6 +94,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
         settings,
         swarm: Swarm::default(),
         facts: Facts::default(),
+        first_runs: Vec::new(),
     };
     let is_own = |kept: &Option<Vec<FaultKey>>| {
         let plans_them = |it| search::plans(&it, kept.as_deref().unwrap_or_default());
@@ -175,6 +177,8 @@ struct Seeds<'c, N: Node, C> {
     swarm: Swarm,
     /// Those of the swarm's trace.
     facts: Facts,
+    /// The seeds and the hashes of the first runs.
+    first_runs: Vec<(u64, u64)>,
 }
 
 impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
@@ -240,26 +244,10 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
         let first = self.run_as(&spec).outcome;
         let second = run_shared(&self.scenario(seed), self.checker.clone(), &spec);
         if (first.hash, &first.failure) != (second.hash, &second.failure) {
-            self.not_deterministic(&spec, &first);
+            self.report_difference(&spec, &first);
         }
+        self.first_runs.push((seed, first.hash));
         first
-    }
-
-    fn not_deterministic(&mut self, spec: &RunSpec, first: &Outcome<N>) {
-        let (failure, trace, facts) =
-            first_difference(&self.scenario(spec.seed), self.checker, spec);
-        self.swarm.hits += 1;
-        self.swarm.found = Some(Shrunk {
-            seed: spec.seed,
-            // Keep all faults: shrinking is impossible if runs are not deterministic.
-            kept: first.faults.clone(),
-            of: first.faults.len(),
-            failure,
-            replays: 2,
-            handlers: 0,
-        });
-        self.swarm.trace = Some(trace);
-        self.facts = facts;
     }
 
     /// Shrinks those of these runs that have failed, and returns the number of handlers that this took.
@@ -301,12 +289,21 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 facts,
                 ..
             } = self.run_uncounted(&spec);
-            // A checker explains more in a traced run.
-            found.failure = traced.failure.unwrap_or(found.failure);
-            explain(&scenario, &traced.calls, traced.trace.as_ref(), &mut found);
-            self.swarm.found = Some(found);
+            let broken = self.broken_assumption(&found, traced.failure.as_ref());
             self.swarm.trace = traced.trace;
             self.facts = facts;
+            if let Some(violation) = broken {
+                return self.report_instead(found, violation);
+            }
+            // A checker explains more in a traced run.
+            found.failure = traced.failure.expect("the audit has seen it repeat");
+            explain(
+                &scenario,
+                &traced.calls,
+                self.swarm.trace.as_ref(),
+                &mut found,
+            );
+            self.swarm.found = Some(found);
         }
     }
 
@@ -321,7 +318,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
         let Finished { outcome, facts, .. } = self.run_as(&spec);
         let second = self.run_uncounted(&spec).outcome;
         if (outcome.hash, &outcome.failure) != (second.hash, &second.failure) {
-            return self.not_deterministic(&spec, &outcome);
+            return self.report_difference(&spec, &outcome);
         }
         self.swarm.trace = outcome.trace;
         self.facts = facts;
@@ -336,6 +333,9 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 replays: 1,
                 handlers: 0,
             };
+            if let Some(violation) = self.dependent_clones(seed) {
+                return self.report_instead(found, violation);
+            }
             explain(
                 &self.scenario(seed),
                 &outcome.calls,
@@ -345,61 +345,4 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
             self.swarm.found = Some(found);
         }
     }
-}
-
-/// Runs a seed twice and says where the two runs first differ.
-fn first_difference<N: Node, C: Checker<N>>(
-    scenario: &Arc<Scenario<N>>,
-    checker: &C,
-    spec: &RunSpec,
-) -> (Failure, Trace, Facts) {
-    let options = RunOptions::from(spec.clone()).traced(true);
-    let mut scenario = scenario.clone();
-    if scenario.draw.is_some() {
-        Arc::make_mut(&mut scenario).focused = false;
-    }
-    let run = || {
-        let Finished { outcome, facts, .. } = run_shared_with(&scenario, checker.clone(), &options);
-        (outcome.trace.expect("a trace was wanted"), facts)
-    };
-    // Two runs of such code can be equal by chance.
-    let (first, facts) = run();
-    let other = (0..TWICE)
-        .map(|_| run().0)
-        .find(|other| other.events != first.events);
-    let (message, node, at) = difference(&first, other, scenario.replay_advice);
-    let violation = Violation::new("the kit: determinism", message).at([node]);
-    let failure = Failure {
-        violation,
-        at,
-        node,
-        panic: None,
-    };
-    (failure, first, facts)
-}
-
-fn difference(one: &Trace, two: Option<Trace>, advice: &str) -> (String, Addr, SimTime) {
-    let Some(two) = two else {
-        let message = format!(
-            "your code is not deterministic: the same seed ran twice, and the two runs differed. {advice}"
-        );
-        return (message, Addr(0), SimTime(0));
-    };
-    let sentences = (Narrator::sentences(one), Narrator::sentences(&two));
-    let parts = one.events.iter().zip(&two.events).position(|(a, b)| a != b);
-    let at = parts.unwrap_or(one.events.len().min(two.events.len()));
-    let tell = |list: &[String]| list.get(at).cloned().unwrap_or("the end".to_string());
-    let (a, b) = (tell(&sentences.0), tell(&sentences.1));
-    let event = one.events.get(at).or(two.events.get(at));
-    let (node, time) = event.map_or((0, 0), |e| (e.n, e.t));
-    let how = if a == b {
-        format!("Both runs have: {a} But the state after it differs.")
-    } else {
-        format!("First run: {a} Second run: {b}")
-    };
-    let message = format!(
-        "your code is not deterministic: the same seed ran twice and parted at event {at}, {}. {how} {advice}",
-        SimTime(time)
-    );
-    (message, Addr(node), SimTime(time))
 }

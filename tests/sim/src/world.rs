@@ -142,6 +142,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             .iter()
             .map(|p| Host::new(p.addr, p.cfg.clone(), p.disk, seed))
             .collect();
+        breadcrumb::seed(seed);
         for place in &scenario.places {
             breadcrumb::name(place.addr, &place.name);
         }

@@ -78,7 +78,7 @@ pub fn search() -> Search<Phone> {
         let op = if replies { Op::Post(text(turn)) } else { Op::Read };
         (phone == PHONES[turn.client as usize]).then_some(op)
     });
-    probe.asking_each(2).to_the_end(0.3)
+    probe.without_encoding().asking_each(2).to_the_end(0.3)
 }
 
 /// EachPostOnce, NothingVanishes and CausalOrder.

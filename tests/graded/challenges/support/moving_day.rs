@@ -81,7 +81,7 @@ pub fn search() -> Search<Server> {
         let key = keys.take(1 + turn.draw.below(6) as usize).last()?;
         (turn.client < SEARCHING).then(|| Op::Get { request: request(turn), key })
     });
-    probe.to_the_end(0.3)
+    probe.without_encoding().to_the_end(0.3)
 }
 
 /// Adds spare servers, removes a member, or does both. It builds on its calls, because shrinking leaves out some of its turns.

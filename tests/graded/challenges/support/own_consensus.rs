@@ -135,12 +135,15 @@ fn comebacks<N: Store>() -> Vec<Scenario<N>> {
 
 /// A probe reads or appends. A message is at most 1 s late.
 fn search<N: Store>() -> Search<N> {
-    Search::probing(|turn, _| operation(turn, 0, 0.4)).echoes_within(ms(1_000)).to_the_end(0.03)
+    Search::probing(|turn, _| operation(turn, 0, 0.4))
+        .echoes_within(ms(1_000))
+        .to_the_end(0.03)
+        .without_encoding()
 }
 
 /// Answers to an earlier term arrive in a later one. These runs ask both sides anyway, so the probe asks nothing.
 fn old_answers<N: Store>() -> Search<N> {
-    Search::probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers()
+    Search::probing(|_, _| None).echoes_within(ms(1_000)).aiming_at_old_answers().without_encoding()
 }
 
 /// A long log; many clients.

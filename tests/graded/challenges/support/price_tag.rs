@@ -122,7 +122,7 @@ pub fn search() -> Search<Shop> {
         })?;
         (turn.client < SEARCHING && front == front_of(turn)).then_some(Op::Read { item })
     });
-    probe.sharing(DATABASE).echoes_within(ms(900))
+    probe.without_encoding().sharing(DATABASE).echoes_within(ms(900))
 }
 
 /// The three promises of safety.

@@ -169,7 +169,7 @@ pub fn search() -> Search<Agency> {
     let probe = Search::probing(|turn, node| {
         turn.past().next().filter(|_| node == DESK && turn.client < 2).map(|call| call.op)
     });
-    probe.to_the_end(1.0)
+    probe.without_encoding().to_the_end(1.0)
 }
 
 /// One more queue, whose customers leave after one try. They come only while faults happen.

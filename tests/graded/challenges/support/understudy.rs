@@ -72,6 +72,7 @@ pub fn with_clients(clients: u32, keys: u64, think: u64) -> Scenario<Store> {
 pub fn search() -> Search<Store> {
     Search::probing(|turn, node| (node != SERVICE).then(|| operation(turn, 1, 0.4)))
         .sharing(SERVICE)
+        .without_encoding()
 }
 
 /// What one server alone would answer.

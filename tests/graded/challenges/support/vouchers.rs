@@ -68,7 +68,7 @@ pub fn search() -> Search<Office> {
         let back = turn.past().filter(|call| call.node == office).nth(turn.draw.below(6) as usize);
         Some(back.map_or(new_customer(turn), |call| call.op))
     });
-    probe.asking_each(3).to_the_end(0.3)
+    probe.without_encoding().asking_each(3).to_the_end(0.3)
 }
 
 /// The three promises of safety, for this number of vouchers.

@@ -5,9 +5,11 @@
 //! too. If one was not, the search restarts and identifies a node's state by the node's history of inputs. That is always
 //! correct, but makes more states.
 
+use super::Counterexample;
 use super::draft::Draft;
 use super::search::Search;
 use super::state::{HostState, State};
+use crate::assumption;
 use crate::check::Checker;
 use node::Node;
 use std::collections::VecDeque;
@@ -93,6 +95,22 @@ struct Follower<N: Node, C> {
 }
 
 impl<N: Node, C: Checker<N>> Search<N, C> {
+    /// Handlers run only on clones. So if a node of the root has changed, its clones share state with it.
+    pub(super) fn shared_state(&self) -> Option<Counterexample> {
+        let now = self.explorer.ground.now(&self.root.rest);
+        let changed = self.root.hosts.iter().find(|host| {
+            let present =
+                HostState::new(host.machine.clone(), host.clock, Vec::new(), now, host.past);
+            present.core != host.core || present.view != host.view
+        })?;
+        Some(Counterexample {
+            violation: assumption::dependent_clones(),
+            node: changed.machine.addr(),
+            panic: None,
+            schedule: Vec::new(),
+        })
+    }
+
     /// Whether a skipped state has a successor that no expanded state has.
     pub(super) fn is_mistaken(&mut self) -> bool {
         let kept = std::mem::take(&mut self.passed_over).kept;

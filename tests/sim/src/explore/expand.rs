@@ -2,12 +2,15 @@
 
 use super::draft::Draft;
 use super::execution::Execution;
+use super::fasthash::Already;
 use super::run::{Base, Job};
 use super::state::{Ground, HostState, Pending, State};
 use crate::check::{Checker, Violation};
 use crate::panics::Panic;
 use node::driver::{Effect, Input, Output};
 use node::{Addr, Node, OpId};
+use std::collections::HashSet;
+use std::hash::BuildHasherDefault;
 use std::ops::ControlFlow;
 
 /// What happens next, as indices into a state. [`Explorer::choice`] makes the text.
@@ -73,6 +76,8 @@ pub(super) struct Explorer<N: Node> {
     pub(super) spare: Vec<Effect<N::Msg, N::Ret>>,
     pub(super) sends: Vec<(Addr, N::Msg)>,
     pub(super) rets: Vec<(OpId, N::Ret, bool)>,
+    /// The fingerprints of the messages that have survived the wire.
+    pub(super) encoded: HashSet<u64, BuildHasherDefault<Already>>,
     /// Handlers run and faults done so far.
     pub(super) steps: u64,
     /// Answers that were a success.
@@ -89,6 +94,7 @@ impl<N: Node> Explorer<N> {
             spare: Vec::new(),
             sends: Vec::new(),
             rets: Vec::new(),
+            encoded: HashSet::default(),
             steps: 0,
             succeeded: 0,
             thrifty: false,

@@ -3,6 +3,7 @@
 use super::choice::{Act, Choice};
 use super::execution::{BadSync, Drawn};
 use super::{Explored, Outside, Scope, Verdict, explore_from};
+use crate::assumption::{CLONE_ADVICE, INDEPENDENT_CLONES};
 use crate::check::Checker;
 use crate::machine::SyncOutcome;
 use crate::scenario::Scenario;
@@ -77,6 +78,10 @@ impl<N: Node> Script<N> {
         match &seen.verdict {
             Verdict::Exhausted | Verdict::Unknown(_) => seen,
             Verdict::Violated(found) => {
+                if found.violation.invariant == INDEPENDENT_CLONES {
+                    self.world.fail(found.node, found.violation.clone());
+                    self.go_on();
+                }
                 let places = self.world.scenario().places.iter();
                 let nodes: Vec<_> = places
                     .map(|p| format!("{} is {}", p.addr.0, p.name))
@@ -86,7 +91,8 @@ impl<N: Node> Script<N> {
                 self.world.end();
                 self.go_on();
                 let text = format!(
-                    "a kit's error: the explorer found this, and the simulator does not: {found}"
+                    "a failure that the explorer has found does not repeat, so your code is not deterministic, or a clone shares state. {}. {CLONE_ADVICE}",
+                    self.world.scenario().replay_advice
                 );
                 self.fail(text)
             }
@@ -108,6 +114,7 @@ impl<N: Node> Script<N> {
 
     /// Plays a schedule. `scope` must be the one that it was found in; `after` is called after every step.
     #[track_caller]
+    #[doc(hidden)]
     pub fn follow(&mut self, scope: &Scope<N>, schedule: &[Choice], mut after: impl FnMut(&Self)) {
         self.world.hold_all();
         let mut clients = vec![(0, None); scope.clients.len()];

@@ -6,6 +6,7 @@ use super::execution::{BadSync, Execution};
 use super::expand::{Broken, Explorer, Next, Pick, Visit};
 use super::keep::ways_to_keep;
 use super::state::{Rest, State};
+use crate::assumption::too_many_effects;
 use crate::check::{Checker, Violation};
 use crate::clock::Clock;
 use crate::disk::Kept;
@@ -161,7 +162,12 @@ impl<N: Node> Explorer<N> {
             }
             Err(panic) => {
                 out.effects.clear();
-                self.panicked(step, &execution, panic, visit)
+                let violation = panic.violation(at.me, "");
+                self.fail(step, &execution, violation, Some(panic), visit)
+            }
+            Ok(()) if out.effects.len() > self.ground.max_effects => {
+                let violation = too_many_effects(at.me, out.effects.len());
+                self.fail(step, &execution, violation, None, visit)
             }
             Ok(()) => {
                 let ran = Ran {
@@ -176,22 +182,20 @@ impl<N: Node> Explorer<N> {
         flow
     }
 
-    fn panicked<C: Checker<N>>(
+    fn fail<C: Checker<N>>(
         &mut self,
         step: &Move<'_, N, C>,
         execution: &Execution,
-        panic: Panic,
+        violation: Violation,
+        panic: Option<Panic>,
         visit: &mut Visit<'_, N, C>,
     ) -> ControlFlow<()> {
         let node = self.ground.addrs[step.host];
-        let place = panic.location.as_deref().unwrap_or("an unknown place");
-        let text = format!("{node} panicked at {place}: {}", panic.message);
-        let violation = Violation::new("the kit: no panic", text);
         let draft = Draft::new(step.state, step.base);
         let broken = Broken {
-            violation: violation.at([node]),
+            violation,
             node,
-            panic: Some(panic),
+            panic,
         };
         self.offer(step, execution, draft, Some(broken), false, visit)
     }

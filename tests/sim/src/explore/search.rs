@@ -64,6 +64,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             calls: snapshot.calls,
             watches: snapshot.checker.watches_messages(),
             stops: snapshot.stops,
+            wire: snapshot.wire,
+            max_effects: snapshot.max_effects,
             success: snapshot.success,
         };
         let now = ground.start;
@@ -106,6 +108,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             calls: Vec::new(),
             watches: checker.watches_messages(),
             stops: scenario.stops.clone(),
+            wire: scenario.wire,
+            max_effects: scenario.max_effects,
             success: scenario.success,
         };
         let hosts = scenario.places.iter().map(|place| {
@@ -249,8 +253,10 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                     printed.discard();
                 }
                 if let Some(found) = self.level(id, &state, &mut later) {
-                    let path = self.path(&found);
-                    let counterexample = self.counterexample(path, *found.broken);
+                    let counterexample = self.shared_state().unwrap_or_else(|| {
+                        let path = self.path(&found);
+                        self.counterexample(path, *found.broken)
+                    });
                     return self.explored(depth + 1, Verdict::Violated(counterexample));
                 }
                 let limit = self.explorer.ground.scope.limit;
@@ -366,7 +372,9 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
                 left -= 1;
                 ControlFlow::Continue(())
             });
-            let (choice, next) = taken.expect("the same state has the same successors");
+            let (choice, next) = taken.expect(
+                "a path does not repeat: your code is not deterministic, or a clone shares state",
+            );
             path.push(choice);
             state = next;
         }

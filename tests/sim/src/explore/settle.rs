@@ -10,7 +10,7 @@ use crate::check::{Checker, Event, Step, Violation};
 use crate::machine::{Interruption, Machine};
 use crate::time::SimTime;
 use node::driver::{Input, TimerChange};
-use node::{LocalTime, Node};
+use node::{Addr, LocalTime, Node};
 use std::ops::ControlFlow;
 
 impl<N: Node> Explorer<N> {
@@ -51,6 +51,7 @@ impl<N: Node> Explorer<N> {
         let result = self
             .ground
             .known(node, &self.sends)
+            .and_then(|()| self.encode_sends(node))
             .and_then(|()| self.tell(step, &mut draft, execution));
         let broken = result.err().map(|violation| Broken {
             violation,
@@ -63,6 +64,21 @@ impl<N: Node> Explorer<N> {
         let idle = self.thrifty && broken.is_none() && self.is_idle(step, &draft, execution);
         draft.send(&self.ground, node, &mut self.sends);
         self.offer(step, execution, draft, broken, idle, visit)
+    }
+
+    /// Checks each different message once, if the scenario runs over the wire.
+    fn encode_sends(&mut self, sender: Addr) -> Result<(), Violation> {
+        if !self.ground.wire {
+            return Ok(());
+        }
+        for (_, msg) in &self.sends {
+            let print = fingerprint(msg);
+            if !self.encoded.contains(&print) {
+                crate::wire::cross(sender, msg, &mut Vec::new())?;
+                self.encoded.insert(print);
+            }
+        }
+        Ok(())
     }
 
     /// True for a step that only removes a message, or a timer that no other step has to wait for. Everything that can

@@ -202,6 +202,9 @@ pub(super) struct Ground<N: Node> {
     pub(super) watches: bool,
     /// The panic messages of nodes that stop themselves on purpose.
     pub(super) stops: Vec<&'static str>,
+    /// The scenario's settings of these names.
+    pub(super) wire: bool,
+    pub(super) max_effects: usize,
     /// Which answers are a success.
     pub(super) success: Option<IsGood<N>>,
 }

@@ -85,10 +85,10 @@ impl Test {
         handlers: u64,
     ) {
         let mut scenarios = scenarios.to_vec();
-        // Encoding each message would take a quarter of the time, and a judge's other runs check it.
-        scenarios
-            .iter_mut()
-            .for_each(|it| (it.search, it.wire) = (Some(search), false));
+        for scenario in &mut scenarios {
+            scenario.search = Some(search);
+            scenario.wire &= search.settings.encodes;
+        }
         self.judge_with(scenarios, &Erased::new(checker), Effort::Handlers(handlers));
     }
 
@@ -117,7 +117,6 @@ impl Test {
         for scenario in scenarios {
             stories.extend(plots.iter().map(|plot| Scenario {
                 search: Some(Search::following(*plot, self.settings.parts + 1)),
-                wire: false,
                 ..scenario.clone()
             }));
         }

@@ -14,6 +14,7 @@ use std::time::Duration;
 pub type Question<N> = fn(&Turn<'_, N>, Addr) -> Option<<N as Node>::Op>;
 
 type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -> Finished<N>;
+type CloneCheck<N> = fn(&Arc<Scenario<N>>, Erased<N>, u64) -> bool;
 
 /// How [`Test::search`](crate::Test::search) looks for mistakes in a node of any design.
 ///
@@ -31,10 +32,10 @@ type DirectedRun<N> = fn(Search<N>, &Arc<Scenario<N>>, Erased<N>, &RunOptions) -
 /// so as far as the scenario allows. The scenario's clients choose their operations as usual, but the phases decide when they ask.
 ///
 /// The phases obey [`Faults::max_down`](crate::Faults::max_down) and [`Faults::only`](crate::Faults::only()), and under
-/// [`Scenario::fifo`] nothing is redelivered. The rates and durations in `Faults` are not those of the phases. To save
-/// time, [`Test::search`](crate::Test::search) encodes no message, even under [`Scenario::over_the_wire`].
+/// [`Scenario::fifo`] nothing is redelivered. The rates and durations in `Faults` are not those of the phases.
 ///
-/// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. Each
+/// The search interprets no message, state or file. It only copies and compares them, and tells the variants of an enum apart. If
+/// you write a message's `Hash` by hand, begin with `write_isize` of its kind, as the derived one does. Each
 /// phase, probe and redelivery has a [`FaultKey`] (`scene`, `probe` and `echo`), so a failure is an ordinary run:
 /// a seed, and the faults to keep.
 ///
@@ -53,6 +54,8 @@ pub struct Search<N: Node> {
     pub(crate) story: Option<(FaultKey, Plot<N>)>,
     /// A pointer, so that only the tests that search compile the search.
     pub(crate) run: DirectedRun<N>,
+    /// A pointer for the same reason. A story makes no clones.
+    pub(crate) clones_differ: Option<CloneCheck<N>>,
 }
 
 /// The part of a [`Search`] that does not depend on the node's type. A new setting is a field here, and a method of the builder.
@@ -62,6 +65,8 @@ pub(crate) struct SearchSettings {
     pub(crate) crashes: bool,
     /// Whether input can overtake the timers that have come due in a pause.
     pub(crate) late_timers: bool,
+    /// Whether a scenario may encode its messages.
+    pub(crate) encodes: bool,
     /// Whether each run is a comeback.
     pub(crate) comebacks: bool,
     /// The age of the oldest message that may arrive again.
@@ -79,6 +84,7 @@ impl Default for SearchSettings {
         SearchSettings {
             crashes: false,
             late_timers: false,
+            encodes: true,
             comebacks: false,
             max_redelivery_age: Duration::MAX,
             questions_per_node: 1,
@@ -103,6 +109,7 @@ impl<N: Node> Search<N> {
             settings: SearchSettings::default(),
             story: None,
             run: search::run,
+            clones_differ: Some(search::clones_differ),
         }
     }
 
@@ -113,6 +120,7 @@ impl<N: Node> Search<N> {
             settings: SearchSettings::default(),
             story: Some((FaultKey::story(part), plot)),
             run: story::run,
+            clones_differ: None,
         }
     }
 
@@ -136,6 +144,12 @@ impl<N: Node> Search<N> {
     /// Such a run has only the final probe, and does not go on [to the end](Search::to_the_end).
     pub fn aiming_at_old_answers(mut self) -> Self {
         self.settings.comebacks = true;
+        self
+    }
+
+    /// Lets [`Test::search`](crate::Test::search) ignore [`Scenario::over_the_wire`], which takes about a quarter of its time.
+    pub fn without_encoding(mut self) -> Self {
+        self.settings.encodes = false;
         self
     }
 

@@ -11,6 +11,7 @@ pub(super) struct HandlerEnv<'a, D> {
     pub(super) disk: &'a mut Shared<Disk>,
     pub(super) random: &'a mut D,
     pub(super) origins: &'a mut Option<Vec<Origin>>,
+    pub(super) is_damaged: bool,
 }
 
 impl<D: RandomSource> Env for HandlerEnv<'_, D> {
@@ -34,5 +35,8 @@ impl<D: RandomSource> Env for HandlerEnv<'_, D> {
     }
     fn origins(&mut self) -> Option<&mut Vec<Origin>> {
         self.origins.as_mut()
+    }
+    fn may_be_damaged(&self) -> bool {
+        self.is_damaged
     }
 }

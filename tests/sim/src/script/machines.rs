@@ -60,7 +60,7 @@ impl<N: Node> Script<N> {
         if self.world.host(i).machine().is_up() {
             self.fail(format!("{addr} is up; crash it before its disk is damaged"));
         }
-        if !self.world.host_mut(i).disk_mut().damage(file, change) {
+        if !self.world.host_mut(i).damage(file, change) {
             self.fail(format!("{addr} has no file {file:?} that could be damaged"));
         }
     }

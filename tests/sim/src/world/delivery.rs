@@ -1,6 +1,5 @@
 //! The delivery of one message: it may be lost, late, duplicated, held by a script, or encoded and decoded.
 
-use crate::check::Violation;
 use crate::key::{Draw, FaultKey, FaultKind};
 use crate::world::cause::COPY;
 use crate::world::network::{Network, Packet};
@@ -133,27 +132,11 @@ impl<N: Node> Network<N> {
 
     /// Encodes and decodes a message: what comes out must be what went in.
     pub(super) fn cross(&mut self, from: u16, msg: N::Msg) -> N::Msg {
-        let mut bytes = std::mem::take(&mut self.bytes);
-        bytes.clear();
-        let result = match postcard::to_extend(&msg, bytes) {
-            Ok(full) => {
-                bytes = full;
-                postcard::from_bytes::<N::Msg>(&bytes)
-            }
-            Err(why) => {
-                bytes = Vec::new();
-                Err(why)
-            }
-        };
-        self.counts[usize::from(from)].bytes += bytes.len() as u64;
-        self.bytes = bytes;
-        let me = self.addrs[usize::from(from)];
-        let text = match result {
-            Ok(read) if read == msg => return read,
-            Ok(read) => format!("{me} sends {msg:?}, and {read:?} comes out of its bytes"),
-            Err(why) => format!("{me} sends {msg:?}, which does not survive its encoding: {why}"),
-        };
-        self.fail(Violation::new("the kit: messages survive the wire", text).at([me]));
-        msg
+        let received = crate::wire::cross(self.addrs[usize::from(from)], &msg, &mut self.bytes);
+        self.counts[usize::from(from)].bytes += self.bytes.len() as u64;
+        received.unwrap_or_else(|violation| {
+            self.fail(violation);
+            msg
+        })
     }
 }

@@ -1,6 +1,7 @@
 //! The run of one handler: its input, its effects, and the state of its machine after it.
 
-use crate::check::{Checker, Event, Violation};
+use crate::assumption::too_many_effects;
+use crate::check::{Checker, Event};
 use crate::machine::{Interruption, Machine, Progress, Stop};
 use crate::panics::{self, Panic};
 use crate::trace::Kind;
@@ -197,11 +198,7 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
         if self.core.out.effects.len() > self.core.scenario.max_effects {
             let (addr, n) = (self.addr(i), self.core.out.effects.len());
-            let text = format!("one handler of {addr} asks for {n} effects: a send loop?");
-            self.fail(
-                addr,
-                Violation::new("the kit: no send loop", text).at([addr]),
-            );
+            self.fail(addr, too_many_effects(addr, n));
         }
         let interruption = if self.core.out.effects.is_empty() {
             Interruption::Never
@@ -256,9 +253,16 @@ impl<N: Node, C: Checker<N>> World<N, C> {
 
     pub(super) fn panicked(&mut self, i: usize, panic: Panic) {
         let addr = self.addr(i);
-        let place = panic.location.as_deref().unwrap_or("an unknown place");
-        let text = format!("{addr} panicked at {place}: {}", panic.message);
-        self.fail(addr, Violation::new("the kit: no panic", text).at([addr]));
+        // Only a traced run looks up the callers, because that is slow.
+        let circumstances = match self.recorder() {
+            Some(recorder) if panic.is_in_library() => format!(
+                "{}, while it handled {}",
+                panic.callers(),
+                recorder.lines.input()
+            ),
+            _ => String::new(),
+        };
+        self.fail(addr, panic.violation(addr, &circumstances));
         self.core.panic.get_or_insert(panic);
     }
 

@@ -316,6 +316,12 @@ impl<N: Node> Host<N> {
         std::mem::take(&mut self.waiting)
     }
 
+    /// Returns whether the file exists.
+    pub(crate) fn damage(&mut self, file: &str, change: impl FnOnce(&mut Vec<u8>)) -> bool {
+        self.machine.is_damaged = true;
+        self.machine.disk.damage(file, change)
+    }
+
     pub(super) fn is_ready(&self) -> bool {
         self.machine.is_up() && !self.machine.is_paused()
     }

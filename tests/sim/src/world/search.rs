@@ -13,7 +13,9 @@
 //! | `faults.rs` | cuts links, and pauses, crashes and restarts nodes |
 //! | `operations.rs` | chooses the client that asks next |
 //! | `redelivery.rs` | the messages so far, and the one that arrives again |
+//! | `clones.rs` | checks that a copy of a run is independent of its original |
 
+mod clones;
 mod faults;
 mod node_set;
 mod operations;
@@ -38,6 +40,8 @@ use planner::{Activity, Planner};
 use redelivery::MessageLog;
 use schedule::{Entry, Mode, Schedule};
 use std::sync::Arc;
+
+pub(crate) use clones::clones_differ;
 
 /// Runs one seed of a scenario under the direction of `search`.
 pub(crate) fn run<N: Node>(

@@ -28,6 +28,9 @@ pub struct Snapshot<N: Node, C> {
     pub calls: Vec<Call<N::Op, N::Ret>>,
     /// The panic messages of nodes that stop themselves on purpose.
     pub(crate) stops: Vec<&'static str>,
+    /// The scenario's settings of these names.
+    pub(crate) wire: bool,
+    pub(crate) max_effects: usize,
     /// Which answers are a success.
     pub(crate) success: Option<IsGood<N>>,
     /// The checkers with their memory.
@@ -69,6 +72,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             cut: cut.map(|(a, b)| (addr(a), addr(b))).collect(),
             calls: core.net.calls.clone(),
             stops: core.scenario.stops.clone(),
+            wire: core.scenario.wire,
+            max_effects: core.scenario.max_effects,
             success: core.scenario.success,
             checker: self.checker.clone(),
         }

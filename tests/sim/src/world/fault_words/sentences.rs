@@ -240,6 +240,25 @@ impl Lines {
         Some(self.event_at(self.next_of(stop.n, ends, index)?).t - stop.t)
     }
 
+    /// What the last handler was called with.
+    pub(in crate::world) fn input(&self) -> String {
+        let event = self.event_at(self.first);
+        match (event.k, event.id) {
+            (Kind::Recv, Some(id)) => {
+                let original = self
+                    .of_message(Kind::Dup, id)
+                    .and_then(|copy| self.event_at(copy).of);
+                match self.of_message(Kind::Send, original.unwrap_or(id)) {
+                    Some(sent) => self.message(self.event_at(sent)),
+                    None => crate::trace::UNLABELLED_MESSAGE.into(),
+                }
+            }
+            (Kind::Up, _) => "its start".into(),
+            (Kind::Timer, _) => format!("the timer {}", event.m),
+            _ => event.m.clone(),
+        }
+    }
+
     fn message(&self, sent: &Event) -> String {
         let label = self.with_names(&sent.m);
         let text = match label.len() {

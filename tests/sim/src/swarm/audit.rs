@@ -1,0 +1,145 @@
+//! Before a swarm reports a failure, it checks its assumptions: runs repeat, and clones are independent.
+
+use super::{Seeds, TWICE};
+use crate::assumption::{self, CLONE_ADVICE};
+use crate::check::{Checker, Violation};
+use crate::erased::Erased;
+use crate::key::FaultKey;
+use crate::runs::{Failure, Finished, Outcome, RunOptions, RunSpec, run_shared_with};
+use crate::shrink::Shrunk;
+use crate::time::SimTime;
+use crate::trace::{self, Narrator, Trace};
+use node::{Addr, Node};
+use std::sync::Arc;
+
+/// How often the failing run is repeated, and how many of the swarm's first runs are.
+const REPEATS: usize = 4;
+
+impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
+    /// `replayed` is how the traced replay of `found` has ended.
+    pub(super) fn broken_assumption(
+        &self,
+        found: &Shrunk,
+        replayed: Option<&Failure>,
+    ) -> Option<Violation> {
+        let scenario = self.scenario(found.seed);
+        let mut advice = scenario.replay_advice.to_string();
+        let repeat = || self.hash_of(found.seed, Some(found.kept.clone()));
+        let first = repeat();
+        let mut earlier = self.first_runs.iter().take(REPEATS);
+        let invariant = &found.failure.violation.invariant;
+        let evidence = if (1..REPEATS).any(|_| repeat() != first) {
+            "a run has failed, and its repetitions differ from each other."
+        } else if earlier.any(|(seed, hash)| self.hash_of(*seed, None) != *hash) {
+            "a run has failed, and an earlier seed no longer gives the same run."
+        } else if let Some(violation) = self.dependent_clones(found.seed) {
+            return Some(violation);
+        } else if replayed.is_none_or(|it| it.violation.invariant != *invariant) {
+            if scenario.search.is_some() {
+                advice += &format!(". {CLONE_ADVICE}");
+            }
+            "a run has failed, but the failure does not repeat with the same seed and faults."
+        } else {
+            return None;
+        };
+        Some(assumption::not_deterministic(evidence, &advice))
+    }
+
+    fn hash_of(&self, seed: u64, kept: Option<Vec<FaultKey>>) -> u64 {
+        let spec = RunSpec {
+            seed,
+            kept,
+            trace: false,
+            hash: true,
+        };
+        self.run_uncounted(&spec).outcome.hash
+    }
+
+    /// `None` also if the scenario's runs make no clones.
+    pub(super) fn dependent_clones(&self, seed: u64) -> Option<Violation> {
+        let scenario = self.scenario(seed);
+        let clones_differ = scenario.search?.clones_differ?;
+        clones_differ(&scenario, Erased::of(self.checker.clone()), seed)
+            .then(assumption::dependent_clones)
+    }
+
+    /// Reports a broken assumption in place of the failure, also in the swarm's trace.
+    pub(super) fn report_instead(&mut self, mut found: Shrunk, violation: Violation) {
+        if let Some(trace) = &mut self.swarm.trace {
+            trace.violation = Some(trace::Violation {
+                t: found.failure.at.as_micros(),
+                invariant: violation.invariant.clone(),
+                message: violation.message.clone(),
+                nodes: violation.nodes.iter().map(|node| node.0).collect(),
+                calls: Vec::new(),
+                is_about_load: false,
+                is_about_news: false,
+            });
+        }
+        found.failure.violation = violation;
+        found.failure.panic = None;
+        self.swarm.found = Some(found);
+    }
+
+    /// Two runs of `spec` have differed. Reports where such runs part.
+    pub(super) fn report_difference(&mut self, spec: &RunSpec, first: &Outcome<N>) {
+        let options = RunOptions::from(spec.clone()).traced(true);
+        let mut scenario = self.scenario(spec.seed);
+        if scenario.draw.is_some() {
+            Arc::make_mut(&mut scenario).focused = false;
+        }
+        let run = || {
+            let Finished { outcome, facts, .. } =
+                run_shared_with(&scenario, self.checker.clone(), &options);
+            (outcome.trace.expect("a trace was wanted"), facts)
+        };
+        // Two runs of such code can be equal by chance.
+        let (trace, facts) = run();
+        let other = (0..TWICE)
+            .map(|_| run().0)
+            .find(|other| other.events != trace.events);
+        let (evidence, node, at) = difference(&trace, other);
+        let violation = assumption::not_deterministic(&evidence, scenario.replay_advice).at([node]);
+        self.swarm.hits += 1;
+        self.swarm.found = Some(Shrunk {
+            seed: spec.seed,
+            // Keep all faults: shrinking is impossible if runs are not deterministic.
+            kept: first.faults.clone(),
+            of: first.faults.len(),
+            failure: Failure {
+                violation,
+                at,
+                node,
+                panic: None,
+            },
+            replays: 2,
+            handlers: 0,
+        });
+        self.swarm.trace = Some(trace);
+        self.facts = facts;
+    }
+}
+
+fn difference(one: &Trace, two: Option<Trace>) -> (String, Addr, SimTime) {
+    let Some(two) = two else {
+        let evidence = "the same seed ran twice, and the two runs differed.";
+        return (evidence.to_string(), Addr(0), SimTime(0));
+    };
+    let sentences = (Narrator::sentences(one), Narrator::sentences(&two));
+    let parts = one.events.iter().zip(&two.events).position(|(a, b)| a != b);
+    let at = parts.unwrap_or(one.events.len().min(two.events.len()));
+    let tell = |list: &[String]| list.get(at).cloned().unwrap_or("the end".to_string());
+    let (a, b) = (tell(&sentences.0), tell(&sentences.1));
+    let event = one.events.get(at).or(two.events.get(at));
+    let (node, time) = event.map_or((0, 0), |e| (e.n, e.t));
+    let how = if a == b {
+        format!("Both runs have: {a} But the state after it differs.")
+    } else {
+        format!("First run: {a} Second run: {b}")
+    };
+    let evidence = format!(
+        "the same seed ran twice and parted at event {at}, {}. {how}",
+        SimTime(time)
+    );
+    (evidence, Addr(node), SimTime(time))
+}

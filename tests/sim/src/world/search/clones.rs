@@ -1,0 +1,42 @@
+//! The search assumes that a clone of a node behaves as its original, and shares no state with it.
+
+use crate::erased::Erased;
+use crate::printed::Printed;
+use crate::runs::{RunOptions, RunSpec};
+use crate::scenario::Scenario;
+use crate::world::World;
+use node::Node;
+use std::sync::Arc;
+
+/// The number of moments at which a run is copied.
+const MOMENTS: u64 = 3;
+
+/// Whether a copy of a random run ends otherwise than its original, which runs to its end first.
+///
+/// This compares what the nodes do. So it needs no `Hash` that looks inside a handle, and accepts a shared counter that no handler reads.
+pub(crate) fn clones_differ<N: Node>(
+    scenario: &Arc<Scenario<N>>,
+    checker: Erased<N>,
+    seed: u64,
+) -> bool {
+    let options = RunOptions::from(RunSpec {
+        seed,
+        hash: true,
+        ..RunSpec::default()
+    });
+    let end_of = |mut world: World<N, Erased<N>>| {
+        world.run_to_end();
+        let outcome = world.into_finished(&options).outcome;
+        (outcome.hash, outcome.failure)
+    };
+    let printed = Printed::from_here();
+    let differ = (0..MOMENTS).any(|nth| {
+        let mut original = World::of_run(scenario, checker.clone(), &options);
+        original.begin();
+        original.run_until(original.horizon() / MOMENTS * nth);
+        let copy = original.fork();
+        !original.failed() && end_of(original) != end_of(copy)
+    });
+    printed.discard();
+    differ
+}
