@@ -81,7 +81,7 @@ fn a_clone_that_shares_state_is_named_wherever_clones_are_made() {
     assert_says(
         &[Way::Search, Way::Explorer],
         &shared,
-        &["independent clones: "],
+        &["clone", "shares state"],
     );
     for way in [Way::Script, Way::Random, Way::Story] {
         assert_eq!(report(way, &shared), "");
@@ -90,8 +90,10 @@ fn a_clone_that_shares_state_is_named_wherever_clones_are_made() {
 
 #[test]
 fn a_shared_counter_that_no_handler_reads_hides_no_bug() {
-    let text = report(Way::Search, &scenario(Quirk::SharedMetric));
-    assert!(text.starts_with("Linearizable: "), "{text}");
+    for way in [Way::Search, Way::Explorer] {
+        let text = report(way, &scenario(Quirk::SharedMetric));
+        assert!(text.starts_with("Linearizable: "), "{way:?}: {text}");
+    }
 }
 
 #[test]

@@ -274,7 +274,9 @@ impl Test {
         checker: impl Checker<N>,
         scope: &Scope<N>,
     ) {
-        let states = self.script(scenario, checker, |w| w.explore(scope).states);
+        let states = self.script(scenario, checker, |w| {
+            w.explore_whole(w.boot_again(), scope).states
+        });
         self.checks += states as u64;
     }
 

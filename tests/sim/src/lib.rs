@@ -78,7 +78,6 @@
 
 mod assumption;
 mod breadcrumb;
-#[doc(hidden)]
 pub mod call;
 #[doc(hidden)]
 pub mod check;
@@ -91,7 +90,6 @@ pub mod drift;
 mod erased;
 pub mod example;
 pub mod explore;
-#[doc(hidden)]
 pub mod fault;
 #[doc(hidden)]
 pub mod files;
@@ -145,8 +143,8 @@ pub use {
     check::{Checker, Event, Step, Violation},
     disk::Kept,
     fault::{After, Faults, Strike},
-    grade::{KeptRun, Test, grade},
-    key::{Draw, FaultKind},
+    grade::{KeptRun, Test, grade, star},
+    key::{Draw, FaultKey, FaultKind},
     scenario::{Ask, BandLabel, Label, Retries, Scenario, Show, Turn},
     script::Script,
     time::{SimTime, ms},
@@ -156,8 +154,6 @@ pub use {
 pub use {
     erased::Erased,
     fault::Aim,
-    grade::star,
-    key::FaultKey,
     name::Name,
     panics::Panic,
     protocol::Verdict,

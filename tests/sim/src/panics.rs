@@ -92,6 +92,14 @@ pub(crate) fn backtrace_at(location: &str) -> Option<Backtrace> {
         .then_some(backtrace)
 }
 
+/// Runs `code`, whose panics do not replace the last backtrace.
+pub(crate) fn keeping_backtrace<T>(code: impl FnOnce() -> T) -> T {
+    let last = BACKTRACE.take();
+    let result = code();
+    BACKTRACE.set(last);
+    result
+}
+
 /// Installs the hook that records every panic with its location. Idempotent.
 pub(crate) fn install() {
     HOOK.call_once(|| {

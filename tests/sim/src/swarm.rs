@@ -5,6 +5,7 @@ mod audit;
 use crate::check::Checker;
 use crate::judge::{Costs, explain};
 use crate::key::FaultKey;
+use crate::panics::keeping_backtrace;
 use crate::regress::Regression;
 use crate::report::Settings;
 use crate::runs::{Finished, Outcome, RunSpec, run_shared, run_shared_with};
@@ -289,7 +290,8 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 facts,
                 ..
             } = self.run_uncounted(&spec);
-            let broken = self.broken_assumption(&found, traced.failure.as_ref());
+            let broken =
+                keeping_backtrace(|| self.broken_assumption(&found, traced.failure.as_ref()));
             self.swarm.trace = traced.trace;
             self.facts = facts;
             if let Some(violation) = broken {
@@ -333,7 +335,7 @@ impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
                 replays: 1,
                 handlers: 0,
             };
-            if let Some(violation) = self.dependent_clones(seed) {
+            if let Some(violation) = keeping_backtrace(|| self.dependent_clones(seed)) {
                 return self.report_instead(found, violation);
             }
             explain(

@@ -51,7 +51,9 @@ impl Unreadable {
             Unreadable::Unsupported => {
                 "Remove `untagged` or `tag` from `#[serde(..)]`, and save no JSON `Value`"
             }
-            _ => "Read the same type that was saved, and do not use `skip_serializing_if`",
+            _ => {
+                "Read the same type that `save` or `append_record` has written, and do not use `skip_serializing_if`"
+            }
         }
     }
 }

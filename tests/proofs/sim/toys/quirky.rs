@@ -105,7 +105,7 @@ impl Node for Quirky {
     fn on_timer(&mut self, _: &mut Ctx<'_, Self>, (): ()) {}
 
     fn view(&self, _: LocalTime) -> u64 {
-        self.shared.0.load(Relaxed)
+        self.highest
     }
 }
 

@@ -3,10 +3,12 @@
 use super::{FAILED, SharedTrail, TRAIL};
 use std::io::Write;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// After this many seconds, the handler is named. A loop that allocates may use up the memory before the limit.
 const NOTICE_SECONDS: u64 = 2;
+/// If the wait of a second takes this long, the whole process was stopped: at a breakpoint, say.
+const STOPPED: Duration = Duration::from_millis(1_500);
 /// The exit code of a failed `cargo test`.
 const TEST_FAILED: i32 = 101;
 
@@ -37,13 +39,15 @@ impl Drop for Watchdog {
     }
 }
 
-/// It counts its own looks and reads no clock, so a breakpoint or a suspended laptop does not count as a hang.
 fn watch(trail: &SharedTrail, ended: &Receiver<()>, test: &str, limit: u64) {
     let mut last_count = 0;
     let mut seconds = 0;
+    let mut last_look = Instant::now();
     while ended.recv_timeout(Duration::from_secs(1)) == Err(RecvTimeoutError::Timeout) {
         let trail = trail.lock().expect(FAILED);
-        if std::mem::replace(&mut last_count, trail.count) != trail.count {
+        let was_stopped = std::mem::replace(&mut last_look, Instant::now()).elapsed() > STOPPED;
+        let has_moved = std::mem::replace(&mut last_count, trail.count) != trail.count;
+        if has_moved || was_stopped {
             seconds = 0;
             continue;
         }

@@ -5,11 +5,13 @@ use super::execution::{BadSync, Drawn};
 use super::{Explored, Outside, Scope, Verdict, explore_from};
 use crate::assumption::{CLONE_ADVICE, INDEPENDENT_CLONES};
 use crate::check::Checker;
+use crate::erased::Erased;
 use crate::machine::SyncOutcome;
+use crate::printed::Printed;
 use crate::scenario::Scenario;
 use crate::script::{Played, Script};
 use crate::time::micros;
-use crate::world::HandlerScript;
+use crate::world::{HandlerScript, Snapshot, World};
 use node::{Addr, Node};
 
 /// In an untimed schedule, all steps happen at one moment. A trace shows them this many microseconds apart.
@@ -55,7 +57,30 @@ impl<N: Node> Script<N> {
     /// ends the script as a failure; so does a search that gave up, which does not count as passed.
     #[track_caller]
     pub fn explore(&mut self, scope: &Scope<N>) -> Explored {
-        let seen = self.explore_up_to_the_limit(scope);
+        self.explore_whole(self.snapshot(), scope)
+    }
+
+    /// The state after the first boot, with nodes of its own. So whatever their clones share, this script's nodes stay as they
+    /// are, and can confirm a counterexample.
+    pub(crate) fn boot_again(&self) -> Snapshot<N, Erased<N>> {
+        let printed = Printed::from_here();
+        let mut twin = World::scripted(self.world.scenario(), Erased::new(()));
+        twin.boot_all();
+        printed.discard();
+        Snapshot {
+            machines: twin.snapshot().machines,
+            ..self.snapshot()
+        }
+    }
+
+    /// `start` equals the script's present state.
+    #[track_caller]
+    pub(crate) fn explore_whole(
+        &mut self,
+        start: Snapshot<N, Erased<N>>,
+        scope: &Scope<N>,
+    ) -> Explored {
+        let seen = self.explore_up_to_the_limit(start, scope);
         self.explored.add(seen.tally);
         if !seen.passed() {
             self.give_up(seen.to_string());
@@ -65,13 +90,17 @@ impl<N: Node> Script<N> {
 
     /// Only a counterexample ends the script.
     #[track_caller]
-    pub(crate) fn explore_up_to_the_limit(&mut self, scope: &Scope<N>) -> Explored {
+    pub(crate) fn explore_up_to_the_limit(
+        &mut self,
+        start: Snapshot<N, Erased<N>>,
+        scope: &Scope<N>,
+    ) -> Explored {
         scope.budget.refuse_limits(self.world.scenario());
         if let Some(schedule) = self.told_schedule() {
             self.follow(scope, &schedule, |_| ());
             self.fail("the schedule of LAB_SCHEDULE breaks no invariant".to_owned());
         }
-        let seen = match explore_from(self.snapshot(), scope) {
+        let seen = match explore_from(start, scope) {
             Ok(seen) => seen,
             Err(why) => self.fail(why.to_string()),
         };

@@ -136,7 +136,9 @@ impl Test {
             one_draw: true,
             ..scope.clone()
         };
-        let seen = self.script(scenario, checker, |w| w.explore_up_to_the_limit(&scope));
+        let seen = self.script(scenario, checker, |w| {
+            w.explore_up_to_the_limit(w.boot_again(), &scope)
+        });
         self.checks += seen.states as u64;
     }
 

@@ -42,10 +42,12 @@ pub(super) fn users_lines(backtrace: &str, location: &str) -> Vec<String> {
     let mut places: Vec<String> = backtrace
         .lines()
         .filter_map(|line| line.trim_start().strip_prefix("at "))
-        .map(|place| tidy(without_column(place).to_string()))
+        .map(|place| without_column(place).replace('\\', "/"))
         .skip_while(|place| is_library(place))
         .take_while(|place| !place.contains(SIMULATOR))
-        .filter(|place| !is_library(place) && place != location)
+        .filter(|place| !is_library(place))
+        .map(tidy)
+        .filter(|place| place != location)
         .collect();
     // These are in the package under test. The others may be a library that it names by its path.
     if places.iter().any(|place| place.starts_with("./")) {
@@ -76,7 +78,8 @@ mod tests {
     #[test]
     fn the_users_lines_lie_between_the_library_and_the_simulator() {
         let backtrace = r"
-   0: hook
+   0: trace
+        at /rustc/59807616/library/std/src/../../backtrace/src/backtrace/win64.rs:85
         at /book/tests/sim/src/panics.rs:80:5
         at /rustc/59807616/library/core/src/panicking.rs:80:14
         at /home/ann/.cargo/registry/src/index-19/raft-0.7.0/src/raft.rs:9:1

@@ -254,6 +254,7 @@ impl Lines {
                 }
             }
             (Kind::Up, _) => "its start".into(),
+            (Kind::Timer, _) if event.m.is_empty() => "a timer".into(),
             (Kind::Timer, _) => format!("the timer {}", event.m),
             _ => event.m.clone(),
         }

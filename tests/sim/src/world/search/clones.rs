@@ -29,14 +29,20 @@ pub(crate) fn clones_differ<N: Node>(
         let outcome = world.into_finished(&options).outcome;
         (outcome.hash, outcome.failure)
     };
+    let booted = || {
+        let mut world = World::of_run(scenario, checker.clone(), &options);
+        world.begin();
+        world
+    };
     let printed = Printed::from_here();
     let differ = (0..MOMENTS).any(|nth| {
-        let mut original = World::of_run(scenario, checker.clone(), &options);
-        original.begin();
+        let mut original = booted();
         original.run_until(original.horizon() / MOMENTS * nth);
         let copy = original.fork();
         !original.failed() && end_of(original) != end_of(copy)
     });
+    // The runs of code that is not deterministic differ without a clone too.
+    let is_due_to_clones = differ && (0..MOMENTS).all(|_| end_of(booted()) == end_of(booted()));
     printed.discard();
-    differ
+    is_due_to_clones
 }
