@@ -19,10 +19,12 @@ use std::thread;
 const USAGE: &str = "usage: cargo replay [TEST] [OPTIONS]
 
 Runs the tests, or those whose name contains TEST, and opens the first failure in the browser.
+An ignored test runs only if TEST is its whole name.
 
   --text        print the run, and serve no page
   --whole       the same, with every step
   --only TEXT   the same, with only the steps that name this
+  --features F  test with these features of the crate
   --port N      the page's port (default: any free one)
   --no-open     print the page's address, and open no browser";
 
@@ -46,12 +48,14 @@ pub fn main() -> ExitCode {
 
 fn run() -> Result<ExitCode, Box<dyn Error>> {
     let (mut filter, mut text, mut port, mut open) = (String::new(), None::<Selection>, 0, true);
+    let mut features = Vec::new();
     let mut words = lexopt::Parser::from_env();
     while let Some(word) = words.next()? {
         match word {
             Long("text") => _ = text.get_or_insert_default(),
             Long("whole") => text.get_or_insert_default().whole = true,
             Long("only") => text.get_or_insert_default().only = words.value()?.string()?,
+            Long("features") | Short('F') => features.push(words.value()?.string()?),
             Long("port") => port = words.value()?.parse()?,
             Long("no-open") => open = false,
             Long("help") | Short('h') => {
@@ -62,7 +66,7 @@ fn run() -> Result<ExitCode, Box<dyn Error>> {
             _ => return Err(format!("{}\n\n{USAGE}", word.unexpected()).into()),
         }
     }
-    let tests = CargoTests::here()?;
+    let tests = CargoTests::here(features)?;
     eprintln!("Running the tests …");
     if !tests.find_failure(&filter)? {
         println!("No test fails, so there is nothing to replay.");
@@ -119,7 +123,7 @@ fn answer(request: &Request, shown: &Shown, tests: &CargoTests) -> Response {
             200,
             &format!(
                 "{:?}",
-                stamp::below(["src", "tests"].map(|it| tests.root().join(it)).into())
+                stamp::below(["src", "tests"].map(|it| tests.package.join(it)).into())
             ),
         ),
         _ => shown

@@ -13,21 +13,26 @@ use std::{env, io};
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
 
 pub struct CargoTests {
-    root: PathBuf,
+    pub package: PathBuf,
+    /// The compiler names source files from here.
+    workspace: PathBuf,
+    features: Vec<String>,
     /// The other files are beside this one.
     trace: PathBuf,
     turn: Mutex<()>,
 }
 
 impl CargoTests {
-    pub fn here() -> Result<Self> {
-        let root = env::var_os("CARGO_MANIFEST_DIR")
+    pub fn here(features: Vec<String>) -> Result<Self> {
+        let package: PathBuf = env::var_os("CARGO_MANIFEST_DIR")
             .ok_or("start this program with `cargo replay`")?
             .into();
         let folder = env::current_exe()?.with_file_name("replayed");
         fs::create_dir_all(&folder)?;
         Ok(CargoTests {
-            root,
+            workspace: workspace_of(&package)?,
+            package,
+            features,
             trace: folder.join("last.json"),
             turn: Mutex::default(),
         })
@@ -43,11 +48,11 @@ impl CargoTests {
     }
 
     fn cargo_test(&self) -> Command {
-        let mut command = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
+        let mut command = cargo(&self.package);
         command
-            .args(["test", "--quiet", "--tests", "--"])
-            .current_dir(&self.root)
-            .stdin(Stdio::null());
+            .args(["test", "--quiet", "--tests"])
+            .args(self.features.iter().flat_map(|it| ["--features", it]))
+            .arg("--");
         command
     }
 
@@ -105,7 +110,10 @@ impl CargoTests {
             .into());
         }
         for name in chosen {
-            match self.test(name, |it| it.env("LAB_FAILURE", &failure))? {
+            // A report names a test without its module.
+            let is_named = is_exact || name.ends_with(&format!("::{filter}"));
+            let ignored_too = is_named.then_some("--include-ignored");
+            match self.test(name, |it| it.args(ignored_too).env("LAB_FAILURE", &failure))? {
                 (true, _) => {}
                 _ if failure.exists() => return Ok(true),
                 (_, said) => {
@@ -140,7 +148,11 @@ impl CargoTests {
                 Vec::from_iter(takeover.iter().map(usize::to_string)).join(","),
             ));
         }
-        let (_, said) = self.test(&failed.test, |it| it.envs(settings).env("LAB_TRACE", &path))?;
+        let (_, said) = self.test(&failed.test, |it| {
+            it.arg("--include-ignored")
+                .envs(settings)
+                .env("LAB_TRACE", &path)
+        })?;
         if !path.exists() {
             return Err(said.into());
         }
@@ -201,9 +213,26 @@ impl CargoTests {
     }
 }
 
+fn cargo(package: &Path) -> Command {
+    let mut command = Command::new(env::var_os("CARGO").unwrap_or("cargo".into()));
+    command.current_dir(package).stdin(Stdio::null());
+    command
+}
+
+fn workspace_of(package: &Path) -> Result<PathBuf> {
+    let located = cargo(package)
+        .args(["locate-project", "--workspace", "--message-format=plain"])
+        .output()?;
+    let manifest = String::from_utf8(located.stdout)?;
+    let folder = Path::new(manifest.trim_end()).parent();
+    Ok(folder
+        .ok_or_else(|| String::from_utf8_lossy(&located.stderr))?
+        .into())
+}
+
 impl Tests for CargoTests {
     fn root(&self) -> &Path {
-        &self.root
+        &self.workspace
     }
 
     fn trace(&self) -> &Path {
