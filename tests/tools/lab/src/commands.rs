@@ -312,7 +312,10 @@ pub static COMMANDS: &[Command] = &[
         program: Program::FrontDoor,
         summary: "create a crate for a system of your own, with simulated tests",
         details: "The crate uses this workbook's simulator by its path. An installed `lab` puts a copy into the crate.",
-        options: &[("git", "use the workbook at this git address instead")],
+        options: &[
+            ("git", "use the workbook at this git address instead"),
+            ("with", "begin with four steps around this library: `raft`"),
+        ],
     },
     Command {
         name: "update",

@@ -1,31 +1,17 @@
 //! `lab new-system FOLDER`: an ordinary crate with a small node, its simulated test, and its program.
 
+mod protoc;
+mod template;
+mod workspace;
+
 use crate::archive::{File, Files};
 use crate::command_line::CommandLine;
 use crate::error::Error;
 use crate::installed::Carried;
 use crate::{new, root, style};
 use std::path::Path;
+use template::Template;
 
-const TEMPLATE: [(&str, &str); 8] = [
-    (
-        ".cargo/config.toml",
-        include_str!("new_system/config.toml.txt"),
-    ),
-    (".gitignore", "/target\n/data\n"),
-    ("Cargo.toml", include_str!("new_system/Cargo.toml.txt")),
-    ("README.md", include_str!("new_system/README.md.txt")),
-    (
-        "examples/replay.rs",
-        include_str!("new_system/replay.rs.txt"),
-    ),
-    ("src/lib.rs", include_str!("new_system/lib.rs.txt")),
-    ("src/main.rs", include_str!("new_system/main.rs.txt")),
-    (
-        "tests/simulation.rs",
-        include_str!("new_system/simulation.rs.txt"),
-    ),
-];
 /// In the manifest, each of these folders stands for the source of its package.
 const PACKAGES: [&str; 3] = ["labs/node", "tests/sim", "tests/tools/replay"];
 /// What these packages need besides.
@@ -39,22 +25,27 @@ const NEEDED: [&str; 6] = [
 ];
 const VENDORED: &str = "vendor/workbook";
 /// Cargo or a dependency uses these names.
-const TAKEN: [&str; 10] = [
+const TAKEN: [&str; 13] = [
     "build",
     "deps",
     "examples",
     "incremental",
     "lab-replay",
     "node",
+    "protobuf",
+    "raft",
     "replay",
     "serde",
     "sim",
+    "slog",
     "tokio",
 ];
 
 pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error> {
-    let (name, git) =
-        line.read(|line| line.at_most(1).map(|()| (line.word(0), line.text("git"))))?;
+    let (name, git, library) = line.read(|line| {
+        line.at_most(1)?;
+        Ok((line.word(0), line.text("git"), line.text("with")))
+    })?;
     let name = name.ok_or_else(|| {
         Error::Usage(
             "`new-system` needs the name of the new folder: `lab new-system high-score`".into(),
@@ -62,6 +53,7 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
     })?;
     let (folder, mut files) = (Path::new(&name), Files::new());
     new::refuse_used(folder)?;
+    let template = template_for(library.as_deref())?;
     let (key, source) = match (git, carried) {
         (Some(address), _) if address.contains("://") => ("git", address),
         (Some(_), _) => {
@@ -86,7 +78,7 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
         (None, None) => ("path", root::find()?.display().to_string()),
     };
     let source = source.replace('\\', "\\\\").replace('"', "\\\"");
-    for (path, text) in TEMPLATE {
+    for (path, text) in template.texts() {
         let text = PACKAGES.iter().fold(
             text.replace("@name", &package_name(folder)),
             |text, package| {
@@ -102,25 +94,33 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
             },
         );
         files.insert(
-            path.into(),
+            path,
             File {
                 bytes: text.into(),
                 is_program: false,
             },
         );
     }
-    new::create(folder, &files, |_| ())?;
+    let note = workspace::create(folder, &files)?;
     style::put(&format!(
-        "{name} is your crate. In that folder:
-
-    cargo test      looks for a failure in the simulator
-    cargo replay    opens a failure in the debugger
-    cargo run       starts a real process
-
-The book's page \"Testing your own system\" leads from here to a first bug.
-"
+        "{name} is your crate. In that folder:\n{}",
+        template.guide
     ));
+    if let Some(note) = note {
+        style::put(&format!("\n{note}"));
+    }
     Ok(())
+}
+
+/// The template around this library, if this machine can build it.
+fn template_for(library: Option<&str>) -> Result<Template, Error> {
+    match library {
+        None => Ok(template::HIGH_SCORE),
+        Some("raft") => protoc::check().map(|()| template::RAFT),
+        Some(other) => Err(Error::Usage(format!(
+            "there is no template for `{other}`: the only one is `--with raft`"
+        ))),
+    }
 }
 
 /// The folder's name, as far as cargo accepts it.

@@ -93,6 +93,8 @@ fn without_commands(page: &str) -> String {
 fn with_note(page: &str, absent: &[&str]) -> String {
     let commands = page.split("cargo ").skip(1);
     let commands = commands.filter_map(|rest| rest.split(['`', '#', '\n']).next());
+    // Its `--with raft` names a library, and not the lab.
+    let commands = commands.filter(|it| !it.starts_with("lab new-system"));
     let words: Vec<&str> = commands.flat_map(str::split_whitespace).collect();
     let is_named = |lab: &&&str| words.iter().any(|it| it.trim_end_matches("-lab") == **lab);
     let named = absent.iter().filter(is_named);
@@ -118,6 +120,12 @@ mod tests {
             without_marked(page, "x", "Note."),
             "A.\r\n\r\nNote.\r\n\r\nD\n\nNote.\n"
         );
+    }
+
+    #[test]
+    fn a_library_is_not_taken_for_the_lab_of_its_name() {
+        let page = "# A\n`cargo lab new-system ../b --with raft`";
+        assert_eq!(with_note(page, &["raft"]), page);
     }
 
     #[test]

@@ -25,5 +25,6 @@ pub const WITH_VALUE: &[(&str, &str)] = &[
     ("seed-key", "FILE"),
     ("seeds", "N"),
     ("stages", "1-3"),
+    ("with", "LIBRARY"),
     ("without", "FAULT"),
 ];

@@ -1,0 +1,77 @@
+//! Says beforehand whether the build of `raft` 0.7.0 will find a `protoc`. Its `protobuf-build` 0.14 takes the one in `PROTOC`,
+//! or else the one on the `PATH`, or else one that it brings along. It accepts only the versions 3.1 to 3.21.
+
+use crate::error::Error;
+use std::env::{self, consts};
+use std::process::Command;
+
+const RELEASES: &str = "https://github.com/protocolbuffers/protobuf/releases";
+
+pub fn check() -> Result<(), Error> {
+    let chosen = env::var("PROTOC").ok();
+    let program = chosen.as_deref().unwrap_or("protoc");
+    let version = match Command::new(program).arg("--version").output() {
+        Ok(output) => String::from_utf8_lossy(&output.stdout).trim().to_string(),
+        Err(_) => String::new(),
+    };
+    verdict(chosen.as_deref(), &version, (consts::OS, consts::ARCH)).map_err(Error::Environment)
+}
+
+/// `chosen` is the value of `PROTOC`, and `version` is what the program has printed.
+fn verdict(chosen: Option<&str>, version: &str, platform: (&str, &str)) -> Result<(), String> {
+    let is_bundled = matches!(
+        platform,
+        ("linux", "x86" | "x86_64" | "aarch64" | "powerpc64")
+            | ("macos", "x86_64")
+            | ("windows", _)
+    );
+    let is_accepted = version.starts_with("libprotoc 3.") && !version.starts_with("libprotoc 3.0.");
+    if is_accepted || (is_bundled && chosen.is_none()) {
+        return Ok(());
+    }
+    let found = match (chosen, version) {
+        (Some(path), "") => format!("PROTOC is \"{path}\", which tells no version"),
+        (Some(_), _) => format!("the one in PROTOC is {version}"),
+        (None, "") => "there is none on the PATH".to_string(),
+        (None, _) => format!("the one on the PATH is {version}"),
+    };
+    let remedy = match platform {
+        _ if is_bundled => "Unset PROTOC, so that the build uses its own copy.".to_string(),
+        ("macos", _) => format!(
+            "Homebrew's `protobuf` is too new. Get release 21.12, which calls itself 3.21.12:
+
+    curl -fL -o /tmp/protoc.zip {RELEASES}/download/v21.12/protoc-21.12-osx-aarch_64.zip
+    unzip -o /tmp/protoc.zip -d ~/protoc-21
+    export PROTOC=~/protoc-21/bin/protoc
+
+Put the last line into ~/.zshrc too, for your editor and your other terminals."
+        ),
+        _ => format!(
+            "Install or build {RELEASES}/tag/v21.12, and set PROTOC to the program's full path."
+        ),
+    };
+    Err(format!(
+        "the build of `raft` needs `protoc` 3.1 to 3.21, but {found}.\n{remedy}\nThen run this command again."
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn apple_silicon_needs_a_protoc_of_version_3() {
+        let verdict = |version| verdict(None, version, ("macos", "aarch64"));
+        assert_eq!(verdict("libprotoc 3.21.12"), Ok(()));
+        for version in ["", "libprotoc 3.0.2", "libprotoc 33.1"] {
+            assert!(verdict(version).is_err_and(|it| it.contains("osx-aarch_64.zip")));
+        }
+    }
+
+    #[test]
+    fn the_bundled_protoc_serves_unless_the_user_has_chosen_another() {
+        let verdict = |chosen| verdict(chosen, "libprotoc 33.1", ("linux", "x86_64"));
+        assert_eq!(verdict(None), Ok(()));
+        assert!(verdict(Some("protoc")).is_err_and(|it| it.contains("Unset PROTOC")));
+    }
+}

@@ -1,0 +1,124 @@
+//! Where `lab new-system` puts its crate, and when it refuses. The jobs `update` and `raft-library` compile such crates.
+
+use std::path::{Path, PathBuf};
+use std::process::{self, Command};
+use std::{env, fs};
+
+/// A user's workspace outside the checkout, with the package `crates/app`.
+struct Workspace(PathBuf);
+
+impl Workspace {
+    fn new(name: &str, lists: &str) -> Workspace {
+        let workspace = Workspace(env::temp_dir().join(format!("lab-{name}-{}", process::id())));
+        workspace.write("Cargo.toml", &format!("[workspace]\n{lists}\n"));
+        workspace.write("crates/app/Cargo.toml", "[package]\nname = \"app\"\n");
+        workspace.write("crates/app/src/lib.rs", "");
+        workspace
+    }
+
+    fn write(&self, path: &str, text: &str) {
+        let path = self.0.join(path);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, text).unwrap();
+    }
+
+    fn new_system(&self, folder: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_lab"));
+        command.arg("new-system").arg(self.0.join(folder));
+        command
+    }
+}
+
+impl Drop for Workspace {
+    fn drop(&mut self) {
+        let _ = fs::remove_dir_all(&self.0);
+    }
+}
+
+/// Checks the exit code, and returns all output.
+#[track_caller]
+fn exits(code: i32, command: &mut Command) -> String {
+    let output = command.output().unwrap();
+    let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{said}");
+    said
+}
+
+#[track_caller]
+fn assert_loads(folder: &Path) {
+    let words = ["metadata", "--no-deps", "--format-version=1"];
+    let said = exits(
+        0,
+        Command::new(env!("CARGO")).args(words).current_dir(folder),
+    );
+    assert!(!said.contains("will be ignored"), "{said}");
+}
+
+const GLOB: &str = "members = ['crates/*']";
+
+#[test]
+fn the_crate_joins_only_a_workspace_that_claims_it() {
+    for (lists, is_member) in [
+        (GLOB, true),
+        ("members = ['crates/app', 'crates/lease']", true),
+        ("members = ['crates/app']", false),
+        ("members = ['crates/*']\nexclude = ['crates/lease']", false),
+    ] {
+        let workspace = Workspace::new("joins", lists);
+        let said = exits(0, &mut workspace.new_system("crates/app/../lease"));
+        assert_eq!(said.contains("[profile.dev]"), is_member, "{lists}: {said}");
+        assert_loads(&workspace.0);
+        assert_loads(&workspace.0.join("crates/lease"));
+    }
+}
+
+#[test]
+fn a_crate_that_cannot_join_leaves_nothing_behind_and_the_advice_works() {
+    // The first has the name of another member. The second makes a folder without a manifest match the glob.
+    for (folder, excluded) in [
+        ("crates/app_", "crates/app_"),
+        ("crates/new/lease", "crates/new"),
+    ] {
+        let workspace = Workspace::new("refused", GLOB);
+        let said = exits(2, &mut workspace.new_system(folder));
+        assert!(said.contains(&format!("add \"{excluded}\"")), "{said}");
+        assert_eq!(fs::read_dir(workspace.0.join("crates")).unwrap().count(), 1);
+
+        workspace.write(
+            "Cargo.toml",
+            &format!("[workspace]\n{GLOB}\nexclude = ['{excluded}']"),
+        );
+        exits(0, &mut workspace.new_system(folder));
+        assert_loads(&workspace.0);
+    }
+}
+
+#[test]
+fn the_crate_never_joins_a_workbook() {
+    let workbook = Workspace::new("workbook", GLOB);
+    workbook.write("tests/graded/catalogue.toml", "");
+    assert!(exits(2, &mut workbook.new_system("crates/lease")).contains("beside the workbook"));
+    exits(0, &mut workbook.new_system("lease"));
+    assert_loads(&workbook.0);
+    assert_loads(&workbook.0.join("lease"));
+}
+
+#[test]
+fn a_workspace_that_was_broken_before_is_no_obstacle() {
+    let workspace = Workspace::new("broken", "members = ['gone']");
+    assert!(exits(0, &mut workspace.new_system("lease")).contains("could not load"));
+    assert_loads(&workspace.0.join("lease"));
+}
+
+#[test]
+fn an_unknown_library_or_an_unusable_protoc_creates_nothing() {
+    let workspace = Workspace::new("library", GLOB);
+    for (library, code, text) in [("paxos", 2, "--with raft"), ("raft", 3, "no-such-protoc")] {
+        let mut command = workspace.new_system("lease");
+        command
+            .args(["--with", library])
+            .env("PROTOC", "no-such-protoc");
+        assert!(exits(code, &mut command).contains(text));
+        assert!(!workspace.0.join("lease").exists());
+    }
+}
