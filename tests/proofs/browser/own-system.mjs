@@ -1,9 +1,7 @@
 // Follows the page "Testing your own system" in the crate that is the current folder. `new-system.sh` starts this.
-import { once } from 'node:events';
 import fs from 'node:fs';
-import net from 'node:net';
 import { accessible, check, done, finish, must, open } from './harness.mjs';
-import { cargo, request } from './programs.mjs';
+import { cargo, request, threeServers } from './programs.mjs';
 
 const chapter = fs.readFileSync(new URL('../../../book/src/own-system.md', import.meta.url), 'utf8');
 const [, before, after] = chapter.match(/```diff\n-(.*)\n\+(.*)/), right = fs.readFileSync('src/lib.rs', 'utf8');
@@ -33,19 +31,20 @@ await check('the failure opens in the browser, where a reader changes the run an
   server.child.kill();
 });
 await check('of three real servers, two still know a score when the first is killed', async () => {
-  // No other check uses this loopback address, so the ports stay free.
-  const free = [1, 2, 3].map(() => net.createServer().listen(0, '127.0.0.42'));
-  await Promise.all(free.map((it) => once(it, 'listening')));
-  await cargo('build').ends(0);
-  const peers = free.map((it) => `127.0.0.42:${it.address().port}`).join();
-  await Promise.all(free.map((it) => once(it.close(), 'close')));
-  const servers = ['1', '2', '3'].map((id) => cargo('run', '--', '--id', id, '--peers', peers));
-  for (const server of servers) await server.says(/Listening/);
+  const servers = await threeServers();
   servers[0].child.stdin.write('{"Submit": 70}\r\n');
   await servers[0].says(/Submitted/);
   servers[0].child.kill('SIGKILL');
   servers[2].child.stdin.write('Read\n');
   await servers[2].says(/Best\(70\)/);
   for (const server of servers.slice(1)) await (server.child.kill('SIGINT') && server.ends(0));
+});
+await check('a real clock in any module fails `cargo test`, but not its name in a comment or a string', async () => {
+  fs.mkdirSync('src/lease');
+  fs.writeFileSync('src/lease/timer.rs', '// Instant\nconst A: &str = "Instant";\nuse std::time::Instant as Clock;\n');
+  const said = await cargo('test').ends(101, 'src/lease/timer.rs:3', 'cx.now()');
+  must(!/timer.rs:[12]/.test(said), said);
+  fs.writeFileSync('src/lease/timer.rs', "use std::time::Instant; // not the node's clock\n");
+  await cargo('test', '--test', 'clocks').ends(0, '1 passed');
 });
 await finish();

@@ -2,6 +2,7 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import http from 'node:http';
+import net from 'node:net';
 import { must } from './harness.mjs';
 
 const children = [];
@@ -48,4 +49,17 @@ export function cargo(...words) {
       return said;
     },
   };
+}
+
+// Starts the crate of `lab new-system` that is the current folder. `options` go to cargo.
+export async function threeServers(...options) {
+  // No other check uses this loopback address, so the ports stay free.
+  const free = [1, 2, 3].map(() => net.createServer().listen(0, '127.0.0.42'));
+  await Promise.all(free.map((it) => once(it, 'listening')));
+  await cargo('build', ...options).ends(0);
+  const peers = free.map((it) => `127.0.0.42:${it.address().port}`).join();
+  await Promise.all(free.map((it) => once(it.close(), 'close')));
+  const servers = ['1', '2', '3'].map((id) => cargo('run', ...options, '--', '--id', id, '--peers', peers));
+  for (const server of servers) await server.says(/Listening/);
+  return servers;
 }
