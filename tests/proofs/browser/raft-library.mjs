@@ -68,7 +68,7 @@ for (const [index, [file, before]] of STEPS.entries()) {
   const step = `step_${index + 1}`;
   await check(`${file} turns ${step} green`, async () => {
     reports.push(await test(step).ends(101, before));
-    fs.writeFileSync(`src/${file}`, fs.readFileSync(`finished/${file}`));
+    fs.writeFileSync(`src/${file}`, fs.readFileSync(`src/finished/${file}`));
     await test(step).ends(0, '1 passed');
   });
 }

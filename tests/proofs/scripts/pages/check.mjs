@@ -32,7 +32,7 @@ const ELSEWHERE = [
   [/./, /^(\.\.|\.lab|target)(\/|$)/], // beside the workbook, or written by a later command
   [/grading-a-class/, /^(results|students|private|sources|backup)\b|\.csv$|^results?\.json$|^course\.json$|^submission_/], // a class
   [/grading-a-class/, /vouchers(_final\.rs|\.txt)$|^Price_Tag\.rs$|\/my_tests\.rs$|^code\//], // what a student hands in
-  [/own-system|raft-library/, /^(src|tests|tests\/steps)\/\w+\.rs$/], // the reader's new crate
+  [/own-system|raft-library/, /^(src|tests|tests\/steps)\/\w+\.rs$|^src\/finished$/], // the reader's new crate
   [/grading-a-class/, /\/hidden$|^tests\.(rs|toml)$/], // the instructor writes them
   [/writing-a-lab/, /restart|variants\/simple|r1-bug/], // the same
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects

@@ -16,7 +16,7 @@ const COMMON: [(&str, &str); 5] = [
 
 pub struct Template {
     files: &'static [(&'static str, &'static str)],
-    /// Files with the markers of a reference solution. Each goes to `src` as a skeleton, and to `finished` whole.
+    /// Files with the markers of a reference solution. Each goes to `src` as a skeleton, and to `src/finished` whole.
     steps: &'static [(&'static str, &'static str)],
     /// What the manifest has after the common dependencies.
     dependencies: &'static str,
@@ -75,7 +75,7 @@ protobuf = "2"
 slog = "2"
 
 [features]
-# Takes the four steps from the folder `finished`.
+# Takes the four steps from the folder `src/finished`.
 finished = []"#,
     guide: r#"
     cargo test step_1                 fails until you have written src/ready.rs
@@ -97,7 +97,7 @@ impl Template {
         for (name, text) in self.steps {
             let marked = Marked::read(text).expect("the template's markers are valid");
             texts.insert(format!("src/{name}"), marked.skeleton().unwrap_or_default());
-            texts.insert(format!("finished/{name}"), markers::strip(text));
+            texts.insert(format!("src/finished/{name}"), markers::strip(text));
         }
         texts
     }
