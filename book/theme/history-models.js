@@ -104,8 +104,8 @@ const HistoryModels = (() => {
   }
 
   /**
-   * The transitive closure of `before`, or null if it has a cycle.
-   * @param {HistoryOp[]} ops @param {Before} before @returns {Before | null}
+   * The transitive closure of `before`. An operation on a cycle is before itself.
+   * @param {HistoryOp[]} ops @param {Before} before @returns {Before}
    */
   function closure(ops, before) {
     const later = ops.map((a) => {
@@ -113,27 +113,40 @@ const HistoryModels = (() => {
       for (const via of reached) ops.filter((b) => before(via, b)).forEach((b) => reached.add(b));
       return reached;
     });
-    return ops.some((op, i) => later[i].has(op)) ? null : (a, b) => later[ops.indexOf(a)].has(b);
+    return (a, b) => later[ops.indexOf(a)].has(b);
+  }
+
+  /** @param {HistoryOp[]} ops */
+  const happensBefore = (ops) => closure(ops, (a, b) => session(a, b) || isReadBy(a, b));
+
+  /** A read that happened before the write whose value it returns, if there is one. @param {HistoryOp[]} ops */
+  function readFromFuture(ops) {
+    const before = happensBefore(ops);
+    return ops.find((read) => ops.some((write) => isReadBy(write, read) && before(read, write)));
   }
 
   /**
-   * Whether each client can put its reads and all writes into an order of its own. Of happens-before, that order
-   * respects the writes to one key, and the pairs that `keeps` selects. With all pairs, this is the causal memory of
-   * Ahamad and others.
-   * @param {HistoryOp[]} ops @param {Before} keeps
+   * Whether each client can put its reads and all writes into an order of its own that respects `before`.
+   * With happens-before, this is the causal memory of Ahamad and others.
+   * @param {HistoryOp[]} ops @param {Before} before
    */
-  function eachClient(ops, keeps) {
-    const happensBefore = closure(ops, (a, b) => session(a, b) || isReadBy(a, b));
-    if (!happensBefore) return false;
-    /** @type {Before} */
-    const before = (a, b) =>
-      happensBefore(a, b) && (keeps(a, b) || (isWrite(a) && isWrite(b) && a.accesses[0].key === b.accesses[0].key));
+  function eachClient(ops, before) {
     return [...new Set(ops.map((op) => op.client))].every((client) =>
       order(
         ops.filter((op) => isWrite(op) || op.client === client),
         before,
       ),
     );
+  }
+
+  /**
+   * Of each client's own order, a session guarantee keeps the writes to one key, and the pairs that `keeps` selects.
+   * @param {HistoryOp[]} ops @param {Before} keeps
+   */
+  function sessionGuarantee(ops, keeps) {
+    /** @type {Before} */
+    const writeOneKey = (a, b) => isWrite(a) && isWrite(b) && a.accesses[0].key === b.accesses[0].key;
+    return eachClient(ops, (a, b) => session(a, b) && (writeOneKey(a, b) || keeps(a, b)));
   }
 
   /**
@@ -169,10 +182,8 @@ const HistoryModels = (() => {
     /** @type {(read: HistoryAccess, reader: number) => boolean} */
     const exists = ({ key, value }, reader) =>
       value === 0 || committed.some((values, i) => i !== reader && values?.get(key) === value);
-    return (
-      !!closure(ops, isReadBy) &&
-      ops.every((op, i) => committed[i] && outsideReads(op).every((read) => exists(read, i)))
-    );
+    const feeds = closure(ops, isReadBy);
+    return ops.every((op, i) => !feeds(op, op) && committed[i] && outsideReads(op).every((read) => exists(read, i)));
   }
 
   /** @typedef {Record<string, (ops: HistoryOp[]) => boolean>} Checkers */
@@ -180,9 +191,9 @@ const HistoryModels = (() => {
   const SINGLE = {
     linearizable: (ops) => !!order(ops, realTime),
     sequential: (ops) => !!order(ops, session),
-    causal: (ops) => eachClient(ops, () => true),
-    'read your writes': (ops) => eachClient(ops, (a, b) => session(a, b) && isWrite(a) && !isWrite(b)),
-    'monotonic reads': (ops) => eachClient(ops, (a, b) => !isWrite(a) && !isWrite(b)),
+    causal: (ops) => eachClient(ops, happensBefore(ops)),
+    'read your writes': (ops) => sessionGuarantee(ops, (a, b) => isWrite(a) && !isWrite(b)),
+    'monotonic reads': (ops) => sessionGuarantee(ops, (a, b) => !isWrite(a) && !isWrite(b)),
   };
   /** @type {Checkers} */
   const TRANSACTIONS = {
@@ -222,5 +233,5 @@ const HistoryModels = (() => {
   /** One order that explains all reads, and respects real time if it can. @param {HistoryOp[]} ops */
   const witness = (ops) => order(ops, realTime) ?? order(ops, session);
 
-  return { parse, holds, culprits, witness, collide, models: Object.keys(SINGLE) };
+  return { parse, holds, culprits, readFromFuture, witness, collide, models: Object.keys(SINGLE) };
 })();

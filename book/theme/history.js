@@ -3,7 +3,7 @@
 /* global HistoryModels */
 'use strict';
 (() => {
-  const { parse, holds, culprits, witness, collide, models } = HistoryModels;
+  const { parse, holds, culprits, readFromFuture, witness, collide, models } = HistoryModels;
   /** The height of a client's row, in pixels. */
   const ROW = 54;
   /** @type {Record<string, [columns: number, rows: number] | undefined>} */
@@ -169,7 +169,8 @@
         broken = models.filter((model) => !holds(ops, model)),
         weakest = broken.at(-1);
       const order = witness(ops.toSorted((a, b) => a.from - b.from)),
-        blamed = weakest ? culprits(ops, weakest) : [];
+        early = weakest === 'causal' && readFromFuture(ops),
+        blamed = early ? [early] : weakest ? culprits(ops, weakest) : [];
       this.picture.place();
       ops.forEach((op, i) => {
         bars[i].dataset.order = order ? String(order.indexOf(op) + 1) : '';
@@ -186,10 +187,8 @@
       });
       const relation = weakest ? ', but it contradicts' : ' and agrees with';
       const numbers = order ? `The numbers show one order that explains every read${relation} real time.` : '';
-      announce(
-        this.reason,
-        weakest ? `“${weakest}” fails because ${blamed.map(sentence).join(' and ')}. ${numbers}` : numbers,
-      );
+      const cause = blamed.map(sentence).join(' and ') + (early ? ', a value from the future of this read' : '');
+      announce(this.reason, weakest ? `“${weakest}” fails because ${cause}. ${numbers}` : numbers);
     }
 
     award() {

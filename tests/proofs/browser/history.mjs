@@ -69,6 +69,14 @@ export async function histories(book) {
     await accessible(page, THEMES, 'lab-history');
     await done(page);
   });
+  await check('history: a read before the same client’s write is named, and breaks no session guarantee', async () => {
+    const page = await open(url);
+    await page.locator(PUZZLE).evaluate((element) => element.scrollIntoView({ block: 'center' }));
+    await mouse(page, ...(await ends(page, ['reads x = 1', 'Ann', 0])));
+    must((await broken(page)) === 'linearizable, sequential, causal', `broken: ${await broken(page)}`);
+    must((await page.locator('.lh-reason').textContent()).includes('Ann reads x = 1, a value from the future'), 'the read is not named');
+    await done(page);
+  });
   await check('history: without JavaScript, the listings and the goals stand in the page', async () => {
     const page = await open(url, { javaScriptEnabled: false });
     must((await page.locator('lab-history pre:visible').count()) === (await page.locator('lab-history').count()), 'a listing is hidden');

@@ -6,7 +6,7 @@ import vm from 'node:vm';
 
 const book = new URL('../../../book/', import.meta.url);
 const read = (name) => fs.readFileSync(new URL(name, book), 'utf8').replaceAll('\r\n', '\n');
-const { parse, holds, culprits, witness, models } = vm.runInThisContext(`${read('theme/history-models.js')}; HistoryModels`);
+const { parse, holds, culprits, readFromFuture, witness, models } = vm.runInThisContext(`${read('theme/history-models.js')}; HistoryModels`);
 
 test('each history in the book has the verdicts that its page states', () => {
   let histories = 0;
@@ -34,7 +34,11 @@ test('known histories have their known verdicts', () => {
     ['A [write x 1][write y 1]\nB [read y 1][read x 0]', 'not causal, read your writes, monotonic reads'],
     ['A [write x 1][write x 2]\nB [read x 2][read x 1]', 'read your writes, not monotonic reads'],
     ['A [write x 1][write x 2][read x 1]', 'not read your writes, monotonic reads'],
-    ['A [read x 1][write y 1]\nB [read y 1][write x 1]', 'not causal'],
+    ['A [read x 1][write y 1]\nB [read y 1][write x 1]', 'not causal, read your writes, monotonic reads'],
+    ['A [read x 1][write x 1]', 'not causal, read your writes, monotonic reads'],
+    ['A [read x 1][write x 1][read x 0]', 'not read your writes, not monotonic reads'],
+    // Only "writes follow reads" orders these two writes.
+    ['A [write x 1]\nB [read x 1][write x 2]\nC [read x 2][read x 1]', 'not causal, monotonic reads'],
     ['A [read x 7]', 'not read your writes, not monotonic reads, not read committed'],
     ['A [read x 0, write x 1]\nB [read x 0, write x 2]', 'not snapshot, read committed'],
     ['A [read y 0, write x 1]\nB [read x 0, write y 1]', 'snapshot, not serializable'],
@@ -43,6 +47,13 @@ test('known histories have their known verdicts', () => {
     ['A [write x 1, read y 1]\nB [write y 1, read x 1]', 'not read committed'],
   ];
   for (const [text, claims] of known) assert.ok(holds(parse(text), claims), `${claims}\n${text}`);
+});
+
+test('a read from its own future is found, also through another client', () => {
+  const reader = (text) => readFromFuture(parse(text))?.client;
+  assert.equal(reader('A [read x 1]\nB [read x 1][write x 1]'), 'B');
+  assert.equal(reader('A [read x 1][write y 1]\nB [read y 1][write x 1]'), 'A');
+  assert.equal(reader('A [read x 1]\nB            [write x 1]'), undefined);
 });
 
 test('a mistake in a history or a claim is an error', () => {
@@ -114,6 +125,20 @@ for (const [strong, weak] of [
     for (const claims of [strong, `${weak}, not ${strong}`, `not ${weak}`]) assert.ok(example(claims), `no sample is ${claims}`);
   });
 }
+
+test('only a read after a write breaks read your writes, and only a second read breaks monotonic reads', () => {
+  for (const text of SINGLE) {
+    if (!/write.*read/.test(text)) assert.ok(holds(parse(text), 'read your writes'), text);
+    if (!/read.*read/.test(text)) assert.ok(holds(parse(text), 'monotonic reads'), text);
+  }
+});
+
+test('FIFO consistency implies both session guarantees', () => {
+  for (const text of SINGLE) {
+    const ops = parse(text), seenBy = (client) => ops.filter((op) => op.client === client || op.accesses[0].write);
+    if (ops.every(({ client }) => oneOrder(session)(seenBy(client)))) assert.ok(holds(ops, 'read your writes, monotonic reads'), text);
+  }
+});
 
 test('the order that the puzzle shows is legal, and it blames only reads that are needed', () => {
   for (const text of SINGLE) {
