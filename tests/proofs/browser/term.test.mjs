@@ -81,6 +81,29 @@ test('each week has pages, a paper with two questions, and three problems with a
   }
 });
 
+test('the weeks assign all Foundations, in the order of the contents', () => {
+  const pagesIn = (text) => all(text, /\]\(([^)#]+)/g);
+  const foundations = pagesIn(read('book/src/SUMMARY.md').split('\n# ').find((part) => part.startsWith('Foundations')));
+  const assigned = new Set(all(term, /Pages:(.*?)Assignment:/gs).flatMap(pagesIn));
+  assert.deepEqual([...assigned].filter((page) => foundations.includes(page)), foundations);
+});
+
+test('no week uses an idea before the week that assigns its page', () => {
+  const ideas = [
+    [/Lamport clock|vector clock|happened before|concurrent/i, 'foundations/order.md'],
+    [/FLP|suspect/, 'foundations/failure-detectors.md'],
+    [/quorum/i, 'foundations/quorums.md'],
+    [/linearizab/i, 'consistency.md'],
+    [/sequential|causal|serializab/i, '(consistency.md)'],
+  ];
+  const weeks = term.split('\n## Week ').slice(1);
+  for (const [idea, page] of ideas) {
+    const taught = weeks.findIndex((week) => week.split('Assignment:')[0].includes(page));
+    assert.notEqual(taught, -1, page);
+    for (const week of weeks.slice(0, taught)) assert.doesNotMatch(week, idea);
+  }
+});
+
 test('the instructor’s plan has the same assignments, with the points of their stages', () => {
   const plan = read('book/src/teaching.md');
   const rows = all(plan, /#week-\d+\) \| (.*) \|$/gm).map((row) => row.split(' | '));
