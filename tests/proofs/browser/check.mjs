@@ -12,6 +12,7 @@ import { pathToFileURL } from 'node:url';
 import { addresses } from './addresses.mjs';
 import { histories } from './history.mjs';
 import { longRuns } from './runs.mjs';
+import { schedules } from './schedule.mjs';
 import { THEMES, accessible, check, done, finish, must, open } from './harness.mjs';
 
 const given = {};
@@ -23,7 +24,7 @@ const pagesToOpen = (folder) => {
   must(pages.length > 0, `${folder} has no page to open`);
   return pages;
 };
-const figuresIn = (folder, name) => /<(trace-player|lab-chart|lab-quiz|lab-history)/.test(fs.readFileSync(path.join(folder, name), 'utf8'));
+const figuresIn = (folder, name) => /<(trace-player|lab-chart|lab-quiz|lab-history|lab-schedule)/.test(fs.readFileSync(path.join(folder, name), 'utf8'));
 const at = (page) => page.locator('.tp-when').first().textContent().then((text) => parseInt(text.match(/\d+/)[0], 10));
 const figures = pageOf(given.fixture, 'lock/1-figures.html');
 const charts = pageOf(given.fixture, 'lock/2-charts.html');
@@ -366,6 +367,7 @@ await accessibility();
 await player();
 if (given.book) await longRuns(given.book);
 if (given.book) await histories(given.book);
+if (given.book) await schedules(given.book);
 if (given.book) await addresses(given.book);
 await chartsAndQuestions();
 await otherWays();
