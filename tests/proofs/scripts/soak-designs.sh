@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # No right design fails: the judged tests of the challenges or the capstone, on each right design, with many seeds and fresh seed keys.
 #   tests/proofs/scripts/soak-designs.sh LAB [SEEDS] [KEYS] [DESIGN…]
-# A design is `reference`, `foreign`, a variant, or `raft` for the challenges. Takes about an hour for each lab; CI does not call it.
+# A design is `reference`, `foreign`, a variant, or `raft` for the challenges. Takes hours; CI does not call it.
+# JOBS tests run at once. TESTS is a regular expression that selects tests by name.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 lab=${1:?name a lab} seeds=${2:-2000} keys=${3:-50} designs=("${@:4}")
@@ -45,7 +46,7 @@ for design in "${designs[@]}"; do
   program=$copy/logs/$lab.$design.program
   built=$(build "$design")
   cp "$built" "$program"
-  for test in $("$program" --list --format terse | sed 's/: test$//' | grep -Fw "$judged"); do
+  for test in $("$program" --list --format terse | sed 's/: test$//' | grep -Fw "$judged" | grep -E "${TESTS:-.}"); do
     for how in "LAB_SEEDS=$seeds" "LAB_KEYS=$keys"; do
       while [ "$(jobs -rp | wc -l)" -ge "${JOBS:-2}" ]; do wait -n; done
       key=$(od -An -N8 -tx8 /dev/urandom | tr -d ' ')
