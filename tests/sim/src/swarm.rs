@@ -89,14 +89,7 @@ pub(crate) fn swarm<N: Node, C: Checker<N>>(
     settings: &Settings,
     recorded: &[Regression],
 ) -> (Swarm, Facts) {
-    let mut seeds = Seeds {
-        scenarios: scenarios.iter().cloned().map(Arc::new).collect(),
-        checker,
-        settings,
-        swarm: Swarm::default(),
-        facts: Facts::default(),
-        first_runs: Vec::new(),
-    };
+    let mut seeds = Seeds::new(scenarios, checker, settings);
     let is_own = |kept: &Option<Vec<FaultKey>>| {
         let plans_them = |it| search::plans(&it, kept.as_deref().unwrap_or_default());
         has_made(&scenarios[0], kept.as_deref()) && scenarios[0].search.is_none_or(plans_them)
@@ -182,7 +175,18 @@ struct Seeds<'c, N: Node, C> {
     first_runs: Vec<(u64, u64)>,
 }
 
-impl<N: Node, C: Checker<N>> Seeds<'_, N, C> {
+impl<'c, N: Node, C: Checker<N>> Seeds<'c, N, C> {
+    fn new(scenarios: &[Scenario<N>], checker: &'c C, settings: &'c Settings) -> Self {
+        Self {
+            scenarios: scenarios.iter().cloned().map(Arc::new).collect(),
+            checker,
+            settings,
+            swarm: Swarm::default(),
+            facts: Facts::default(),
+            first_runs: Vec::new(),
+        }
+    }
+
     fn finish(self) -> (Swarm, Facts) {
         (self.swarm, self.facts)
     }
