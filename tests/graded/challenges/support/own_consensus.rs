@@ -3,11 +3,11 @@
 use super::support::{
     PATIENT, beside_crashes, beside_scenes, crashing, empty_scenario, large, lossy,
 };
-use super::support::{long_outages, long_partitions};
+use super::support::{idle_client, long_outages, long_partitions, restart};
 use challenges::given::own_consensus::{Config, Id, Key, Op, Ret};
 use challenges::own_consensus::Server;
 use node::{Addr, Node, OpId};
-use sim::judge::{Linearizable, Progress, Search, Service, operations};
+use sim::judge::{Linearizable, Progress, Search, Service, Story, operations};
 use sim::linear::Model;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
 use sim::scenario::WithoutDebug as _;
@@ -204,6 +204,7 @@ pub fn check_crashes<N: Store>(t: &mut Test, vary: Vary<N>) {
     t.judge(&vary(clusters(&mixes)), PROMISES, 420);
     t.judge(&vary(large_runs(long_outages())), (AtMostOnce, Linearizable(Texts), PATIENT), 8);
     t.search(&vary(comebacks()), PROMISES, old_answers().with_crashes(), 200_000);
+    t.stories(&vary([3, 3, 3, 5].map(with_prompted).into()), PROMISES, &[bare_majorities], 300_000);
 }
 
 /// The fourth step.
@@ -312,4 +313,120 @@ impl<N: Store> Checker<N> for AtMostOnce {
         }
         Ok(())
     }
+}
+
+/// The last client of a story. The others append.
+const READER: u32 = 10;
+
+/// The clients of a story ask only when its plot says so.
+fn with_prompted<N: Store>(size: usize) -> Scenario<N> {
+    (0..READER)
+        .fold(cluster(size), |run, number| run.client(format!("client {number}"), |_| None))
+        .retrying(Retries::new(Texts::is_try_again).among(&SERVERS[..size]))
+        .client("reader", |_| None)
+        .retrying(Retries { most: 1, ..Retries::new(Texts::is_try_again) })
+}
+
+/// One bare majority follows another, and the two share only one server, which may restart in between. Leaders that are cut off collect
+/// entries, so the longest log is often not the newest. The last leader never comes back, and the others must go on with such logs.
+fn bare_majorities<N: Store>(story: &mut Story<N>) {
+    let servers = story.nodes();
+    let mut majority = servers.clone();
+    let mut leader = find_leader(story, &majority);
+    let mut is_new = false;
+    for _ in 0..story.one_of(&[1, 4, 12, 12]) {
+        story.begin_episode();
+        if story.now() > FAULTS_FOR - ms(500) {
+            break;
+        }
+        let follower = story.one_of(&without(&majority, &[leader]));
+        let stays = is_new && story.draw().chance(0.5);
+        let shared = if stays { leader } else { follower };
+        // The minority joins the shared server. At first there is no minority, so other followers join.
+        let candidates =
+            [vec![shared], without(&servers, &majority), without(&majority, &[shared, leader])];
+        majority = candidates.concat()[..=servers.len() / 2].to_vec();
+        story.heal();
+        story.separate(&majority, &without(&servers, &majority));
+        if stays {
+            // The replaced leader must now overwrite its entries, and its acknowledgement commits this append.
+            append(story, leader);
+            wait_for_answer(story, &majority, ms(200));
+        } else {
+            if story.draw().chance(0.7) {
+                restart(story, &[shared]);
+            }
+            leader = replace_leader(story, leader, &majority);
+        }
+        is_new = !stays;
+    }
+    story.begin_episode();
+    story.stop_forever(leader);
+    story.heal();
+    story.wait_until(FAULTS_FOR);
+    for client in 0..4 {
+        let server = story.one_of(&servers);
+        ask(story, client, server, 0.0);
+    }
+}
+
+/// The old leader gets appends that it cannot commit, and the majority finds a new one. The clients wait for 300 ms before they bring their
+/// appends to the new leader, and until then, the old log can be the longer one.
+fn replace_leader<N: Store>(story: &mut Story<N>, old: Addr, majority: &[Addr]) -> Addr {
+    let count = story.draw().below(7);
+    // In some designs, a leader without a majority soon steps down.
+    let early = story.one_of(&[0, count]);
+    story.wait(ms(50)..ms(140));
+    (0..early).for_each(|_| append(story, old));
+    let new = find_leader(story, majority);
+    (early..count).for_each(|_| append(story, old));
+    new
+}
+
+/// The reader asks these servers in turn. The first that gives any client a value counts as the leader.
+fn find_leader<N: Store>(story: &mut Story<N>, servers: &[Addr]) -> Addr {
+    for server in servers.iter().cycle().take(50) {
+        // After the faults, Progress would demand an answer to the reader's only try.
+        if story.now() >= FAULTS_FOR {
+            break;
+        }
+        ask(story, READER, *server, 0.0);
+        if let Some(leader) = wait_for_answer(story, servers, ms(25)) {
+            return leader;
+        }
+    }
+    servers[0]
+}
+
+/// Waits until one of these servers answers with a value, and returns that server.
+fn wait_for_answer<N: Store>(
+    story: &mut Story<N>,
+    servers: &[Addr],
+    limit: Duration,
+) -> Option<Addr> {
+    let since = Some(SimTime::default() + story.now());
+    let first_open = story.calls().iter().take_while(|call| call.done || call.gone).count();
+    let answering = |story: &Story<N>| {
+        (story.calls()[first_open..].iter())
+            .filter(|call| call.answered() > since && call.answer() != Some(&Ret::TryAgain))
+            .map(|call| call.node)
+            .find(|server| servers.contains(server))
+    };
+    story.wait_for(limit, &|story| answering(story).is_some());
+    answering(story)
+}
+
+fn append<N: Store>(story: &mut Story<N>, server: Addr) {
+    let client = idle_client(story, 0..READER);
+    ask(story, client, server, 1.0);
+}
+
+/// As in [`comebacks`], five clients append to each key.
+fn ask<N: Store>(story: &mut Story<N>, client: u32, server: Addr, writes: f64) {
+    let key = KEYS[client as usize % 2];
+    story.ask(client, server, &|turn| operation(turn, key, writes).expect("the letters repeat"));
+}
+
+fn without(servers: &[Addr], some: &[Addr]) -> Vec<Addr> {
+    servers.iter().copied().filter(|server| !some.contains(server)).collect()
 }
