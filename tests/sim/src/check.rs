@@ -86,8 +86,8 @@ impl Violation {
 ///         }
 ///     }
 /// }
-/// let failure = run(&scenario(), Small, &RunSpec::default()).failure;
-/// assert_eq!(failure.unwrap().violation.invariant, "Small");
+/// # let failure = run(&scenario(), Small, &RunSpec::default()).failure;
+/// # assert_eq!(failure.unwrap().violation.invariant, "Small");
 /// ```
 pub trait Checker<N: Node>: Clone + Eq + Hash + 'static {
     /// Looks at the world after one event.

@@ -13,7 +13,7 @@ use std::time::Duration;
 /// ```
 /// # use sim::{*, example::*, judge::*};
 /// let crashing = scenario().with_faults(Faults { crash: 0.2, ..Faults::network() });
-/// assert!(run(&crashing, Linearizable(Highest), &RunSpec::default()).failure.is_some(), "the server forgets");
+/// # assert!(run(&crashing, Linearizable(Highest), &RunSpec::default()).failure.is_some(), "the server forgets");
 /// ```
 pub struct Faults<N: Node> {
     /// Length of a time slot.

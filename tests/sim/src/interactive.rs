@@ -13,14 +13,14 @@
 //! 2. The book's server (`serve/explore.rs`) calls the runner: `cargo lab explore LAB --format json`.
 //! 3. The runner (`tests/tools/learn/src/explore.rs`) builds the lab's target `explore` if a source has changed, and runs it
 //!    in a process of its own, within the limits of a test.
-//! 4. There, `tests/graded/<lab>/explore.rs` calls [`serve`] with the lab's scenes.
+//! 4. There, `tests/graded/<lab>/explore.rs` calls `serve` with the lab's scenes.
 //! 5. [`InteractiveRun::look`] plays the path with [`crate::Script::follow`]. The checkers run after each step. `offer.rs`
 //!    lists what can happen next, and `frame.rs` is the answer, which goes back the same way.
 //!
 //! **Trade-offs.** A click costs a process and a replay, which takes some milliseconds. In return no state is kept between
 //! clicks, and a node that hangs or aborts ends only its own process.
 //!
-//! **Where to look.** The author of a lab writes a [`Scene`]. `retrace.rs` makes a path of a recorded run. [`saved`] is the
+//! **Where to look.** The author of a lab writes a [`Scene`]. `retrace.rs` makes a path of a recorded run. `saved` is the
 //! test that plays saved paths again.
 
 mod any_scene;

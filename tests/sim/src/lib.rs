@@ -12,6 +12,8 @@
 //! });
 //! ```
 //!
+//! The examples take `scenario()`, `Server` and `Highest` from the module [`example`].
+//!
 //! | to say | use |
 //! |---|---|
 //! | that this is a test | [`grade()`], which gives you a [`Test`] |
@@ -38,6 +40,9 @@
 //!
 //! [`Test::swarm`] is `judge` with one scenario, 200 runs and a shorter report. [`Test::search_orders`] is `explore`, but passes if
 //! there are too many states.
+//!
+//! `judge` and `search` obey [`Scenario::fifo()`], [`Faults::only()`] and [`Faults::max_down`]. A script or a story does what you
+//! order, whatever these say. The explorer refuses a budget that could break the last two, and reorders messages even under `fifo`.
 //!
 //! [`Model`]: linear::Model
 //! [`Service`]: judge::Service

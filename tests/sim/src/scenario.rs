@@ -26,7 +26,7 @@ use std::time::Duration;
 /// # use sim::{*, example::*, judge::*};
 /// let ann = |turn: &Turn<'_, Server>| (turn.nth < 3).then(|| Ask { node: SERVER, op: 7, after: ms(10) });
 /// let scenario = Scenario::new("scores").node(SERVER, "server", "server", ()).client("Ann", ann);
-/// assert_eq!(run(&scenario, (), &RunSpec::default()).calls.len(), 3);
+/// # assert_eq!(run(&scenario, (), &RunSpec::default()).calls.len(), 3);
 /// ```
 pub struct Scenario<N: Node> {
     /// The lab's folder name, `lock`; traces and replay commands carry it.

@@ -1,7 +1,7 @@
 //! What one run looked like: a record that the simulator writes, the book's player draws, and the debugger explains.
 //!
 //! The simulator fills a [`Trace`]; [`Trace::to_json`] is its file. The list under a figure of the book and the player's caption
-//! both come from [`Narrator`], so that they cannot disagree. [`figure`] turns a trace into the list that a page includes.
+//! both come from [`Narrator`], so that they cannot disagree. `figure` turns a trace into the list that a page includes.
 //!
 //! A [detailed](crate::Scenario::detailed) trace is for `cargo lab replay`. It has every event, each with a [`Detail`], and
 //! `tests/tools/debugger` chooses what a learner reads of it. What a program must know beyond the events is in the [`Facts`].

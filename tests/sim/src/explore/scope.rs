@@ -198,7 +198,7 @@ impl<N: Node> Scope<N> {
         self
     }
 
-    /// Begins with these choices, in the text form of [`super::Choice`]. A message's or operation's text may be cut
+    /// Begins with these choices, written as in a counterexample. A message's or operation's text may be cut
     /// short as long as it says which one is meant: `deliver 1>2 Vote`.
     pub fn after<'s>(mut self, choices: impl IntoIterator<Item = &'s str>) -> Self {
         self.prefix.extend(choices.into_iter().map(str::to_owned));

@@ -27,7 +27,9 @@ pub trait Service: Model + Clone + Eq + Hash + 'static {
 ///
 /// ```
 /// # use sim::{*, example::*, judge::*};
-/// assert!(run(&scenario(), Linearizable(Highest), &RunSpec::default()).failure.is_none());
+/// grade("Linearizable", |test| {
+///     test.judge(&[scenario()], Linearizable(Highest), 10);
+/// });
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Linearizable<S>(pub S);

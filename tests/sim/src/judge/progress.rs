@@ -15,7 +15,9 @@ use std::time::Duration;
 /// # use sim::{*, example::*, judge::*};
 /// let crashing = scenario().with_faults(Faults { crash: 0.2, ..Faults::none() });
 /// let progress = Progress { invariant: "Progress", within: ms(1_000) };
-/// assert!(run(&crashing, progress, &RunSpec::default()).failure.is_none());
+/// grade("Progress", |test| {
+///     test.judge(&[crashing], progress, 10);
+/// });
 /// ```
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Progress {

@@ -27,8 +27,9 @@ pub struct Client<N: Node> {
 /// # use sim::{*, example::*, judge::*};
 /// let bob = |turn: &Turn<'_, Server>| (turn.nth == 0).then(|| Ask { node: SERVER, op: 500, after: ms(1) });
 /// let three_tries = Retries { most: 3, ..Retries::new(|answer| *answer == 500) };
-/// let calls = run(&scenario().client("Bob", bob).retrying(three_tries), (), &RunSpec::default()).calls;
-/// assert_eq!(calls.iter().filter(|call| call.op == 500).count(), 3);
+/// let with_bob = scenario().client("Bob", bob).retrying(three_tries);
+/// # let calls = run(&with_bob, (), &RunSpec::default()).calls;
+/// # assert_eq!(calls.iter().filter(|call| call.op == 500).count(), 3);
 /// ```
 pub struct Retries<N: Node> {
     /// The client retries after this time without an answer, and at once if its node crashes or is down.
@@ -101,8 +102,9 @@ pub struct Ask<N: Node> {
 /// ```
 /// # use sim::{*, example::*, judge::*};
 /// let bob = |turn: &Turn<'_, Server>| Some(Ask { node: SERVER, op: *turn.one_of(1, &[500, 600]), after: ms(50) });
-/// let calls = run(&scenario().client("Bob", bob), (), &RunSpec::default()).calls;
-/// assert!(calls.iter().any(|call| call.op == 600));
+/// let with_bob = scenario().client("Bob", bob);
+/// # let calls = run(&with_bob, (), &RunSpec::default()).calls;
+/// # assert!(calls.iter().any(|call| call.op == 600));
 /// ```
 pub struct Turn<'a, N: Node> {
     /// The client's index in the scenario.
