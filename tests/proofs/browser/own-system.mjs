@@ -1,7 +1,7 @@
 // Follows the page "Testing your own system" in the crate that is the current folder. `new-system.sh` starts this.
 import fs from 'node:fs';
 import { accessible, check, done, finish, must, open } from './harness.mjs';
-import { cargo, request, threeServers } from './programs.mjs';
+import { buildDocumentation, cargo, request, threeServers } from './programs.mjs';
 
 const chapter = fs.readFileSync(new URL('../../../book/src/own-system.md', import.meta.url), 'utf8');
 const [, before, after] = chapter.match(/```diff\n-(.*)\n\+(.*)/), right = fs.readFileSync('src/lib.rs', 'utf8');
@@ -47,4 +47,5 @@ await check('a real clock in any module fails `cargo test`, but not its name in 
   fs.writeFileSync('src/lease/timer.rs', "use std::time::Instant; // not the node's clock\n");
   await cargo('test', '--test', 'clocks').ends(0, '1 passed');
 });
+await check('the documentation builds as the page and the README say', () => buildDocumentation(chapter + fs.readFileSync('README.md', 'utf8')));
 await finish();

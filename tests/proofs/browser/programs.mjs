@@ -51,6 +51,16 @@ export function cargo(...words) {
   };
 }
 
+// Runs each `cargo doc` that a text prints, without a browser. None may fail or warn.
+export async function buildDocumentation(text) {
+  const commands = new Set(text.match(/(?<=cargo )doc [^`\n]*(?= --open)/g));
+  must(commands.size > 0, 'the text has no `cargo doc`');
+  for (const command of commands) {
+    const said = await cargo(...command.split(' ')).ends(0);
+    must(!said.includes('warning'), said);
+  }
+}
+
 // Starts the crate of `lab new-system` that is the current folder. `options` go to cargo.
 export async function threeServers(...options) {
   // No other check uses this loopback address, so the ports stay free.

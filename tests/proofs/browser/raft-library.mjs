@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import readline from 'node:readline';
 import { check, done, finish, must, open } from './harness.mjs';
-import { cargo, threeServers, until } from './programs.mjs';
+import { buildDocumentation, cargo, threeServers, until } from './programs.mjs';
 
 const chapter = fs.readFileSync(new URL('../../../book/src/raft-library.md', import.meta.url), 'utf8');
 // Each is a diff of the finished version. Its line `caught by:` has a test, and a part of that test's report.
@@ -39,6 +39,7 @@ await check('the skeleton and the finished version pass rustfmt and clippy', asy
   await cargo('fmt', '--check').ends(0);
   for (const options of [[], FINISHED]) await cargo('clippy', '--all-targets', '--no-deps', ...options, '--', '-D', 'warnings').ends(0);
 });
+await check('the documentation builds as the README says', () => buildDocumentation(fs.readFileSync('README.md', 'utf8')));
 await check('the finished version passes, and the library alone has the stale read', async () => {
   await cargo('test', ...FINISHED).ends(0, '4 passed; 0 failed; 1 ignored');
   await cargo('test', '--test', 'library_alone', ...FINISHED).ends(0, '1 passed');
