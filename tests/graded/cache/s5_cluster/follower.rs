@@ -63,7 +63,7 @@ fn a_server_hears_what_others_have_written() {
             changes(w, B, &row(), 1);
             w.run_for(HEARD);
             has(w, LEFT, &row(), None, "it was written, and the log contains it");
-            has(w, LEFT, &price(), Some(0), "it was never written");
+            has(w, LEFT, &price(), Some(0), "no client has changed it");
             sees(w, A, &row(), 1, "the server has read the log");
             w.run_for(HEARD * 2);
             has(w, LEFT, &row(), Some(1), "it was fetched after the last write");
@@ -293,7 +293,7 @@ fn who_hears_nothing_still_does_as_it_is_told() {
             w.run_for(TRUST + POLL);
             w.release(A, LEFT);
             w.run_for(SOON);
-            has(w, LEFT, &row(), Some(0), "it gave out the token, and the row was never written");
+            has(w, LEFT, &row(), Some(0), "it gave out the token, and the row is unchanged");
             changes(w, B, &row(), 1);
             has(w, LEFT, &row(), None, "B has sent it the deletion");
             w.expect_eq(
