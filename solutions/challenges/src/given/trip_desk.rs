@@ -3,6 +3,7 @@
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::marker::PhantomData;
 use std::time::Duration;
 
@@ -84,21 +85,34 @@ pub type Orders = BTreeMap<Trip, Vec<Status>>;
 /// A supplier for desks of the type `D`. It answers each request once, and never sends anything else.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Supplier<D> {
-    orders: BTreeMap<Reference, Status>,
+    orders: BTreeMap<Reference, Stored>,
     /// When each hold since the last restart expires.
     deadlines: BTreeMap<Reference, LocalTime>,
     desk: PhantomData<D>,
+}
+
+/// An order's last saved status. A hold expires without a write, so a replay must not show it as `Held`.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct Stored(Status);
+
+impl fmt::Debug for Stored {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.0 {
+            Status::Held => f.write_str("HeldUnlessExpired"),
+            status => status.fmt(f),
+        }
+    }
 }
 
 const FILE: &str = "orders";
 
 impl<D> Supplier<D> {
     fn status(&self, order: Reference, now: LocalTime) -> Status {
-        match self.orders.get(&order) {
+        match self.orders.get(&order).map(|stored| stored.0) {
             Some(Status::Held) if self.deadlines.get(&order).is_none_or(|end| *end <= now) => {
                 Status::Expired
             }
-            status => status.copied().unwrap_or(Status::Unknown),
+            status => status.unwrap_or(Status::Unknown),
         }
     }
 }
@@ -116,7 +130,9 @@ impl<D: Node> Node for Supplier<D> {
         let found = node::read_records::<_, (Reference, Status)>(&cx.disk(), FILE);
         cx.disk().truncate(FILE, found.good_len);
         let mut orders = BTreeMap::new();
-        orders.extend(found.records);
+        for (order, status) in found.records {
+            orders.insert(order, Stored(status));
+        }
         Supplier {
             orders,
             deadlines: BTreeMap::new(),
@@ -143,7 +159,7 @@ impl<D: Node> Node for Supplier<D> {
             _ => before,
         };
         if after != before {
-            self.orders.insert(order, after);
+            self.orders.insert(order, Stored(after));
             node::append_record(&mut cx.disk(), FILE, &(order, after));
             cx.disk().sync(FILE);
         }
