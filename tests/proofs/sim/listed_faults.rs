@@ -2,8 +2,9 @@
 
 use crate::highest::{Design, Highest, Op};
 use crate::judge::{JUDGE, scenario};
+use lab_debugger::TraceFile;
 use sim::judge::Search;
-use sim::key::parse_keys;
+use sim::key::{parse_keys, print_keys};
 use sim::runs::{Finished, RunOptions, run_with};
 use sim::scenario::Takeover;
 use sim::shrink::shrink;
@@ -58,6 +59,20 @@ fn a_schedule_is_the_same_run_as_its_phases() {
             assert_eq!(scheduled.faults, whole.faults, "seed {seed}");
         }
     }
+}
+
+#[test]
+fn a_replayed_run_is_recognised_by_the_keys_of_its_phases_and_of_its_schedule() {
+    let scenario = searched(Design::Right, Faults::all());
+    let phases = run_with(&scenario, JUDGE, &RunOptions::new(0))
+        .outcome
+        .faults;
+    let options = RunOptions::new(0).keeping(phases.clone()).traced(true);
+    let Finished { outcome, facts, .. } = run_with(&scenario, JUDGE, &options);
+    let file = TraceFile::from_json(&outcome.trace.unwrap().to_json_with(&facts)).unwrap();
+    assert!(file.has_keys(&print_keys(&phases)));
+    assert!(file.has_keys(&file.trace.kept.join(",")));
+    assert!(!file.has_keys("none"));
 }
 
 #[test]
@@ -158,6 +173,9 @@ fn each_fault_has_its_end_and_its_event_and_each_cut_has_lost_a_message() {
         "cut forever",
         " % too slow",
         "by a detour around the cut",
+        "although the original was lost",
+        "including its wait at the paused node",
+        "other cuts lose no message",
     ] {
         assert!(texts.contains(words), "no fault has {words:?}");
     }

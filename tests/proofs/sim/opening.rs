@@ -199,6 +199,31 @@ fn a_restart_says_that_a_torn_record_stays() {
 }
 
 #[test]
+fn a_record_whose_bytes_all_stay_is_not_torn() {
+    let file = play(Mistake::LeavesTornRecords, |w| write_and_restart(w, 1_000));
+    let text = story(file).text();
+    assert!(text.contains("happens to keep the last write"), "{text}");
+    assert!(!text.contains("torn"), "{text}");
+}
+
+#[test]
+fn timers_with_one_label_are_told_apart_and_a_forced_one_says_so() {
+    let mut scenario = scenario(Mistake::NeverSaves).showing_fields();
+    scenario.show.timer = |_| "retry".into();
+    let story = story(failed(&scenario, |w| {
+        let first = w.op(PRIMARY, Op::Write(700));
+        w.op(PRIMARY, Op::Write(800));
+        w.fire(PRIMARY, &first);
+        Vec::new()
+    }));
+    assert_points_to(
+        &story,
+        &[&["retry (set to 40 ms in #3) is forced to fire early"]],
+    );
+    assert_eq!(story.end[0].timers, ["retry, set to 40.000 ms in #4"]);
+}
+
+#[test]
 fn a_stale_message_shows_what_its_receiver_knew_and_how_far_a_long_number_falls() {
     let story = story(play(Mistake::TakesAnyUpdate, |w| {
         let write = overtake(w, [1_767_224_877, 1_767_225_600]);

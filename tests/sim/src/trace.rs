@@ -6,6 +6,7 @@
 //! A [detailed](crate::Scenario::detailed) trace is for `cargo lab replay`. It has every event, each with a [`Detail`], and
 //! `tests/tools/debugger` chooses what a learner reads of it. What a program must know beyond the events is in the [`Facts`].
 
+pub(crate) mod duration;
 mod facts;
 pub(crate) mod fields;
 mod figure;

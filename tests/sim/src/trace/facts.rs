@@ -29,6 +29,8 @@ pub struct Facts {
     pub truncations: Vec<Truncation>,
     /// The crashes that are no fault: the node is switched off, as the system has planned.
     pub retirements: Vec<EventId>,
+    /// If the run has replayed whole phases of a search, the keys that it was given. The trace has those of its schedule.
+    pub phase_keys: Option<Vec<String>>,
 }
 
 /// What one fault has done to nodes and links at its moment.

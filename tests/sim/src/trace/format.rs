@@ -244,7 +244,7 @@ pub struct Detail {
     /// `file:line` of the code that has asked for this, from the workbook's folder.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub at: String,
-    /// The whole message, operation or answer, if `m` is only a label.
+    /// The whole message, operation, answer or timer, if `m` is only a label.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub whole: String,
     /// The name of the client of an `op`, or of the file of a `write`, a `loss` or a `found`.

@@ -26,8 +26,8 @@ pub(super) enum Asked<'a> {
     Ret(OpId, String),
     Write(&'a FileName, &'a DiskOp),
     Sync(&'a FileName),
-    /// With its duration, unless it is stopped.
-    Timer(String, Option<Duration>),
+    /// With its value, because timers can share a label, and its duration, unless it is stopped.
+    Timer(String, &'a dyn Debug, Option<Duration>),
 }
 
 #[derive(Clone, Default)]
@@ -110,12 +110,10 @@ impl Lines {
 
     /// The value behind the label of the last event.
     pub(super) fn whole(&mut self, value: &dyn Debug) {
-        // A lab that draws its own traces has no labels yet.
-        if let Some(event) = self.last_event().filter(|event| !event.m.is_empty()) {
-            let whole = format!("{value:?}");
-            if whole != event.m {
-                event.detail().whole = whole;
-            }
+        if let Some(event) = self.last_event()
+            && let Some(whole) = behind_label(&event.m, value)
+        {
+            event.detail().whole = whole;
         }
     }
 
@@ -196,13 +194,11 @@ impl Lines {
                     }
                     (Kind::Sync, format!("the end of the sync of {file:?}"))
                 }
-                Asked::Timer(text, after) => {
+                Asked::Timer(text, timer, after) => {
+                    detail.whole = behind_label(text, timer).unwrap_or_default();
                     detail.time = after.map(micros);
-                    events.push((
-                        after.map_or(Kind::Unset, |_| Kind::Set),
-                        text.clone(),
-                        detail,
-                    ));
+                    let kind = after.map_or(Kind::Unset, |_| Kind::Set);
+                    events.push((kind, text.clone(), detail));
                     continue;
                 }
             };
@@ -228,12 +224,16 @@ impl Lines {
             1 => format!("the last write to {file:?}, which was not synced"),
             _ => format!("the last {count} writes to {file:?}, which were not synced"),
         };
-        let lost = &pending[kept.whole.min(pending.len())..];
-        let is_torn = matches!(lost.first(), Some(DiskOp::Append(_))) && kept.torn > 0;
+        let (lost, is_torn) = match &pending[kept.whole.min(pending.len())..] {
+            // A tear behind the last byte leaves the record whole.
+            [DiskOp::Append(bytes), rest @ ..] if kept.torn >= bytes.len() => (rest, false),
+            lost @ [DiskOp::Append(_), ..] => (lost, kept.torn > 0),
+            lost => (lost, false),
+        };
         let text = match lost.first() {
             None => format!("happens to keep {}", writes(pending.len())),
             Some(op) if is_torn => {
-                let (left, all) = (kept.torn.min(size(op)), size(op));
+                let (left, all) = (kept.torn, size(op));
                 format!(
                     "tears {}: only {left} of the first {all} bytes stay",
                     writes(lost.len())
@@ -337,6 +337,12 @@ impl Asked<'_> {
             Asked::Timer(..) => Deed::Timer,
         }
     }
+}
+
+/// The text of a value, if its label differs from it. A lab that draws its own traces has no labels yet.
+fn behind_label(label: &str, value: &dyn Debug) -> Option<String> {
+    let whole = (!label.is_empty()).then(|| format!("{value:?}"))?;
+    (whole != label).then_some(whole)
 }
 
 /// A replay calls an [`OpId`] `call#8`.

@@ -63,6 +63,7 @@ impl<N: Node> Recorder<N> {
     pub(super) fn timer(&mut self, t: u64, n: Addr, timer: &N::Timer) {
         self.lines
             .begin_text(Kind::Timer, t, n, (self.show.timer)(timer));
+        self.lines.whole(timer);
     }
 
     /// `caller` is the client's index, and its first try if this is a retry.
@@ -110,9 +111,9 @@ impl<N: Node> Recorder<N> {
             for change in &out.timers {
                 asked.push(match change {
                     TimerChange::Set(timer, after) => {
-                        Asked::Timer((show.timer)(timer), Some(*after))
+                        Asked::Timer((show.timer)(timer), timer, Some(*after))
                     }
-                    TimerChange::Cancel(timer) => Asked::Timer((show.timer)(timer), None),
+                    TimerChange::Cancel(timer) => Asked::Timer((show.timer)(timer), timer, None),
                 });
             }
         }

@@ -85,7 +85,13 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             calls: net.calls,
             trace,
         };
-        let facts = facts.unwrap_or_default();
+        let mut facts = facts.unwrap_or_default();
+        if spec.trace
+            && itemized.is_some()
+            && let Some(keys) = &spec.kept
+        {
+            facts.phase_keys = Some(keys.iter().map(FaultKey::to_string).collect());
+        }
         Finished {
             outcome,
             facts,

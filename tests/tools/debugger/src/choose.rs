@@ -63,7 +63,7 @@ fn always_shown(run: &Run, focus: &Focus) -> BTreeSet<usize> {
         let unhandled = run
             .unhandled_calls()
             .filter(|it| it.first_try == operation.first.first_try);
-        steps.extend(unhandled.filter_map(|call| run.step_before_call(call)));
+        steps.extend(unhandled.filter_map(|call| run.pause_of(call)));
     }
     steps.extend(
         backwards()

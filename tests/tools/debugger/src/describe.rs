@@ -155,7 +155,7 @@ impl<'r> Describer<'r> {
         }
         for call in &run.file().facts.held_calls {
             // A call without a label is the test's own.
-            if !call.label.is_empty() && run.step_before_call(call) == Some(step) {
+            if !call.label.is_empty() && run.pause_of(call) == Some(step) {
                 let (label, id, at) = (self.short(&call.label), call.id, time(call.time));
                 texts.push(format!(
                     "at {at}, {label} (call#{id}) arrives, and waits for this node"

@@ -24,7 +24,7 @@ impl Event {
         &self.m
     }
 
-    /// The whole message, operation or answer, of which the label may be a summary.
+    /// The whole message, operation, answer or timer, of which the label may be a summary.
     pub(crate) fn full_text(&self) -> &str {
         non_empty(&self.details().whole).unwrap_or(self.label())
     }

@@ -4,6 +4,8 @@
 //! |---|---|
 //! | [`restart`] | what a node had before its crash and not after it, and the step that had set it |
 //! | [`stale`] | the last late, copied, overtaken or outdated message that has changed its receiver |
+//! | [`transfer`] | a node that receives another node's state, and keeps its own |
+//! | [`named_key`] | the last changes of a key that a script's verdict names |
 //! | [`value`] | where the answered value comes from, the vote or news that has let its node answer, and a rollback |
 //! | [`lost`] | a lost message that never arrives, and what its sender does instead of repeating it |
 //! | [`wait`] | where an operation or a value waits, and the message that was ignored |
@@ -19,10 +21,12 @@
 mod budget;
 mod contrast;
 mod lost;
+mod named_key;
 mod news;
 mod restart;
 mod stale;
 mod tasks;
+mod transfer;
 mod value;
 mod verdict;
 mod wait;
@@ -96,11 +100,12 @@ impl Finding {
 
 type Rule = fn(&Case<'_>) -> Vec<Finding>;
 
-const RULES: [Rule; 14] = [
+const RULES: [Rule; 15] = [
     news::last_news,
     budget::over_budget,
     restart::lost_in_restart,
     verdict::shortcut,
+    transfer::kept_state,
     stale::stale_message,
     value::rollback,
     lost::lost_message,
@@ -121,6 +126,7 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
     let mut all = tasks::tasks(&case);
     if all.is_empty() {
         all.extend(RULES.iter().flat_map(|rule| rule(&case)));
+        named_key::follow(&case, &mut all);
     }
     all.extend(verdict::history(&case));
     for finding in &mut all {

@@ -258,6 +258,15 @@ impl<'r> Standing<'r> {
         self.at(path.strip_suffix(&format!("[{}]", address(sender)))?)
     }
 
+    /// The node's field with the same type as this struct.
+    pub(crate) fn field_like(&self, value: &str) -> Option<Part> {
+        // A variant for the node's role may be around its struct.
+        let inner = |part: &Part| part.parts().pop().filter(|it| it.path.is_empty());
+        let node = std::iter::successors(Some(self.node.clone()), inner).last()?;
+        let mut fields = node.parts().into_iter();
+        fields.find(|it| outer_variant(&it.value) == outer_variant(value))
+    }
+
     pub(crate) fn at(&self, path: &str) -> Option<Part> {
         let inner = |part: &Part| {
             part.parts()

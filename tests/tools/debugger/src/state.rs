@@ -117,9 +117,13 @@ fn states_after(describer: Describer<'_>, step: usize, show: Show<'_>) -> Vec<No
             .into_iter()
             .filter(|(_, value)| !value.starts_with("PhantomData"))
             .map(|(name, value)| field(name, value, describer.is_whole, show));
-        let timers = node.timers.iter().map(|(name, timer)| {
+        let timers = node.timers.values().map(|timer| {
             let duration = time(timer.duration);
-            format!("{}, set to {duration} in #{}", show(name), timer.set_in + 1)
+            format!(
+                "{}, set to {duration} in #{}",
+                show(timer.label),
+                timer.set_in + 1
+            )
         });
         states.push(NodeState {
             id: lane.id,
@@ -179,11 +183,12 @@ struct Replayed<'r> {
     status: Status,
     /// Whether the trace has its timers at all.
     knows_timers: bool,
-    /// By their names.
-    timers: BTreeMap<&'r str, PendingTimer>,
+    /// By their values.
+    timers: BTreeMap<&'r str, PendingTimer<'r>>,
 }
 
-struct PendingTimer {
+struct PendingTimer<'r> {
+    label: &'r str,
     /// In microseconds.
     duration: u64,
     /// The step that has set it.
@@ -223,13 +228,14 @@ impl<'r> Replayed<'r> {
             Kind::Up | Kind::Resume => self.status = Status::Running,
             Kind::Set => {
                 let timer = PendingTimer {
+                    label: event.label(),
                     duration: details.time.unwrap_or_default(),
                     set_in: step,
                 };
-                self.timers.insert(event.label(), timer);
+                self.timers.insert(event.full_text(), timer);
             }
             Kind::Unset | Kind::Timer => {
-                self.timers.remove(event.label());
+                self.timers.remove(event.full_text());
             }
             _ => {}
         }

@@ -27,12 +27,14 @@ pub(crate) struct ServiceCall<'r> {
     pub(crate) served_in: Option<usize>,
     /// The label of the reply; `None` if the run ends before it.
     pub(crate) result: Option<&'r str>,
+    /// Whether the call before it is left out.
+    pub(crate) follows_gap: bool,
 }
 
 impl<'r> Task<'r> {
     /// The task that acts in a step; `None` unless the step runs async code that has called a service.
     pub(crate) fn at(run: &'r Run, step: usize) -> Option<Task<'r>> {
-        if run.shows_state(step) || !run.is_chosen_by_lab(step) {
+        if run.shows_state(step) || !run.has_chosen_steps() {
             return None;
         }
         let name_in = |step| {
@@ -57,6 +59,9 @@ impl<'r> Task<'r> {
             let words = verdict_words(run);
             if !calls.last()?.names_any(&words) {
                 return None;
+            }
+            for next in 1..calls.len() {
+                calls[next].follows_gap = !calls[next - 1].names_any(&words);
             }
             calls.retain(|call| call.names_any(&words));
         }
@@ -86,6 +91,7 @@ impl<'r> ServiceCall<'r> {
             label,
             sent_in: message.sent_in,
             served_in: message.received_in,
+            follows_gap: false,
             result: if is_lost {
                 Some("no reply")
             } else if is_pending {

@@ -1,5 +1,9 @@
 //! Small traces that are written by hand. `tests/proofs/sim` tests the debugger on those of the simulator.
 
+mod rules;
+mod sentences;
+mod sketch;
+
 use crate::{Opening, Row, Run, Selection, Story, TraceFile};
 use serde_json::{Value, json};
 
@@ -130,12 +134,20 @@ fn a_shortened_value_keeps_its_ballots_and_counts_its_hidden_items() {
 }
 
 #[test]
-fn a_copy_of_a_message_that_a_cut_has_lost_takes_a_detour() {
+fn a_copy_of_a_message_that_a_cut_has_lost_takes_a_detour_only_while_the_cut_lasts() {
     let cut = json!({"k": "part", "t": 0, "n": 1, "to": 12});
     let send = json!({"k": "send", "t": 0, "n": 1, "to": 12, "id": 1, "m": "Vote"});
-    for (first, second, words) in [(&cut, &send, "a detour"), (&send, &cut, "already past")] {
-        let events = json!([first, second,
-            {"k": "dup", "t": 1, "n": 1, "id": 2, "of": 1}, {"k": "recv", "t": 1, "n": 12, "id": 2}]);
+    let heal = json!({"k": "heal", "t": 1, "n": 1, "to": 12});
+    let copy = json!({"k": "dup", "t": 1, "n": 1, "id": 2, "of": 1});
+    let arrival = json!({"k": "recv", "t": 1, "n": 12, "id": 2});
+    for (events, words) in [
+        (json!([cut, send, copy, arrival]), "a detour"),
+        (json!([send, cut, copy, arrival]), "already past"),
+        (
+            json!([cut, send, heal, copy, arrival]),
+            "the original was lost",
+        ),
+    ] {
         let receipt = heads(&file(json!([]), events), "").pop().unwrap();
         assert!(receipt.contains(words), "{receipt}");
     }

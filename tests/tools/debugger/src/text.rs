@@ -102,6 +102,9 @@ impl Story {
         let mentions =
             |node: &NodeState| texts.iter().filter(|it| has_phrase(it, &node.name)).count();
         nodes.retain(|node| mentions(node) > 0);
+        if nodes.is_empty() {
+            return String::new();
+        }
         nodes.sort_by_key(|node| (last_pointer(node), mentions(node)));
         let paragraphs = nodes.into_iter().rev().take(MAX_NODES).map(|node| {
             let text = state_text(node);

@@ -1,6 +1,16 @@
 //! What a test must be told to play a run again with a change.
 
-use crate::Trace;
+use crate::{Trace, TraceFile};
+use std::collections::BTreeSet;
+
+impl TraceFile {
+    /// Whether this value of `--keep` names the faults of this run.
+    pub fn has_keys(&self, keep: &str) -> bool {
+        let wanted = BTreeSet::from_iter(keep.split(',').filter(|key| *key != "none"));
+        let mut forms = self.facts.phase_keys.iter().chain([&self.trace.kept]);
+        forms.any(|keys| wanted == keys.iter().map(String::as_str).collect())
+    }
+}
 
 impl Trace {
     /// The keys of this run without its fault `number`, or why there is no such run.

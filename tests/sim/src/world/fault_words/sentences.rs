@@ -4,6 +4,7 @@ use super::cuts::Link;
 use super::{InjectedFault, Sequel};
 use crate::key::{FaultKind, Tag};
 use crate::time::micros;
+use crate::trace::duration::duration_text;
 use crate::trace::links::listed;
 use crate::trace::{Event, FaultImpact, Kind, Lane, clock_text};
 use crate::world::crashes::TIMER_LAG;
@@ -11,17 +12,6 @@ use crate::world::lines::Lines;
 
 /// The most bytes of a message in the text of a fault.
 const LONGEST: usize = 70;
-
-/// `240 ms`, `3.5 ms`, `0.042 ms`
-fn duration_text(micros: u64) -> String {
-    let precision = match micros {
-        0..1_000 => 1,
-        1_000..10_000 => 100,
-        _ => 1_000,
-    };
-    let rounded = (micros + precision / 2) / precision * precision;
-    format!("{} ms", rounded as f64 / 1_000.0)
-}
 
 /// The words for a fault that `lasts` this number of microseconds, or has not ended.
 fn span_text(fault: &InjectedFault, lasts: Option<u64>) -> String {
@@ -137,7 +127,12 @@ impl Lines {
         let end = self
             .of_message(Kind::Recv, id)
             .or_else(|| self.of_message(Kind::Drop, id));
-        let span = span_text(fault, end.map(|end| self.event_at(end).t - sent.t));
+        let end = end.map(|end| self.event_at(end).t);
+        let mut span = span_text(fault, end.map(|end| end - sent.t));
+        let mut resumptions = self.events(0).filter(|it| it.k == Kind::Resume);
+        if resumptions.any(|it| Some(it.t) == end && Some(it.n) == sent.to) {
+            span += ", including its wait at the paused node";
+        }
         let message = self.message(sent);
         Some(match fault.key.kind {
             FaultKind::Late => format!("the network delays {message} {span}"),
@@ -149,12 +144,11 @@ impl Lines {
         let copy = self.of_message(Kind::Dup, self.message_id(fault)?)?;
         let original = self.of_message(Kind::Send, self.event_at(copy).of?)?;
         let sent = self.event_at(original);
-        let route = if self.is_cut_at(sent, original) {
-            " by a detour around the cut"
-        } else if self.is_cut_at(sent, copy) {
-            ": it had passed the link before the cut"
-        } else {
-            ""
+        let route = match [original, copy].map(|index| self.is_cut_at(sent, index)) {
+            [true, true] => " by a detour around the cut",
+            [true, false] => ", although the original was lost",
+            [false, true] => ": it had passed the link before the cut",
+            [false, false] => "",
         };
         let message = self.message(sent);
         let time = clock_text(sent.t);
@@ -188,13 +182,13 @@ impl Lines {
             count if count == nodes.len() * (nodes.len() - 1) => "all links are".into(),
             _ => format!("the links {} are", shortest_list(links, nodes)),
         });
-        let subject = match subjects {
-            [used, all] if used.len() > LONGEST.max(all.len()) => all,
-            [used, _] => used,
+        let (subject, others) = match subjects {
+            [few, every] if used == *all || few.len() > LONGEST.max(every.len()) => (every, ""),
+            [few, _] => (few, "; this fault's other cuts lose no message"),
         };
         let end = self.end_of_cut(group.last()?);
         let span = span_text(fault, end.map(|end| end.time - fault.time));
-        Some(format!("{subject} cut {span}"))
+        Some(format!("{subject} cut {span}{others}"))
     }
 
     /// For a fault that has crashed or paused at least one node.

@@ -35,6 +35,7 @@ impl Describer<'_> {
             Kind::Write => self.write_line(step, group[0], events.get(1).copied()),
             _ => self.other_line(first),
         };
+        line.text.extend(self.truncation_note(step, first));
         if let Some(earlier) = self.deferred_from(step, first) {
             let when = format!("only now, for #{}: ", earlier + 1);
             line.text.insert_str(0, &when);
@@ -43,13 +44,25 @@ impl Describer<'_> {
         line
     }
 
+    /// A reader who counts the writes that a crash has met would overlook a truncation.
+    fn truncation_note(&self, step: usize, loss: &Event) -> Option<String> {
+        let file = loss.file().filter(|_| loss.is_unsynced_loss())?;
+        let mut writes = self.run.unsynced_writes(step, file).into_iter();
+        let (step, _) = writes.find(|(_, index)| self.run.truncation(*index).is_some())?;
+        Some(format!(
+            " (the truncation in #{} counts as a write)",
+            step + 1
+        ))
+    }
+
     /// For an effect that has waited for a sync or a pause, the step whose handler has asked for it.
     fn deferred_from(&self, step: usize, effect: &Event) -> Option<usize> {
         let run = self.run;
         let asked_at = effect.details().asked?;
-        let lane = run.lane(step);
-        (0..step)
-            .rfind(|&earlier| run.head(earlier).time() == asked_at && run.lane(earlier) == lane)
+        let mut handlers = run
+            .earlier_steps(step)
+            .filter(|it| run.head(*it).details().time.is_some());
+        handlers.find(|it| run.head(*it).time() == asked_at)
     }
 
     fn send_line(&self, sendings: &[&Event]) -> Line {
@@ -74,10 +87,14 @@ impl Describer<'_> {
         let mut text = match (message.received_in, message.drop_event) {
             (Some(step), _) if message.is_late => format!("late, #{}", step + 1),
             (Some(step), _) => format!("#{}", step + 1),
-            (None, Some(loss)) => match self.run.event(loss).remark() {
-                Some(why) => format!("lost: {why}"),
-                None => "lost".to_string(),
-            },
+            (None, Some(loss)) => {
+                let crash = self.run.crash_on_the_way(message);
+                let when = crash.map_or(String::new(), |step| format!(" after #{}", step + 1));
+                match self.run.event(loss).remark() {
+                    Some(why) => format!("lost{when}: {why}"),
+                    None => format!("lost{when}"),
+                }
+            }
             (None, None) => "has not arrived".to_string(),
         };
         for copy in &message.copies {

@@ -15,11 +15,13 @@ impl Describer<'_> {
         if let Some(message) = run.message(event) {
             line.is_unusual = message.is_late_or_copy();
             let (to, from, _) = run.input(step);
-            if message.is_copy && run.is_cut(message.sent_in, (from, to)) {
-                line.text += "; it took a detour around the cut";
-            } else if run.is_cut(step, (from, to)) {
-                line.text += "; it was already past the cut";
-            }
+            let [was_cut, is_cut] = [message.sent_in, step].map(|it| run.is_cut(it, (from, to)));
+            line.text += match (message.is_copy && was_cut, is_cut) {
+                (true, true) => "; it took a detour around the cut",
+                (true, false) => "; the original was lost",
+                (false, true) => "; it was already past the cut",
+                (false, false) => "",
+            };
         }
         if let Some((_, start)) = run.start_of_timer(step) {
             line.at = start.details().at.clone();
@@ -57,7 +59,9 @@ impl Describer<'_> {
         };
         Some(match event.kind() {
             Kind::Recv => self.receipt_line(event),
-            Kind::Timer => self.value_line(event, &format!("{node}: the timer "), " fires"),
+            Kind::Timer => {
+                self.value_line(event, &format!("{node}: the timer "), self.firing(step))
+            }
             Kind::Op => {
                 let asks = format!("{} asks {node}: ", self.client(event.id));
                 self.value_line(event, &asks, &self.call_suffix(event.id))
@@ -73,6 +77,15 @@ impl Describer<'_> {
             _ if event.begins_step() => line(format!("{node}{tail}")),
             _ => return None,
         })
+    }
+
+    /// The words after the name of the step's timer.
+    pub(crate) fn firing(&self, step: usize) -> &'static str {
+        if self.run.is_forced_timer(step) {
+            " is forced to fire early"
+        } else {
+            " fires"
+        }
     }
 
     fn receipt_line(&self, event: &Event) -> Line {

@@ -2,8 +2,9 @@
 
 use super::Rank::{Lead, Support};
 use super::{Case, Finding};
+use crate::duration::duration_text;
 use crate::format::Kind;
-use crate::words::{count, short_time};
+use crate::words::count;
 use std::collections::BTreeMap;
 
 pub(super) fn over_budget(case: &Case<'_>) -> Vec<Finding> {
@@ -25,7 +26,7 @@ fn slow_operation(case: &Case<'_>) -> Vec<Finding> {
     };
     let asked = operation.first.asked_in;
     let waited = |step: usize| {
-        let time = short_time(run.head(step).time() - run.head(asked).time());
+        let time = duration_text(run.head(step).time() - run.head(asked).time());
         Lead.at(step).noting(format!("{time} after #{}", asked + 1))
     };
     let causes = std::iter::successors(Some(case.end), |step| run.cause(*step));
@@ -60,12 +61,14 @@ fn most_frequent_message(case: &Case<'_>) -> Vec<Finding> {
     let mut findings = Vec::new();
     for receipts in kinds.iter().rev().take(2) {
         let step = receipts[receipts.len() / 2];
-        let idle = receipts.iter().filter(|it| case.is_ignored(**it)).count();
-        let all = count(receipts.len(), "such message");
-        findings.push(
-            Lead.at(step)
-                .noting(format!("{all}, of which {idle} change nothing")),
-        );
+        let mut note = count(receipts.len(), "such message");
+        if run.trace().folded > 0 {
+            note.insert_str(0, "at least ");
+        } else if receipts.iter().all(|it| run.shows_state(*it)) {
+            let idle = receipts.iter().filter(|it| !run.changes_state(**it));
+            note += &format!(", of which {} change no field", idle.count());
+        }
+        findings.push(Lead.at(step).noting(note));
         findings.extend(run.cause(step).map(|sending| Lead.at(sending)));
     }
     findings

@@ -60,19 +60,12 @@ impl Run {
         let later = (fault + 1..self.length()).filter(|step| self.node(*step) == self.node(fault));
         later.filter(is_asked).find_map(|step| {
             let others = reactions.get(&self.input(step))?;
-            // In the other run, a step without a reaction may only wait for a sync.
-            let differs = !others.contains(&None) && !others.contains(&self.reaction(step));
+            // Equal inputs with several reactions do not tell which one belongs to this step.
+            let differs =
+                others.iter().all(|it| *it == others[0]) && others[0] != self.reaction(step);
             let differs = differs && (self.reaction(step).is_some() || self.is_complete(step));
             differs.then_some((step, others[0]?.to_string()))
         })
-    }
-
-    /// The label of the step's first message or answer.
-    fn reaction(&self, step: usize) -> Option<&str> {
-        let output = self
-            .events(step)
-            .find(|it| matches!(it.kind(), Kind::Send | Kind::Ret))?;
-        Some(output.label())
     }
 }
 

@@ -102,11 +102,12 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
     findings
 }
 
-/// Whether the trace has cut off the list of changes of one of the node's later steps.
+/// Whether the trace lacks the node's fields, or has cut off the list of changes of one of its later steps.
 fn may_hide_news(run: &Run, node: u32, since: usize) -> bool {
-    (since + 1..run.length())
-        .filter(|step| run.node(*step) == Some(node))
-        .any(|step| run.changes(step).last().is_some_and(|it| it.path == "…"))
+    !run.nodes_with_fields.contains(&node)
+        || (since + 1..run.length())
+            .filter(|step| run.node(*step) == Some(node))
+            .any(|step| run.changes(step).last().is_some_and(|it| it.path == "…"))
 }
 
 /// A clause that names the few nodes to which the step's node still sends in the second half of the rest of the run.
@@ -168,7 +169,8 @@ mod tests {
         for (later, has_note) in [("heard[n3]", true), ("…", false)] {
             let events = ["heard[n2]", later].map(|path| {
                 let change = json!({"path": path, "now": "2"});
-                json!({"k": "timer", "t": 0, "n": 1, "m": "Tick", "d": {"changes": [change]}})
+                let details = json!({"changes": [change], "splices": [[0, 0, ""]]});
+                json!({"k": "timer", "t": 0, "n": 1, "m": "Tick", "d": details})
             });
             let run = run(&events, true);
             let focus = Focus::of(&run, None);

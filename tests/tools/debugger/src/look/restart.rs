@@ -120,10 +120,10 @@ fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
             };
             let mut finding = rank.max(best).at(setter).about(change);
             let mut until_crash = case.before(restart).take_while(|step| *step >= setter);
-            if until_crash.all(|step| !run.has(step, Kind::Write))
-                || (run.is_complete(setter) && !run.has(setter, Kind::Write))
-            {
+            if run.is_complete(setter) && !run.has(setter, Kind::Write) {
                 finding = finding.noting("writes nothing to its disk");
+            } else if until_crash.all(|step| !run.has(step, Kind::Write)) {
+                finding = finding.noting("no write begins before the crash");
             } else if run.damages_before(restart).next().is_none() {
                 finding.note = saved_instead(case, setter);
             }

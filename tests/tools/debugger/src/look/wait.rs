@@ -112,7 +112,10 @@ fn ignored_messages(case: &Case<'_>, asked: usize) -> Vec<Finding> {
         } else {
             rank.max(Support)
         };
-        findings.push(repeated(rank.at(all[0]), all.len()));
+        let alike = all
+            .iter()
+            .filter(|it| run.reaction(**it) == run.reaction(all[0]));
+        findings.push(repeated(rank.at(all[0]), alike.count()));
         findings.extend(
             run.cause(all[0])
                 .map(|sending| rank.max(Support).at(sending)),
@@ -219,22 +222,23 @@ fn dropped_message(case: &Case<'_>) -> Vec<Finding> {
 fn postponed_timer(case: &Case<'_>) -> Vec<Finding> {
     const MANY: usize = 5;
     let run = case.run;
-    let mut starts: BTreeMap<&str, Vec<usize>> = BTreeMap::new();
+    let mut starts: BTreeMap<_, Vec<usize>> = BTreeMap::new();
     for step in run
         .all_steps()
         .filter(|it| run.node(*it) == run.node(case.end))
     {
         for event in run.events(step) {
+            let timer = (event.label(), event.full_text());
             match event.kind() {
-                Kind::Set => starts.entry(event.label()).or_default().push(step),
-                Kind::Timer | Kind::Unset => _ = starts.remove(event.label()),
+                Kind::Set => starts.entry(timer).or_default().push(step),
+                Kind::Timer | Kind::Unset => _ = starts.remove(&timer),
                 Kind::Up => starts.clear(),
                 _ => {}
             }
         }
     }
     let postponed = starts.into_iter().filter(|(_, steps)| steps.len() >= MANY);
-    let findings = postponed.map(|(timer, steps)| {
+    let findings = postponed.map(|((timer, _), steps)| {
         let note = format!(
             "sets the timer {timer} again: {} times since #{}, and it has not fired",
             steps.len(),

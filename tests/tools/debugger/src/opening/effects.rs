@@ -1,8 +1,10 @@
 //! The clauses of a sentence for what its step sends, answers and writes.
 
 use super::sentence::Sentence;
+use crate::duration::duration_text;
 use crate::format::{Event, Kind};
-use crate::words::{short_time, values_of};
+use crate::words::values_of;
+use std::collections::BTreeSet;
 
 /// A message that has not arrived after this number of microseconds is held up.
 const HELD_UP: u64 = 50_000;
@@ -136,47 +138,7 @@ impl Sentence<'_> {
         let run = self.describer.run;
         let sendings = run.events_of_kind(self.finding.step, Kind::Send);
         let same = Vec::from_iter(sendings.filter(|it| self.text_of(it) == self.text_of(event)));
-        let is_lost = |sending: &Event| run.message(sending).is_some_and(|it| it.is_lost());
-        let has_arrived = |sending: &Event| {
-            run.message(sending)
-                .is_some_and(|it| it.received_in.is_some())
-        };
-        let is_old = run
-            .violation()
-            .is_some_and(|it| it.t > event.time() + HELD_UP);
-        let receivers = match same[..] {
-            [only] => run.name(only.to.unwrap_or_default()).to_string(),
-            _ => format!("{} nodes", same.len()),
-        };
-        let fate = match Vec::from_iter(same.iter().filter(|it| is_lost(it)))[..] {
-            [] if is_old && same.iter().any(|it| !has_arrived(it)) => " (held up)".into(),
-            [] => String::new(),
-            ref lost if lost.len() == same.len() => " (lost)".into(),
-            [only] => format!(" (lost for {})", run.name(only.to.unwrap_or_default())),
-            ref lost => format!(" ({} lost)", lost.len()),
-        };
-        let fate = match self.lost().filter(|it| it.label() == event.label()) {
-            Some(lost) => {
-                let mut later = (self.finding.step + 1..run.length())
-                    .flat_map(|it| run.events_of_kind(it, Kind::Send));
-                let is_resent = later.any(|it| {
-                    (it.node(), it.to, it.label()) == (lost.node(), lost.to, lost.label())
-                });
-                let then = if is_resent {
-                    "no resend arrives"
-                } else {
-                    "not sent again"
-                };
-                match same.len() {
-                    1 => format!(" (lost, and {then})"),
-                    _ => format!(
-                        " (lost for {}, and {then})",
-                        run.name(lost.to.unwrap_or_default())
-                    ),
-                }
-            }
-            None => fate,
-        };
+        let (receivers, fate) = (self.receivers(&same), self.fate(&same));
         let sender = run.source(run.head(self.finding.step)).node();
         match same[..] {
             [only] if run.cause(self.finding.step).is_some() && only.to == Some(sender) => {
@@ -186,11 +148,69 @@ impl Sentence<'_> {
         }
     }
 
+    /// The name of the only one, or their number.
+    fn receivers(&self, sendings: &[&Event]) -> String {
+        let nodes = BTreeSet::from_iter(sendings.iter().filter_map(|it| it.to));
+        match Vec::from_iter(nodes)[..] {
+            [only] => self.describer.run.name(only).to_string(),
+            ref all => format!("{} nodes", all.len()),
+        }
+    }
+
+    /// What becomes of equal messages, unless all arrive.
+    fn fate(&self, same: &[&Event]) -> String {
+        let run = self.describer.run;
+        let missing = same.iter().copied().filter(|it| !run.arrives(it));
+        let (lost, held): (Vec<_>, Vec<_>) =
+            missing.partition(|it| run.message(it).is_some_and(|it| it.is_lost()));
+        let whom = |some: &[&Event]| {
+            if some.len() == same.len() {
+                String::new()
+            } else {
+                format!(" for {}", self.receivers(some))
+            }
+        };
+        let is_old = run
+            .violation()
+            .is_some_and(|it| it.t > same[0].time() + HELD_UP);
+        if !lost.is_empty() {
+            format!(" (lost{}{})", whom(&lost), self.resends(&lost))
+        } else if !held.is_empty() && is_old {
+            format!(" (held up{})", whom(&held))
+        } else {
+            String::new()
+        }
+    }
+
+    /// Whether the finding's lost message is repeated. A later message of its kind may carry its contents among others.
+    fn resends(&self, lost: &[&Event]) -> &'static str {
+        let run = self.describer.run;
+        let Some(found) = lost.iter().find(|it| it.id == self.finding.lost) else {
+            return "";
+        };
+        let kind = run.kind_of(found.label());
+        let later = run
+            .later_steps(self.finding.step)
+            .flat_map(|it| run.events_of_kind(it, Kind::Send));
+        let is_alike = |it: &&Event| {
+            lost.iter().any(|lost| lost.to == it.to) && run.kind_of(it.label()) == kind
+        };
+        let alike = Vec::from_iter(later.filter(is_alike));
+        let is_resent = alike.iter().any(|it| it.label() == found.label());
+        if alike.is_empty() {
+            ", and not sent again"
+        } else if is_resent && !alike.iter().any(|it| run.arrives(it)) {
+            ", and no resend arrives"
+        } else {
+            ""
+        }
+    }
+
     fn timers(&self) -> impl Iterator<Item = String> {
         let run = self.describer.run;
         let timers = run.events_of_kind(self.finding.step, Kind::Set);
         timers.filter(|_| self.shows_times).map(|timer| {
-            let duration = short_time(timer.details().time.unwrap_or_default());
+            let duration = duration_text(timer.details().time.unwrap_or_default());
             format!("sets timer {} to {duration}", self.value(timer.label()))
         })
     }

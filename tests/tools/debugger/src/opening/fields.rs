@@ -31,9 +31,7 @@ pub(super) fn fields(describer: Describer<'_>, finding: &Finding) -> Vec<Part> {
     } else if let Some(ahead) = standing.ahead() {
         return vec![ahead];
     } else if run.is_fault(step) && finding.is_decision {
-        let mut entries = standing.entries();
-        entries.retain(|field| !changes.iter().any(|it| it.touches(&field.path)));
-        entries
+        standing.entries()
     } else if is_idle || finding.is_decision || is_repeated {
         standing.telling()
     } else if is_stale
@@ -56,6 +54,10 @@ pub(super) fn fields(describer: Describer<'_>, finding: &Finding) -> Vec<Part> {
         Vec::new()
     };
     fields.retain(|field| field.value != "{}" || !run.has(step, Kind::Ret));
+    // These are the values from before the crash.
+    if run.is_restart(step) {
+        fields.retain(|field| !changes.iter().any(|it| it.touches(&field.path)));
+    }
     // A change shows its old value itself.
     fields.retain(|field| changes.iter().all(|it| it.path != field.path));
     let is_list =

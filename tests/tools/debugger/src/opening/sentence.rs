@@ -3,6 +3,7 @@
 use super::Pointer;
 use crate::change::is_nothing;
 use crate::describe::Describer;
+use crate::duration::duration_text;
 use crate::format::{Change, Event, Kind};
 use crate::look::Finding;
 use crate::standing::Part;
@@ -75,7 +76,7 @@ impl Sentence<'_> {
         let mut clauses = vec![self.moment() + &self.input() + &self.standing()];
         let has_panicked = run
             .violation()
-            .is_some_and(|it| it.invariant.ends_with("no panic"));
+            .is_some_and(|it| it.invariant.ends_with("no panic") && it.t == run.head(step).time());
         if has_panicked && step + 1 == run.length() {
             return format!("{}; panics", clauses[0]);
         }
@@ -89,6 +90,11 @@ impl Sentence<'_> {
                 "its crash {}",
                 self.describer.terse(CRASH_WIDTH, prevented.label())
             ));
+        } else if let Some(write) = run
+            .awaited_sync(step)
+            .filter(|it| *it < step && !run.is_fault(step) && !run.is_complete(step))
+        {
+            clauses.push(format!("any effects wait for the sync of #{}", write + 1));
         }
         clauses.extend(self.finding.note.iter().map(|it| self.describer.named(it)));
         clauses.extend(self.contrast());
@@ -122,19 +128,19 @@ impl Sentence<'_> {
             }
             Kind::Op if head.of.is_some() => format!("{node} is asked {value} (a retry)"),
             Kind::Op => format!("{node} is asked {value}"),
-            Kind::Timer => match run
-                .start_of_timer(step)
-                .filter(|_| self.shows_times || self.brevity.others > 1)
-            {
-                Some((set_in, start)) => {
-                    let duration = short_time(start.details().time.unwrap_or_default());
-                    format!(
-                        "{node}'s timer {value} (set to {duration} in #{}) fires",
-                        set_in + 1
-                    )
-                }
-                None => format!("{node}'s timer {value} fires"),
-            },
+            Kind::Timer => {
+                let start = run
+                    .start_of_timer(step)
+                    .filter(|_| self.shows_times || self.brevity.others > 1);
+                let origin = start.map_or(String::new(), |(set_in, start)| {
+                    let duration = duration_text(start.details().time.unwrap_or_default());
+                    format!(" (set to {duration} in #{})", set_in + 1)
+                });
+                format!(
+                    "{node}'s timer {value}{origin}{}",
+                    self.describer.firing(step)
+                )
+            }
             Kind::Up if run.is_restart(step) => format!("{node} restarts"),
             Kind::Up => format!("{node} starts"),
             Kind::Crash if run.is_retirement(step) => format!("{node} is switched off"),
@@ -152,7 +158,7 @@ impl Sentence<'_> {
             return String::new();
         };
         let sent = message.sent_in + 1;
-        let age = short_time(
+        let age = duration_text(
             run.head(step)
                 .time()
                 .saturating_sub(run.head(sent - 1).time()),
@@ -162,7 +168,7 @@ impl Sentence<'_> {
                 format!(" (sent in #{sent}, before the restart)")
             }
             _ if message.is_copy => format!(" (a copy from #{sent}, {age} old)"),
-            _ if message.is_late => format!(" (from #{sent}, {age} late)"),
+            _ if message.is_late => format!(" (from #{sent}, {age} old)"),
             Some(newer) => format!(" (overtaken by #{})", newer + 1),
             None => String::new(),
         }
@@ -211,26 +217,20 @@ impl Sentence<'_> {
             return Some(format!("leaves a torn record at the end of {file:?}"));
         }
         let file = &run.damages_before(step).next()?.file;
-        Some(format!("an unsynced write to {file:?} is lost"))
+        let writes = run.unsynced_writes(run.crash_before(step)?, file);
+        Some(match writes[..] {
+            [(_, only)] if run.truncation(only).is_some() => {
+                format!("an unsynced truncation of {file:?} is lost")
+            }
+            _ => format!("an unsynced write to {file:?} is lost"),
+        })
     }
 
     fn changes(&self) -> Vec<String> {
         let (run, step) = (self.describer.run, self.finding.step);
         let is_input = matches!(run.head(step).kind(), Kind::Recv | Kind::Op | Kind::Timer);
         if is_input && run.shows_state(step) && !run.changes_state(step) {
-            return vec![match run.events_of_kind(step, Kind::Set).next() {
-                Some(timer) if timer.label() != run.head(step).label() => {
-                    format!("changes only its timer {}", self.value(timer.label()))
-                }
-                Some(_) => "changes no field".into(),
-                None if run.head(step).kind() == Kind::Timer
-                    && self.finding.note.is_none()
-                    && !run.has(step, Kind::Ret) =>
-                {
-                    "changes nothing, sets no timer".into()
-                }
-                None => "changes nothing".into(),
-            }];
+            return vec![self.no_change()];
         }
         let is_found = |it: &Change| {
             self.finding
@@ -283,6 +283,29 @@ impl Sentence<'_> {
         clauses
     }
 
+    /// For a handler that leaves its fields alone. It may still have changed timers, or have a write that waits.
+    fn no_change(&self) -> String {
+        let (run, step) = (self.describer.run, self.finding.step);
+        let head = run.head(step);
+        let timers = run
+            .events(step)
+            .filter(|it| matches!(it.kind(), Kind::Set | Kind::Unset));
+        match Vec::from_iter(timers)[..] {
+            _ if !run.is_complete(step) => "changes no field".into(),
+            [timer] if timer.kind() == Kind::Set && timer.full_text() != head.full_text() => {
+                format!("changes only its timer {}", self.value(timer.label()))
+            }
+            [] if head.kind() == Kind::Timer
+                && self.finding.note.is_none()
+                && !run.has(step, Kind::Ret) =>
+            {
+                "changes nothing, sets no timer".into()
+            }
+            [] => "changes nothing".into(),
+            _ => "changes no field".into(),
+        }
+    }
+
     fn change(&self, change: &Change) -> String {
         let path = self.path(&change.path);
         // Several items of a collection have no brackets around them.
@@ -332,13 +355,14 @@ impl Sentence<'_> {
             .iter()
             .position(|it| it.faults.contains(&contrast.fault))?;
         let kind = run.kind_of(&contrast.instead);
-        let like = run.trace().events.iter().find(|it| {
-            matches!(it.kind(), Kind::Send | Kind::Ret) && run.kind_of(it.label()) == kind
-        });
-        let verb = match like.map(Event::kind) {
-            Some(Kind::Send) => "sends",
-            Some(_) => "answers",
-            None => "reacts with",
+        let occurs_as = |output| {
+            let mut events = run.trace().events.iter();
+            events.any(|it| it.kind() == output && run.kind_of(it.label()) == kind)
+        };
+        let verb = match [Kind::Send, Kind::Ret].map(occurs_as) {
+            [true, false] => "sends",
+            [false, true] => "answers",
+            _ => "reacts with",
         };
         let instead = self.value(&contrast.instead);
         Some(format!(

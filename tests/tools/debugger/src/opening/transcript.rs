@@ -14,21 +14,31 @@ impl Sentence<'_> {
     /// Such as `until 40 ms, shop-1 calls for ann-1: void payment/ann-1 → Paid(25); answers Failed`.
     pub(super) fn transcript(&self, task: &Task<'_>) -> String {
         let (run, step) = (self.describer.run, self.finding.step);
-        // A repeated call stands at its last place.
-        let mut calls: Vec<(&ServiceCall<'_>, usize)> = Vec::new();
-        for call in &task.calls {
-            let is_same = |(other, _): &mut (&ServiceCall<'_>, usize)| {
-                (other.label, other.result) == (call.label, call.result)
-            };
-            let earlier = calls.extract_if(.., is_same).next();
-            calls.push((call, earlier.map_or(1, |(_, times)| times + 1)));
-        }
-        let hidden = calls.len().saturating_sub(self.brevity.calls());
+        let is_same = |one: &ServiceCall<'_>, next: &ServiceCall<'_>| {
+            (one.label, one.result) == (next.label, next.result)
+        };
+        let series = Vec::from_iter(task.calls.chunk_by(is_same));
+        let hidden = series.len().saturating_sub(self.brevity.calls());
         let mut clauses = Vec::from_iter((hidden > 0 || !task.is_request).then(|| "…".to_string()));
-        clauses.extend(calls.drain(hidden..).map(|(call, times)| match times {
-            1 => self.call_text(call),
-            _ => format!("{} ({times} times)", self.call_text(call)),
-        }));
+        for calls in &series[hidden..] {
+            clauses.extend(
+                calls
+                    .iter()
+                    .any(|it| it.follows_gap)
+                    .then(|| "…".to_string()),
+            );
+            let last = &calls[calls.len() - 1];
+            let text = self.call_text(last);
+            clauses.push(match (calls.len(), last.served_in) {
+                // The result of the step's own call comes after the time in the sentence.
+                (_, Some(served)) if last.sent_in == step => {
+                    format!("{text} (later, in #{})", served + 1)
+                }
+                (1, _) => text,
+                (times, _) => format!("{text} ({times} times)"),
+            });
+        }
+        clauses.dedup();
         for answer in run.events_of_kind(step, Kind::Ret) {
             clauses.push(format!("answers {}", self.value(answer.label())));
         }

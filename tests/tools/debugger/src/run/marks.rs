@@ -85,10 +85,10 @@ impl Run {
                 match event.kind() {
                     Kind::Up => timers.clear(),
                     Kind::Set => {
-                        timers.insert(event.label());
+                        timers.insert(event.full_text());
                     }
                     Kind::Unset | Kind::Timer => {
-                        timers.remove(event.label());
+                        timers.remove(event.full_text());
                     }
                     _ => {}
                 }

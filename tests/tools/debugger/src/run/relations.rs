@@ -1,11 +1,11 @@
 //! How a step relates to earlier ones: its crash, the message that has overtaken its own, and what it has changed.
 
-use super::Run;
+use super::{Message, Run};
 use crate::facts::{Damage, HeldCall};
 use crate::format::{Change, Event, Kind};
 
-/// An effect that waits is looked for in this number of its node's next steps.
-const MAX_DEFERRAL: usize = 100;
+/// A drifting clock rounds a timer's duration by less than this number of microseconds.
+const TIMER_ROUNDING: u64 = 1_000;
 
 impl Run {
     /// The changes of the node's fields, or of its view if the trace does not have the fields.
@@ -57,12 +57,16 @@ impl Run {
         fields
     }
 
-    /// The last step of a paused node before a call reaches it.
-    pub(crate) fn step_before_call(&self, call: &HeldCall) -> Option<usize> {
-        let until = self
-            .steps
-            .partition_point(|it| self.event(it.events[0]).time() <= call.time);
-        (0..until).rfind(|step| self.node(*step) == Some(call.node))
+    /// The pause during which a call reaches its node.
+    pub(crate) fn pause_of(&self, call: &HeldCall) -> Option<usize> {
+        let handled = self
+            .calls
+            .get(&call.id)
+            .map_or(self.length(), |it| it.asked_in);
+        (0..handled).rfind(|step| {
+            let head = self.head(*step);
+            head.kind() == Kind::Pause && head.node() == call.node && head.time() <= call.time
+        })
     }
 
     /// The step's node, the sender, and the label of what it handles.
@@ -80,6 +84,45 @@ impl Run {
             .filter(move |other| self.node(*other) == node)
     }
 
+    /// The later steps of the same node.
+    pub(crate) fn later_steps(&self, step: usize) -> impl Iterator<Item = usize> {
+        let node = self.node(step);
+        (step + 1..self.length()).filter(move |other| self.node(*other) == node)
+    }
+
+    /// The label of the step's first message or answer.
+    pub(crate) fn reaction(&self, step: usize) -> Option<&str> {
+        let output = self
+            .events(step)
+            .find(|it| matches!(it.kind(), Kind::Send | Kind::Ret))?;
+        Some(output.label())
+    }
+
+    /// Whether the message of this sending, or a copy of it, is received.
+    pub(crate) fn arrives(&self, sending: &Event) -> bool {
+        self.message(sending).is_some_and(|message| {
+            let copies = message.copies.iter().map(|id| &self.messages[id]);
+            copies.chain([message]).any(|it| it.received_in.is_some())
+        })
+    }
+
+    /// The crash of the receiver between the sending of a message and its loss.
+    pub(crate) fn crash_on_the_way(&self, message: &Message) -> Option<usize> {
+        let (receiver, loss) = (self.event(message.send_event).to, message.drop_event?);
+        (message.sent_in..self.length())
+            .take_while(|step| self.steps[*step].events[0] < loss)
+            .find(|step| self.node(*step) == receiver && self.head(*step).kind() == Kind::Crash)
+    }
+
+    /// Whether a test or a reader fires a timer in this step before it is due.
+    pub(crate) fn is_forced_timer(&self, step: usize) -> bool {
+        let Some((set_in, start)) = self.start_of_timer(step) else {
+            return false;
+        };
+        let times = [self.head(set_in), start, self.head(step)].map(|it| it.details().time);
+        matches!(times, [Some(set), Some(duration), Some(now)] if now + TIMER_ROUNDING < set.saturating_add(duration))
+    }
+
     /// If a timer fires in this step, the step and the event that have set it.
     pub(crate) fn start_of_timer(&self, step: usize) -> Option<(usize, &Event)> {
         let timer = self.head(step);
@@ -88,7 +131,9 @@ impl Run {
         }
         self.earlier_steps(step).find_map(|earlier| {
             let timers = self.events_of_kind(earlier, Kind::Set);
-            let start = timers.filter(|it| it.label() == timer.label()).last()?;
+            let start = timers
+                .filter(|it| it.full_text() == timer.full_text())
+                .last()?;
             Some((earlier, start))
         })
     }
@@ -114,6 +159,34 @@ impl Run {
         damages.filter(move |it| Some((it.time, it.node)) == moment)
     }
 
+    /// The step and the index of each write to a file that is not synced before this step, the last one first.
+    pub(crate) fn unsynced_writes(&self, step: usize, file: &str) -> Vec<(usize, usize)> {
+        let mut writes = Vec::new();
+        for earlier in self.earlier_steps(step) {
+            for &index in self.steps[earlier].events.iter().rev() {
+                let event = self.event(index);
+                match (event.kind(), event.file() == Some(file)) {
+                    (Kind::Up, _) | (Kind::Sync, true) => return writes,
+                    (Kind::Write, true) => writes.push((earlier, index)),
+                    _ => {}
+                }
+            }
+        }
+        writes
+    }
+
+    /// The step of the write whose sync has not ended after this step. The node's later effects wait for it.
+    pub(crate) fn awaited_sync(&self, step: usize) -> Option<usize> {
+        let decides = |it: &&Event| match it.kind() {
+            Kind::Write => it.file().is_some() && !it.details().is_unsynced,
+            kind => matches!(kind, Kind::Sync | Kind::Up),
+        };
+        let mut steps = [step].into_iter().chain(self.earlier_steps(step));
+        let (step, last) =
+            steps.find_map(|it| Some((it, self.events(it).filter(decides).last()?)))?;
+        (last.kind() == Kind::Write).then_some(step)
+    }
+
     /// If the step is a restart, a file that ends with a torn record, and to which the restart writes nothing.
     pub(crate) fn torn_file(&self, step: usize) -> Option<&str> {
         let is_written = |file| {
@@ -122,12 +195,12 @@ impl Run {
         };
         let torn = self.damages_before(step).filter(|it| it.is_torn);
         torn.map(|it| it.file.as_str())
-            .find(|file| !is_written(*file))
+            .find(|file| !is_written(*file) && self.is_complete(step))
     }
 
     /// If the node's next step is a crash, the effects that still waited then.
     pub(crate) fn prevented_effects(&self, step: usize) -> impl Iterator<Item = &Event> {
-        let next = (step + 1..self.length()).find(|it| self.node(*it) == self.node(step));
+        let next = self.later_steps(step).next();
         let losses = next
             .into_iter()
             .flat_map(|it| self.events_of_kind(it, Kind::Loss));
@@ -137,16 +210,23 @@ impl Run {
     /// Whether the step has all effects of its handler. A pause, a crash or a slow sync can hold some back.
     pub(crate) fn is_complete(&self, step: usize) -> bool {
         let head = self.head(step);
-        let later = || (step + 1..self.length()).filter(|it| self.node(*it) == self.node(step));
         let is_pause =
             |it: usize| self.head(it).kind() == Kind::Pause && self.head(it).time() == head.time();
-        let is_deferred = |effect: &Event| effect.details().asked == Some(head.time());
-        head.details().time.is_some()
-            && !later().next().is_some_and(is_pause)
-            && self.prevented_effects(step).next().is_none()
-            && !later()
-                .take(MAX_DEFERRAL)
-                .any(|it| self.events(it).any(is_deferred))
+        if head.details().time.is_none() || self.later_steps(step).next().is_some_and(is_pause) {
+            return false;
+        }
+        // A node's effects happen in order, so an effect of a later handler shows that none is left.
+        for event in self.later_steps(step).flat_map(|it| self.events(it)) {
+            match (event.kind(), event.details().asked) {
+                (_, Some(asked)) if asked < head.time() => {}
+                (_, Some(asked)) => return asked > head.time(),
+                (Kind::Loss, _) if !event.is_unsynced_loss() => return false,
+                (Kind::Send | Kind::Ret | Kind::Write | Kind::Sync | Kind::Up, _) => return true,
+                _ => {}
+            }
+        }
+        let last = self.later_steps(step).last().unwrap_or(step);
+        self.awaited_sync(last).is_none()
     }
 
     /// The last step in which the node has received a message that the same sender sent later than this step's.

@@ -72,6 +72,8 @@ fn observe<'r>(run: &'r Run, event: &'r Event) -> Observed<'r> {
         to: event.to,
         text: match event.kind() {
             Kind::Write => event.file().unwrap_or_default(),
+            // The traces of earlier releases have only the label of a timer.
+            Kind::Timer | Kind::Set | Kind::Unset => event.label(),
             _ => run.source(event).full_text(),
         },
         is_lost: loss.is_some_and(|loss| run.event(loss).time() == event.time()),

@@ -1,0 +1,14 @@
+//! A duration in words, so that a fault and a step round it alike.
+//!
+//! The simulator and the debugger (`tests/tools/debugger`) both compile this file.
+
+/// `240 ms`, `3.5 ms`, `0.042 ms`
+pub(crate) fn duration_text(micros: u64) -> String {
+    let precision = match micros {
+        0..1_000 => 1,
+        1_000..10_000 => 100,
+        _ => 1_000,
+    };
+    let rounded = (micros + precision / 2) / precision * precision;
+    format!("{} ms", rounded as f64 / 1_000.0)
+}

@@ -1,0 +1,120 @@
+//! Each rule finds its step, although later steps are nearer to the verdict.
+
+use super::sketch::{Sketch, assert_omits, assert_says};
+use crate::{Selection, Story};
+use serde_json::json;
+
+/// S1 confirms a write. After what happens `between`, S2 does other work, and then answers a read without that write.
+fn stale_read(fields: &str, between: impl FnOnce(&mut Sketch)) -> String {
+    let mut run = Sketch::with_fields(fields);
+    run.step(1, "op", "Write(700)").answer("Done");
+    between(&mut run);
+    for _ in 0..4 {
+        run.step(2, "timer", "Tick").change("ticks", "1", "2");
+    }
+    run.step(2, "op", "Read").answer("Value(0)");
+    run.look_at("")
+}
+
+#[test]
+fn the_vote_for_the_answering_node_is_shown() {
+    let text = stale_read("Node { role: Candidate }", |run| {
+        run.step(2, "timer", "Election").send(3, "Elect");
+        run.deliver().send(2, "Vote");
+        run.deliver().change("role", "Candidate", "Leader");
+    });
+    assert_says(&text, "S3 gets Elect from S2");
+}
+
+#[test]
+fn the_reply_to_the_first_view_after_the_other_answer_is_shown() {
+    let text = stale_read("Node { view: 1 }", |run| {
+        run.step(3, "timer", "Check").send(2, "View(2)");
+        run.deliver().change("view", "1", "2");
+        run.step(2, "timer", "Report").send(3, "Ready(2)");
+    });
+    assert_says(&text, "sends Ready(2) to S3");
+}
+
+#[test]
+fn a_node_that_confirms_another_state_and_keeps_its_own_is_shown() {
+    for (applied, is_shown) in [(3, true), (6, false)] {
+        let text = stale_read("Server(Node { store: Store { applied: 6 } })", |run| {
+            let state = format!("State(Store {{ applied: {applied} }})");
+            run.step(1, "timer", "Tick").send(3, &state);
+            run.deliver().change("has_state", "false", "true");
+        });
+        let keeps = text.contains("keeps store = Store{applied: 6}");
+        assert_eq!(keeps, is_shown, "{text}");
+    }
+}
+
+#[test]
+fn a_switch_off_is_shown_if_its_node_holds_the_key_that_a_client_waits_for() {
+    for (key, is_shown) in [(5, true), (6, false)] {
+        let mut run = Sketch::with_fields("Node { shards: {5: Shard { sum: 3 }} }");
+        run.step(3, "crash", "");
+        run.facts = json!({"retirements": [{"time": run.now, "node": 3}]});
+        run.step(1, "op", &format!("Get {{ key: {key} }}"));
+        run.step(1, "timer", "Tick");
+        let text = run.look_at("");
+        let holds = text.contains("S3 is switched off while shards[5] = Shard{sum: 3}");
+        assert_eq!(holds, is_shown, "{text}");
+    }
+}
+
+#[test]
+fn the_steps_for_another_key_than_the_operations_are_left_out() {
+    let mut run = Sketch::with_fields("Node { sum: 0 }");
+    for key in [5, 6] {
+        run.step(2, "timer", "Tick")
+            .send(1, &format!("Put {{ key: {key} }}"));
+        run.deliver().change(&format!("values[{key}]"), "0", "700");
+    }
+    run.step(1, "op", "Get { key: 5 }").answer("Value(700)");
+    assert_says(&run.look_at(""), "values[5]: 0 → 700");
+    assert_omits(&run.look_at(""), "key: 6");
+}
+
+#[test]
+fn a_key_that_the_verdict_names_by_a_word_is_followed() {
+    let mut run = Sketch::with_fields("Node { copies: {} }");
+    run.step(1, "timer", "Fill")
+        .change("copies[price]", "None", "v0");
+    run.step(1, "timer", "Poll")
+        .change("copies[price]", "v0", "None");
+    run.step(2, "timer", "Fill")
+        .change("copies[row]", "None", "v1");
+    run.now += 1;
+    let text = run.look_at("the copy of price is missing");
+    assert_says(&text, "copies[price]: v0 → None");
+    assert_omits(&text, "copies[row]");
+}
+
+#[test]
+fn the_task_that_removes_the_verdicts_order_is_shown_with_its_calls_in_order() {
+    let mut run = Sketch::default();
+    run.step(3, "up", "")
+        .detail("splices", json!([[0, 0, "{}"]]));
+    run.step(1, "timer", "");
+    for call in ["get", "void", "get"] {
+        run.send(3, &format!("{call} plan/hall (in the background)"));
+        run.deliver().send(1, "ok").deliver();
+    }
+    for order in ["ann-1", "bob-1"] {
+        run.send(3, &format!("swap plan/hall: {order} (in the background)"));
+        run.deliver()
+            .change("seat", order, "null")
+            .send(1, "swapped");
+        run.deliver().detail("chosen", true);
+    }
+    let story = Story::of(
+        &run.run("ann-1 has no seat in hall"),
+        None,
+        &Selection::default(),
+    );
+    let text = story.opening.look_at_text();
+    assert_says(&text, "get plan/hall → ok; void plan/hall → ok; get");
+    assert_says(&text, "ann-1 → swapped (later, in #9)");
+    assert_says(&story.text(), "seat: ann-1 → null");
+}

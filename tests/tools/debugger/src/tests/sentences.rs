@@ -1,0 +1,106 @@
+//! Runs in which a careless sentence would be false.
+
+use super::sketch::{Sketch, assert_omits, assert_says};
+use serde_json::json;
+
+fn counters() -> Sketch {
+    Sketch::with_fields("Node { count: 0 }")
+}
+
+#[test]
+fn a_later_message_of_the_same_kind_may_be_a_resend() {
+    for (later, fate) in [
+        ("Ping", "(lost, and not sent again)"),
+        ("Append([1])", "(lost, and no resend arrives)"),
+        ("Append([1, 2])", "(lost)"),
+    ] {
+        let mut run = counters();
+        run.step(1, "op", "Add").change("count", "0", "1");
+        run.send(2, "Append([1])").lose();
+        run.send(3, "Append([1])").lose();
+        run.step(1, "timer", "Tick").send(2, later).lose();
+        assert_says(&run.look_at(""), &format!("Append([1]) to 2 nodes {fate}"));
+    }
+}
+
+#[test]
+fn a_message_whose_copy_arrives_is_not_lost_and_its_age_is_rounded_as_in_its_fault() {
+    let mut run = counters();
+    let original = run.step(1, "op", "Add").send(2, "Add").lose().last("send");
+    let copy = run.effect("dup", "").set("of", original).last("dup");
+    run.now += 116_625;
+    run.step(2, "recv", "")
+        .set("id", copy)
+        .change("count", "0", "1");
+    assert_says(&run.look_at(""), "sends Add to S2 [");
+    assert_says(&run.look_at(""), "118 ms old");
+}
+
+#[test]
+fn a_message_is_lost_only_after_its_receiver_has_crashed() {
+    let mut run = counters();
+    run.step(1, "timer", "Tick").send(2, "Ping");
+    run.step(2, "crash", "")
+        .lose()
+        .detail("remark", "it is down");
+    assert_says(&run.replay(), "S2 (lost after #5: it is down)");
+}
+
+#[test]
+fn a_call_that_arrives_at_the_end_of_a_pause_waits_in_that_pause() {
+    let mut run = counters();
+    run.step(1, "pause", "").step(1, "resume", "");
+    let id = run.step(1, "op", "Read").last("op");
+    run.facts = json!({"held_calls": [{"time": run.now, "node": 1, "id": id, "label": "Read"}]});
+    assert_says(&run.replay(), "S1 is paused\n          at 6.000 ms, Read");
+}
+
+#[test]
+fn a_handler_behind_a_slow_sync_is_not_said_to_write_or_send_nothing() {
+    let mut run = counters();
+    run.step(1, "timer", "Save")
+        .effect("write", "")
+        .detail("name", "log");
+    run.step(1, "op", "Add").change("count", "0", "1");
+    run.step(1, "timer", "Tick");
+    let waits = "count: 0 → 1; any effects wait for the sync of #4";
+    assert_says(&run.look_at(""), waits);
+    run.step(1, "crash", "").effect("loss", "prevents a write");
+    run.step(1, "up", "").change("count", "1", "0");
+    assert_says(&run.look_at(""), waits);
+    assert_omits(&run.look_at(""), "writes nothing");
+}
+
+#[test]
+fn a_truncation_among_the_lost_writes_is_named() {
+    let mut run = counters();
+    run.effect("write", "").detail("name", "log");
+    run.facts = json!({"truncations": [{"event": {"time": run.now, "node": 3}}]});
+    run.step(3, "op", "Add")
+        .effect("write", "")
+        .detail("name", "log");
+    run.step(3, "crash", "")
+        .effect("loss", "loses 2 writes")
+        .detail("name", "log");
+    assert_says(&run.replay(), "2 writes (the truncation in #3 counts");
+}
+
+#[test]
+fn a_node_does_not_restart_with_a_value_that_it_has_lost() {
+    let mut run = Sketch::with_fields("Node { trips: {7: Booked} }");
+    run.step(1, "crash", "");
+    run.step(1, "up", "")
+        .change("trips[7].phase", "Booked", "Open");
+    run.step(1, "op", "Get { trip: 7 }").answer("Open");
+    assert_says(
+        &run.look_at(""),
+        "S1 restarts; trips[7].phase: Booked → Open",
+    );
+}
+
+#[test]
+fn a_handler_that_cancels_a_timer_changes_something() {
+    let mut run = counters();
+    run.step(1, "op", "Stop").effect("unset", "Retry");
+    assert_says(&run.look_at(""), "Stop; changes no field");
+}

@@ -1,0 +1,124 @@
+//! [`Sketch`]: writes a detailed trace step by step. Each step takes a millisecond.
+
+use crate::{Opening, Run, Selection, Story, TraceFile};
+use serde_json::{Value, json};
+
+/// A run of the nodes S1, S2 and S3. The id of a message or a call is the index of its event.
+#[derive(Default)]
+pub(super) struct Sketch {
+    events: Vec<Value>,
+    /// The index of the last step's first event.
+    head: usize,
+    pub(super) now: u64,
+    pub(super) facts: Value,
+}
+
+impl Sketch {
+    /// Each node starts with these fields, in the steps 1 to 3.
+    pub(super) fn with_fields(fields: &str) -> Sketch {
+        let mut sketch = Sketch::default();
+        for node in 1..=3 {
+            sketch
+                .step(node, "up", "")
+                .detail("splices", json!([[0, 0, fields]]));
+        }
+        sketch
+    }
+
+    pub(super) fn step(&mut self, node: u32, kind: &str, label: &str) -> &mut Self {
+        self.now += 1_000;
+        self.head = self.events.len();
+        let details = json!({"time": self.now, "changes": []});
+        self.events
+            .push(json!({"k": kind, "t": self.now, "n": node, "m": label, "d": details}));
+        self.set("id", self.head)
+    }
+
+    pub(super) fn effect(&mut self, kind: &str, label: &str) -> &mut Self {
+        let (id, node) = (self.events.len(), &self.events[self.head]["n"]);
+        self.events
+            .push(json!({"k": kind, "t": self.now, "n": node, "m": label}));
+        self.set("id", id)
+    }
+
+    pub(super) fn send(&mut self, to: u32, message: &str) -> &mut Self {
+        self.effect("send", message).set("to", to)
+    }
+
+    /// Delivers the last message.
+    pub(super) fn deliver(&mut self) -> &mut Self {
+        let id = self.last("send");
+        let to = self.events[id]["to"].as_u64().unwrap();
+        self.step(to as u32, "recv", "").set("id", id)
+    }
+
+    /// Loses the last message.
+    pub(super) fn lose(&mut self) -> &mut Self {
+        let id = self.last("send");
+        self.effect("drop", "").set("id", id)
+    }
+
+    /// Answers the last call.
+    pub(super) fn answer(&mut self, value: &str) -> &mut Self {
+        let id = self.last("op");
+        self.effect("ret", value).set("id", id)
+    }
+
+    pub(super) fn change(&mut self, path: &str, was: &str, now: &str) -> &mut Self {
+        let changes = self.events[self.head]["d"]["changes"].as_array_mut();
+        changes
+            .unwrap()
+            .push(json!({"path": path, "was": was, "now": now}));
+        self
+    }
+
+    /// Sets a field of the last event.
+    pub(super) fn set(&mut self, name: &str, value: impl Into<Value>) -> &mut Self {
+        self.events.last_mut().unwrap()[name] = value.into();
+        self
+    }
+
+    /// Sets a detail of the last event.
+    pub(super) fn detail(&mut self, name: &str, value: impl Into<Value>) -> &mut Self {
+        self.events.last_mut().unwrap()["d"][name] = value.into();
+        self
+    }
+
+    pub(super) fn last(&self, kind: &str) -> usize {
+        self.events.iter().rposition(|it| it["k"] == kind).unwrap()
+    }
+
+    /// The run, with a verdict at the time `now` about all its calls.
+    pub(super) fn run(&self, verdict: &str) -> Run {
+        let nodes = [1, 2, 3].map(|id| json!({"id": id, "name": format!("S{id}"), "role": ""}));
+        let calls = self.events.iter().filter(|it| it["k"] == "op");
+        let violation = json!({"t": self.now, "invariant": "I", "message": verdict, "nodes": [],
+            "calls": Vec::from_iter(calls.map(|it| &it["id"]))});
+        let file = json!({"v": 1, "lab": "", "title": "", "seed": null, "kept": [], "nodes": nodes,
+            "violation": violation, "events": self.events, "facts": self.facts});
+        Run::new(TraceFile::from_json(&file.to_string()).unwrap())
+    }
+
+    pub(super) fn look_at(&self, verdict: &str) -> String {
+        Opening::of(&self.run(verdict)).look_at_text()
+    }
+
+    /// The replay with all steps.
+    pub(super) fn replay(&self) -> String {
+        let selection = Selection {
+            whole: true,
+            ..Selection::default()
+        };
+        Story::of(&self.run(""), None, &selection).text()
+    }
+}
+
+#[track_caller]
+pub(super) fn assert_says(text: &str, words: &str) {
+    assert!(text.contains(words), "{words:?} is not in\n{text}");
+}
+
+#[track_caller]
+pub(super) fn assert_omits(text: &str, words: &str) {
+    assert!(!text.contains(words), "{words:?} is in\n{text}");
+}
