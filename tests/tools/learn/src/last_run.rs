@@ -74,19 +74,10 @@ pub fn shown_before(
     seed: Option<u64>,
     keep: Option<&str>,
 ) -> Result<Option<TraceFile>, Error> {
-    let mut wanted: Vec<&str> = keep
-        .into_iter()
-        .flat_map(|it| it.split(','))
-        .filter(|it| *it != "none")
-        .collect();
-    wanted.sort_unstable();
-    wanted.dedup();
-    let is_it = |TraceFile { trace, .. }: &TraceFile| {
-        let mut kept: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
-        kept.sort_unstable();
-        kept.dedup();
+    let is_it = |file: &TraceFile| {
+        let trace = &file.trace;
         (&*trace.lab, &*trace.test, trace.seed) == (lab, test, seed)
-            && kept == wanted
+            && file.has_keys(keep.unwrap_or("none"))
             && trace.violation.is_some()
             && trace
                 .replay

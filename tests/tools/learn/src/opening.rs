@@ -99,11 +99,14 @@ impl Replayer<'_> {
         let Some(test) = replayable_failure(result) else {
             return Ok(false);
         };
-        let of_script = failed_script(test, settings)?.map(|it| it.events.len() + it.folded);
-        Ok(test
-            .events
-            .or(of_script)
-            .is_none_or(|events| events <= MAX_EVENTS))
+        // Details unfold the events of a lab with its own world. Other labs fold those of a detailed random run too.
+        let counts_folded = test.seed.is_none() || self.workbook.has_world(&self.lab.name);
+        let trace = if counts_folded {
+            plain_trace(test, settings)?
+        } else {
+            None
+        };
+        Ok(is_short(test.events, trace.as_ref()))
     }
 
     /// The detailed trace of the failure that the window shows, if it has one. `settings` are those that gave the result.
@@ -116,7 +119,10 @@ impl Replayer<'_> {
             return Ok(None);
         };
         // Details are slow, so only the script that has failed gets them.
-        let part = failed_script(test, settings)?;
+        let part = match test.seed {
+            Some(_) => None,
+            None => plain_trace(test, settings)?,
+        };
         let file = self.record(Settings {
             filter: Filter::Named(test.name.clone()),
             seed: test.seed,
@@ -165,9 +171,15 @@ fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
     (has_run && !test.invariant.ends_with("determinism")).then_some(test)
 }
 
-/// The plain trace that a test without a seed has left.
-fn failed_script(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, Error> {
-    let (None, Some(folder)) = (test.seed, &settings.failures) else {
+/// The number of events that a test has `reported` lacks those that its trace has folded.
+fn is_short(reported: Option<usize>, trace: Option<&Trace>) -> bool {
+    let all = trace.map(|it| it.events.len() + it.folded);
+    all.or(reported).is_none_or(|events| events <= MAX_EVENTS)
+}
+
+/// The plain trace that a failed test has left.
+fn plain_trace(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, Error> {
+    let Some(folder) = &settings.failures else {
         return Ok(None);
     };
     let file = last_run::read(&folder.join(format!("{}.json", test.name)))?;
@@ -188,5 +200,20 @@ pub fn explain(result: &mut StageResult, run: &Run) {
             shorter_look_at: style::visible(&opening.shorter_look_at_text()),
             context: style::visible(&opening.context_text()),
         });
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn folded_events_count_towards_the_limit() {
+        let trace = Trace {
+            folded: MAX_EVENTS + 1,
+            ..Trace::default()
+        };
+        assert!(is_short(Some(60), None));
+        assert!(!is_short(Some(60), Some(&trace)));
     }
 }
