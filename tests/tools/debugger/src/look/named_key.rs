@@ -18,12 +18,11 @@ pub(super) fn follow(case: &Case<'_>, findings: &mut Vec<Finding>) {
     if own.is_empty() || others.is_empty() {
         return;
     }
-    let names = |step: usize, keys: &[&str]| {
-        keys.iter()
-            .any(|key| case.focus.contents[step].has_phrase(key))
-    };
+    let names = |step: usize, keys: &[&str]| case.focus.contents[step].has_key(keys);
     for finding in findings.iter_mut() {
-        if names(finding.step, &others) && !names(finding.step, &own) {
+        // A reply may not repeat the key of its request.
+        let steps = || run.cause(finding.step).into_iter().chain([finding.step]);
+        if steps().any(|it| names(it, &others)) && !steps().any(|it| names(it, &own)) {
             finding.rank = Context;
         }
     }

@@ -106,8 +106,7 @@ pub(super) fn last_news(case: &Case<'_>) -> Vec<Finding> {
 fn may_hide_news(run: &Run, node: u32, since: usize) -> bool {
     !run.nodes_with_fields.contains(&node)
         || (since + 1..run.length())
-            .filter(|step| run.node(*step) == Some(node))
-            .any(|step| run.changes(step).last().is_some_and(|it| it.path == "…"))
+            .any(|step| run.node(step) == Some(node) && run.omits_changes(step))
 }
 
 /// A clause that names the few nodes to which the step's node still sends in the second half of the rest of the run.

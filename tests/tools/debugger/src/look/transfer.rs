@@ -10,14 +10,15 @@ const COMPARED: usize = 40;
 /// The characters of the kept value.
 const VALUE_WIDTH: usize = 50;
 
-/// The last message that is a value for one field, and that changes only other fields.
+/// The last message that is a value for one field, and that changes only other fields. The answering node comes first.
 pub(super) fn kept_state(case: &Case<'_>) -> Vec<Finding> {
     let run = case.run;
-    let receipts = case
-        .backwards()
-        .filter(|it| case.is(*it, Kind::Recv) && case.advances(*it));
-    let offers =
-        receipts.filter_map(|step| Some((step, payload(run.source(run.head(step)).full_text())?)));
+    let mut receipts = Vec::from_iter(case.backwards());
+    receipts.retain(|it| case.is(*it, Kind::Recv) && case.advances(*it) && !run.omits_changes(*it));
+    receipts.sort_by_key(|it| run.node(*it) != run.node(case.end));
+    let offers = receipts
+        .into_iter()
+        .filter_map(|step| Some((step, payload(run.source(run.head(step)).full_text())?)));
     let first_fields = String::from_iter(
         case.backwards()
             .filter(|it| case.is(*it, Kind::Up))

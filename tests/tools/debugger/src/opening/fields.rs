@@ -56,7 +56,9 @@ pub(super) fn fields(describer: Describer<'_>, finding: &Finding) -> Vec<Part> {
     fields.retain(|field| field.value != "{}" || !run.has(step, Kind::Ret));
     // These are the values from before the crash.
     if run.is_restart(step) {
-        fields.retain(|field| !changes.iter().any(|it| it.touches(&field.path)));
+        fields.retain(|field| {
+            !run.omits_changes(step) && !changes.iter().any(|it| it.touches(&field.path))
+        });
     }
     // A change shows its old value itself.
     fields.retain(|field| changes.iter().all(|it| it.path != field.path));

@@ -28,6 +28,11 @@ impl Run {
         })
     }
 
+    /// Whether the trace has cut off the step's list of changes.
+    pub(crate) fn omits_changes(&self, step: usize) -> bool {
+        self.changes(step).last().is_some_and(|it| it.path == "…")
+    }
+
     /// Whether the trace would show any change of the step's node.
     pub(crate) fn shows_state(&self, step: usize) -> bool {
         self.nodes_with_fields.contains(&self.head(step).node())

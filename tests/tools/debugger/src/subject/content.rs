@@ -41,6 +41,12 @@ impl Content {
         has_phrase(&self.text, phrase)
     }
 
+    /// The letter case counts here, because the key `row` is not the variant `Row`.
+    pub(crate) fn has_key(&self, keys: &[&str]) -> bool {
+        let mut words = self.text.split(|letter| !is_letter(letter));
+        words.any(|word| keys.contains(&word))
+    }
+
     fn add_text(&mut self, text: &str) {
         self.mentions.extend(mentions(text));
         self.add_line(text);

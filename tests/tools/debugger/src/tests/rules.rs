@@ -83,7 +83,7 @@ fn a_key_that_the_verdict_names_by_a_word_is_followed() {
         .change("copies[price]", "None", "v0");
     run.step(1, "timer", "Poll")
         .change("copies[price]", "v0", "None");
-    run.step(2, "timer", "Fill")
+    run.step(2, "timer", "Price")
         .change("copies[row]", "None", "v1");
     run.now += 1;
     let text = run.look_at("the copy of price is missing");
