@@ -125,7 +125,10 @@ impl Run {
             return false;
         };
         let times = [self.head(set_in), start, self.head(step)].map(|it| it.details().time);
-        matches!(times, [Some(set), Some(duration), Some(now)] if now + TIMER_ROUNDING < set.saturating_add(duration))
+        let [Some(set), Some(duration), Some(now)] = times else {
+            return false;
+        };
+        now + TIMER_ROUNDING < set.saturating_add(duration)
     }
 
     /// If a timer fires in this step, the step and the event that have set it.
