@@ -20,7 +20,7 @@ export default [
   },
   {
     // These are no modules, because a page that is opened from a file cannot load a module.
-    files: ['book/theme/*.js', 'tests/tools/book/src/serve/live.js'],
+    files: ['book/theme/*.js', 'book/src/assets/practice/**/*.js', 'tests/tools/book/src/serve/live.js'],
     languageOptions: { sourceType: 'script' },
     rules: { strict: ['error', 'global'] },
   },

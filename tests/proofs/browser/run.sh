@@ -36,6 +36,6 @@ LAB_RUNNER=$work/runner "$lab_book" serve --book "$work/site/book" --out "$work/
 server=$!
 url=$(address "$work/serve.log" "$server")
 
-node --test "$here/crawl.test.mjs" "$here/history.test.mjs" "$here/schedule.test.mjs" "$here/term.test.mjs"
+node --test "$here/crawl.test.mjs" "$here/history.test.mjs" "$here/practice.test.mjs" "$here/schedule.test.mjs" "$here/term.test.mjs"
 [ -z "${MDBOOK:-}" ] || node "$here/links.mjs" --name stock --site "$work/stock"
 node "$here/check.mjs" --fixture "$work/fixture" --book "$work/book" "${stock[@]}" --url "$url" --site "$work/site" "$@"

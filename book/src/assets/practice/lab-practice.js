@@ -1,0 +1,74 @@
+// <lab-practice> shows the problem at the address `#KIND/SEED`, and checks the reader's answers.
+/* global Practice, PracticeView */
+'use strict';
+(() => {
+  const { add, addButton, addField, addStatement, start, lettered, keyOf } = PracticeView;
+  const VERDICTS = { right: '✓ Right.', wrong: '✕ Not yet.', unreadable: 'Not checked.' };
+
+  const newSeed = () => 1 + Math.floor(Math.random() * 999_999);
+
+  /** @param {Element} parent @param {PracticeQuestion} question @param {number} i */
+  function addQuestion(parent, question, i) {
+    const form = add(parent, 'form');
+    const row = add(form, 'div', { className: 'lp-row' });
+    const input = addField(row, lettered(question.prompt, i));
+    add(row, 'button', { textContent: 'Check' });
+    const says = add(form, 'p', { role: 'status' });
+    input.oninput = () => says.replaceChildren();
+    form.onsubmit = (event) => {
+      event.preventDefault();
+      const { is, why } = question.check(input.value);
+      says.className = `lp-${is}`;
+      says.textContent = `${VERDICTS[is]} ${why}`;
+    };
+    const answer = add(form, 'details');
+    add(answer, 'summary', { textContent: 'Answer' });
+    add(answer, 'strong', { textContent: keyOf(question) });
+    const reasons = add(answer, 'ul');
+    for (const textContent of question.reasons) add(reasons, 'li', { textContent });
+  }
+
+  class LabPractice extends HTMLElement {
+    select = document.createElement('select');
+    problem = document.createElement('div');
+
+    connectedCallback() {
+      const row = add(start(this), 'div', { className: 'lp-row' });
+      add(row, 'label', { textContent: 'Kind of problem' }).append(this.select);
+      this.select.append(...Practice.kinds.map(({ title, id }) => new Option(title, id)));
+      const next = () => (location.hash = `${this.select.value}/${newSeed()}`);
+      this.select.onchange = next;
+      addButton(row, 'New problem', next);
+      this.append(this.problem);
+      addEventListener('hashchange', () => this.follow());
+      this.follow();
+    }
+
+    follow() {
+      const address = location.hash.slice(1);
+      const isHeading = !!document.getElementById(address);
+      if (isHeading && this.problem.hasChildNodes()) return;
+      this.problem.replaceChildren();
+      if (isHeading || !address) return this.show(Practice.kinds[0], 1);
+      const [, id, seed = 1] = address.toLowerCase().match(/^(\w+)(?:\/(\d{1,15}))?\/?$/) ?? [];
+      const kind = Practice.kinds.find((one) => one.id === id);
+      if (kind) return this.show(kind, Number(seed));
+      const textContent = 'This address names no problem: it must end like #ring/42. Press "New problem" to draw one.';
+      add(this.problem, 'p', { role: 'alert', textContent });
+    }
+
+    /** @param {PracticeKind<unknown>} kind @param {number} seed */
+    show(kind, seed) {
+      const problem = Practice.problem(kind, seed);
+      this.select.value = kind.id;
+      add(this.problem, 'h2', { textContent: `${kind.title}, problem ${seed}` });
+      addStatement(this.problem, problem);
+      problem.questions.forEach((question, i) => addQuestion(this.problem, question, i));
+      const hardness = add(this.problem, 'details');
+      add(hardness, 'summary', { textContent: 'What all problems of this kind have in common' });
+      add(hardness, 'p', { textContent: kind.hardness });
+    }
+  }
+
+  customElements.define('lab-practice', LabPractice);
+})();

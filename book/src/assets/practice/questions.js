@@ -1,0 +1,87 @@
+// The three forms of a question: a subset, an order, and numbers. Each reads an answer as people type it.
+/* exported PracticeQuestions */
+'use strict';
+const PracticeQuestions = (() => {
+  class Unreadable extends Error {}
+
+  const FILLERS = /\b(and|then|only|(key|step|offset|record|server|event|reader|transaction)s?)\b/gi;
+  const quoted = (/** @type {string} */ word) => `"${word.length > 20 ? `${word.slice(0, 20)}…` : word}"`;
+
+  /**
+   * @param {Omit<PracticeQuestion, 'check'>} texts
+   * @param {(answer: string) => string | undefined} mistakeIn Explains the first mistake, or throws `Unreadable`.
+   * @returns {PracticeQuestion}
+   */
+  function question(texts, mistakeIn) {
+    /** @type {PracticeQuestion['check']} */
+    const check = (answer) => {
+      if (!answer.trim()) return { is: 'unreadable', why: 'Type your answer first.' };
+      try {
+        const why = mistakeIn(answer.normalize('NFKC').replace(FILLERS, ' ').trim());
+        return why ? { is: 'wrong', why } : { is: 'right', why: '' };
+      } catch (error) {
+        if (!(error instanceof Unreadable)) throw error;
+        return { is: 'unreadable', why: error.message };
+      }
+    };
+    return { ...texts, check };
+  }
+
+  /** The names in an answer such as `S1, s 3`, `1 3` or `abd`. @param {string} answer @param {string[]} names */
+  function namesIn(answer, names) {
+    const choices = `Choose from ${names.join(', ')}, with commas between them.`;
+    const words = answer.replace(/(?<!\p{L})(\p{L})\s+(?=\d)/gu, '$1').match(/[\p{L}\p{N}]+/gu);
+    if (!words) throw new Unreadable(`This answer names nothing. ${choices}`);
+    const found = words.flatMap((word) =>
+      [...word.toUpperCase().matchAll(/\D\d*|\d+/g)].map(([part]) => {
+        const meant = names.filter((name) => name === part || name.replace(/^\D/, '') === part);
+        if (meant.length !== 1) throw new Unreadable(`${quoted(word)} is not one of the choices. ${choices}`);
+        return meant[0];
+      }),
+    );
+    const repeated = found.find((name, i) => found.indexOf(name) < i);
+    if (repeated) throw new Unreadable(`You have named ${repeated} twice.`);
+    return found;
+  }
+
+  /**
+   * @param {string} prompt
+   * @param {{name: string, belongs: boolean, why: string}[]} choices A name is like `A`, `12` or `S1`.
+   */
+  function subset(prompt, choices) {
+    const names = choices.map(({ name }) => name);
+    const key = [names.filter((_, i) => choices[i].belongs).join(', ')];
+    return question({ prompt, key, reasons: choices.map(({ why }) => why) }, (answer) => {
+      if (/\w\s*(\p{Pd}|−|\.{2,}|\bto\b)\s*\w/iu.test(answer))
+        throw new Unreadable('This looks like a range. Name each one, with commas between them.');
+      const isEmpty = /^(none|nothing|-|∅|\{\s*\})\.?$/i.test(answer);
+      const given = isEmpty ? [] : /^all\.?$/i.test(answer) ? names : namesIn(answer, names);
+      const extra = choices.find(({ name, belongs }) => !belongs && given.includes(name));
+      if (extra) return `${extra.name} does not belong. ${extra.why}`;
+      const missing = choices.find(({ name, belongs }) => belongs && !given.includes(name));
+      return missing && `${missing.name} is missing. ${missing.why}`;
+    });
+  }
+
+  /**
+   * @param {Omit<PracticeQuestion, 'check'>} texts
+   * @param {string[]} names
+   * @param {(order: string[]) => string | undefined} mistakeIn
+   */
+  const order = (texts, names, mistakeIn) => question(texts, (answer) => mistakeIn(namesIn(answer, names)));
+
+  /** @param {string} prompt @param {{value: number, why: string}[]} entries */
+  function numbers(prompt, entries) {
+    const key = [entries.map(({ value }) => value).join(', ')];
+    return question({ prompt, key, reasons: entries.map(({ why }) => why) }, (answer) => {
+      const wanted = entries.length === 1 ? 'one number' : `${entries.length} numbers, with commas between them`;
+      const words = answer.replace(/\.$/, '').match(/[^\s,;/|()[\]{}<>⟨⟩]+/g) ?? [];
+      const odd = words.find((word) => !/^\d+$/.test(word));
+      if (odd) throw new Unreadable(`${quoted(odd)} is not a number such as 0 or 3. Give ${wanted}.`);
+      if (words.length !== entries.length) throw new Unreadable(`Give ${wanted}. You have given ${words.length}.`);
+      return entries.find(({ value }, i) => value !== Number(words[i]))?.why;
+    });
+  }
+
+  return { subset, order, numbers };
+})();
