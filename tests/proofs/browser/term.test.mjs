@@ -1,5 +1,5 @@
 // The page "Twelve weeks". Each bold value in an answer is computed here from a recorded run, which `cargo lab check` compares with
-// the simulator. `history.test.mjs` checks the answers about histories.
+// the simulator, or by a search. `history.test.mjs` checks the answers about histories.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import test from 'node:test';
@@ -37,20 +37,11 @@ function clocksOfVotes({ events }) {
 const BANKS = ['bank A', 'bank B'];
 const money = (run) => sum(BANKS.flatMap((bank) => run.finalView(bank).Participant.accounts.map((one) => one.balance)));
 const total = (run) => run.last('client', 'ret').m.match(/\d+/)[0];
-const version = ({ row }) => row.replace('row ', '');
 
 // For each problem: how its values follow from its runs, and the names of these runs.
 const COMPUTED = {
-  '1.1': [(run) => [total(run), run.last('client', 'ret').t / 1000], 'rpc/a1-bug'],
   '1.2': [(run) => [total(run), run.finalView('server').counter], 'rpc/a8-bug'],
-  '2.2': [(...runs) => runs.map((run) => run.finalView('storage').cells[0].value), 'lock/d4-bug', 'lock/d4'],
   '2.3': [(run) => [['client A', 'client B'].flatMap((client) => run.finalView(client).held).length], 'lock/failover'],
-  '4.2': [(run) => [run.finalView('cache').copies, run.finalView('database').rows].map(version), 'cache/c1-bug'],
-  '4.3': [(run) => [run.last('cache', 'send').m, version(run.finalView('cache').copies)], 'cache/c2-bug'],
-  '5.2': [(run) => {
-    const leaders = ['S1', 'S2', 'S3'].filter((server) => run.finalView(server).role === 'Leader');
-    return [leaders.join(' and '), ...new Set(leaders.map((server) => run.finalView(server).current_term))];
-  }, 'raft/g7-bug'],
   '5.3': [(run) => [run.finalView('S3').role.toLowerCase(), run.finalView('S2').log[0].match(/^t(\d+)/)[1]], 'raft/g1-bug'],
   '8.1': [(run) => [...new Set([1, 2, 3].map((n) => run.at(`broker ${n}`).find((event) => event.s?.high_watermark).t / 1000))], 'message-log/commit'],
   '8.2': [(run) => [all(run.finalView('partition 0').log.join(), /order (\d+)/g).join(', ')], 'message-log/e16-bug'],
@@ -59,17 +50,61 @@ const COMPUTED = {
     const [a, b] = clocksOfVotes(run).map((clocks) => clocks.vector), before = (x, y) => x.every((count, i) => count <= y[i]);
     return [a.join(', '), b.join(', '), before(a, b) || before(b, a) ? 'ordered' : 'concurrent'];
   }, 'two-phase-commit/transfer'],
-  '10.1': [(run) => [money(run)], 'two-phase-commit/f3-bug'],
   // The audit is transaction 1.2.
   '10.2': [(run) => [sum(BANKS.flatMap((bank) => all(run.sent(bank), /has (\d+) · 1\.2/g))), money(run)], 'two-phase-commit/f11a-bug'],
-  '11.1': [(run) => [all(run.sent('ledger'), /(Posted::Now)/g).length * run.sent('shop-1').match(/(\d+) from wallet/)[1]], 'capstone/h1-bug'],
 };
 
-test('the bold values of the answers are those of the recorded runs', () => {
+// Every way to choose one item from each list.
+const product = (...lists) => lists.reduce((ways, list) => ways.flatMap((way) => list.map((item) => [...way, item])), [[]]);
+
+// The logs of up to three entries that three Raft servers can have after three terms, such as `113,122,1`.
+function raftLogs() {
+  const states = new Set([',,']), rank = (log) => 10 * (log.at(-1) ?? 0) + log.length;
+  for (const now of '123') {
+    for (const [state, leader, appended] of product([...states], [0, 1, 2], [0, 1, 2, 3])) {
+      const logs = state.split(','), led = (logs[leader] + now.repeat(appended)).slice(0, 3);
+      if (logs.filter((log) => rank(log) <= rank(logs[leader])).length < 2) continue;
+      const after = (log) => [0, 1, 2, 3].map((sent) => (log.startsWith(led.slice(0, sent)) ? log : led.slice(0, sent)));
+      for (const next of product(...logs.map(after).with(leader, [led]))) states.add(next.join());
+    }
+  }
+  return [...states];
+}
+
+// For each problem that no chapter plays: its values, from all cases.
+const SEARCHED = {
+  '1.1': () => {
+    const runs = product(...[0, 100, 200, 300].map((sent) => [10, 20, 30, 40, 50, 60, 70, 80].map((delay) => sent + delay)));
+    const executions = (arrivals) => arrivals.reduce((done, at) => (done.some((earlier) => at - earlier <= 150) ? done : [...done, at]), []);
+    return [Math.max(...runs.map((run) => executions(run).length)), Math.max(...runs.map((run) => run[3] - run[0]))];
+  },
+  '1.3': () => {
+    const runs = product(...Array(4).fill([0, 1, 10])).filter((run) => [1, 10].every((add) => run.filter((one) => one === add).length <= 2));
+    const replied = runs.filter((run) => run.some((add, i) => add === 10 && sum(run.slice(0, i + 1)) === 11));
+    return [[...new Set(replied.map(sum))].sort().join(', ')];
+  },
+  '3.3': () => {
+    const rows = product([0, 1], [0, 1], [0, 1]), squares = product(rows, rows, rows), failures = (square) => sum(square.flat());
+    const writes = (square) => square.some((row) => sum(row) === 0), reads = (square) => [0, 1, 2].some((i) => square.every((row) => !row[i]));
+    return [Math.min(...squares.filter((square) => !writes(square)).map(failures)), Math.max(...squares.filter(writes).filter(reads).map(failures))];
+  },
+  '5.2': () => {
+    const states = raftLogs(), pairs = { a: '113,123,', b: '113,122,', c: '112,12,' };
+    return Object.keys(pairs).filter((name) => states.some((state) => state.startsWith(pairs[name])));
+  },
+  '9.3': () => {
+    const cuts = product([[1, 0, 0], [3, 2, 0], [5, 4, 2]], [[1, 1, 0], [1, 4, 2]], [[0, 0, 1]]);
+    const consistent = cuts.filter((cut) => cut.every((vector) => vector.every((count, node) => count <= cut[node][node])));
+    return consistent.flatMap(([a, b]) => [a.join(', '), b.join(', ')]);
+  },
+};
+
+test('the bold values of the answers are those of the recorded runs and the searches', () => {
   const answers = [...term.matchAll(/<summary>Answer ([\d.]+)<(.*?)<\/details>/gs)];
   const stated = answers.map(([, problem, text]) => [problem, all(text, /\*\*(.*?)\*\*/gs)]).filter(([, values]) => values.length);
   const computed = Object.entries(COMPUTED).map(([problem, [values, ...runs]]) => [problem, values(...runs.map(recorded)).map(String)]);
-  assert.deepEqual(stated, computed);
+  const searched = Object.entries(SEARCHED).map(([problem, values]) => [problem, values().map(String)]);
+  assert.deepEqual(Object.fromEntries(stated), Object.fromEntries([...computed, ...searched]));
 });
 
 test('each week has pages, a paper with two questions, and three problems with answers', () => {
