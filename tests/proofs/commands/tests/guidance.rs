@@ -174,3 +174,16 @@ fn hints_are_free_except_in_a_handout() {
     copy.lab("hint toy 1 --format json")
         .has("\"percent_left\":70");
 }
+
+#[test]
+fn the_window_names_the_task_that_will_turn_a_test_green() {
+    let copy = with_chapters("guidance_groundwork");
+    copy.edit(MANIFEST, "tasks = [", "groundwork = [\"1.1\"]\ntasks = [");
+    let mut seat = Seat::of(copy.command("watch"));
+    seat.wait_for("4 to do");
+    seat.wait_for("This task turns no test green yet. Task 1.2 will.");
+    save_a_bug(&copy);
+    seat.wait_for("3 passed, 1 failed");
+    let screen = seat.wait_for(KEYS);
+    assert!(!screen.contains("no test green"), "{screen}");
+}

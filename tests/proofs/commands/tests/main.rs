@@ -2,7 +2,9 @@
 
 mod after_green;
 mod between_releases;
+mod chapters;
 mod check;
+mod check_tasks;
 mod command_line;
 mod commands;
 mod course;

@@ -20,6 +20,9 @@ pub enum Check {
     Stages {
         words: Vec<String>,
     },
+    Tasks {
+        words: Vec<String>,
+    },
     Mutants {
         words: Vec<String>,
     },
@@ -53,6 +56,7 @@ impl Check {
         let seeds = || line.number("seeds");
         let check = match line.word(0).as_deref() {
             Some("stages") => return Ok(Check::Stages { words }),
+            Some("tasks") => return Ok(Check::Tasks { words }),
             Some("mutants") => return Ok(Check::Mutants { words }),
             Some("further") => {
                 return Ok(Check::Further {

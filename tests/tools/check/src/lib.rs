@@ -15,6 +15,7 @@ mod mutants;
 mod release;
 mod scopes;
 mod stages;
+mod tasks;
 mod traces;
 mod wrong;
 
@@ -51,6 +52,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Labs(_)
         | Check::Files { .. }
         | Check::Stages { .. }
+        | Check::Tasks { .. }
         | Check::Mutants { .. }
         | Check::Further { .. }
         | Check::Variants { .. }
@@ -68,6 +70,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Generated { write } => generated::check_all(workbook, write),
         Check::Release { write } => release::check(workbook, write),
         Check::Stages { words } => stages::check(workbook, &Chosen::of_stages(workbook, &words)?),
+        Check::Tasks { words } => tasks::check(workbook, &Chosen::of_stages(workbook, &words)?),
         Check::Mutants { words } => mutants::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Further { words, seeds } => {
             further::check(workbook, &Chosen::of(workbook, &words)?, seeds)
@@ -129,6 +132,7 @@ fn check_lab_files(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, 
     let mut good = diffs::check(workbook, lab, write)?;
     good &= generated::check(workbook, lab, write)?;
     good &= foreign::check_diffs(workbook, lab)?;
+    tasks::check_diffs(workbook, lab)?;
     good &= check_points(workbook, lab);
     good &= check_tasks(workbook, lab)?;
     good &= check_own_tests(workbook, lab);
@@ -212,12 +216,7 @@ fn check_tasks(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     for stage in &lab.stages {
         let page = fs::read_to_string(workbook.root.join(standing::page(lab, stage)));
         let page = page.unwrap_or_default();
-        let headings = page.lines().filter(|line| line.starts_with('#'));
-        let labels = headings.filter_map(|line| {
-            let rest = line.trim_start_matches('#').strip_prefix(" Task ")?;
-            rest.split([':', ' ']).next()
-        });
-        let labels: Vec<&str> = labels.collect();
+        let labels: Vec<&str> = page.lines().filter_map(task_of).collect();
         let tasks = stage.tasks.iter();
         there.extend(
             tasks
@@ -244,6 +243,12 @@ fn check_tasks(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         ),
     };
     Ok(say(differing.is_empty(), "tasks", &text))
+}
+
+/// The number in a heading such as "### Task 2.1: vote".
+fn task_of(line: &str) -> Option<&str> {
+    let heading = line.strip_prefix('#')?.trim_start_matches('#');
+    heading.strip_prefix(" Task ")?.split([':', ' ']).next()
 }
 
 /// Whether the lab's `mine.rs` equals the copy that the book shows. The book needs a copy because learners change their file.

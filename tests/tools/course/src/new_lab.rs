@@ -28,13 +28,14 @@ const FILES: [(&str, &str, &str); 10] = [
 ];
 
 /// `cargo lab check` takes these words for the name of a check.
-const CHECKS: [&str; 7] = [
+const CHECKS: [&str; 8] = [
     "further",
     "generated",
     "links",
     "mutants",
     "release",
     "stages",
+    "tasks",
     "variants",
 ];
 

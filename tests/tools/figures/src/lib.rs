@@ -1,7 +1,10 @@
-//! Writes the events of a recorded run into the pages that show it, one sentence for each event.
+//! Writes the events of a recorded run into the pages that show it, one sentence for each event. It also fills in the
+//! given types that a page names.
 //!
 //! A page says `{{#include ../assets/traces/lock/d4.md}}`. That file does not exist: its text follows from `d4.json` beside it. This
 //! package is apart from `lab-book`, so that the stock `mdbook build` compiles only the simulator for it.
+
+mod types;
 
 use sim::trace::{Trace, figure};
 use std::fs;
@@ -18,7 +21,7 @@ pub fn list(name: &str, path: &Path) -> Result<String, String> {
 }
 
 /// The text of the page `file`, with each list in the place of its `#include`. The include of a missing trace stays, for mdBook to
-/// report.
+/// report. Each `#types` becomes its listing.
 pub fn filled(file: &Path, text: &str) -> Result<String, String> {
     let (mut done, mut rest) = (String::new(), text);
     while let Some((before, after)) = rest.split_once(INCLUDE) {
@@ -38,7 +41,7 @@ pub fn filled(file: &Path, text: &str) -> Result<String, String> {
             None => done.push_str(INCLUDE),
         }
     }
-    Ok(done + rest)
+    types::filled(file, &(done + rest))
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ pub struct Chapter(String);
 
 /// The section `### Task N.M: title`.
 pub struct Task {
+    pub number: String,
     /// The heading: "Task 1.1: retry a lost request".
     pub title: String,
     blocks: Vec<Block>,
@@ -37,7 +38,11 @@ impl Chapter {
             let rest = heading.strip_prefix("Task ").unwrap_or_default();
             rest.split([':', ' ']).next() == Some(number)
         })?;
-        Some(Task { title, blocks })
+        Some(Task {
+            number: number.to_string(),
+            title,
+            blocks,
+        })
     }
 
     /// The item of the section "Recap" that begins with this label, such as `Rule`.
@@ -61,6 +66,8 @@ impl Chapter {
             let text = line.trim();
             if text.starts_with("```") {
                 is_code = !is_code;
+            } else if let Some(types) = text.strip_prefix("{{#types ") {
+                blocks.push(Block::Prose(place_of_types(types)));
             } else if text.starts_with("{{#include") {
                 blocks.push(Block::Verbatim("(The book shows this part.)".into()));
             } else if is_code || text.starts_with('|') {
@@ -107,6 +114,16 @@ fn heading(line: &str) -> Option<&str> {
     text.strip_prefix(' ').map(str::trim)
 }
 
+/// A terminal gets the place of the types in `{{#types FILE NAME…}}`, in the learner's own files.
+fn place_of_types(arguments: &str) -> String {
+    let (file, names) = arguments.split_once(' ').unwrap_or_default();
+    let file = file
+        .trim_start_matches("../")
+        .replace("solutions/", "labs/");
+    let names = names.trim_end_matches('}').replace(' ', ", ");
+    format!("{names}: see {file}")
+}
+
 fn add_prose(blocks: &mut Vec<Block>, line: &str) {
     let is_numbered = |(number, _): (&str, &str)| number.parse::<u8>().is_ok();
     let is_item = line.starts_with("- ") || line.split_once(". ").is_some_and(is_numbered);
@@ -151,6 +168,16 @@ mod tests {
             ## let sum = first + second + third;\n\n  1. One item.\n  2. Two.\n\n      \
             (The book shows this part.)\n";
         assert_eq!(without_colors(&shown), wanted);
+    }
+
+    #[test]
+    fn given_types_are_named_with_the_learners_file() {
+        let text = "### Task 1.1: add\n{{#types ../../solutions/a/src/b.rs Key Row}}\n";
+        let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
+        assert!(
+            shown.ends_with("  Key, Row: see labs/a/src/b.rs\n"),
+            "{shown}"
+        );
     }
 
     #[test]

@@ -363,6 +363,7 @@ pub static COMMANDS: &[Command] = &[
                   check links                     links and included code exist\n  \
                   check release                   tests/release.sha256 lists the files as they are\n  \
                   check stages [LAB [N…]]         each stage passes without the tasks of later stages\n  \
+                  check tasks [LAB [N…]]          task by task, tests turn green as the chapter says\n  \
                   check further [LAB [ID…]]       a test kills each further wrong solution\n  \
                   check foreign [LAB [ID…]]       the tests catch the mistakes in a solution that they have not seen\n  \
                   check variants [LAB [NAME…]]    each right variant passes\n  \

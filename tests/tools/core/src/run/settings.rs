@@ -71,6 +71,8 @@ impl Filter {
             Filter::Named(name) => test.name == *name,
             Filter::Among(names) => names.contains(&test.name),
             Filter::FaultFree => test.fault_free,
+            // A mistake must cost points.
+            Filter::CountsAsKill | Filter::Unit if test.has_zero_points() => false,
             Filter::CountsAsKill => {
                 matches!(test.kind, Kind::Scripted | Kind::Explored | Kind::Judged)
             }

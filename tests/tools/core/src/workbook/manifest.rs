@@ -96,6 +96,8 @@ pub struct Stage {
     points: Spanned<Points>,
     /// The lab whose end offers this stage as a challenge.
     pub after: Option<String>,
+    /// The later lab that this stage prepares for. `next` puts the stage off until that lab begins.
+    pub before: Option<String>,
     /// Whether an earlier release had the lab without this stage and its `files`. Work from that release is graded without it.
     #[serde(default)]
     pub added_later: bool,
@@ -105,6 +107,9 @@ pub struct Stage {
     pub own_tests: bool,
     #[serde(default)]
     pub tasks: Vec<String>,
+    /// The tasks that turn no test green. `cargo lab check tasks` finds them.
+    #[serde(default)]
+    pub groundwork: Vec<String>,
     #[serde(default)]
     pub files: Vec<String>,
     /// The files in `book/src/<lab>` that the book's contents list after the stage's chapter.
@@ -150,6 +155,11 @@ impl Test {
                 .title
                 .as_deref()
                 .is_some_and(|title| as_name(title) == word)
+    }
+
+    /// Whether its row says `points = 0`: such a test only shows progress. A step for a star is none.
+    pub fn has_zero_points(&self) -> bool {
+        self.points == Some(Points::default())
     }
 
     /// One of the learner's own, which no manifest names.
@@ -254,6 +264,13 @@ impl Stage {
     /// The tests, then the steps for stars.
     pub fn all_tests(&self) -> impl Iterator<Item = &Test> {
         self.tests().iter().chain(&self.stars)
+    }
+
+    /// If `task` turns no test green, the next task that does.
+    pub fn next_green_task(&self, task: &str) -> Option<&String> {
+        let mut from_here = self.tasks.iter().skip_while(|other| *other != task);
+        let green = from_here.find(|other| !self.groundwork.contains(other));
+        green.filter(|green| *green != task)
     }
 
     /// The name of the `[[test]]` target and of its file, without `.rs`.

@@ -71,16 +71,25 @@ pub fn current<'w>(
         let place = |lab: &&Lab| EARLIER_ORDER.iter().position(|name| *name == lab.name);
         labs.sort_by_key(|lab| place(lab).unwrap_or(usize::MAX));
     }
-    let all = || {
-        let labs = labs.iter().copied();
-        labs.flat_map(|lab| lab.stages.iter().map(move |s| (lab, s)))
-    };
+    let path = path(&labs);
+    let all = || path.iter().copied();
     chosen
         .or_else(|| all().find(|(lab, stage)| !progress.is_done(&lab.name, stage)))
-        .or_else(|| all().last())
+        .or_else(|| path.last().copied())
         .ok_or_else(|| {
             Error::Environment("no folder in tests/graded has a lab.toml: restore them".into())
         })
+}
+
+/// The stages of these labs in the recommended order. A stage with `before` waits for that lab, if it is one of the later labs.
+pub fn path<'w>(labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
+    let place = |name: &String| labs.iter().position(|lab| lab.name == *name);
+    let mut path = Vec::new();
+    for lab in labs {
+        path.extend(lab.stages.iter().map(|stage| (*lab, stage)));
+    }
+    path.sort_by_key(|(lab, stage)| place(&lab.name).max(stage.before.as_ref().and_then(place)));
+    path
 }
 
 /// The chapter of a stage.

@@ -33,6 +33,14 @@ impl Window<'_> {
         Ok(number.and_then(|number| self.chapter().task(number)))
     }
 
+    /// A line for a task that turns no test green, so that the learner does not look for a mistake. Otherwise it is empty.
+    pub(super) fn outlook(&self, task: &Task) -> String {
+        match self.stage.next_green_task(&task.number) {
+            Some(next) => format!("  This task turns no test green yet. Task {next} will.\n"),
+            None => String::new(),
+        }
+    }
+
     /// Whether this is the stage with which a workbook begins. Its learner has no book yet, so the window shows whole tasks.
     pub(super) fn is_first_stage(&self) -> bool {
         let first = self.workbook.labs.first();
@@ -52,6 +60,7 @@ impl Window<'_> {
             true => put_task(&task),
             false => say(&format!("\n  {title}\n")),
         }
+        say(&self.outlook(&task));
         self.task_on_screen = Some(task.title);
         Ok(())
     }
@@ -108,22 +117,41 @@ impl Window<'_> {
             };
             let (name, number, title) = (&lab.name, stage.number(), &stage.title);
             text += &format!("  next      {name} {number}: {title}. {how}.\n");
+            if lab.name != self.lab.name {
+                text.extend(self.stage_put_off(&progress));
+            }
         }
         Ok(text)
     }
 
-    /// The real system and the challenges of a finished lab.
+    /// Says why `next` passes over the following stage of this lab.
+    fn stage_put_off(&self, progress: &Progress) -> Option<String> {
+        let (name, number) = (&self.lab.name, self.stage.number() + 1);
+        let stage = self.lab.stage(number)?;
+        let later = stage.before.as_ref()?;
+        let line =
+            format!("  later     {name} {number} can wait until you begin the {later} lab.\n");
+        (!progress.is_done(name, stage)).then_some(line)
+    }
+
+    /// The real system and the challenges of a finished lab. The challenges do not wait for a stage that is put off.
     fn offers(&self, progress: &Progress) -> String {
         let (lab, name) = (self.lab, &self.lab.name);
         if let Some(steps) = crate::after_challenge::next_steps(self.workbook, lab, self.stage) {
             return steps;
         }
-        if !lab.stages.iter().all(|stage| progress.is_done(name, stage)) {
+        let is_done = |stage: &Stage| progress.is_done(name, stage);
+        let mut due = lab.stages.iter().filter(|stage| stage.before.is_none());
+        if !due.all(is_done) {
             return String::new();
         }
-        let finished = format!("You have finished the lab \"{}\".", lab.title);
-        let mut text = format!("  {}\n", paint(Color::Green, &finished));
-        if real::has_exercise(self.workbook, name) {
+        let mut text = String::new();
+        let is_finished = lab.stages.iter().all(is_done);
+        if is_finished {
+            let finished = format!("You have finished the lab \"{}\".", lab.title);
+            text += &format!("  {}\n", paint(Color::Green, &finished));
+        }
+        if is_finished && real::has_exercise(self.workbook, name) {
             let system = &lab.real;
             text += &format!("  real      Try your code with {system}: `cargo lab real {name}`\n");
         }

@@ -34,6 +34,8 @@ pub enum Part {
     Advice,
     Next,
     Task,
+    /// Which task turns a test green, if the open one does not.
+    Outlook,
 }
 
 /// What the header's line with the book's address begins with.
@@ -41,7 +43,7 @@ const BOOK_LABEL: &str = "  book";
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 25] = [
+const URGENCY: [(Part, usize); 26] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
@@ -55,6 +57,7 @@ const URGENCY: [(Part, usize); 25] = [
     (Part::Printed, 2),
     (Part::Context, ALL),
     (Part::Task, 3),
+    (Part::Outlook, ALL),
     (Part::Advice, 1),
     (Part::Questions, 5),
     (Part::Verdict, ALL),

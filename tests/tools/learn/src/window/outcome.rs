@@ -101,6 +101,7 @@ impl Window<'_> {
         let Some(task) = self.open_task()? else {
             return Ok(());
         };
+        layout.add_prose(Part::Outlook, &self.outlook(&task));
         let free_rows = match self.is_first_stage() {
             true => room.saturating_sub(layout.height()),
             false => 0,

@@ -1,0 +1,69 @@
+//! What the guided labs promise a learner: their order, the given types, and the compiler's real words.
+
+use lab_core::workbook::{Workbook, standing};
+use std::fs;
+use std::path::Path;
+use std::process::Command;
+
+/// The first task of these stages computes with plain numbers, or the page gives its code.
+const NEED_NO_TYPES: [(&str, u32); 4] = [
+    ("rpc", 1),
+    ("hash-ring", 1),
+    ("hash-ring", 3),
+    ("message-log", 2),
+];
+
+fn workbook() -> Workbook {
+    Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap()
+}
+
+#[test]
+fn the_warm_up_leads_to_the_lock_and_its_last_stage_to_the_cache() {
+    let workbook = workbook();
+    let path = standing::path(&Vec::from_iter(&workbook.labs));
+    let names = path
+        .iter()
+        .map(|(lab, stage)| format!("{} {}", lab.name, stage.number()));
+    let path = Vec::from_iter(names).join(", ");
+    assert!(path.contains("rpc 4, lock 1"), "{path}");
+    assert!(path.contains("hash-ring 6, rpc 5, cache 1"), "{path}");
+}
+
+/// The book's build fails for a type that the source lacks.
+#[test]
+fn each_first_task_shows_its_given_types() {
+    let workbook = workbook();
+    for lab in workbook.labs.iter().filter(|lab| !lab.independent) {
+        for stage in &lab.stages {
+            let page = standing::page(lab, stage);
+            let text = fs::read_to_string(workbook.root.join(&page)).unwrap();
+            let first_task = text.split("# Task ").nth(1).unwrap();
+            let needs_types = !NEED_NO_TYPES.contains(&(&lab.name, stage.number()));
+            assert_eq!(first_task.contains("\n{{#types "), needs_types, "{page}");
+        }
+    }
+}
+
+#[test]
+fn the_async_mistakes_have_the_messages_that_their_page_shows() {
+    let folder = workbook().root.join("book/src/rpc");
+    let compile = |version: &str| {
+        Command::new("rustc")
+            .args(["--edition=2024", "--crate-type=lib", "--emit=metadata"])
+            .args(["--diagnostic-width=200", "--cfg", version, "mistakes.rs"])
+            .args(["--out-dir", env!("CARGO_TARGET_TMPDIR")])
+            .current_dir(&folder)
+            .output()
+            .unwrap()
+    };
+    assert!(compile("fixed").status.success());
+    let page = fs::read_to_string(folder.join("5-pool.md")).unwrap();
+    for mistake in ["no_await", "no_mutex", "long_guard"] {
+        let said = String::from_utf8(compile(mistake).stderr).unwrap();
+        let (_, below) = page.split_once(&format!("mistakes.rs:{mistake}")).unwrap();
+        let (_, shown) = below.split_once("```text").unwrap();
+        for line in shown.lines().take_while(|line| *line != "```") {
+            assert!(said.contains(line.trim()), "no {line:?} in {said}");
+        }
+    }
+}

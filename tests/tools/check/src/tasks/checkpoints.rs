@@ -1,0 +1,69 @@
+//! The checkpoints of a chapter: they are at most one evening apart, and give the true number of passing tests.
+//!
+//! The line below the title says "1 hour to read, 2 hours 40 minutes to code". A checkpoint between two tasks begins
+//! "> **Checkpoint** after about 90 minutes: 4 tests pass", and its time counts from the checkpoint before it.
+
+use super::Step;
+use crate::task_of;
+use lab_core::workbook::manifest::Stage;
+
+/// The longest stretch without a checkpoint, reading included.
+const EVENING_MINUTES: f64 = 120.0;
+
+const CHECKPOINT: &str = "> **Checkpoint** after ";
+
+/// What is wrong with the chapter of a stage whose tasks have these results.
+pub fn problems(page: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
+    let mut problems = Vec::new();
+    let (mut tasks, mut stretches) = (Vec::new(), Vec::new());
+    for line in page.lines() {
+        tasks.extend(task_of(line).filter(|task| !tasks.contains(task)));
+        let Some(checkpoint) = line.strip_prefix(CHECKPOINT) else {
+            continue;
+        };
+        let (time, result) = checkpoint.split_once(": ").unwrap_or_default();
+        stretches.push(minutes(time));
+        let task = tasks.last().copied().unwrap_or_default();
+        match steps.iter().find(|it| it.task == task && it.has_new_green) {
+            Some(step) if result.starts_with(&format!("{} test", step.passing)) => {}
+            Some(step) => problems.push(format!(
+                "the checkpoint after task {task} must give {} as the number of tests",
+                step.passing
+            )),
+            None => problems.push(format!(
+                "a checkpoint follows task {task}, which turns no test green: move it"
+            )),
+        }
+    }
+    if tasks != stage.tasks {
+        problems.push(format!(
+            "the chapter has the tasks {tasks:?}: give lab.toml the same order"
+        ));
+    }
+    problems.extend(time_problem(page, stretches));
+    problems
+}
+
+/// `stretches` has the minutes before each checkpoint. The rest of the stage's time is the last stretch.
+fn time_problem(page: &str, mut stretches: Vec<f64>) -> Option<String> {
+    let opening = page.split("\n## ").next().unwrap_or_default();
+    let Some(times) = opening.split('·').find(|part| part.contains(" to code")) else {
+        return Some("the chapter does not say how long it takes to read and to code".into());
+    };
+    stretches.push(minutes(times) - stretches.iter().sum::<f64>());
+    let fits = |stretch: &f64| (1.0..=EVENING_MINUTES).contains(stretch);
+    (!stretches.iter().all(fits)).then(|| {
+        format!("the checkpoints divide the stage into {stretches:.0?} minutes: each part must fit an evening of {EVENING_MINUTES}")
+    })
+}
+
+/// The sum of all hours and minutes in the text.
+fn minutes(text: &str) -> f64 {
+    let words: Vec<&str> = text.split_whitespace().collect();
+    let amounts = words.windows(2).map(|pair| match pair[0].parse::<f64>() {
+        Ok(hours) if pair[1].starts_with("hour") => hours * 60.0,
+        Ok(minutes) if pair[1].starts_with("minute") => minutes,
+        _ => 0.0,
+    });
+    amounts.sum()
+}

@@ -1,0 +1,164 @@
+//! Shows given types in a page, as their source has them.
+//!
+//! The line `{{#types ../table.rs Lease Table:leases,tokens}}` becomes a listing of `Lease`, and of two members of `Table`. The types
+//! are found by name, so the learner's files need no anchors. The source must be laid out as rustfmt does it.
+
+use std::fs;
+use std::path::Path;
+
+/// The columns that a listing has on a desktop.
+const WIDTH: usize = 80;
+
+/// The text of the page `file`, with a listing in the place of each `#types`.
+pub fn filled(file: &Path, text: &str) -> Result<String, String> {
+    let fill = |line: &str| match line.trim_end().strip_prefix("{{#types ") {
+        Some(arguments) => listing(file, arguments.trim_end_matches('}'))
+            .map_err(|why| format!("{}: {}: {why}", file.display(), line.trim_end())),
+        None => Ok(line.to_string()),
+    };
+    text.split_inclusive('\n').map(fill).collect()
+}
+
+fn listing(page: &Path, arguments: &str) -> Result<String, String> {
+    let (path, names) = arguments.split_once(' ').ok_or("name a file and a type")?;
+    let source = fs::read_to_string(page.with_file_name(path)).map_err(|it| it.to_string())?;
+    let types = names.split_whitespace().map(|name| shown(&source, name));
+    let types = types.collect::<Result<Vec<_>, _>>()?.join("\n");
+    let place = path
+        .trim_start_matches("../")
+        .replace("solutions/", "labs/");
+    Ok(format!(
+        "```rust,ignore\n// Given in {place}\n\n{types}```\n"
+    ))
+}
+
+/// The type `Name` or `Name:member,member`, without attributes, and with the first paragraph of each comment.
+fn shown(source: &str, wanted: &str) -> Result<String, String> {
+    let (name, chosen) = wanted.split_once(':').unwrap_or((wanted, ""));
+    let lines: Vec<&str> = source.lines().collect();
+    let item = find(&lines, "", name)?;
+    if item.iter().any(|line| line.contains("// lab:")) {
+        return Err(format!("the learner writes a part of `{name}`"));
+    }
+    if chosen.is_empty() {
+        return Ok(tidied(item));
+    }
+    let head = item
+        .iter()
+        .take_while(|line| !line.starts_with(' '))
+        .count();
+    let mut text = tidied(&item[..head]);
+    for member in chosen.split(',') {
+        text += &tidied(find(item, "    ", member)?);
+    }
+    Ok(text + "    // …\n}\n")
+}
+
+/// The lines of the type or member that is declared with this indent, from its comment to its end.
+fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&'l str], String> {
+    let code = |line: &'l str| {
+        let rest = line
+            .strip_prefix(indent)
+            .filter(|rest| !rest.starts_with([' ', '/', '#']));
+        rest.unwrap_or_default()
+    };
+    let missing = || format!("the file declares no `{name}`");
+    let head = lines
+        .iter()
+        .position(|line| declared(code(line)) == Some(name));
+    let head = head.ok_or_else(missing)?;
+    let above = lines[..head].iter().rev();
+    let above = above.take_while(|line| {
+        !line.is_empty() && !line.ends_with('{') && !code(line).ends_with([';', ',', '}'])
+    });
+    let last = lines[head..]
+        .iter()
+        .position(|line| code(line).ends_with([';', ',', '}']));
+    Ok(&lines[head - above.count()..=head + last.ok_or_else(missing)?])
+}
+
+/// The first word of the code that is no keyword of a declaration.
+fn declared(code: &str) -> Option<&str> {
+    let keywords = [
+        "pub", "crate", "super", "struct", "enum", "trait", "type", "async", "fn",
+    ];
+    let mut words = code.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+    words.find(|word| !word.is_empty() && !keywords.contains(word))
+}
+
+fn tidied(lines: &[&str]) -> String {
+    let is_comment = |line: &str| line.trim_start().starts_with("///");
+    let (mut text, mut is_attribute) = (String::new(), false);
+    for group in lines.chunk_by(|a, b| is_comment(a) && is_comment(b)) {
+        let line = group[0];
+        if is_comment(line) {
+            text += &first_paragraph(group);
+        } else if is_attribute || line.trim_start().starts_with("#[") {
+            is_attribute = !line.ends_with(']');
+        } else {
+            text += &format!("{line}\n");
+        }
+    }
+    text
+}
+
+/// The first paragraph of a doc comment, without links, and broken at [`WIDTH`].
+fn first_paragraph(comment: &[&str]) -> String {
+    let indent = comment[0].split("///").next().unwrap_or_default();
+    let lines = comment.iter().take_while(|line| line.trim() != "///");
+    let mut rows: Vec<String> = Vec::new();
+    for word in lines.flat_map(|line| line.split_whitespace().skip(1)) {
+        let word = word.replace("[`", "`").replace("`]", "`");
+        match rows.last_mut() {
+            Some(row) if row.len() + word.len() < WIDTH => *row += &format!(" {word}"),
+            _ => rows.push(format!("{indent}/// {word}")),
+        }
+    }
+    rows.join("\n") + "\n"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::shown;
+
+    const SOURCE: &str = "\
+impl Row {}
+
+/// A [`Row`]'s key.
+///
+/// More.
+#[derive(
+    Clone,
+)]
+pub struct RowKey(u8);
+
+pub(crate) struct Row {
+    /// Its key,
+    /// or none.
+    pub key: RowKey,
+    value: u8,
+}
+
+struct Table {
+    // lab: yours
+    rows: u8,
+}
+";
+
+    #[test]
+    fn a_type_is_shown_whole_or_with_chosen_members() {
+        for source in [SOURCE.to_string(), SOURCE.replace('\n', "\r\n")] {
+            let whole = "/// A `Row`'s key.\npub struct RowKey(u8);\n";
+            assert_eq!(shown(&source, "RowKey").unwrap(), whole);
+            let part = "pub(crate) struct Row {\n    /// Its key, or none.\n    pub key: RowKey,\n    // …\n}\n";
+            assert_eq!(shown(&source, "Row:key").unwrap(), part);
+        }
+    }
+
+    #[test]
+    fn a_missing_name_and_the_learners_code_are_refused() {
+        for wanted in ["Key", "Row:rows", "Table"] {
+            assert!(shown(SOURCE, wanted).is_err(), "{wanted}");
+        }
+    }
+}
