@@ -27,6 +27,8 @@ impl Shop {
     /// - `SETTLE` after the last record and the last fault, each order in the log has its point.
     /// - Once the shop has settled, it calls the ledger no more for these records, not even after a restart.
     pub(crate) async fn award_points(&self) {
+        // Remove this wait when you begin. It lets the first test of task 4.1 end before the `todo!`.
+        tokio::time::sleep(services::shop::SETTLE).await;
         todo!("task 4.2")
     }
 }

@@ -28,6 +28,8 @@ impl Shop {
     /// - `SETTLE` after the last request and the last fault, the report has the right numbers, even if the process that
     ///   held the lock never returns.
     pub(crate) async fn write_reports(&self) {
+        // Remove this wait when you begin. It lets the first test of task 3.1 end before the `todo!`.
+        tokio::time::sleep(services::shop::SETTLE).await;
         todo!("task 3.2")
     }
 }

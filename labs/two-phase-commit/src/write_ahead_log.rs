@@ -46,6 +46,14 @@ impl Participant {
     ///   The bank must not start without it: it panics with a message that begins with `broken disk:`
     ///   and names the file.
     pub(crate) fn recover(cx: &mut Ctx<'_, Self>) -> Participant {
+        // The first start is given, so that the tests of the earlier tasks can run. You may replace it.
+        if cx.disk().list().is_empty() {
+            return Participant {
+                accounts: Accounts::new(&cx.cfg().accounts),
+                branches: BTreeMap::new(),
+                waiting: Vec::new(),
+            };
+        }
         todo!("task 1.6")
     }
 }

@@ -45,6 +45,10 @@ impl Shop {
     /// - `SETTLE` after the last record and the last fault, each order in the log has its point.
     /// - Once the shop has settled, it calls the ledger no more for these records, not even after a restart.
     pub(crate) async fn award_points(&self) {
+        // lab: starter // Remove this wait when you begin. It lets the first test of task 4.1 end before the `todo!`.
+        // lab: starter tokio::time::sleep(services::shop::SETTLE).await;
+        // lab: starter todo!("task 4.2")
+        // lab: yours begin
         loop {
             // After an error, the next round starts at the stored offset again.
             let awarded = self.award_next().await;
@@ -52,6 +56,7 @@ impl Shop {
                 self.wait_a_round().await;
             }
         }
+        // lab: yours end
     }
     // lab: yours begin
 

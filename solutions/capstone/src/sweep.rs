@@ -41,6 +41,10 @@ impl Shop {
     /// - `SETTLE` after the last request and the last fault, the report has the right numbers, even if the process that
     ///   held the lock never returns.
     pub(crate) async fn write_reports(&self) {
+        // lab: starter // Remove this wait when you begin. It lets the first test of task 3.1 end before the `todo!`.
+        // lab: starter tokio::time::sleep(services::shop::SETTLE).await;
+        // lab: starter todo!("task 3.2")
+        // lab: yours begin
         let owner = self.services.unique_id();
         loop {
             let lease = self.keep_lease(&owner).await;
@@ -51,6 +55,7 @@ impl Shop {
             }
             sleep(ROUND).await;
         }
+        // lab: yours end
     }
     // lab: yours begin
 

@@ -51,6 +51,16 @@ impl Participant {
     ///   The bank must not start without it: it panics with a message that begins with `broken disk:`
     ///   and names the file.
     pub(crate) fn recover(cx: &mut Ctx<'_, Self>) -> Participant {
+        // lab: starter // The first start is given, so that the tests of the earlier tasks can run. You may replace it.
+        // lab: starter if cx.disk().list().is_empty() {
+        // lab: starter     return Participant {
+        // lab: starter         accounts: Accounts::new(&cx.cfg().accounts),
+        // lab: starter         branches: BTreeMap::new(),
+        // lab: starter         waiting: Vec::new(),
+        // lab: starter     };
+        // lab: starter }
+        // lab: starter todo!("task 1.6")
+        // lab: yours begin
         let saved = load(&cx.disk(), CHECKPOINT_FILE);
         let first = || (Accounts::new(&cx.cfg().accounts), BTreeMap::new());
         let (accounts, branches) = saved.unwrap_or_else(first);
@@ -85,5 +95,6 @@ impl Participant {
             }
         }
         bank
+        // lab: yours end
     }
 }

@@ -180,3 +180,13 @@ pub fn an_outage_of_the_ledger_is_no_failed_order() {
 pub fn payments_survive_random_faults() {
     grade("H-I1", |t| theater().swarm(t, &[Wish::Pay], ms(3_000), 48));
 }
+
+/// It has no points, and passes before `cancel` is written.
+#[test]
+pub fn a_new_order_is_charged() {
+    grade("H-I1", |t| {
+        theater().script(t, |run| {
+            expect(run, shop(1), &pay("ann-1", 25), Answer::Done);
+        });
+    });
+}

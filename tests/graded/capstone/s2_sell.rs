@@ -322,3 +322,9 @@ pub fn a_refusal_survives_a_fault_at_every_call() {
 pub fn sales_survive_random_faults() {
     grade("H-I3", |t| theater().swarm(t, &[Wish::Buy], ms(3_000), 48));
 }
+
+/// It has no points, and passes before `buy` is written.
+#[test]
+pub fn all_seats_are_free_at_first() {
+    grade("H-I3", |t| theater().script(t, |run| expect_sold(run, HAMLET, &[])));
+}

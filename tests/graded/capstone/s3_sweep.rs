@@ -473,3 +473,20 @@ pub fn a_hundred_holds_end_in_time() {
         large.script(t, |run| abandon_many_holds(&large, run, SETTLE));
     });
 }
+
+/// It has no points, and passes before `write_reports` is written.
+#[test]
+pub fn the_hold_of_a_crashed_process_ends() {
+    grade("H-I5", |t| {
+        theater().script(t, |run| {
+            let crash = Trap::at(0, Fault::CrashAfter(FOREVER));
+            order_and_leave(run, Calls::WritesTo(Service::Ledger), crash);
+            let deadline = run.now() + SETTLE;
+            while run.now() < deadline && seats(run, TOSCA)[0] == Seat::Held {
+                run.run_for(ms(200));
+            }
+            let has_ended = seats(run, TOSCA)[0] != Seat::Held;
+            run.expect(has_ended, "shop-1 has crashed, and its hold on seat 0 has not ended");
+        });
+    });
+}

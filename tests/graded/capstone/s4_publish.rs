@@ -357,3 +357,16 @@ pub fn a_repeated_order_is_not_published_again() {
         });
     });
 }
+
+/// It has no points, and passes before `award_points` is written.
+#[test]
+pub fn a_sale_reaches_the_log() {
+    grade("H-I7", |t| {
+        theater().script(t, |run| {
+            expect(run, shop(1), &buy("ann-1", HAMLET, 0), Answer::Done);
+            // `Theater::settle` also looks once more after `SETTLE`.
+            let is_published = run.run_until(SETTLE + ms(600), |history| !history.log().is_empty());
+            run.expect(is_published, "Ann has bought a seat, and the log is still empty");
+        });
+    });
+}

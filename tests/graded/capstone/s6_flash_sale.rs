@@ -486,3 +486,21 @@ pub fn the_whole_shop_survives_random_faults() {
     let wishes = &[Wish::Pay, Wish::Buy, Wish::Buy, Wish::List];
     grade("H-I11", |t| theater().swarm(t, wishes, ms(4_000), 24));
 }
+
+/// It has no points, and passes before `stay_registered` is written.
+#[test]
+pub fn four_orders_at_once_are_admitted() {
+    grade("H-I11", |t| {
+        let features = Features { register: false, ..Features::ALL };
+        Theater { features, ..large_theater() }.script(t, |run| {
+            run.run_for(START);
+            let start = run.now();
+            for seat in 96..100 {
+                run.ask(shop(1), buy(&format!("cy-{seat}"), TOSCA, seat));
+            }
+            run.run_for(ms(1_100));
+            let time = start..run.now();
+            expect_served(run, &time, 100, "without any other load");
+        });
+    });
+}

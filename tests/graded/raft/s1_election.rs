@@ -1,6 +1,7 @@
 //! Stage 1: terms, votes, timers. The logs contain only the entries with which the servers start.
 
 mod cluster;
+mod first_steps;
 mod one_server;
 mod runs;
 

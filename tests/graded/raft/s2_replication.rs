@@ -2,6 +2,7 @@
 //! crashes.
 
 mod cluster;
+mod first_steps;
 mod one_server;
 mod runs;
 

@@ -2,6 +2,7 @@
 
 mod crashes;
 mod disk;
+mod first_steps;
 mod runs;
 
 use crate::support::*;

@@ -1,6 +1,7 @@
 //! Stage 1: a bank as a participant. The client plays the coordinator.
 
 mod crashes;
+mod first_steps;
 mod statements;
 
 use crate::support::*;

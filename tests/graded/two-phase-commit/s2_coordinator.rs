@@ -1,6 +1,7 @@
 //! Stage 2: the coordinator: votes, the commit point, and identifiers that are never given twice.
 
 mod crashes;
+mod first_steps;
 mod votes;
 
 use crate::support::*;

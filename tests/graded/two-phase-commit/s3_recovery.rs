@@ -1,5 +1,6 @@
 //! Stage 3: what participants and coordinator do when they lose each other, and what may be forgotten.
 
+mod first_steps;
 mod forgetting;
 mod inquiries;
 

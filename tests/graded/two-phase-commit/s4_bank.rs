@@ -1,6 +1,7 @@
 //! Stage 4: locks, waits, and sums that are right.
 
 mod conflicts;
+mod first_steps;
 mod waiting;
 
 use crate::support::*;

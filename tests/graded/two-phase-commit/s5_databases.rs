@@ -1,5 +1,6 @@
 //! Stage 5: drivers make participants out of databases that know prepared transactions.
 
+mod first_steps;
 mod phases;
 
 use crate::support::*;

@@ -188,7 +188,7 @@ impl Participant {
     /// After each step that was about `gid`.
     fn settle(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid) {
         self.check_locks(gid);
-        if cx.cfg().serializable {
+        if cx.cfg().serializable && !self.waiting.is_empty() {
             self.wake(cx);
         }
         if cx.cfg().recovers {

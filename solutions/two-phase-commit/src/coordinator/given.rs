@@ -178,6 +178,7 @@ impl Node for Coordinator {
     type View = CoordinatorView;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        let is_restart = !cx.disk().list().is_empty();
         let mut coordinator = Coordinator {
             epoch: Coordinator::begin_epoch(cx),
             seq: 0,
@@ -185,7 +186,9 @@ impl Node for Coordinator {
             committed: BTreeMap::new(),
             past: Past::default(),
         };
-        coordinator.recover(cx);
+        if is_restart {
+            coordinator.recover(cx);
+        }
         if cx.cfg().recovers {
             coordinator.repeat_commits(cx);
             cx.set_timer(Timer::Repeat, cx.cfg().repeat_every);

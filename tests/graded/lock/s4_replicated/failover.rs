@@ -85,6 +85,12 @@ fn a_failover_in_the_gap_gives_the_lock_twice() {
 #[test]
 fn asynchronous_failover_loses_locks() {
     grade("D-I1 ServiceMutex", |t| {
+        // A primary that grants nothing loses no grant either, and needs another message.
+        t.script(&failover(&[A]), OneHolder, |w| {
+            let id = w.op(A, lock());
+            w.run_for(ms(10));
+            granted(w, id, "no client holds `job`");
+        });
         let faults = Faults {
             drop: 0.02,
             late: 0.05,

@@ -80,6 +80,11 @@ pub fn scene(title: &str) -> Scenario<Cast> {
     scene.success(good).fifo().stops_on("broken disk")
 }
 
+/// Whether a bank has done some work. This is the success of a test that ends before the vote.
+pub fn has_rows(ret: &Ret) -> bool {
+    matches!(ret, Ret::Heard(dist_commit::Msg::Reply(_, Reply::Rows { .. })))
+}
+
 /// What a bank is set up as, when this stage is done.
 pub fn bank_config(stage: u32, bank: Addr) -> ParticipantConfig {
     let all = accounts(bank).map(|account| (account, START));

@@ -64,6 +64,11 @@ impl One {
         one
     }
 
+    /// Continues with the configuration of a later stage, so that a test can begin behind a task that is still open.
+    pub fn enter_stage(&mut self, stage: u32) {
+        self.cfg = Config::of_stage(stage, self.cfg.initial.voters.iter().copied());
+    }
+
     /// The oldest sync for which a message waits is done.
     pub fn disk_is_ready(&mut self) {
         if let Some(msg) = self.behind_sync.pop_front() {

@@ -1,0 +1,22 @@
+//! Tests without points, which pass before the stage is complete.
+
+use super::*;
+
+#[test]
+fn a_bank_without_a_vote_frees_its_account() {
+    grade("F-I7 Resolve", |t| {
+        t.script(&coordinated(3, &[A]).success(has_rows), (), |w| {
+            does(w, tx(1), 1, &[add(A, -10)]);
+            w.run_for(silence() * 2);
+            w.expect(
+                is_free(w, A),
+                "A has not voted, and has timed out: it should free its account",
+            );
+        });
+    });
+}
+
+#[test]
+fn a_bank_answers_another_participant() {
+    grade("F-I1 Agreement", inquiries::a_bank_is_asked_twice);
+}

@@ -1,0 +1,14 @@
+//! Tests without points, which pass before the stage is complete.
+
+use super::*;
+
+#[test]
+fn a_prepared_transaction_is_a_yes() {
+    grade("F-I3 Validity", |t| {
+        t.script(&driver_alone(), (), |w| {
+            let vote = vote_after(w, 1, SqlResult::Tag("PREPARE TRANSACTION".into()));
+            let text = "the database has prepared the transaction. The driver's answer";
+            w.expect_eq(vote, Some(Reply::Vote(Vote::Yes)), text);
+        });
+    });
+}
