@@ -1,5 +1,6 @@
 //! What the guided labs promise a learner: their order, the given types, and the compiler's real words.
 
+use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 use std::fs;
 use std::path::Path;
@@ -17,16 +18,31 @@ fn workbook() -> Workbook {
     Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap()
 }
 
+/// Where `next` leads a learner who has finished these stages, and stands at the last of them.
+fn next_after(done: &[(&str, u32)]) -> String {
+    let (workbook, mut progress) = (workbook(), Progress::fresh());
+    let mut next = None;
+    for (name, number) in done {
+        let lab = workbook.lab(name).unwrap();
+        let stage = lab.stage(*number).unwrap();
+        progress.keep(name, stage, stage.points(), true);
+        next = standing::following(&workbook, &progress, lab, stage);
+    }
+    let (lab, stage) = next.unwrap();
+    format!("{} {}", lab.name, stage.number())
+}
+
 #[test]
 fn the_warm_up_leads_to_the_lock_and_its_last_stage_to_the_cache() {
-    let workbook = workbook();
-    let path = standing::path(&Vec::from_iter(&workbook.labs));
-    let names = path
-        .iter()
-        .map(|(lab, stage)| format!("{} {}", lab.name, stage.number()));
-    let path = Vec::from_iter(names).join(", ");
-    assert!(path.contains("rpc 4, lock 1"), "{path}");
-    assert!(path.contains("hash-ring 6, rpc 5, cache 1"), "{path}");
+    assert_eq!(next_after(&[("rpc", 4)]), "lock 1");
+    assert_eq!(next_after(&[("hash-ring", 6)]), "rpc 5");
+    assert_eq!(next_after(&[("hash-ring", 6), ("rpc", 5)]), "cache 1");
+}
+
+#[test]
+fn a_detour_skips_no_lab() {
+    assert_eq!(next_after(&[("rpc", 4), ("rpc", 5)]), "lock 1");
+    assert_eq!(next_after(&[("lock", 5), ("challenges", 3)]), "hash-ring 1");
 }
 
 /// The book's build fails for a type that the source lacks.

@@ -182,8 +182,11 @@ fn the_window_names_the_task_that_will_turn_a_test_green() {
     let mut seat = Seat::of(copy.command("watch"));
     seat.wait_for("4 to do");
     seat.wait_for("This task turns no test green yet. Task 1.2 will.");
-    save_a_bug(&copy);
-    seat.wait_for("3 passed, 1 failed");
+    let sum = "numbers.iter().copied().fold(0, add)";
+    copy.edit(SOURCE, "todo!(\"task 1.1\")", sum);
+    seat.wait_for("1 passed, 3 to do");
     let screen = seat.wait_for(KEYS);
+    let (above_the_rest, _) = screen.split_once("two_and_two").unwrap();
+    assert!(above_the_rest.contains("a_sum_of_nothing"), "{screen}");
     assert!(!screen.contains("no test green"), "{screen}");
 }

@@ -47,7 +47,7 @@ fn shown(source: &str, wanted: &str) -> Result<String, String> {
         .iter()
         .take_while(|line| !line.starts_with(' '))
         .count();
-    let mut text = tidied(&item[..head]);
+    let mut text = tidied(&item[head - 1..head]);
     for member in chosen.split(',') {
         text += &tidied(find(item, "    ", member)?);
     }
@@ -67,13 +67,10 @@ fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&'l s
         .iter()
         .position(|line| declared(code(line)) == Some(name));
     let head = head.ok_or_else(missing)?;
+    let is_end = |line: &'l str| code(line).ends_with([';', ',', '}']);
     let above = lines[..head].iter().rev();
-    let above = above.take_while(|line| {
-        !line.is_empty() && !line.ends_with('{') && !code(line).ends_with([';', ',', '}'])
-    });
-    let last = lines[head..]
-        .iter()
-        .position(|line| code(line).ends_with([';', ',', '}']));
+    let above = above.take_while(|line| !line.is_empty() && !line.ends_with('{') && !is_end(line));
+    let last = lines[head..].iter().position(|line| is_end(line));
     Ok(&lines[head - above.count()..=head + last.ok_or_else(missing)?])
 }
 

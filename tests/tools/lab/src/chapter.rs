@@ -120,8 +120,9 @@ fn place_of_types(arguments: &str) -> String {
     let file = file
         .trim_start_matches("../")
         .replace("solutions/", "labs/");
-    let names = names.trim_end_matches('}').replace(' ', ", ");
-    format!("{names}: see {file}")
+    let names = names.trim_end_matches('}').split(' ');
+    let names = Vec::from_iter(names.filter_map(|name| name.split(':').next()));
+    format!("Given in {file}: {}", names.join(", "))
 }
 
 fn add_prose(blocks: &mut Vec<Block>, line: &str) {
@@ -172,10 +173,10 @@ mod tests {
 
     #[test]
     fn given_types_are_named_with_the_learners_file() {
-        let text = "### Task 1.1: add\n{{#types ../../solutions/a/src/b.rs Key Row}}\n";
+        let text = "### Task 1.1: add\n{{#types ../../solutions/a/src/b.rs Key Row:key}}\n";
         let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
         assert!(
-            shown.ends_with("  Key, Row: see labs/a/src/b.rs\n"),
+            shown.ends_with("  Given in labs/a/src/b.rs: Key, Row\n"),
             "{shown}"
         );
     }

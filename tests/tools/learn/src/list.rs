@@ -6,7 +6,9 @@ use lab::style::{self, Color, paint};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
 use lab_core::workbook::progress::{Progress, StageId};
-use lab_core::workbook::standing::{current, files, load, page, path, stage_points, totals, warn};
+use lab_core::workbook::standing::{
+    current, files, following, load, page, stage_points, totals, warn,
+};
 
 pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
     let labs = match &args.lab {
@@ -115,28 +117,6 @@ pub fn advance(workbook: &Workbook) -> Result<Option<String>, Error> {
         Some((lab, stage)) => go(workbook, lab, stage).map(Some),
         None => Ok(None),
     }
-}
-
-/// The first stage after this one that is not done.
-pub fn following<'w>(
-    workbook: &'w Workbook,
-    progress: &Progress,
-    lab: &Lab,
-    stage: &Stage,
-) -> Option<(&'w Lab, &'w Stage)> {
-    let all = path(&Vec::from_iter(&workbook.labs));
-    let behind = |number: u32| {
-        let is_it = |(l, s): &(&Lab, &Stage)| l.name == lab.name && s.number() == number;
-        all.iter().position(is_it).map_or(0, |index| index + 1)
-    };
-    let open = |(lab, stage): &&(&Lab, &Stage)| !progress.is_done(&lab.name, stage);
-    let mut at = behind(stage.number());
-    // A learner who has done this stage early must not skip the labs in between. One who skips it must not go in circles.
-    let is_early = all[..at].iter().nth_back(1).filter(open).is_some();
-    if stage.before.is_some() && is_early && progress.is_done(&lab.name, stage) {
-        at = behind(stage.number() - 1);
-    }
-    all[at..].iter().chain(&all[..at]).find(open).copied()
 }
 
 pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {

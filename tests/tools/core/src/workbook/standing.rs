@@ -82,7 +82,7 @@ pub fn current<'w>(
 }
 
 /// The stages of these labs in the recommended order. A stage with `before` waits for that lab, if it is one of the later labs.
-pub fn path<'w>(labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
+fn path<'w>(labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
     let place = |name: &String| labs.iter().position(|lab| lab.name == *name);
     let mut path = Vec::new();
     for lab in labs {
@@ -90,6 +90,35 @@ pub fn path<'w>(labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
     }
     path.sort_by_key(|(lab, stage)| place(&lab.name).max(stage.before.as_ref().and_then(place)));
     path
+}
+
+/// The first stage after this one that is not done. From the end it starts over.
+///
+/// A finished challenge leads back to the end of the lab that has offered it. A stage with `before` that was finished early leads
+/// to the end of its own lab, so that the learner skips no lab in between.
+pub fn following<'w>(
+    workbook: &'w Workbook,
+    progress: &Progress,
+    lab: &Lab,
+    stage: &Stage,
+) -> Option<(&'w Lab, &'w Stage)> {
+    let all = path(&Vec::from_iter(&workbook.labs));
+    let is_open = |(lab, stage): &&(&Lab, &Stage)| !progress.is_done(&lab.name, stage);
+    let here = all
+        .iter()
+        .position(|(l, s)| l.name == lab.name && s.number() == stage.number())?;
+    let end_of = |name: &String| {
+        all.iter()
+            .rposition(|(l, s)| l.name == *name && s.before.is_none())
+    };
+    let is_early = stage.before.is_some() && all[..here].last().filter(is_open).is_some();
+    let return_to = match progress.is_done(&lab.name, stage) {
+        true if is_early => end_of(&lab.name),
+        true => stage.after.as_ref().and_then(end_of),
+        false => None,
+    };
+    let (passed, ahead) = all.split_at(return_to.unwrap_or(here) + 1);
+    ahead.iter().chain(passed).find(is_open).copied()
 }
 
 /// The chapter of a stage.

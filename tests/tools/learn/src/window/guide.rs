@@ -1,7 +1,7 @@
 //! What the window says about the work: the open task, and what a finished stage has achieved and leads to.
 
 use super::Window;
-use crate::{list, real};
+use crate::real;
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::skeleton::Sources;
@@ -110,7 +110,7 @@ impl Window<'_> {
         }
         text += "\n";
         text += &self.offers(&progress);
-        if let Some((lab, stage)) = list::following(self.workbook, &progress, lab, stage) {
+        if let Some((lab, stage)) = standing::following(self.workbook, &progress, lab, stage) {
             let how = match self.keys {
                 Some(_) => "Press n to go there",
                 None => "`cargo lab next` goes there",

@@ -18,6 +18,9 @@ use std::slice;
 /// The keys with the empty line above them, and the cursor's line.
 pub(super) const ROWS_BELOW: usize = 3;
 
+/// The most passed tests that stand above the to-dos, so that a long list does not hide the first green one.
+const GREEN_ROWS: usize = 2;
+
 /// What a run of the window's stage has found.
 pub(super) struct Outcome {
     pub(super) result: StageResult,
@@ -141,6 +144,10 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     listed
         .tests
         .sort_by_key(|it| (it.verdict == Verdict::Passed, it.costs.is_empty()));
+    if !result.is_green() {
+        let passed = result.count(Verdict::Passed);
+        listed.tests.rotate_right(passed.min(GREEN_ROWS));
+    }
     layout.add_prose(Part::Tests, &screen::overview(&listed));
     for test in listed.tests.iter().rev() {
         add_printed(layout, test);
