@@ -1,7 +1,9 @@
 //! For each challenge: the clients' operations and answers, the configuration of a node, and the nodes that you do not write.
 
+pub mod closing_time;
 pub mod first_come;
 pub mod group_chat;
+pub mod head_count;
 pub mod moving_day;
 pub mod own_consensus;
 pub mod price_tag;

@@ -9,8 +9,10 @@
 #[path = "../../../tests/graded/challenges/support"]
 mod support {
     mod common;
+    pub mod closing_time;
     pub mod first_come;
     pub mod group_chat;
+    pub mod head_count;
     pub mod moving_day;
     pub mod own_consensus;
     pub mod price_tag;
@@ -260,6 +262,52 @@ fn a_score_survives_the_restart_of_each_server() {
             }
             let sum = ask(world, &SERVERS, add(1), Ret::TryAgain);
             world.expect_eq(sum, Ret::Value(10), "the score after two additions");
+        });
+    });
+}
+
+#[test]
+fn a_door_that_was_cut_off_catches_up() {
+    use challenges::given::head_count::{Op, Ret};
+    use support::head_count::{DOORS, Promises, doors};
+    grade("SameCount", |test| {
+        test.script(&doors(), Promises, |world| {
+            allow_chance(world, &DOORS);
+            world.isolate(DOORS[2]);
+            for door in DOORS {
+                world.op(door, Op::Pass { seq: 1, change: 1 });
+            }
+            world.run_for(ms(500));
+            world.heal();
+            world.run_for(ms(2_000));
+            let read = world.op(DOORS[2], Op::Read);
+            world.run_for(ms(200));
+            let count = world.answer(read).copied();
+            world.expect_eq(count, Some(Ret::Inside(3)), "the count at door 3");
+        });
+    });
+}
+
+#[test]
+fn a_transfer_outlives_its_teller() {
+    use challenges::given::closing_time::{Op, Ret, Transfer};
+    use support::closing_time::{STORES, TELLERS, bank, promises};
+    grade("Linearizable", |test| {
+        test.script(&bank(2), promises(2), |world| {
+            allow_chance(world, &TELLERS);
+            let pay = Op::Pay(Transfer {
+                id: 1,
+                from: 0,
+                to: 1,
+                amount: 30,
+            });
+            world.cut_link(TELLERS[0], STORES[1]);
+            world.op(TELLERS[0], pay);
+            world.run_for(ms(50));
+            world.crash(TELLERS[0]);
+            ask(world, &TELLERS[1..], pay, Ret::TryAgain);
+            let audit = ask(world, &TELLERS[1..], Op::Audit(2), Ret::TryAgain);
+            world.expect_eq(audit, Ret::Balances(vec![70, 130]), "the audit");
         });
     });
 }

@@ -4,8 +4,10 @@
 
 mod support {
     mod common;
+    pub mod closing_time;
     pub mod first_come;
     pub mod group_chat;
+    pub mod head_count;
     pub mod moving_day;
     pub mod own_consensus;
     pub mod price_tag;
@@ -25,7 +27,7 @@ use sim::linear::Model;
 use sim::{grade, ms};
 use std::time::Duration;
 use support::{first_come, group_chat, moving_day, own_consensus, price_tag, trip_desk, vouchers};
-use support::{roll_call, understudy};
+use support::{closing_time, head_count, roll_call, understudy};
 
 fn scenes() -> Vec<Box<dyn AnyScene>> {
     vec![
@@ -38,6 +40,8 @@ fn scenes() -> Vec<Box<dyn AnyScene>> {
         own_consensus(),
         roll_call(),
         understudy(),
+        head_count(),
+        closing_time(),
     ]
 }
 
@@ -147,6 +151,28 @@ fn understudy() -> Box<dyn AnyScene> {
     let scene = Scene::new("understudy", understudy::store(), Linearizable(WithIds(Counters)))
         .watching(["Linearizable"])
         .asking(each(&SERVERS, &[add(0, 1), add(1, 10), get(2), get(3)]));
+    timed(scene)
+}
+
+fn head_count() -> Box<dyn AnyScene> {
+    use given::head_count::Op::{Pass, Read};
+    // Each door has one passage, so the operations can be asked in any order.
+    let pass = |(door, change)| (Addr(door), Pass { seq: 1, change });
+    let scene = Scene::new("head-count", head_count::doors(), head_count::Promises)
+        .watching(["CountedOnce"])
+        .asking([(1, 1), (2, 1), (3, -1)].map(pass))
+        .asking(each(&head_count::DOORS, &[Read]));
+    timed(scene)
+}
+
+fn closing_time() -> Box<dyn AnyScene> {
+    use closing_time::{Accounts, Balanced, Conduct, TELLERS};
+    use given::closing_time::{Op, Transfer};
+    let pay = |id, from, amount| Op::Pay(Transfer { id, from, to: 1 - from, amount });
+    let promises = (Balanced(2), Conduct::default(), Linearizable(WithIds(Accounts(2))));
+    let scene = Scene::new("closing-time", closing_time::bank(2), promises)
+        .watching(["Balanced", "Linearizable", "AppliedOnce", "GentleAudit"])
+        .asking(each(&TELLERS, &[pay(1, 0, 30), pay(2, 1, 5), Op::Audit(3), Op::Audit(4)]));
     timed(scene)
 }
 

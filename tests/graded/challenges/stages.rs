@@ -10,11 +10,15 @@ mod s6_first_come;
 mod s7_own_consensus;
 mod s8_roll_call;
 mod s9_understudy;
+mod s10_head_count;
+mod s11_closing_time;
 
 mod support {
+    pub mod closing_time;
     mod common;
     pub mod first_come;
     pub mod group_chat;
+    pub mod head_count;
     pub mod moving_day;
     pub mod own_consensus;
     pub mod price_tag;

@@ -1,7 +1,9 @@
 //! The clients of each challenge. Its nodes and its promises are the judge's.
 
+mod closing_time;
 mod first_come;
 mod group_chat;
+mod head_count;
 mod moving_day;
 mod own_consensus;
 mod price_tag;
@@ -15,8 +17,10 @@ mod vouchers;
 #[path = "../../../graded/challenges/support"]
 mod support {
     mod common;
+    pub mod closing_time;
     pub mod first_come;
     pub mod group_chat;
+    pub mod head_count;
     pub mod moving_day;
     pub mod own_consensus;
     pub mod price_tag;
@@ -41,4 +45,6 @@ pub const ALL: &[Entry] = &[
     Entry::of::<own_consensus::OwnConsensus>(),
     Entry::of::<roll_call::RollCall>(),
     Entry::of::<understudy::Understudy>(),
+    Entry::of::<head_count::HeadCount>(),
+    Entry::of::<closing_time::ClosingTime>(),
 ];

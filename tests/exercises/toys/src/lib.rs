@@ -23,8 +23,10 @@ any::toys! {
     LastWriter: last_writer::Replica,
     Quorums: quorums::Role,
 
+    ClosingTime: first_attempts::closing_time::Role,
     FirstCome: first_attempts::first_come::Registrar,
     GroupChat: first_attempts::group_chat::Phone,
+    HeadCount: first_attempts::head_count::Door,
     MovingDay: first_attempts::moving_day::Role,
     OwnConsensus: first_attempts::own_consensus::Server,
     PriceTag: first_attempts::price_tag::Role,

@@ -78,7 +78,7 @@ fn a_list_of_stages_takes_names_with_hyphens() {
             set
         );
     }
-    for wrong in ["", "vouchers-1", "vouchers,", "1.9", "1-10"] {
+    for wrong in ["", "vouchers-1", "vouchers,", "1.9", "1-12"] {
         assert!(challenges.stages(Some(wrong)).is_err(), "{wrong}");
     }
 }

@@ -103,6 +103,9 @@ pub fn keep(
             "there is a test `{name}` already; choose another name"
         ));
     }
+    for module in stage.support.iter().flatten() {
+        declare_support(&mut text, module);
+    }
     let module = stage.target();
     if !text.contains(&format!("mod {module};")) {
         text += &format!(
@@ -117,6 +120,14 @@ pub fn keep(
         lab.name
     ));
     Ok(())
+}
+
+/// Adds a module to the file's list of `support` modules, if it has one. A file from an earlier release lacks those of newer stages.
+fn declare_support(text: &mut String, module: &str) {
+    const LIST: &str = "mod support {";
+    if !text.contains(&format!("mod {module};")) {
+        *text = text.replacen(LIST, &format!("{LIST}\n    pub mod {module};"), 1);
+    }
 }
 
 fn source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
@@ -184,5 +195,15 @@ mod tests {
             operations.contains("skip:1#4") && !operations.contains("part"),
             "{text}"
         );
+    }
+
+    #[test]
+    fn a_file_from_an_earlier_release_gets_the_missing_support_once() {
+        let mut text = String::from("mod support {\n    mod common;\n}\n");
+        for module in ["common", "new", "new"] {
+            declare_support(&mut text, module);
+        }
+        let expected = "mod support {\n    pub mod new;\n    mod common;\n}\n";
+        assert_eq!(text, expected);
     }
 }

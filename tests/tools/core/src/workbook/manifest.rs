@@ -98,6 +98,8 @@ pub struct Stage {
     pub after: Option<String>,
     /// The later lab that this stage prepares for. `next` puts the stage off until that lab begins.
     pub before: Option<String>,
+    /// A word such as `easy`. The book's contents show it in place of the stage's number.
+    pub difficulty: Option<String>,
     /// Whether an earlier release had the lab without this stage and its `files`. Work from that release is graded without it.
     #[serde(default)]
     pub added_later: bool,

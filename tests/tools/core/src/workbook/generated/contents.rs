@@ -56,7 +56,10 @@ pub fn with_labs(labs: &[Lab], read: &dyn Fn(&str) -> Option<String>) -> Result<
             let link = format!("({name}/{number}-{slug}.md)");
             // The book's first chapter stands before the labs, and mdBook refuses a page that is listed twice.
             if !before.contains(&link) {
-                lines.push(format!("  - [{number}. {title}]{link}\n"));
+                lines.push(match &stage.difficulty {
+                    Some(difficulty) => format!("  - [{title} ({difficulty})]{link}\n"),
+                    None => format!("  - [{number}. {title}]{link}\n"),
+                });
             }
             lines.push(stage.pages.iter().map(page).collect::<Result<_, _>>()?);
         }

@@ -1,0 +1,108 @@
+//! Head Count: each passage counts once at every door, and no door waits for another.
+
+use crate::support::head_count::{Convergence, DOORS, Offline, Promises};
+use crate::support::head_count::{Sensors, search, with_sensors};
+use crate::support::{Failing, disturb, episodes, interrupt, sit_out};
+use crate::support::{beside_crashes, beside_scenes, crashing, lossy, under};
+use crate::support::{long_outages, long_partitions};
+use challenges::head_count::Door;
+use node::Addr;
+use sim::judge::{Counts, Progress, Story};
+use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms};
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+const SENSORS: Sensors = Sensors { think_ms: 400, reads: 0.3, repeats: 0.2 };
+/// About 300 passages at each door.
+const RUSH: Sensors = Sensors { think_ms: 14, reads: 0.02, repeats: 0.05 };
+const OFFLINE: Offline = Offline(ms(200));
+const WITHOUT_FAULTS: (Promises, Offline, Convergence) =
+    (Promises, OFFLINE, Convergence { calm: ms(0), within: ms(2_000) });
+const WITH_FAULTS: (Promises, Progress, Convergence) = (
+    Promises,
+    Progress { invariant: "Progress", within: ms(1_000) },
+    Convergence { calm: ms(2_000), within: ms(2_000) },
+);
+
+fn hall(sensors: Sensors, mixes: Vec<Faults<Door>>) -> Vec<Scenario<Door>> {
+    under(&with_sensors(sensors), mixes)
+}
+
+#[test]
+pub fn head_count_works_without_faults() {
+    grade("CountedOnce", |t| {
+        t.judge(&[with_sensors(Sensors { repeats: 0.0, ..SENSORS })], WITHOUT_FAULTS, 60);
+    });
+}
+
+#[test]
+pub fn head_count_works_with_a_lossy_network() {
+    grade("SameCount", |t| {
+        let plot = |story: &mut Story<Door>| few_people(story, Failing::Network);
+        t.stories(&hall(SENSORS, beside_scenes()), WITH_FAULTS, &[plot], 200_000);
+        let apart = Faults::network().after(After::Answer, Strike::Isolate, 0.2);
+        t.judge(&hall(SENSORS, vec![apart]), (OFFLINE, WITH_FAULTS), 40);
+        t.judge(&hall(SENSORS, lossy()), WITH_FAULTS, 100);
+        t.search(&hall(SENSORS, beside_scenes()), WITH_FAULTS, search(), 80_000);
+        t.judge(&hall(RUSH, long_partitions()), WITH_FAULTS, 6);
+    });
+}
+
+#[test]
+pub fn head_count_works_with_crashes_and_power_cuts() {
+    grade("CountedOnce", |t| {
+        let plot = |story: &mut Story<Door>| few_people(story, Failing::Machines);
+        t.stories(&hall(SENSORS, beside_crashes()), WITH_FAULTS, &[plot], 300_000);
+        t.judge(&hall(SENSORS, crashing()), WITH_FAULTS, 200);
+        t.search(&hall(SENSORS, beside_crashes()), WITH_FAULTS, search().with_crashes(), 100_000);
+        t.judge(&hall(RUSH, long_outages()), WITH_FAULTS, 6);
+    });
+}
+
+/// The bytes of the largest message in all runs with the checker [`WeighMessages`].
+static LARGEST: AtomicU64 = AtomicU64::new(0);
+
+/// Has each door's counts after its last step. The messages of one step count with their average size.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+struct WeighMessages(Map<Addr, Counts>);
+
+impl Checker<Door> for WeighMessages {
+    fn after(&mut self, step: &Step<'_, Door>) -> Result<(), Violation> {
+        let counts = step.counts(step.node);
+        let sent = counts - self.0.insert(step.node, counts).unwrap_or_default();
+        LARGEST.fetch_max(sent.bytes / sent.messages.max(1), Relaxed);
+        Ok(())
+    }
+}
+
+#[test]
+pub fn head_count_stays_within_the_budget() {
+    grade("Budget", |t| {
+        let rush = with_sensors(Sensors { repeats: 0.0, ..RUSH });
+        let costs = t.judge(&[rush], (WITHOUT_FAULTS, WeighMessages::default()), 4);
+        let total = costs.total();
+        t.cost("bytes of the largest message", LARGEST.load(Relaxed) as f64, 200.0, &[]);
+        t.cost("bytes sent per operation", costs.per_operation(total.bytes), 200.0, &[]);
+        t.cost("syncs per operation", costs.per_operation(total.syncs), 10.0, &[]);
+    });
+}
+
+/// A few people pass among the faults. No later passage follows, whose news could make up for what was lost.
+fn few_people(story: &mut Story<Door>, failing: Failing) {
+    let busiest = story.one_of(&DOORS);
+    episodes(story, 6, ms(1_800), &|story| {
+        let any = story.one_of(&DOORS);
+        let door = story.one_of(&[busiest, busiest, any]);
+        disturb(story, any, failing);
+        for _ in 0..story.draw().below(5) {
+            story.ask(door.0 - 1, door, &|turn| SENSORS.operation(turn));
+            story.wait(ms(0)..ms(3));
+        }
+        interrupt(story, &DOORS, failing);
+        sit_out(story);
+    });
+    // The last fault finds the doors at rest.
+    story.wait_until(ms(1_990));
+    interrupt(story, &DOORS, failing);
+    story.wait_until(ms(2_400));
+    story.wake_clients();
+}

@@ -1,0 +1,259 @@
+//! The tellers, the stores, the oracle, the clients and the promises of Closing Time.
+
+use super::support::empty_scenario;
+use challenges::closing_time::Teller;
+use challenges::given::closing_time::{Account, Change, Config, Id, Msg, OPENING, Op, Ret};
+use challenges::given::closing_time::{Oracle, Store, Transfer, Versions};
+use node::{Addr, Node};
+use sim::judge::{Linearizable, Search, Service};
+use sim::linear::Model;
+use sim::{Ask, Checker, Event, Map, Retries, Scenario, Set, SimTime, Step, Turn, Violation, ms};
+
+pub const TELLERS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
+pub const STORES: [Addr; 2] = [Addr(4), Addr(5)];
+pub const ORACLE: Addr = Addr(6);
+
+node::cast! {
+    /// A node of the bank.
+    pub enum Bank {
+        type Msg = Msg;
+        type Timer = <Teller as Node>::Timer;
+        type Op = Op;
+        type Ret = Ret;
+        type View = Versions;
+    }
+    /// The role of a node.
+    pub enum Role;
+
+    /// The learner's.
+    Teller(Box<Teller>) { node: Teller, config: Config, view: |_| Versions::new() }
+    /// Given.
+    Store(Store<Teller>) { config: Config, view: |versions| versions }
+    /// Given.
+    Oracle(Oracle<Teller>) { view: |()| Versions::new() }
+}
+
+/// Three tellers, two stores and the oracle, without clients.
+pub fn bank(accounts: Account) -> Scenario<Bank> {
+    let config = Config { accounts, stores: STORES.to_vec(), oracle: ORACLE };
+    let add = |run: Scenario<Bank>, teller: Addr| {
+        run.node(teller, format!("teller {}", teller.0), "teller", Role::Teller(config.clone()))
+    };
+    TELLERS
+        .into_iter()
+        .fold(empty_scenario::<Bank>("Closing Time").showing_fields(), add)
+        .node(STORES[0], "store A", "store", Role::Store(config.clone()))
+        .node(STORES[1], "store B", "store", Role::Store(config))
+        .node(ORACLE, "oracle", "service", Role::Oracle)
+        .lasting(ms(2_000), ms(5_600))
+        .success(|ret| *ret != Ret::TryAgain)
+}
+
+/// The first digits name the client, and the last three count its turns.
+fn id(turn: &Turn<'_, Bank>) -> Id {
+    1_000 * (turn.client + 1) + turn.nth as Id
+}
+
+pub fn audit(turn: &Turn<'_, Bank>) -> Op {
+    Op::Audit(id(turn))
+}
+
+/// A transfer between two of the `count` accounts that begin with `first`.
+pub fn transfer(turn: &Turn<'_, Bank>, first: Account, count: Account) -> Op {
+    let below = |which, end: Account| turn.draw.again(which).below(end.into()) as Account;
+    let from = below(1, count);
+    let to = (from + 1 + below(2, count - 1)) % count;
+    let amount = (1 + below(3, 40)).into();
+    Op::Pay(Transfer { id: id(turn), from: first + from, to: first + to, amount })
+}
+
+/// Adds a client that begins each operation at one of `tellers`, after at most `think` ms.
+pub fn with_client(
+    scenario: Scenario<Bank>,
+    tellers: &'static [Addr],
+    think: u64,
+    op: impl Fn(&Turn<'_, Bank>) -> Op + Send + Sync + 'static,
+) -> Scenario<Bank> {
+    let next = move |turn: &Turn<'_, Bank>| {
+        let (node, after) = (*turn.one_of(4, tellers), ms(1 + turn.draw.below(think)));
+        (turn.nth < 900).then(|| Ask { node, op: op(turn), after })
+    };
+    let name = format!("client {}", scenario.clients.len() + 1);
+    scenario.client(name, next).retrying(Retries::new(Accounts::is_try_again).among(&TELLERS))
+}
+
+/// Clients that pay and audit at any teller, and then a hasty one. It leaves after one try, and comes only while faults happen.
+pub fn with_clients(accounts: Account, clients: u32, think: u64) -> Scenario<Bank> {
+    let op = move |turn: &Turn<'_, Bank>| match turn.draw.again(5).chance(0.4) {
+        true => audit(turn),
+        false => transfer(turn, 0, accounts),
+    };
+    let scenario =
+        (0..clients).fold(bank(accounts), |run, _| with_client(run, &TELLERS, think, op));
+    let calm = SimTime(0) + scenario.horizon;
+    let hasty = move |turn: &Turn<'_, Bank>| {
+        let (node, after) = (*turn.one_of(4, &TELLERS), ms(turn.draw.below(800)));
+        // Each transfer without an answer doubles the orders that Linearizable must try.
+        let may_ask = turn.nth < 4 && turn.now + after < calm;
+        may_ask.then(|| Ask { node, op: transfer(turn, 0, accounts), after })
+    };
+    let once = Retries { most: 1, ..Retries::new(Accounts::is_try_again) };
+    scenario.client("hasty client", hasty).retrying(once)
+}
+
+/// In a probe, the first three clients audit.
+pub fn search() -> Search<Bank> {
+    Search::probing(|turn, node| (turn.client < 3 && TELLERS.contains(&node)).then(|| audit(turn)))
+        .sharing(ORACLE)
+        .without_encoding()
+}
+
+/// What one machine with this number of accounts would answer.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Accounts(pub Account);
+
+impl Model for Accounts {
+    type Op = Op;
+    type Ret = Ret;
+    type Key = ();
+    type State = Vec<i64>;
+
+    fn key(&self, _: &Op) {}
+
+    fn start(&self, _: &()) -> Vec<i64> {
+        vec![OPENING.balance; self.0 as usize]
+    }
+
+    fn apply(&self, balances: &Vec<i64>, op: &Op, ret: Option<&Ret>) -> Option<Vec<i64>> {
+        match (op, ret) {
+            (Op::Pay(transfer), None | Some(Ret::Paid)) => {
+                let changed = |(account, balance)| balance + transfer.change_of(account);
+                Some((0..).zip(balances).map(changed).collect())
+            }
+            (Op::Audit(_), None) => Some(balances.clone()),
+            (Op::Audit(_), Some(Ret::Balances(seen))) if seen == balances => Some(seen.clone()),
+            _ => None,
+        }
+    }
+
+    fn only_reads(&self, op: &Op, _: &Ret) -> bool {
+        matches!(op, Op::Audit(_))
+    }
+}
+
+impl Service for Accounts {
+    const INVARIANT: &'static str = "Linearizable";
+
+    fn is_try_again(ret: &Ret) -> bool {
+        *ret == Ret::TryAgain
+    }
+}
+
+/// All promises but Progress.
+pub fn promises(accounts: Account) -> impl Checker<Bank> {
+    (Balanced(accounts), Conduct::default(), Linearizable(Accounts(accounts)))
+}
+
+/// An audit of this number of accounts finds all the money. Linearizable implies that, but explains less.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct Balanced(pub Account);
+
+impl Checker<Bank> for Balanced {
+    fn after(&mut self, step: &Step<'_, Bank>) -> Result<(), Violation> {
+        let Event::Ret { id, ret: Ret::Balances(balances), .. } = step.event else {
+            return Ok(());
+        };
+        let (sum, all) = (balances.iter().sum::<i64>(), OPENING.balance * i64::from(self.0));
+        if sum == all {
+            return Ok(());
+        }
+        let text = format!("an audit finds {balances:?}, which adds up to {sum} instead of {all}");
+        let torn = step.calls().iter().rfind(
+            |call| matches!(call.op, Op::Pay(transfer) if transfer.amount == (sum - all).abs()),
+        );
+        let violation = Violation::new("Balanced", text).at([step.node]);
+        Err(violation.about(torn.map(|call| call.id)).about([id]))
+    }
+}
+
+/// The promises about what a teller writes: AppliedOnce, GentleAudit and InMemory.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct Conduct {
+    /// The tellers to which a store has reported an expired lock.
+    saw_expiry: Set<Addr>,
+    crashes: Map<Addr, u64>,
+}
+
+impl Checker<Bank> for Conduct {
+    fn after(&mut self, step: &Step<'_, Bank>) -> Result<(), Violation> {
+        let node = step.node;
+        match step.event {
+            Event::Crash => *self.crashes.entry(node).or_default() += 1,
+            Event::Sent { to, msg: Msg::Row(_, row) } if row.expired => {
+                _ = self.saw_expiry.insert(to)
+            }
+            Event::Message { from, msg: Some(Msg::Write { account, change, .. }) } => {
+                match change {
+                    Change::Commit(_) => check_newest_version(step, *account)?,
+                    _ => self.check_locker(step, from, change)?,
+                }
+            }
+            _ => {}
+        }
+        let starts = 1 + self.crashes.get(&node).unwrap_or(&0);
+        if TELLERS.contains(&node) && step.counts(node).syncs > starts {
+            let text = format!("{node} syncs a file, and only Tags::boot may do so, once");
+            return Err(Violation::new("InMemory", text).at([node]));
+        }
+        Ok(())
+    }
+
+    fn watches_messages(&self) -> bool {
+        true
+    }
+}
+
+impl Conduct {
+    fn check_locker(
+        &self,
+        step: &Step<'_, Bank>,
+        teller: Addr,
+        change: &Change,
+    ) -> Result<(), Violation> {
+        let asked = || step.calls().iter().filter(|call| call.node == teller);
+        if self.saw_expiry.contains(&teller) || asked().any(|call| matches!(call.op, Op::Pay(_))) {
+            return Ok(());
+        }
+        let text =
+            format!("{teller} only audits and has seen no expired lock, but writes {change:?}");
+        let violation = Violation::new("GentleAudit", text).at([teller]);
+        Err(violation.about(asked().next_back().map(|call| call.id)))
+    }
+}
+
+fn check_newest_version(step: &Step<'_, Bank>, account: Account) -> Result<(), Violation> {
+    let versions = step.stepped().and_then(|rows| rows.get(&account));
+    let Some((new, older)) = versions.and_then(|all| all.split_last()) else {
+        return Ok(());
+    };
+    let (id, before, after) = (new.transfer, older.last().unwrap_or(&OPENING).balance, new.balance);
+    let asked = step.calls().iter().rev().find_map(|call| match call.op {
+        Op::Pay(transfer) if transfer.id == id => Some((call.id, transfer.change_of(account))),
+        _ => None,
+    });
+    let text = match asked {
+        None | Some((_, 0)) => {
+            format!("transfer {id} has a version in account {account}, which it does not concern")
+        }
+        _ if older.iter().any(|version| version.transfer == id) => {
+            format!("transfer {id} has a second version in account {account}")
+        }
+        Some((_, change)) if after != before + change => {
+            format!(
+                "transfer {id} must add {change} to account {account}, but takes it from {before} to {after}"
+            )
+        }
+        Some(_) => return Ok(()),
+    };
+    Err(Violation::new("AppliedOnce", text).at([step.node]).about(asked.map(|(call, _)| call)))
+}
