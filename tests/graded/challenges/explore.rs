@@ -3,8 +3,8 @@
 #![allow(dead_code)] // a scene needs only the nodes and the promises of its challenge
 
 mod support {
-    mod common;
     pub mod closing_time;
+    mod common;
     pub mod first_come;
     pub mod group_chat;
     pub mod head_count;
@@ -26,8 +26,8 @@ use sim::judge::{Linearizable, Service};
 use sim::linear::Model;
 use sim::{grade, ms};
 use std::time::Duration;
-use support::{first_come, group_chat, moving_day, own_consensus, price_tag, trip_desk, vouchers};
 use support::{closing_time, head_count, roll_call, understudy};
+use support::{first_come, group_chat, moving_day, own_consensus, price_tag, trip_desk, vouchers};
 
 fn scenes() -> Vec<Box<dyn AnyScene>> {
     vec![
@@ -169,7 +169,7 @@ fn closing_time() -> Box<dyn AnyScene> {
     use closing_time::{Accounts, Balanced, Conduct, TELLERS};
     use given::closing_time::{Op, Transfer};
     let pay = |id, from, amount| Op::Pay(Transfer { id, from, to: 1 - from, amount });
-    let promises = (Balanced(2), Conduct::default(), Linearizable(WithIds(Accounts(2))));
+    let promises = (Balanced::new(2), Conduct::default(), Linearizable(WithIds(Accounts(2))));
     let scene = Scene::new("closing-time", closing_time::bank(2), promises)
         .watching(["Balanced", "Linearizable", "AppliedOnce", "GentleAudit"])
         .asking(each(&TELLERS, &[pay(1, 0, 30), pay(2, 1, 5), Op::Audit(3), Op::Audit(4)]));

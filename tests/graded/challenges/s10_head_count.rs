@@ -5,15 +5,16 @@ use crate::support::head_count::{Sensors, search, with_sensors};
 use crate::support::{Failing, disturb, episodes, interrupt, sit_out};
 use crate::support::{beside_crashes, beside_scenes, crashing, lossy, under};
 use crate::support::{long_outages, long_partitions};
+use challenges::given::head_count::Op;
 use challenges::head_count::Door;
 use node::Addr;
 use sim::judge::{Counts, Progress, Story};
 use sim::{After, Checker, Faults, Map, Scenario, Step, Strike, Violation, grade, ms};
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
-const SENSORS: Sensors = Sensors { think_ms: 400, reads: 0.3, repeats: 0.2 };
+const SENSORS: Sensors = Sensors { think_ms: 400, reads: 0.3, repeats: 0.2, changes: &[1, 1, -1] };
 /// About 300 passages at each door.
-const RUSH: Sensors = Sensors { think_ms: 14, reads: 0.02, repeats: 0.05 };
+const RUSH: Sensors = Sensors { think_ms: 14, reads: 0.02, repeats: 0.05, ..SENSORS };
 const OFFLINE: Offline = Offline(ms(200));
 const WITHOUT_FAULTS: (Promises, Offline, Convergence) =
     (Promises, OFFLINE, Convergence { calm: ms(0), within: ms(2_000) });
@@ -31,6 +32,9 @@ fn hall(sensors: Sensors, mixes: Vec<Faults<Door>>) -> Vec<Scenario<Door>> {
 pub fn head_count_works_without_faults() {
     grade("CountedOnce", |t| {
         t.judge(&[with_sensors(Sensors { repeats: 0.0, ..SENSORS })], WITHOUT_FAULTS, 60);
+        // While no person leaves, a count that is too low has no excuse.
+        let arrivals = Sensors { reads: 0.1, repeats: 0.0, changes: &[1], ..RUSH };
+        t.judge(&[with_sensors(arrivals)], WITHOUT_FAULTS, 2);
     });
 }
 
@@ -97,6 +101,7 @@ fn few_people(story: &mut Story<Door>, failing: Failing) {
             story.ask(door.0 - 1, door, &|turn| SENSORS.operation(turn));
             story.wait(ms(0)..ms(3));
         }
+        story.ask(door.0 - 1, door, &|_| Op::Read);
         interrupt(story, &DOORS, failing);
         sit_out(story);
     });

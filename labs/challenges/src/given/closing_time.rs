@@ -1,10 +1,12 @@
 //! Closing Time: tellers without disks move money between rows, and audit all rows while the bank stays open.
 
-use node::{Addr, Ctx, LocalTime, Node, OpId};
+mod nodes;
+mod words;
+
+pub use nodes::{Oracle, Rows, Store};
+
+use node::{Addr, Ctx, Node};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
-use std::fmt;
-use std::marker::PhantomData;
 use std::time::Duration;
 
 /// A lock expires after this time on its store's clock, or earlier if the store restarts. It stays in its row even then.
@@ -47,7 +49,7 @@ impl Config {
 }
 
 /// Moves money between two different accounts. A balance may become negative, so no transfer is refused.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Transfer {
     /// Its name.
     pub id: Id,
@@ -91,7 +93,7 @@ pub enum Ret {
 }
 
 /// A balance, as one transfer has left it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Version {
     /// The commit timestamp.
     pub at: Timestamp,
@@ -102,7 +104,7 @@ pub struct Version {
 }
 
 /// A note in a row for the other tellers. The store keeps it, and does not enforce it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Lock {
     /// The transfer that wants to change the row.
     pub transfer: Transfer,
@@ -120,7 +122,7 @@ pub enum Find {
 }
 
 /// A row at the moment of a read. Only `found` depends on the read's [`Find`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Row {
     /// The row's account.
     pub account: Account,
@@ -137,7 +139,7 @@ pub struct Row {
 }
 
 /// What a write does, whichever lock the row has. Each raises the row's revision by 1, even if nothing else changes.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Change {
     /// Sets or replaces the lock, and starts its [`LOCK_TTL`].
     Lock(Lock),
@@ -150,12 +152,6 @@ pub enum Change {
 /// Names a request, and returns in its reply. A trace shows `t2_7` for tag 7 after the teller's second start.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Tag(u32, u64);
-
-impl fmt::Debug for Tag {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "t{}_{}", self.0, self.1)
-    }
-}
 
 /// A teller's source of tags.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -177,15 +173,8 @@ impl Tags {
     }
 }
 
-/// The counter changes in nearly every step, and would crowd a replay.
-impl fmt::Debug for Tags {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Tags")
-    }
-}
-
 /// All messages on the network. The stores and the oracle remember no tags, so they treat each copy of a request as a new request.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub enum Msg {
     /// Asks the oracle for a timestamp.
     Now(Tag),
@@ -227,165 +216,4 @@ impl Msg {
             Msg::Time(tag, _) | Msg::Row(tag, _) | Msg::Written(tag) | Msg::Conflict(tag) => tag,
         }
     }
-}
-
-/// For the judge: the versions of each row after [`OPENING`], in the order in which they were added.
-pub type Versions = BTreeMap<Account, Vec<Version>>;
-
-/// A storage node for tellers of the type `T`. It answers each request once, and never sends anything else.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Store<T> {
-    versions: Versions,
-    locks: BTreeMap<Account, Lock>,
-    revisions: BTreeMap<Account, u64>,
-    /// When each row was last written, if that was since the last restart.
-    written: BTreeMap<Account, LocalTime>,
-    teller: PhantomData<T>,
-}
-
-const CHANGES: &str = "changes";
-
-impl<T> Store<T> {
-    fn revision(&self, account: Account) -> u64 {
-        self.revisions.get(&account).copied().unwrap_or(0)
-    }
-
-    fn read(&self, account: Account, find: Find, now: LocalTime) -> Row {
-        let versions = self.versions.get(&account).map_or(&[][..], Vec::as_slice);
-        let fits = |version: &Version| match find {
-            Find::At(time) => version.at <= time,
-            Find::Of(id) => version.transfer == id,
-        };
-        let lock = self.locks.get(&account).copied();
-        let is_old = |written: &LocalTime| now.since(*written) >= LOCK_TTL;
-        Row {
-            account,
-            revision: self.revision(account),
-            balance: versions.last().unwrap_or(&OPENING).balance,
-            found: versions.iter().rev().copied().chain([OPENING]).find(fits),
-            lock,
-            expired: lock.is_some() && self.written.get(&account).is_none_or(is_old),
-        }
-    }
-
-    fn apply(&mut self, account: Account, change: Change) {
-        *self.revisions.entry(account).or_default() += 1;
-        self.locks.remove(&account);
-        match change {
-            Change::Lock(lock) => _ = self.locks.insert(account, lock),
-            Change::Unlock => {}
-            Change::Commit(version) => self.versions.entry(account).or_default().push(version),
-        }
-    }
-}
-
-impl<T: Node> Node for Store<T> {
-    type Config = Config;
-    type Msg = Msg;
-    type Timer = T::Timer;
-    type Op = Op;
-    type Ret = Ret;
-    type View = Versions;
-
-    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let found = node::read_records::<_, (Account, Change)>(&cx.disk(), CHANGES);
-        cx.disk().truncate(CHANGES, found.good_len);
-        let mut store = Store {
-            versions: Versions::new(),
-            locks: BTreeMap::new(),
-            revisions: BTreeMap::new(),
-            written: BTreeMap::new(),
-            teller: PhantomData,
-        };
-        for (account, change) in found.records {
-            store.apply(account, change);
-        }
-        store
-    }
-
-    fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        let (Msg::Read { account, .. } | Msg::Write { account, .. }) = msg else {
-            panic!("a store answers only Read and Write, but has received {msg:?}");
-        };
-        assert!(
-            account < cx.cfg().accounts && cx.cfg().receiver(&msg) == cx.me(),
-            "this store has no account {account}: see Config::accounts and Config::receiver"
-        );
-        let reply = match msg {
-            Msg::Read { tag, find, .. } => Msg::Row(tag, self.read(account, find, cx.now())),
-            Msg::Write {
-                tag,
-                if_revision,
-                change,
-                ..
-            } if if_revision == self.revision(account) => {
-                self.apply(account, change);
-                self.written.insert(account, cx.now());
-                node::append_record(&mut cx.disk(), CHANGES, &(account, change));
-                cx.disk().sync(CHANGES);
-                Msg::Written(tag)
-            }
-            _ => Msg::Conflict(msg.tag()),
-        };
-        cx.send(from, reply);
-    }
-
-    fn on_timer(&mut self, _cx: &mut Ctx<'_, Self>, _timer: T::Timer) {}
-
-    /// Clients ask the tellers only.
-    fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, _op: Op) {
-        cx.ret(id, Ret::TryAgain);
-    }
-
-    fn view(&self, _now: LocalTime) -> Versions {
-        self.versions.clone()
-    }
-}
-
-/// The timestamp oracle for tellers of the type `T`. Its timestamps grow, also across its restarts.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub struct Oracle<T> {
-    last: Timestamp,
-    teller: PhantomData<T>,
-}
-
-const RESERVED: &str = "reserved";
-/// One sync reserves this many timestamps. A restart skips the rest of them.
-const BATCH: Timestamp = 20;
-
-impl<T: Node> Node for Oracle<T> {
-    type Config = ();
-    type Msg = Msg;
-    type Timer = T::Timer;
-    type Op = Op;
-    type Ret = Ret;
-    type View = ();
-
-    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        Oracle {
-            last: node::load(&cx.disk(), RESERVED).unwrap_or(0),
-            teller: PhantomData,
-        }
-    }
-
-    fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        let Msg::Now(tag) = msg else {
-            panic!("the oracle answers only Now, but has received {msg:?}");
-        };
-        if self.last.is_multiple_of(BATCH) {
-            node::save(&mut cx.disk(), RESERVED, &(self.last + BATCH));
-            cx.disk().sync(RESERVED);
-        }
-        self.last += 1;
-        cx.send(from, Msg::Time(tag, self.last));
-    }
-
-    fn on_timer(&mut self, _cx: &mut Ctx<'_, Self>, _timer: T::Timer) {}
-
-    /// Clients ask the tellers only.
-    fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, _op: Op) {
-        cx.ret(id, Ret::TryAgain);
-    }
-
-    fn view(&self, _now: LocalTime) {}
 }

@@ -3,7 +3,7 @@
 use super::support::empty_scenario;
 use challenges::closing_time::Teller;
 use challenges::given::closing_time::{Account, Change, Config, Id, Msg, OPENING, Op, Ret};
-use challenges::given::closing_time::{Oracle, Store, Transfer, Versions};
+use challenges::given::closing_time::{Oracle, Rows, Store, Transfer};
 use node::{Addr, Node};
 use sim::judge::{Linearizable, Search, Service};
 use sim::linear::Model;
@@ -20,17 +20,17 @@ node::cast! {
         type Timer = <Teller as Node>::Timer;
         type Op = Op;
         type Ret = Ret;
-        type View = Versions;
+        type View = Rows;
     }
     /// The role of a node.
     pub enum Role;
 
     /// The learner's.
-    Teller(Box<Teller>) { node: Teller, config: Config, view: |_| Versions::new() }
+    Teller(Box<Teller>) { node: Teller, config: Config, view: |_| Rows::default() }
     /// Given.
-    Store(Store<Teller>) { config: Config, view: |versions| versions }
+    Store(Store<Teller>) { config: Config, view: |rows| rows }
     /// Given.
-    Oracle(Oracle<Teller>) { view: |()| Versions::new() }
+    Oracle(Oracle<Teller>) { view: |()| Rows::default() }
 }
 
 /// Three tellers, two stores and the oracle, without clients.
@@ -151,28 +151,98 @@ impl Service for Accounts {
 
 /// All promises but Progress.
 pub fn promises(accounts: Account) -> impl Checker<Bank> {
-    (Balanced(accounts), Conduct::default(), Linearizable(Accounts(accounts)))
+    (Balanced::new(accounts), Conduct::default(), Linearizable(Accounts(accounts)))
 }
 
-/// An audit of this number of accounts finds all the money. Linearizable implies that, but explains less.
+/// An audit finds all the money. Linearizable implies that, but explains less.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub struct Balanced(pub Account);
+pub struct Balanced {
+    money: i64,
+    /// The transfer that has each row's lock.
+    holders: Map<Account, Option<Id>>,
+    /// The teller that has last removed a transfer's lock from a row, and when.
+    removals: Map<(Account, Id), (Addr, SimTime)>,
+}
 
 impl Checker<Bank> for Balanced {
     fn after(&mut self, step: &Step<'_, Bank>) -> Result<(), Violation> {
+        self.note_removal(step);
         let Event::Ret { id, ret: Ret::Balances(balances), .. } = step.event else {
             return Ok(());
         };
-        let (sum, all) = (balances.iter().sum::<i64>(), OPENING.balance * i64::from(self.0));
+        let (sum, all) = (balances.iter().sum::<i64>(), self.money);
         if sum == all {
             return Ok(());
         }
-        let text = format!("an audit finds {balances:?}, which adds up to {sum} instead of {all}");
-        let torn = step.calls().iter().rfind(
-            |call| matches!(call.op, Op::Pay(transfer) if transfer.amount == (sum - all).abs()),
-        );
+        let mut text = format!("an audit finds {balances:?}, which is {sum} instead of {all}");
+        let torn = step.calls().iter().find_map(|call| match call.op {
+            Op::Pay(transfer) => Some((call.id, self.describe_half(step, transfer, balances)?)),
+            Op::Audit(_) => None,
+        });
+        if let Some((_, half)) = &torn {
+            text = format!("{half}: {text}");
+        }
         let violation = Violation::new("Balanced", text).at([step.node]);
-        Err(violation.about(torn.map(|call| call.id)).about([id]))
+        Err(violation.about(torn.map(|(call, _)| call)).about([id]))
+    }
+
+    fn watches_messages(&self) -> bool {
+        true
+    }
+}
+
+impl Balanced {
+    pub fn new(accounts: Account) -> Balanced {
+        let money = OPENING.balance * i64::from(accounts);
+        Balanced { money, holders: Map::new(), removals: Map::new() }
+    }
+
+    fn note_removal(&mut self, step: &Step<'_, Bank>) {
+        let Event::Message { from, msg: Some(&Msg::Write { account, change, .. }) } = step.event
+        else {
+            return;
+        };
+        let holder = step.stepped().map(|rows| rows.locks.get(&account).map(|it| it.transfer.id));
+        let before = self.holders.insert(account, holder.flatten()).flatten();
+        match (before, holder) {
+            (Some(before), Some(None)) if change == Change::Unlock => {
+                self.removals.insert((account, before), (from, step.now));
+            }
+            (_, Some(Some(holder))) => _ = self.removals.remove(&(account, holder)),
+            _ => {}
+        }
+    }
+
+    /// A sentence about a transfer that these balances include in only one row. `None` also if the stores' versions leave that open.
+    fn describe_half(
+        &self,
+        step: &Step<'_, Bank>,
+        transfer: Transfer,
+        balances: &[i64],
+    ) -> Option<String> {
+        let examine = |account: Account| {
+            let added = step.view(STORES[account as usize % STORES.len()])?.versions.get(&account);
+            let versions =
+                Vec::from_iter([&OPENING].into_iter().chain(added.into_iter().flatten()));
+            let Some(own) = versions.iter().position(|it| it.transfer == transfer.id) else {
+                let state = match self.removals.get(&(account, transfer.id)) {
+                    Some((teller, time)) => format!("unlocked by {teller} at {time}"),
+                    None => "not committed".to_string(),
+                };
+                return Some((false, format!("account {account} ({state})")));
+            };
+            let balance = *balances.get(account as usize)?;
+            let [is_before, is_included] = [&versions[..own], &versions[own..]]
+                .map(|part| part.iter().any(|it| it.balance == balance));
+            let text = format!("account {account} (committed at {})", versions[own].at);
+            (is_before != is_included).then_some((is_included, text))
+        };
+        match [examine(transfer.from)?, examine(transfer.to)?] {
+            [(true, seen), (false, missed)] | [(false, missed), (true, seen)] => {
+                Some(format!("transfer {} shows in {seen}, but not in {missed}", transfer.id))
+            }
+            _ => None,
+        }
     }
 }
 
@@ -232,7 +302,7 @@ impl Conduct {
 }
 
 fn check_newest_version(step: &Step<'_, Bank>, account: Account) -> Result<(), Violation> {
-    let versions = step.stepped().and_then(|rows| rows.get(&account));
+    let versions = step.stepped().and_then(|rows| rows.versions.get(&account));
     let Some((new, older)) = versions.and_then(|all| all.split_last()) else {
         return Ok(());
     };

@@ -3,7 +3,7 @@
 use super::support::empty_scenario;
 use challenges::given::head_count::{Config, Op, Ret};
 use challenges::head_count::Door;
-use node::{Addr, OpId};
+use node::Addr;
 use sim::judge::Search;
 #[allow(unused_imports)] // unless the learner has removed `Debug`
 use sim::scenario::WithoutDebug as _;
@@ -39,6 +39,8 @@ pub struct Sensors {
     pub reads: f64,
     /// The chance that a sensor repeats a confirmed passage instead of reporting a new one.
     pub repeats: f64,
+    /// A new passage has one of these.
+    pub changes: &'static [i64],
 }
 
 impl Sensors {
@@ -53,7 +55,7 @@ impl Sensors {
         {
             return call.op;
         }
-        Op::Pass { seq: turn.nth + 1, change: *turn.one_of(5, &[1, 1, -1]) }
+        Op::Pass { seq: turn.nth + 1, change: *turn.one_of(5, self.changes) }
     }
 }
 
@@ -82,7 +84,6 @@ pub fn search() -> Search<Door> {
 
 /// All tries of one passage.
 struct Passage {
-    id: OpId,
     door: Addr,
     change: i64,
     /// When it was first confirmed, if that was before the read began.
@@ -95,7 +96,7 @@ fn passages(calls: &[Call<Op, Ret>], read: &Call<Op, Ret>) -> Vec<Passage> {
     let mut all = Map::new();
     for call in calls.iter().take_while(|call| call.asked_order < end) {
         if let Op::Pass { seq, change } = call.op {
-            let new = Passage { id: call.id, door: call.node, change, confirmed: None };
+            let new = Passage { door: call.node, change, confirmed: None };
             let passage = all.entry((seq, call.node)).or_insert(new);
             let answer = call.rets.last().filter(|ret| ret.order < read.asked_order);
             passage.confirmed = passage.confirmed.or(answer.map(|ret| ret.at));
@@ -131,7 +132,8 @@ fn check_read(
     let text = format!(
         "{door} answers Inside({count}), but the count must be {right} by now ({entered} in, {left} out)"
     );
-    let newest = passages.iter().rev().take(4).map(|it| it.id);
+    let earlier = calls.iter().filter(|it| it.op != Op::Read && it.asked <= answered);
+    let newest = earlier.rev().take(4).map(|it| it.id);
     Err(Violation::new(invariant, text).at([door]).about(newest).about([read.id]).since(answered))
 }
 

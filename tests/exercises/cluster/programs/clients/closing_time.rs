@@ -35,7 +35,7 @@ impl Challenge for ClosingTime {
     }
 
     fn always() -> impl Checker<Bank> {
-        (Balanced(ACCOUNTS), Linearizable(Accounts(ACCOUNTS)))
+        (Balanced::new(ACCOUNTS), Linearizable(Accounts(ACCOUNTS)))
     }
 
     fn cards() -> Vec<Card> {
