@@ -67,10 +67,9 @@ fn line(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage, here
     };
     let reached = stage_points(workbook, progress, lab, stage);
     let pencil = if stage.own_tests { " ✎" } else { "" };
-    let title = format!("{}{pencil}", stage.title);
+    let title = format!("{} {}{pencil}", stage.number(), stage.title);
     let mut text = format!(
-        "    {state} {} {title:<30} {:>6} of {} points",
-        stage.number(),
+        "    {state} {title:<32} {:>6} of {} points",
         reached.to_string(),
         stage.points()
     );
