@@ -1,6 +1,8 @@
 //! All stages as one program, so that the reference and its changed copies compile the simulator once.
 //! Generated from `lab.toml` by `cargo lab check generated --write`.
 
+mod s10_head_count;
+mod s11_closing_time;
 mod s1_moving_day;
 mod s2_price_tag;
 mod s3_vouchers;
@@ -10,8 +12,6 @@ mod s6_first_come;
 mod s7_own_consensus;
 mod s8_roll_call;
 mod s9_understudy;
-mod s10_head_count;
-mod s11_closing_time;
 
 mod support {
     pub mod closing_time;
