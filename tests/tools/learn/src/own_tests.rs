@@ -201,7 +201,7 @@ mod tests {
     fn a_file_from_an_earlier_release_gets_the_missing_support_once() {
         let mut text = String::from("mod support {\n    mod common;\n}\n");
         for module in ["common", "new", "new"] {
-            declare_support(&mut text, module);
+            super::declare_support(&mut text, module);
         }
         let expected = "mod support {\n    pub mod new;\n    mod common;\n}\n";
         assert_eq!(text, expected);

@@ -57,7 +57,9 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
 
 /// The declarations of one program with all stages, and with the declarations `others`.
 pub fn together(lab: &Lab, graded: &Path, others: &str) -> String {
-    let stages: Vec<&Stage> = lab.stages.iter().collect();
+    let mut stages: Vec<&Stage> = lab.stages.iter().collect();
+    // rustfmt puts `s10` before `s1_`.
+    stages.sort_by_key(|stage| stage.target());
     let mut text = String::new();
     if stages.iter().any(|stage| stage.support.is_none()) {
         text += "// Each stage brings its own copy of the shared modules, as it does in its own program.\n";
