@@ -46,7 +46,7 @@ impl Participant {
     ///   The bank must not start without it: it panics with a message that begins with `broken disk:`
     ///   and names the file.
     pub(crate) fn recover(cx: &mut Ctx<'_, Self>) -> Participant {
-        // The first start is given, so that the tests of the earlier tasks can run. You may replace it.
+        // The first start is given, so that the tests of the earlier tasks can run. Add your own fields here.
         if cx.disk().list().is_empty() {
             return Participant {
                 accounts: Accounts::new(&cx.cfg().accounts),

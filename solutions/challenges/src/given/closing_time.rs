@@ -1,4 +1,4 @@
-//! Closing Time: tellers without disks move money between rows, and audit all rows while the bank stays open.
+//! Closing Time: tellers without logs move money between rows, and audit all rows while the bank stays open.
 
 mod nodes;
 mod words;
