@@ -233,7 +233,13 @@ fn handed_out(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Grade
             }));
         }
     }
-    if !has_whole_copy || found == all {
+    if found == all {
+        return all;
+    }
+    if !has_whole_copy {
+        style::put(
+            "the hand-ins do not show their release, so all stages count; `--stages` counts only those that the class had\n",
+        );
         return all;
     }
     let had = found.in_words();
