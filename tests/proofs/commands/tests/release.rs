@@ -131,6 +131,18 @@ fn an_older_release_is_refused() {
 }
 
 #[test]
+fn a_grader_does_not_take_an_earlier_releases_skeleton_for_work() {
+    let copy = second("release_skeleton");
+    let skeleton = copy.read("labs/toy/src/lib.rs");
+    let reference = "solutions/toy/src/lib.rs";
+    copy.write(reference, &(copy.read(reference) + "\npub fn added() {}\n"));
+    copy.write("in/ann/src/lib.rs", &skeleton.replace('\n', "\r\n"));
+    copy.write("in/bo/src/lib.rs", &(skeleton + "\npub fn own() {}\n"));
+    copy.lab("course grade in toy --dry-run")
+        .has("2 students: 1 to grade, 1 nothing handed in");
+}
+
+#[test]
 fn the_history_verifies_the_list_of_earlier_files() {
     let copy = second("release_history");
     let (file, releases) = ("tests/earlier-files.txt", "tests/releases.txt");

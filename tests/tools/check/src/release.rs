@@ -1,7 +1,7 @@
-//! `cargo lab check release`: a release has a number of its own, and its two lists of files are current.
+//! `cargo lab check release`: a release has a number of its own, and its lists of files are current.
 //!
-//! `tests/release.sha256` follows from the files here, and a commit between releases does not have it. `tests/earlier-files.txt`
-//! follows from the released commits, so only a clone with their history can write or verify it.
+//! `tests/release.sha256` follows from the files here, and a commit between releases does not have it. `tests/earlier-*.txt`
+//! follow from the released commits, so only a clone with their history can write or verify them.
 
 pub mod make;
 
@@ -119,7 +119,7 @@ fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Res
         );
         return Ok(true);
     }
-    let mut expected = Earlier::default();
+    let (mut unlisted, mut skeletons) = (Earlier::default(), Earlier::default());
     for Released { commit, version } in releases {
         let files = git::files(&workbook.root, commit, |_| true)?;
         let manifest = files.get("Cargo.toml");
@@ -131,24 +131,29 @@ fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Res
             let text = format!("{RELEASES}: commit {commit} does not have the version {version}");
             return Ok(say(false, "release", &text));
         }
-        expected.add(&files)?;
+        unlisted.add(&files)?;
+        skeletons.add_skeletons(&files);
     }
+    Ok(check_list(workbook, earlier::FILE, &unlisted, write)?
+        & check_list(workbook, earlier::SKELETONS, &skeletons, write)?)
+}
+
+fn check_list(
+    workbook: &Workbook,
+    file: &str,
+    expected: &Earlier,
+    write: bool,
+) -> Result<bool, Error> {
+    let path = workbook.root.join(file);
     if write {
-        durable::replace(
-            &workbook.root.join(earlier::FILE),
-            expected.text().as_bytes(),
-        )?;
+        durable::replace(&path, expected.text().as_bytes())?;
     }
-    let is_current = Earlier::read(&workbook.root)? == expected;
+    let is_current = Earlier::read_file(&path)? == *expected;
     let text = match is_current {
         true => "follows from the released commits",
         false => "differs from the released commits; `cargo lab check release --write` writes it",
     };
-    Ok(say(
-        is_current,
-        "release",
-        &format!("{} {text}", earlier::FILE),
-    ))
+    Ok(say(is_current, "release", &format!("{file} {text}")))
 }
 
 fn releases(workbook: &Workbook) -> Result<Vec<Released>, Error> {

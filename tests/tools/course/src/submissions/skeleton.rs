@@ -4,7 +4,8 @@ use crate::roster::matching::folded;
 use lab::error::Error;
 use lab::rust_text;
 use lab_core::source::learner_sources::{self, Files};
-use lab_core::workbook::checksums::{self, earlier::Earlier};
+use lab_core::workbook::checksums;
+use lab_core::workbook::checksums::earlier::{self, Earlier};
 use lab_core::workbook::{PROOFS, Workbook};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -65,7 +66,7 @@ impl Skeleton {
             other_labs: names.filter(|other| other != lab).collect(),
             kit: kit_folders(&workbook.root, lab)?,
             functions: functions.collect(),
-            earlier: Earlier::read(&workbook.root)?,
+            earlier: Earlier::read_file(&workbook.root.join(earlier::SKELETONS))?,
         })
     }
 
@@ -119,14 +120,14 @@ impl Skeleton {
         self.files.iter().find(is_meant).map(|(path, _)| path)
     }
 
-    /// Whether the student has changed more than white space in this file of the lab.
+    /// Whether the student has changed more than white space in this file of the lab. An earlier release's file is no change.
     pub fn is_changed(&self, work: &Work, path: &Path) -> bool {
-        let is_earlier_example = |bytes: &Vec<u8>| {
-            let listed = format!("labs/{}/{OWN_TESTS}", self.lab);
-            path == Path::new(OWN_TESTS) && self.earlier.has(&listed, &checksums::hash_of(bytes))
+        let is_earlier = |bytes: &Vec<u8>| {
+            let listed = format!("labs/{}/{}", self.lab, path.display()).replace('\\', "/");
+            self.earlier.has(&listed, &checksums::hash_of(bytes))
         };
         !is_same_file(&work.files, &self.files, path)
-            && !work.files.get(path).is_some_and(is_earlier_example)
+            && !work.files.get(path).is_some_and(is_earlier)
     }
 
     /// Whether the student has changed nothing but white space.

@@ -13,6 +13,10 @@ use std::path::Path;
 /// `cargo lab release` writes it from the git history.
 pub const FILE: &str = "tests/earlier-files.txt";
 
+/// The labs' sources as each release handed them out, in the same format. With it, a grader tells an earlier release's untouched lab
+/// from a student's work. The list stands apart, because an update removes the dropped files of [`FILE`].
+pub const SKELETONS: &str = "tests/earlier-skeletons.txt";
+
 /// The digits of a hash that the list keeps: enough to notice a change.
 const DIGITS: usize = 16;
 
@@ -23,8 +27,12 @@ pub struct Earlier(BTreeSet<(String, String)>);
 impl Earlier {
     /// The list of the workbook at `root`; empty if the workbook has none.
     pub fn read(root: &Path) -> Result<Earlier, Error> {
-        let path = root.join(FILE);
-        Earlier::parse(&path, &super::read_if_there(&path)?)
+        Earlier::read_file(&root.join(FILE))
+    }
+
+    /// The list in this file; empty if there is no such file.
+    pub fn read_file(path: &Path) -> Result<Earlier, Error> {
+        Earlier::parse(path, &super::read_if_there(path)?)
     }
 
     /// The list among the files of a release; empty if the release has none.
@@ -42,12 +50,11 @@ impl Earlier {
         let list = files.get(super::LIST).map_or(&[][..], |file| &file.bytes);
         let listed: Vec<_> = super::parse(Path::new(super::LIST), &String::from_utf8_lossy(list))?;
         let listed: BTreeSet<String> = listed.into_iter().map(|(path, _)| path).collect();
-        let is_lab = |lab: &str| files.contains_key(&format!("tests/graded/{lab}/lab.toml"));
         for (path, file) in files {
             let is_needed = match path.split('/').collect::<Vec<_>>()[..] {
-                ["labs", lab, "Cargo.toml"] if is_lab(lab) => true,
+                ["labs", lab, "Cargo.toml"] if is_lab(files, lab) => true,
                 // An update derives the skeleton from the workbook's reference.
-                ["labs", lab, "src", ..] if is_lab(lab) => false,
+                ["labs", lab, "src", ..] if is_lab(files, lab) => false,
                 // An update leaves this folder alone.
                 [".github", ..] => false,
                 _ => !listed.contains(path),
@@ -57,6 +64,18 @@ impl Earlier {
             }
         }
         Ok(())
+    }
+
+    /// Adds what [`SKELETONS`] needs of a released commit, which has these files.
+    pub fn add_skeletons(&mut self, files: &Files) {
+        for (path, file) in files {
+            if let ["labs", lab, "src", ..] | ["labs", lab, "tests", "mine.rs"] =
+                path.split('/').collect::<Vec<_>>()[..]
+                && is_lab(files, lab)
+            {
+                self.0.insert(entry(path, &hash_of(&file.bytes)));
+            }
+        }
     }
 
     /// Whether an earlier release had a file with this hash at this path.
@@ -69,13 +88,17 @@ impl Earlier {
         self.0.iter().map(|(path, _)| path)
     }
 
-    /// The content of [`FILE`].
+    /// The content of the list's file.
     pub fn text(&self) -> String {
         let lines = self.0.iter();
         lines
             .map(|(path, hash)| format!("{hash}  {path}\n"))
             .collect()
     }
+}
+
+fn is_lab(files: &Files, name: &str) -> bool {
+    files.contains_key(&format!("tests/graded/{name}/lab.toml"))
 }
 
 fn entry(path: &str, hash: &str) -> (String, String) {
