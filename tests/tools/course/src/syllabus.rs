@@ -203,7 +203,7 @@ mod tests {
         let plan = fs::read_to_string(workbook.root.join("book/src/teaching.md")).unwrap();
         let rows: Vec<&str> = plan
             .lines()
-            .filter(|line| line.contains("(term.md#week-"))
+            .filter(|line| line.starts_with('|') && line.contains("(term.md#week-"))
             .collect();
         assert_eq!(rows.len(), weeks.len());
         for (row, week) in rows.iter().zip(&weeks) {
