@@ -180,7 +180,7 @@ fn messages_bytes_and_syncs_are_counted() {
     });
 }
 
-fn failure_of(test: impl FnOnce(&mut sim::Test) + std::panic::UnwindSafe) -> String {
+pub fn failure_of(test: impl FnOnce(&mut sim::Test) + std::panic::UnwindSafe) -> String {
     let panic = std::panic::catch_unwind(|| grade("Linearizable", test)).unwrap_err();
     *panic.downcast::<String>().unwrap()
 }

@@ -12,6 +12,7 @@ mod judge;
 mod listed_faults;
 mod opening;
 mod own_traits;
+mod progress;
 mod protocols;
 mod reports;
 mod runs;

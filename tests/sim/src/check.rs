@@ -12,7 +12,7 @@ use std::hash::Hash;
 pub struct Violation {
     /// The invariant's label and name: `D-I2 Fencing`. Shrinking keeps the invariant the same.
     pub invariant: String,
-    /// One sentence of what was seen.
+    /// One sentence of what was seen. A step that it names as `{node} at {time}` is among the report's steps to look at.
     pub message: String,
     /// The nodes that the sentence speaks of.
     pub nodes: Vec<Addr>,
@@ -190,6 +190,11 @@ pub trait Look<N: Node> {
     fn is_gone(&self, _addr: Addr) -> bool {
         false
     }
+    /// Whether a random run has had a fault with a key of its own. After shrinking, each fault has one.
+    #[doc(hidden)]
+    fn has_had_faults(&self) -> bool {
+        false
+    }
     /// The scenario of a random run.
     fn scenario(&self) -> Option<&Scenario<N>> {
         None
@@ -260,6 +265,9 @@ impl<'a, N: Node> Step<'a, N> {
     /// Whether a node will never restart.
     pub fn is_gone(&self, addr: Addr) -> bool {
         self.look.is_gone(addr)
+    }
+    pub(crate) fn has_had_faults(&self) -> bool {
+        self.look.has_had_faults()
     }
     /// The scenario of a random run; `None` in a script and in the explorer.
     pub fn scenario(&self) -> Option<&'a Scenario<N>> {

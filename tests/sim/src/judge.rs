@@ -36,6 +36,7 @@
 //! [`Test::cost`]: crate::Test::cost
 //! [`Violation::about`]: crate::Violation::about
 
+mod busy;
 mod costs;
 mod explain;
 mod linearizable;

@@ -1,5 +1,6 @@
 //! The report of a failure that was judged from outside: the operations that contradict each other, and the faults that remain.
 
+use super::busy::busy_lines;
 use super::operation::{Operation, of_run};
 use crate::call::Call;
 use crate::scenario::Scenario;
@@ -10,6 +11,8 @@ use node::Node;
 
 /// The report lists at most this number of operations, and of faults.
 const MOST: usize = 8;
+/// The most faults beside what a busy node repeats.
+const MOST_IF_BUSY: usize = 3;
 pub(crate) const FAULTS_HEADING: &str = "The faults that remain after shrinking:";
 
 /// Adds the history and the faults to the message of a focused scenario's failure.
@@ -25,6 +28,7 @@ pub(crate) fn explain<N: Node>(
     let (named, until) = (&found.failure.violation.calls, found.failure.at);
     let calls = &calls[..calls.partition_point(|call| call.asked <= until)];
     let mut rows = Vec::new();
+    let mut busy = Vec::new();
     for mut operation in of_run(scenario, calls) {
         if !named.contains(&operation.id()) {
             // A checker that names only a retry takes it for an operation of its own.
@@ -35,12 +39,18 @@ pub(crate) fn explain<N: Node>(
             };
             operation.first = retry;
         }
-        rows.push(row(scenario, &operation, until));
+        let row = row(scenario, &operation, until);
+        let is_overdue = row.answered.is_none() && found.failure.violation.broken_at.is_some();
+        if let Some(trace) = trace.filter(|_| is_overdue && named.len() == 1) {
+            let node = operation.last.node;
+            busy = busy_lines(trace, node, &scenario.name_of(node), until.as_micros());
+        }
+        rows.push(row);
     }
-    write(found, &rows, trace.map_or(&[], |trace| &trace.faults));
+    write(found, &rows, &busy, trace.map_or(&[], |it| &it.faults));
 }
 
-fn write(found: &mut Shrunk, rows: &[Row], faults: &[Fault]) {
+fn write(found: &mut Shrunk, rows: &[Row], busy: &[String], faults: &[Fault]) {
     let earlier = rows.len().saturating_sub(MOST);
     let mut lines = vec![found.failure.violation.message.clone()];
     if earlier > 0 {
@@ -49,18 +59,21 @@ fn write(found: &mut Shrunk, rows: &[Row], faults: &[Fault]) {
     lines.extend(history(&rows[earlier..]));
     let until = found.failure.at.as_micros();
     let faults = &faults[..faults.partition_point(|fault| fault.t <= until)];
+    lines.extend_from_slice(busy);
+    // A busy run uses up the budget of shrinking, so most of a long list has not been shown to matter.
+    let most = if busy.is_empty() { MOST } else { MOST_IF_BUSY };
     if !faults.is_empty() {
         lines.push(FAULTS_HEADING.to_string());
     }
-    for (number, fault) in (1..=MOST).zip(faults) {
+    for (number, fault) in (1..=most).zip(faults) {
         lines.push(format!(
             "  {number}. at {}, {}",
             clock_text(fault.t),
             fault.text
         ));
     }
-    if faults.len() > MOST {
-        lines.push(format!("  … and {} more", faults.len() - MOST));
+    if faults.len() > most {
+        lines.push(format!("  … and {} more", faults.len() - most));
     }
     found.failure.violation.message = lines.join("\n");
 }

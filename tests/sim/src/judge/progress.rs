@@ -51,13 +51,14 @@ impl<N: Node> Checker<N> for Progress {
                 continue;
             }
             let (op, asked, within) = (operation.op(), operation.first.asked, self.within);
-            let since = match asked < calm {
-                true => format!("{calm}, when all faults had ended"),
-                false => "its first try".to_string(),
+            let when = if asked >= calm {
+                format!("{within:?} after its first try")
+            } else if step.has_had_faults() {
+                format!("{within:?} after {calm}, when all faults had ended")
+            } else {
+                format!("at its deadline, {deadline}")
             };
-            let text = format!(
-                "{op:?} was first asked at {asked}, and has no answer {within:?} after {since}"
-            );
+            let text = format!("{op:?} was first asked at {asked}, and has no answer {when}");
             let violation = Violation::new(self.invariant, text).at([node]);
             return Err(violation.about([operation.id()]).since(deadline));
         }

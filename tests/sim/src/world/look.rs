@@ -42,6 +42,9 @@ impl<N: Node> Look<N> for Core<N> {
         let place = self.net.place(addr).map(usize::from);
         place.is_some_and(|i| self.hosts[i].gone)
     }
+    fn has_had_faults(&self) -> bool {
+        self.net.injector.injected.iter().any(|key| key.is_fault())
+    }
     fn scenario(&self) -> Option<&Scenario<N>> {
         (!self.net.scripted).then_some(&self.scenario)
     }
