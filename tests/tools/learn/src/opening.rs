@@ -4,7 +4,7 @@ use crate::last_run;
 use lab::error::Error;
 use lab::{notes, style};
 use lab_core::build::cargo::{Built, Package};
-use lab_core::run::regressions::{keep_of, most_telling};
+use lab_core::run::regressions::{MAX_EVENTS, keep_of, most_telling};
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
@@ -13,10 +13,7 @@ use lab_debugger::{Opening, Run, Trace, TraceFile};
 use std::slice;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// A run with more events would keep the verdict waiting. Only its replay has the steps to look at.
-const MAX_EVENTS: usize = 15_000;
-
-/// The same for a slower test without a seed, which must run again from its beginning.
+/// A slower test without a seed would keep the verdict waiting, because it must run again from its beginning.
 const MAX_SECONDS: f64 = 5.0;
 
 /// The built tests of one stage.

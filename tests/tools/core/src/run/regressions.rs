@@ -83,6 +83,9 @@ fn is_found(test: &TestResult) -> bool {
     matches!(test.verdict, Verdict::Failed | Verdict::Panicked)
 }
 
+/// A run with more events would keep the verdict waiting. Only its replay has the steps to look at.
+pub const MAX_EVENTS: usize = 15_000;
+
 /// The failed test to replay, and its stage. A test that has a trace is preferred, then an early stage, then a simple run.
 pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
     let tests = results
@@ -106,9 +109,11 @@ pub fn most_telling(results: &[StageResult]) -> Option<(u32, &TestResult)> {
         })
 }
 
-/// A budget comes last, because a broken promise often causes it. A script has neither listed faults nor a count of its events.
-fn complexity(test: &TestResult) -> (bool, usize, Option<usize>) {
-    (!test.costs.is_empty(), faults(test), test.events)
+/// A budget comes last, because a broken promise often causes it. Before it comes a run that is too long for steps to look at.
+/// A script has neither listed faults nor a count of its events.
+fn complexity(test: &TestResult) -> (bool, bool, usize, Option<usize>) {
+    let is_long = test.events.is_some_and(|events| events > MAX_EVENTS);
+    (!test.costs.is_empty(), is_long, faults(test), test.events)
 }
 
 /// The number of the faults that a failure needs. Its other keys say which operations the run has.
@@ -252,6 +257,18 @@ fn write(path: &Path, value: &impl Serialize) -> Result<(), Error> {
 mod tests {
     use super::*;
     use crate::workbook::points::Points;
+
+    #[test]
+    fn a_short_run_with_a_fault_is_simpler_than_a_very_long_one_without() {
+        let run = |events, kept| TestResult {
+            events: Some(events),
+            kept,
+            ..TestResult::blank("", "", Points::default(), Verdict::Failed, String::new())
+        };
+        let short = complexity(&run(200, vec!["drop:a".into()]));
+        assert!(short < complexity(&run(MAX_EVENTS + 1, Vec::new())));
+        assert!(short > complexity(&run(MAX_EVENTS, Vec::new())));
+    }
 
     #[test]
     fn whatever_is_red_can_be_played_again_and_a_run_with_a_seed_comes_first() {
