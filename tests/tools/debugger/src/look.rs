@@ -12,14 +12,16 @@
 //! | [`budget`] | the way of the slowest operation, or the most frequent messages |
 //! | [`news`] | a node's last news of the node that it is wrong about |
 //! | [`tasks`] | in async code, instead of the rules above: the calls before an answer or a write |
+//! | [`livelock`] | also instead of them: a field that is set and undone again and again while an operation waits |
 //! | [`contrast`] | a node that reacts to the same input in another way without one fault |
-//! | [`verdict`] | the answers that contradict each other, a request that causes no work, and the messages that have led to them |
+//! | [`verdict`] | the steps that it names, the answers that contradict each other, a request that causes no work, and their causes |
 //!
 //! The findings are ordered by their [`Rank`], and then by their rule. The first four steps open a report, and the wrong answer is
 //! always among them. The default replay shows as many as it has room for.
 
 mod budget;
 mod contrast;
+mod livelock;
 mod lost;
 mod named_key;
 mod news;
@@ -100,7 +102,8 @@ impl Finding {
 
 type Rule = fn(&Case<'_>) -> Vec<Finding>;
 
-const RULES: [Rule; 15] = [
+const RULES: [Rule; 16] = [
+    verdict::named_steps,
     news::last_news,
     budget::over_budget,
     restart::lost_in_restart,
@@ -124,6 +127,9 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
         return Vec::new();
     };
     let mut all = tasks::tasks(&case);
+    if all.is_empty() {
+        all = livelock::livelock(&case).unwrap_or_default();
+    }
     if all.is_empty() {
         all.extend(RULES.iter().flat_map(|rule| rule(&case)));
         named_key::follow(&case, &mut all);

@@ -4,7 +4,7 @@ use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
 use crate::opening::MAX_POINTERS;
-use crate::words::terse;
+use crate::words::{has_phrase, is_letter, terse, time, with_names};
 use std::collections::HashMap;
 
 /// The most messages that are followed backwards from an answer.
@@ -15,6 +15,33 @@ const ANSWER_WIDTH: usize = 30;
 const HISTORY: usize = 30;
 /// If this number of steps names an id of the verdict, the steps for other ids are left out.
 const OWN_STORY: usize = 10;
+
+/// The steps that the verdict's sentence names by their node and time: `Unlock sent by teller 1 at 703.239 ms`.
+pub(super) fn named_steps(case: &Case<'_>) -> Vec<Finding> {
+    let run = case.run;
+    let sentence = run.violation().map_or("", |it| &it.message);
+    let sentence = with_names(sentence, &run.trace().nodes);
+    let clauses = sentence.split_inclusive(" ms");
+    let steps = clauses.filter_map(|clause| step_at_end_of(case, clause));
+    steps.map(|step| Lead.at(step)).collect()
+}
+
+/// A node that resumes takes several steps at one time. Of these, it is the first whose messages have most of the clause's words.
+fn step_at_end_of(case: &Case<'_>, clause: &str) -> Option<usize> {
+    let run = case.run;
+    let (before, moment) = clause.rsplit_once(" at ")?;
+    let mut nodes = run.trace().nodes.iter();
+    let (node, what) = nodes.find_map(|it| Some((it.id, before.strip_suffix(&it.name)?)))?;
+    let words = Vec::from_iter(what.split(|it| !is_letter(it)).filter(|it| !it.is_empty()));
+    let likeness = |step: &usize| {
+        let labels = run.events(*step).map(|it| run.source(it).label());
+        let shared = |label| words.iter().filter(|it| has_phrase(label, it)).count();
+        labels.map(shared).sum::<usize>()
+    };
+    case.backwards()
+        .filter(|it| run.node(*it) == Some(node) && time(run.head(*it).time()) == moment)
+        .max_by_key(likeness)
+}
 
 /// The wrong answer, and the answers that it contradicts.
 pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {

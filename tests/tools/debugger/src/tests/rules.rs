@@ -118,3 +118,45 @@ fn the_task_that_removes_the_verdicts_order_is_shown_with_its_calls_in_order() {
     assert_says(&text, "ann-1 → swapped (later, in #9)");
     assert_says(&story.text(), "seat: ann-1 → null");
 }
+
+#[test]
+fn a_step_that_the_verdict_names_is_told_from_others_at_its_time() {
+    let mut run = Sketch::with_fields("Node { sum: 0 }");
+    for message in ["Ping", "Unlock", "Pong"] {
+        run.now = 3_000;
+        run.step(2, "timer", "Tick").send(3, message);
+    }
+    run.step(1, "op", "Write(700)").answer("Done");
+    run.step(1, "op", "Read").answer("Value(0)");
+    for node in ["S2", "n2"] {
+        let text = run.look_at(&format!("it is gone (Unlock sent by {node} at 4.000 ms)"));
+        assert_says(&text, "sends Unlock to S3");
+        assert_omits(&text, "sends P");
+    }
+    assert_omits(&run.look_at("Unlock sent by S3 at 4.000 ms"), "Unlock");
+}
+
+#[test]
+fn a_lock_that_is_undone_more_often_than_clients_ask_is_a_livelock() {
+    let look_at = |calls_per_round| {
+        let mut run = Sketch::with_fields("Node { lock: None }");
+        run.step(1, "op", "Pay(4000)");
+        for _ in 0..30 {
+            run.step(1, "timer", "Try").send(3, "Lock(4000)");
+            run.deliver().change("lock", "None", "Some(4000)");
+            run.step(2, "timer", "Try").send(3, "Unlock");
+            run.deliver().change("lock", "Some(4000)", "None");
+            for _ in 0..calls_per_round {
+                run.step(2, "op", "Pay(4000)");
+            }
+        }
+        run.now += 1;
+        run.look_at("Pay(4000) has no answer")
+    };
+    let text = look_at(0);
+    assert_says(&text, "sends Lock(4000) to S3");
+    assert_says(&text, "sends Unlock to S3");
+    assert_says(&text, "from #64 on, lock loses its value at least 16 times");
+    assert_says(&text, "S1 sends 15 messages");
+    assert_omits(&look_at(1), "loses its value");
+}
