@@ -1,13 +1,17 @@
 //! The tellers, the stores, the oracle, the clients and the promises of Closing Time.
 
+mod journal;
+
 use super::support::empty_scenario;
 use challenges::closing_time::Teller;
 use challenges::given::closing_time::{Account, Change, Config, Id, Msg, OPENING, Op, Ret};
 use challenges::given::closing_time::{Oracle, Rows, Store, Transfer};
+use journal::{Journal, Write};
 use node::{Addr, Node};
 use sim::judge::{Linearizable, Search, Service};
 use sim::linear::Model;
 use sim::{Ask, Checker, Event, Map, Retries, Scenario, Set, SimTime, Step, Turn, Violation, ms};
+use std::fmt::Display;
 
 pub const TELLERS: [Addr; 3] = [Addr(1), Addr(2), Addr(3)];
 pub const STORES: [Addr; 2] = [Addr(4), Addr(5)];
@@ -158,15 +162,12 @@ pub fn promises(accounts: Account) -> impl Checker<Bank> {
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Balanced {
     money: i64,
-    /// The transfer that has each row's lock.
-    holders: Map<Account, Option<Id>>,
-    /// The teller that has last removed a transfer's lock from a row, and when.
-    removals: Map<(Account, Id), (Addr, SimTime)>,
+    journal: Journal,
 }
 
 impl Checker<Bank> for Balanced {
     fn after(&mut self, step: &Step<'_, Bank>) -> Result<(), Violation> {
-        self.note_removal(step);
+        note(&mut self.journal, step);
         let Event::Ret { id, ret: Ret::Balances(balances), .. } = step.event else {
             return Ok(());
         };
@@ -194,23 +195,7 @@ impl Checker<Bank> for Balanced {
 impl Balanced {
     pub fn new(accounts: Account) -> Balanced {
         let money = OPENING.balance * i64::from(accounts);
-        Balanced { money, holders: Map::new(), removals: Map::new() }
-    }
-
-    fn note_removal(&mut self, step: &Step<'_, Bank>) {
-        let Event::Message { from, msg: Some(&Msg::Write { account, change, .. }) } = step.event
-        else {
-            return;
-        };
-        let holder = step.stepped().map(|rows| rows.locks.get(&account).map(|it| it.transfer.id));
-        let before = self.holders.insert(account, holder.flatten()).flatten();
-        match (before, holder) {
-            (Some(before), Some(None)) if change == Change::Unlock => {
-                self.removals.insert((account, before), (from, step.now));
-            }
-            (_, Some(Some(holder))) => _ = self.removals.remove(&(account, holder)),
-            _ => {}
-        }
+        Balanced { money, journal: Journal::default() }
     }
 
     /// A sentence about a transfer that these balances include in only one row. `None` also if the stores' versions leave that open.
@@ -225,25 +210,47 @@ impl Balanced {
             let versions =
                 Vec::from_iter([&OPENING].into_iter().chain(added.into_iter().flatten()));
             let Some(own) = versions.iter().position(|it| it.transfer == transfer.id) else {
-                let state = match self.removals.get(&(account, transfer.id)) {
-                    Some((teller, time)) => format!("unlocked by {teller} at {time}"),
-                    None => "not committed".to_string(),
-                };
-                return Some((false, format!("account {account} ({state})")));
+                return Some((false, account, None));
             };
             let balance = *balances.get(account as usize)?;
             let [is_before, is_included] = [&versions[..own], &versions[own..]]
                 .map(|part| part.iter().any(|it| it.balance == balance));
-            let text = format!("account {account} (committed at {})", versions[own].at);
-            (is_before != is_included).then_some((is_included, text))
+            (is_before != is_included).then_some((is_included, account, Some(versions[own].at)))
         };
-        match [examine(transfer.from)?, examine(transfer.to)?] {
-            [(true, seen), (false, missed)] | [(false, missed), (true, seen)] => {
-                Some(format!("transfer {} shows in {seen}, but not in {missed}", transfer.id))
-            }
-            _ => None,
-        }
+        let mut halves = [examine(transfer.from)?, examine(transfer.to)?];
+        halves.sort();
+        let [(false, missed, missed_at), (true, seen, seen_at)] = halves else {
+            return None;
+        };
+        let (journal, id) = (&self.journal, transfer.id);
+        let write = match missed_at {
+            None => journal.removal(missed, id),
+            Some(_) if missed_at != seen_at => journal.commit(missed, id),
+            Some(_) => None,
+        };
+        let read = || journal.read(step.node, missed, *balances.get(missed as usize)?, id);
+        let why_missed = aside(write.map(|it| it.to_string()).or_else(read));
+        let why_seen = aside(journal.commit(seen, id));
+        Some(format!(
+            "transfer {id} shows in account {seen}{why_seen}, but not in account {missed}{why_missed}"
+        ))
     }
+}
+
+/// Only a run that a person will read about keeps a journal.
+fn note(journal: &mut Journal, step: &Step<'_, Bank>) {
+    match step.event {
+        _ if !step.is_traced() => {}
+        Event::Sent { to, msg } => journal.note_sending(step.now, step.node, to, *msg),
+        Event::Message { msg: Some(&Msg::Row(tag, row)), .. } => {
+            journal.note_row(step.now, step.node, tag, row);
+        }
+        _ => {}
+    }
+}
+
+fn aside(fact: Option<impl Display>) -> String {
+    fact.map_or(String::new(), |fact| format!(" ({fact})"))
 }
 
 /// The promises about what a teller writes: AppliedOnce, GentleAudit and InMemory.
@@ -252,19 +259,24 @@ pub struct Conduct {
     /// The tellers to which a store has reported an expired lock.
     saw_expiry: Set<Addr>,
     crashes: Map<Addr, u64>,
+    journal: Journal,
 }
 
 impl Checker<Bank> for Conduct {
     fn after(&mut self, step: &Step<'_, Bank>) -> Result<(), Violation> {
+        note(&mut self.journal, step);
         let node = step.node;
         match step.event {
             Event::Crash => *self.crashes.entry(node).or_default() += 1,
             Event::Sent { to, msg: Msg::Row(_, row) } if row.expired => {
                 _ = self.saw_expiry.insert(to)
             }
-            Event::Message { from, msg: Some(Msg::Write { account, change, .. }) } => {
+            Event::Message { from, msg: Some(Msg::Write { tag, account, change, .. }) } => {
+                let write = self.journal.write(from, *tag);
                 match change {
-                    Change::Commit(_) => check_newest_version(step, *account)?,
+                    Change::Commit(_) => {
+                        check_newest_version(step, *account, &self.journal, write)?
+                    }
                     _ => self.check_locker(step, from, change)?,
                 }
             }
@@ -301,7 +313,12 @@ impl Conduct {
     }
 }
 
-fn check_newest_version(step: &Step<'_, Bank>, account: Account) -> Result<(), Violation> {
+fn check_newest_version(
+    step: &Step<'_, Bank>,
+    account: Account,
+    journal: &Journal,
+    commit: Option<Write>,
+) -> Result<(), Violation> {
     let versions = step.stepped().and_then(|rows| rows.versions.get(&account));
     let Some((new, older)) = versions.and_then(|all| all.split_last()) else {
         return Ok(());
@@ -325,5 +342,7 @@ fn check_newest_version(step: &Step<'_, Bank>, account: Account) -> Result<(), V
         }
         Some(_) => return Ok(()),
     };
+    let writes = journal.last_lock(account, id).into_iter().chain(commit).map(|it| it.to_string());
+    let text = text + &aside(writes.reduce(|lock, commit| format!("{lock}, {commit}")));
     Err(Violation::new("AppliedOnce", text).at([step.node]).about(asked.map(|(call, _)| call)))
 }

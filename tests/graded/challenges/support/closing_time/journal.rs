@@ -1,0 +1,93 @@
+//! [`Journal`]: the reads and writes behind a broken promise. Its words name each as `{teller} at {time}`, so a report points to it.
+
+use challenges::given::closing_time::{Account, Change, Id, Msg, Row, Tag};
+use node::Addr;
+use sim::SimTime;
+use std::collections::BTreeMap;
+use std::fmt;
+
+/// What the tellers have read and written.
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct Journal {
+    /// Each write, as it was first sent.
+    writes: BTreeMap<(Addr, Tag), Write>,
+    /// The writes that a store has confirmed, in order.
+    confirmed: Vec<Write>,
+    /// The first reply to each read, and when it reached its teller.
+    reads: BTreeMap<(Addr, Tag), (SimTime, Row)>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub struct Write {
+    teller: Addr,
+    sent: SimTime,
+    account: Account,
+    if_revision: u64,
+    change: Change,
+}
+
+impl fmt::Display for Write {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.change {
+            Change::Commit(version) => write!(f, "Commit with timestamp {}", version.at)?,
+            Change::Lock(lock) => write!(f, "lock of {}", lock.transfer.id)?,
+            Change::Unlock => f.write_str("Unlock")?,
+        }
+        write!(f, " sent by {} at {}", self.teller, self.sent)
+    }
+}
+
+impl Journal {
+    pub fn note_sending(&mut self, now: SimTime, from: Addr, to: Addr, msg: Msg) {
+        match msg {
+            Msg::Write { tag, account, if_revision, change } => {
+                let write = Write { teller: from, sent: now, account, if_revision, change };
+                self.writes.entry((from, tag)).or_insert(write);
+            }
+            Msg::Written(tag) => self.confirmed.extend(self.write(to, tag)),
+            _ => {}
+        }
+    }
+
+    pub fn note_row(&mut self, now: SimTime, teller: Addr, tag: Tag, row: Row) {
+        self.reads.entry((teller, tag)).or_insert((now, row));
+    }
+
+    pub fn write(&self, teller: Addr, tag: Tag) -> Option<Write> {
+        self.writes.get(&(teller, tag)).copied()
+    }
+
+    fn last(&self, account: Account, fits: impl Fn(&Write) -> bool) -> Option<Write> {
+        self.confirmed.iter().copied().rfind(|it| it.account == account && fits(it))
+    }
+
+    pub fn commit(&self, account: Account, id: Id) -> Option<Write> {
+        self.last(account, |it| matches!(it.change, Change::Commit(new) if new.transfer == id))
+    }
+
+    pub fn last_lock(&self, account: Account, id: Id) -> Option<Write> {
+        self.last(account, |it| matches!(it.change, Change::Lock(new) if new.transfer.id == id))
+    }
+
+    /// The write that has removed or replaced the transfer's last lock.
+    pub fn removal(&self, account: Account, id: Id) -> Option<Write> {
+        let lock = self.last_lock(account, id)?;
+        self.last(account, |it| it.if_revision == lock.if_revision + 1)
+    }
+
+    /// How far the transfer `id` was in the last row in which the teller has found this balance.
+    pub fn read(&self, teller: Addr, account: Account, balance: i64, id: Id) -> Option<String> {
+        let own = self.reads.iter().filter(|((reader, _), _)| *reader == teller);
+        let fits =
+            |row: &Row| row.account == account && row.found.is_some_and(|it| it.balance == balance);
+        let (time, row) = own.map(|(_, read)| read).filter(|(_, row)| fits(row)).max()?;
+        let state = if self.commit(account, id).is_some_and(|it| it.if_revision < row.revision) {
+            "an older version is found"
+        } else if row.lock.is_some_and(|it| it.transfer.id == id) {
+            "it still has its lock"
+        } else {
+            "it has no lock"
+        };
+        Some(format!("{state} in the Row that reaches {teller} at {time}"))
+    }
+}
