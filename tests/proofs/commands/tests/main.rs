@@ -29,6 +29,7 @@ mod further;
 mod guidance;
 mod home;
 mod hours;
+mod hunt;
 mod independent;
 mod lab_files;
 mod learners_items;

@@ -23,6 +23,9 @@ pub enum Check {
     Tasks {
         words: Vec<String>,
     },
+    Hunts {
+        words: Vec<String>,
+    },
     Mutants {
         words: Vec<String>,
     },
@@ -57,6 +60,7 @@ impl Check {
         let check = match line.word(0).as_deref() {
             Some("stages") => return Ok(Check::Stages { words }),
             Some("tasks") => return Ok(Check::Tasks { words }),
+            Some("hunts") => return Ok(Check::Hunts { words }),
             Some("mutants") => return Ok(Check::Mutants { words }),
             Some("further") => {
                 return Ok(Check::Further {

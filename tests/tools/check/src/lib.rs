@@ -8,6 +8,7 @@ mod diffs;
 mod foreign;
 mod further;
 mod generated;
+mod hunts;
 mod kills;
 mod layout;
 mod links;
@@ -53,6 +54,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         | Check::Files { .. }
         | Check::Stages { .. }
         | Check::Tasks { .. }
+        | Check::Hunts { .. }
         | Check::Mutants { .. }
         | Check::Further { .. }
         | Check::Variants { .. }
@@ -71,6 +73,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Release { write } => release::check(workbook, write),
         Check::Stages { words } => stages::check(workbook, &Chosen::of_stages(workbook, &words)?),
         Check::Tasks { words } => tasks::check(workbook, &Chosen::of_stages(workbook, &words)?),
+        Check::Hunts { words } => hunts::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Mutants { words } => mutants::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Further { words, seeds } => {
             further::check(workbook, &Chosen::of(workbook, &words)?, seeds)
@@ -132,6 +135,7 @@ fn check_lab_files(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, 
     let mut good = diffs::check(workbook, lab, write)?;
     good &= generated::check(workbook, lab, write)?;
     good &= foreign::check_diffs(workbook, lab)?;
+    good &= hunts::check_files(workbook, lab)?;
     tasks::check_diffs(workbook, lab)?;
     good &= check_points(workbook, lab);
     good &= check_tasks(workbook, lab)?;

@@ -31,7 +31,7 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         program,
         folder: &package.folder,
         lab: &lab.name,
-        module: "scopes::",
+        path: "scopes::full_scopes",
         test: "full_scopes",
     };
     let limits = Limits::default().for_many_seeds();

@@ -10,7 +10,7 @@
 //!
 //! **Where to look.** [`run::testing`] builds and runs a stage. [`workbook`] reads `lab.toml` and stores the progress,
 //! [`build`] starts cargo, [`run`] starts tests, [`source`] changes source text, and [`report`] shows the results.
-//! [`names`] finds the lab or stage that a user has typed.
+//! [`names`] finds the lab or stage that a user has typed. [`hunt`] makes a lab out of a bug.
 //!
 //! Architecture invariant: no async runtime, no syn, no dependency on a lab, because the first result waits for this crate.
 
@@ -19,6 +19,7 @@
 
 pub mod build;
 pub mod console;
+pub mod hunt;
 pub mod names;
 pub mod program;
 pub mod report;

@@ -5,6 +5,7 @@ pub mod bugs;
 pub mod diff;
 pub mod edit;
 pub mod function_path;
+pub mod later_stages;
 pub mod learner_sources;
 pub mod patch;
 mod paths;

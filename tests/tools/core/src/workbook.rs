@@ -17,6 +17,7 @@ pub mod stage_set;
 pub mod standing;
 pub mod verdict;
 
+use crate::hunt::Hunt;
 use hint_rules::HintRules;
 use lab::error::Error;
 use lab::root;
@@ -57,6 +58,8 @@ pub struct Workbook {
     pub catalogue: Catalogue,
     /// In the order of the curriculum.
     pub labs: Vec<Lab>,
+    /// The hunt whose copy is the only lab, after [`Hunt::enter`].
+    pub hunt: Option<Hunt>,
 }
 
 impl Workbook {
@@ -85,6 +88,7 @@ impl Workbook {
             root,
             catalogue,
             labs,
+            hunt: None,
         })
     }
 
@@ -130,13 +134,24 @@ impl Workbook {
 
     /// What the learner edits.
     pub fn lab_folder(&self, lab: &str) -> PathBuf {
-        self.root.join("labs").join(lab)
+        match &self.hunt {
+            Some(hunt) => self.root.join(hunt.code_folder()),
+            None => self.root.join("labs").join(lab),
+        }
+    }
+
+    /// A path in the workbook, as a message names it.
+    pub fn shown(&self, path: &Path) -> String {
+        lab::portable::slashed(path.strip_prefix(&self.root).unwrap_or(path))
     }
 
     /// Returns an error with advice if the lab's `lib.rs` is missing. Cargo's own message does not say how to restore it.
     pub fn require_lib(&self, lab: &str) -> Result<(), Error> {
         match self.lab_folder(lab).join("src/lib.rs").is_file() {
             true => Ok(()),
+            false if self.hunt.is_some() => Err(Error::Environment(format!(
+                "the hunt's src/lib.rs is missing: `cargo lab reset {lab}` puts its code back"
+            ))),
             false => Err(Error::Environment(format!(
                 "labs/{lab}/src/lib.rs is missing: `cargo lab reset {lab}` puts the skeleton back (what else is there is kept under .lab/backup)"
             ))),
@@ -169,7 +184,10 @@ impl Workbook {
 
     /// Progress, backups, traces: the learner's, never in git.
     pub fn own_folder(&self) -> PathBuf {
-        self.root.join(".lab")
+        match &self.hunt {
+            Some(hunt) => hunt.runs_folder(&self.root).join(".lab"),
+            None => self.root.join(".lab"),
+        }
     }
 
     /// The version in the root manifest; it names the kit that a seed was recorded with.

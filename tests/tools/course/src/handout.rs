@@ -19,6 +19,7 @@ use lab::command_line::resolved;
 use lab::error::Error;
 use lab::skeleton;
 use lab::style;
+use lab_core::hunt;
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::checksums;
 use lab_core::workbook::generated;
@@ -39,10 +40,12 @@ struct Handout<'w> {
     to: PathBuf,
     labs: BTreeSet<String>,
     assignments: Assignments,
-    /// Labs whose reference another lab is compiled with.
+    /// Labs whose reference another lab is compiled with, or whose hunts are released.
     kept: BTreeSet<String>,
     /// Those of them that the capstone runs on. Their servers stay too, for `cargo lab shop`.
     served: BTreeSet<String>,
+    /// Labs whose hunts are released. Their bugs keep their diffs.
+    hunted: BTreeSet<String>,
 }
 
 pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
@@ -63,7 +66,8 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     let chosen: BTreeSet<String> = assignments.current.keys().cloned().collect();
     let packages = Packages::read(&workbook.root)?;
     let served = packages.references_of_worlds(&chosen);
-    let kept = &packages.references_of(&chosen) | &served;
+    let hunted = assigned::with_hunts(workbook, options, &chosen)?;
+    let kept = &(&packages.references_of(&chosen) | &served) | &hunted;
     style::put(&style::visible(&assigned::revealed(
         workbook, options, &kept,
     )));
@@ -77,6 +81,7 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
         assignments,
         kept,
         served,
+        hunted,
     };
     handout.write(options, packages)
 }
@@ -145,8 +150,12 @@ impl Handout<'_> {
             style::put("note: its pages describe the designs of the reference solutions\n");
         }
         for lab in &self.kept {
+            let reason = match self.hunted.contains(lab) {
+                true => "its hunts are released",
+                false => "another lab is compiled with it",
+            };
             style::put(&format!(
-                "note: the reference of `{lab}` is in it, because another lab is compiled with it\n"
+                "note: the reference of `{lab}` is in it, because {reason}\n"
             ));
         }
         Ok(())
@@ -205,13 +214,15 @@ impl Handout<'_> {
             let copied = fs::copy(graded.join("mine.rs"), &own);
             copied.map_err(Error::file("write", &own))?;
         }
-        for page in fs::read_dir(graded.join("bugs"))
-            .into_iter()
-            .flatten()
-            .flatten()
-        {
-            let text = read(&page.path())?;
-            put(&page.path(), &without_diff(&text))?;
+        if !self.hunted.contains(lab) {
+            for page in fs::read_dir(graded.join("bugs"))
+                .into_iter()
+                .flatten()
+                .flatten()
+            {
+                let text = read(&page.path())?;
+                put(&page.path(), &without_diff(&text))?;
+            }
         }
         if hints < 3 {
             let path = graded.join("lab.toml");
@@ -299,8 +310,8 @@ fn put(path: &Path, text: &str) -> Result<(), Error> {
     fs::write(path, text).map_err(Error::file("write", path))
 }
 
-/// The page of a bug without its diff, and without the fold around it. The lines above stay where they are, since pages include them by
-/// their numbers.
+/// The page of a bug without its hunt, its diff, and the fold around the diff. The lines above stay where they are, since pages include
+/// them by their numbers.
 fn without_diff(page: &str) -> String {
     let Some(diff) = page.find("```diff") else {
         return page.to_string();
@@ -312,7 +323,7 @@ fn without_diff(page: &str) -> String {
         true => end,
         false => end.split_once("</details>").map_or(end, |(_, end)| end),
     };
-    format!("{}{}", &page[..start], end.trim_start())
+    hunt::without_block(&format!("{}{}", &page[..start], end.trim_start()))
 }
 
 /// The manifest of a lab with the text of the first hints only.

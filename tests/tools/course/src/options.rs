@@ -77,6 +77,7 @@ assignments up to this one, or else the named labs.
   --hints N           how many of a stage's three hints students get (default: 3)
   --free-hints        hints cost no points
   --designs           keep the book's descriptions of the reference solutions
+  --hunts LAB,LAB     release the hunts of these labs, and with them their whole reference solutions
   --yes               include the references that the capstone runs on, without asking
 
 exit     0 done   2 usage   3 environment
@@ -94,7 +95,7 @@ exit     0 done   2 usage   3 environment
 const COMMANDS: [&str; 5] = ["handout", "grade", "merge", "new-lab", "help"];
 
 /// The options of all subcommands. An option of another subcommand is ignored with a warning, and any other is an error.
-const WITH_VALUE: [&str; 13] = [
+const WITH_VALUE: [&str; 14] = [
     "course",
     "student",
     "out",
@@ -107,6 +108,7 @@ const WITH_VALUE: [&str; 13] = [
     "assignment",
     "roster",
     "hints",
+    "hunts",
     "stages",
 ];
 const FLAGS: [&str; 8] = [
@@ -168,6 +170,8 @@ pub struct Handout {
     pub hints: u8,
     pub free_hints: bool,
     pub designs: bool,
+    /// The labs whose hunts are released, with commas between them.
+    pub hunts: Option<String>,
     pub yes: bool,
 }
 
@@ -444,6 +448,7 @@ impl Line {
             assignment: self.assignment.take(),
             hints: hints.unwrap_or(3),
             free_hints: self.take("free-hints").is_some(),
+            hunts: self.take("hunts").map(ValueExt::string).transpose()?,
             designs: self.take("designs").is_some(),
             yes: self.take("yes").is_some(),
         })

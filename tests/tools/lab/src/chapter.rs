@@ -137,7 +137,7 @@ fn add_prose(blocks: &mut Vec<Block>, line: &str) {
 }
 
 /// Removes emphasis and the targets of links. Code between backticks stays as it is.
-fn without_markup(text: &str) -> String {
+pub fn without_markup(text: &str) -> String {
     let plain = |(index, part): (usize, &str)| {
         if index % 2 == 1 {
             return part.to_string();

@@ -193,6 +193,15 @@ pub static COMMANDS: &[Command] = &[
         ],
     },
     Command {
+        name: "hunt",
+        words: "[LAB|HUNT]",
+        program: Program::Learn,
+        summary: "find the one bug in a copy of our solution",
+        details: "Without a hunt, it lists the hunts. After you have started one, `test`, `watch`,\n\
+                  `replay`, `hint`, `reset` and `solution` take its name in the place of a lab.",
+        options: &[YES, PORT, NO_OPEN],
+    },
+    Command {
         name: "diff",
         words: "LAB [STAGE]",
         program: Program::Learn,
@@ -364,6 +373,7 @@ pub static COMMANDS: &[Command] = &[
                   check release                   tests/release.sha256 lists the files as they are\n  \
                   check stages [LAB [N…]]         each stage passes without the tasks of later stages\n  \
                   check tasks [LAB [N…]]          task by task, tests turn green as the chapter says\n  \
+                  check hunts [LAB [NAME…]]       each hunt fails as given, and passes when fixed\n  \
                   check further [LAB [ID…]]       a test kills each further wrong solution\n  \
                   check foreign [LAB [ID…]]       the tests catch the mistakes in a solution that they have not seen\n  \
                   check variants [LAB [NAME…]]    each right variant passes\n  \

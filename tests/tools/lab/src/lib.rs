@@ -34,7 +34,7 @@ pub mod position;
 mod program;
 pub mod root;
 pub mod rust_text;
-mod sha256;
+pub mod sha256;
 pub mod skeleton;
 pub mod spelling;
 pub mod style;

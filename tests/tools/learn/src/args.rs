@@ -49,7 +49,7 @@ impl BookOptions {
 }
 
 /// Which runs of a random test are simulated.
-#[derive(Default)]
+#[derive(Default, PartialEq)]
 pub struct RunOptions {
     pub seeds: Option<u64>,
     pub seed: Option<u64>,
@@ -166,6 +166,24 @@ impl Hint {
             stage: line.word(0).zip(line.word(1)),
             format,
             yes: line.flag("yes"),
+        })
+    }
+}
+
+pub struct Hunt {
+    /// The hunt to start, or the lab whose hunts are listed.
+    pub word: Option<String>,
+    pub yes: bool,
+    pub book: BookOptions,
+}
+
+impl Hunt {
+    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+        line.at_most(1)?;
+        Ok(Hunt {
+            word: line.word(0),
+            yes: line.flag("yes"),
+            book: BookOptions::of(line)?,
         })
     }
 }

@@ -70,7 +70,7 @@ impl Server {
                 child: Mutex::default(),
                 page: Mutex::new(page),
             }),
-            folder: OutputFolder::free(&workbook.own_folder()),
+            folder: OutputFolder::free(workbook),
         };
         let running = Arc::clone(&server.running);
         let paths = Paths::of(workbook, &server.folder);
@@ -107,19 +107,20 @@ impl Server {
 struct OutputFolder {
     own_folder: PathBuf,
     name: String,
-    /// The file system has no locks, so the folder is named after the process and removed with the server.
+    /// Whether it is removed with the server: a hunt's folder, or one that is named after the process for lack of locks.
     is_temporary: bool,
     _lock: Option<File>,
 }
 
 impl OutputFolder {
     /// Takes `.lab/book`, or `.lab/book-2` and so on if other windows use the earlier ones.
-    fn free(own_folder: &Path) -> OutputFolder {
+    fn free(workbook: &Workbook) -> OutputFolder {
+        let own_folder = &workbook.own_folder();
         let _ = fs::create_dir_all(own_folder);
         let folder = |name: String, mine: Option<File>| OutputFolder {
             own_folder: own_folder.to_path_buf(),
             name,
-            is_temporary: mine.is_none(),
+            is_temporary: mine.is_none() || workbook.hunt.is_some(),
             _lock: mine,
         };
         for number in 1.. {
@@ -156,18 +157,22 @@ struct Paths {
     out: PathBuf,
     /// Where other commands find the address.
     address: PathBuf,
+    /// The name and the code of the hunt that the replay page shows.
+    hunt: Option<(String, PathBuf)>,
 }
 
 impl Paths {
     fn of(workbook: &Workbook, folder: &OutputFolder) -> Paths {
-        let own = workbook.own_folder();
+        let (own, hunt) = (workbook.own_folder(), workbook.hunt.as_ref());
         Paths {
             root: workbook.root.clone(),
             log: folder.file("log"),
-            results: own.join("results.json"),
+            // The chapters show the learner's own results, also in a hunt.
+            results: workbook.root.join(".lab/results.json"),
             trace: own.join("traces/last.json"),
             out: folder.file(""),
             address: folder.file("address"),
+            hunt: hunt.map(|it| (it.name.clone(), workbook.lab_folder(&it.name))),
         }
     }
 }
@@ -208,7 +213,7 @@ fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<Path
     // Only cargo knows where it puts things: a learner may have told it another place.
     match programs.unwrap_or_default().remove("lab-book") {
         Some(program) if built => Ok(program),
-        _ => Err(format!("not built: {}", last_line(&paths.log))),
+        _ => Err(format!("not built: {}", last_line(paths))),
     }
 }
 
@@ -269,6 +274,11 @@ fn serve(
             .env("LAB_HOLDS_PORT", "1")
             .stdout(Stdio::piped())
             .stderr(log);
+        if let Some((name, code)) = &paths.hunt {
+            command
+                .env(crate::hunt::VARIABLE, name)
+                .env("LAB_CODE", code);
+        }
         if let Ok(own) = std::env::current_exe() {
             // For the hint button: this runner, and not a cargo that would build it anew.
             command.env("LAB_RUNNER", own);
@@ -298,10 +308,10 @@ fn serve(
             tell(State::Serving(address));
         }
     }
-    format!("stopped: {}", last_line(&paths.log))
+    format!("stopped: {}", last_line(paths))
 }
 
-fn last_line(log: &Path) -> String {
+fn last_line(Paths { root, log, .. }: &Paths) -> String {
     let text = match fs::read(log) {
         Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
         Err(error) => return Error::file("read", log)(error).to_string(),
@@ -310,8 +320,8 @@ fn last_line(log: &Path) -> String {
     let line = text.lines().find(is_error).or(text.lines().last());
     match line {
         Some(line) => {
-            let name = log.file_name().unwrap_or_default().display();
-            format!("{line} (all of it in .lab/{name})")
+            let file = lab::portable::slashed(log.strip_prefix(root).unwrap_or(log));
+            format!("{line} (all of it in {file})")
         }
         None => "it said nothing".into(),
     }

@@ -26,7 +26,10 @@ pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trac
 }
 
 fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<TraceFile>, Error> {
-    read(&folder_of_failures(workbook, lab)?.join(format!("{test}.json")))
+    read_from_test(
+        workbook,
+        &folder_of_failures(workbook, lab)?.join(format!("{test}.json")),
+    )
 }
 
 /// Makes the plain trace that a failed test has left the shown run, and returns it.
@@ -62,7 +65,7 @@ pub fn record<T>(
 ) -> Result<(T, Option<TraceFile>), Error> {
     let path = file(workbook, &format!("replay-{}", std::process::id()))?;
     let result = run(&path);
-    let trace = read(&path);
+    let trace = read_from_test(workbook, &path);
     forget(&path)?;
     Ok((result?, trace?))
 }
@@ -91,6 +94,15 @@ pub fn shown_before(
         }
     }
     Ok(None)
+}
+
+/// Reads a trace that a test has written. In a hunt it gets the hunt's name, with which the page runs the test again.
+fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>, Error> {
+    let mut file = read(path)?;
+    if let (Some(file), Some(hunt)) = (&mut file, &workbook.hunt) {
+        file.trace.lab.clone_from(&hunt.name);
+    }
+    Ok(file)
 }
 
 /// `None` if there is no such file.

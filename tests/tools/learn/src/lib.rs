@@ -10,6 +10,7 @@ mod compare;
 mod doctor;
 mod explore;
 mod hint;
+mod hunt;
 mod last_run;
 mod list;
 mod longer_search;
@@ -24,7 +25,8 @@ mod test_command;
 mod watch;
 mod window;
 
-// `cargo lab check foreign` measures what a learner sees.
+// `cargo lab check foreign` and `check hunts` measure what a learner sees.
+pub use hunt::judge as judge_hunt;
 pub use opening::{Replayer, explain};
 pub use window::failure_screen;
 
@@ -37,6 +39,9 @@ use lab_core::workbook::Workbook;
 /// Runs a command, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = &Workbook::open()?;
+    if let Some(hunt) = hunt::meant_by(workbook, line)? {
+        return hunt::redirect(workbook, hunt, line);
+    }
     let line = &args::with_exact_names(workbook, line)?;
     let good = |()| GOOD;
     match line.command.name {
@@ -54,6 +59,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         "hint" => hint::command(workbook, &line.read(args::Hint::of)?).map(good),
         "replay" => replay::replay(workbook, &line.read(args::Replay::of)?).map(code),
         "explore" => explore::command(workbook, &line.read(args::Explore::of)?),
+        "hunt" => hunt::command(workbook, &line.read(args::Hunt::of)?),
         "diff" => compare::diff(workbook, &line.read(args::Compare::of)?).map(good),
         "solution" => compare::solution(workbook, &line.read(args::Compare::of)?).map(good),
         "reset" => reset::reset(workbook, &line.read(args::Reset::of)?).map(good),

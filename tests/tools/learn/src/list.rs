@@ -1,6 +1,7 @@
 //! `list`, `next` and `goto`: what there is, and where the learner stands.
 
 use crate::args;
+use crate::hunt::overview;
 use lab::error::Error;
 use lab::style::{self, Color, paint};
 use lab_core::workbook::Workbook;
@@ -49,6 +50,7 @@ pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<()
                 line(workbook, &progress, found, one, here)
             ));
         }
+        style::put(&overview::below_stages(workbook, &progress, found)?);
     }
     let mut stages = labs.iter().flat_map(|lab| &lab.stages);
     if stages.any(|stage| stage.own_tests) {

@@ -38,6 +38,14 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
     Ok(result.verdict == Verdict::Passed)
 }
 
+/// The command that replays the last failure, which was in this lab.
+pub fn command_for(lab: &Lab) -> String {
+    match lab.original {
+        Some(_) => format!("cargo lab replay {}", lab.name),
+        None => "cargo lab replay".into(),
+    }
+}
+
 /// One of the learner's own tests on the learner's code, if that is what the words name.
 fn own(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
     let (Some(lab), Some(name)) = (&args.lab, args.test.as_deref()) else {

@@ -146,6 +146,9 @@ fn first_step(
     selection: &Selection<'_>,
     results: &[StageResult],
 ) -> Option<String> {
+    if workbook.hunt.is_some() {
+        return None;
+    }
     let red = results.iter().find(|result| !result.is_green())?;
     let stage = selection.lab.stage(red.stage)?;
     // Starter code has no `todo!`, so its tests fail like those of a wrong solution.
@@ -275,7 +278,8 @@ fn earlier_one<'l>(
     results: &[StageResult],
     progress: &Progress,
 ) -> Option<&'l Stage> {
-    if lab.independent {
+    // A hunt begins with its bug's stage.
+    if lab.independent || lab.original.is_some() {
         return None;
     }
     let red = results.iter().find(|result| !result.is_green())?;

@@ -8,6 +8,7 @@ mod failure;
 mod guide;
 mod header;
 mod layout;
+mod on_call;
 mod outcome;
 mod picture;
 
@@ -16,6 +17,7 @@ pub use failure::failure_screen;
 use crate::args::BookOptions;
 use crate::book::{Server, State};
 use crate::hint;
+use crate::hunt;
 use crate::list;
 use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Keys, QUIT};
 use crate::test_command::{self, Selection};
@@ -100,7 +102,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         book: None,
         server: None,
         opened: false,
-        may_open: book.is_some_and(|book| book.may_open) && interactive,
+        may_open: book.is_some_and(|book| book.may_open) && interactive && workbook.hunt.is_none(),
         offered: None,
         moved: None,
         totals: String::new(),
@@ -229,7 +231,10 @@ impl<'w> Window<'w> {
                 test: None,
             };
             let settings = Settings::default();
-            let result = test_command::run(workbook, &selection, &settings, prints, &cancel);
+            let result = match workbook.hunt {
+                Some(_) => hunt::judge(workbook, prints, &cancel),
+                None => test_command::run(workbook, &selection, &settings, prints, &cancel),
+            };
             // The loop may be over.
             let _ = send.send(Event::Ran(result));
         });
@@ -270,6 +275,8 @@ impl<'w> Window<'w> {
         let Some(result) = results.pop() else {
             return Ok(());
         };
+        // A hunt runs several stages, and shows the last one that ran.
+        self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
         let outcome = Outcome { result, built };
         self.has_picture = outcome.failure().is_some_and(|test| test.replay.is_some());
         if self.keys.is_none() {
@@ -287,6 +294,9 @@ impl<'w> Window<'w> {
         let offered = self.offered.take();
         self.moved = None;
         let on_screen = self.outcome_on_screen.take();
+        if let (Some(hunt), b'h' | b'i' | b'l' | b'n') = (&self.workbook.hunt, key) {
+            return self.key_in_hunt(hunt, key);
+        }
         match key {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.hint(offered),
@@ -335,7 +345,7 @@ impl<'w> Window<'w> {
         let progress = standing::load(self.workbook)?;
         let (lab, stage) = standing::current(self.workbook, &progress)?;
         let is_here = lab.name == self.lab.name && stage.number() == self.stage.number();
-        if is_here || progress.current.is_none() {
+        if is_here || progress.current.is_none() || self.workbook.hunt.is_some() {
             return Ok(());
         }
         self.moved = Some(format!(

@@ -63,6 +63,7 @@ fn workbook(root: &Path) -> Result<Workbook, Error> {
         root: root.to_path_buf(),
         catalogue: Catalogue::default(),
         labs,
+        hunt: None,
     })
 }
 

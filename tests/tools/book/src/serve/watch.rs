@@ -1,7 +1,7 @@
 //! Notices changes by looking: a few dozen files, a few times a second.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
 
@@ -25,13 +25,15 @@ pub fn stamp(book: &Path) -> Stamp {
 pub fn watch(site: &Site, mut pages: Stamp) {
     let (mut results, mut trace) = ((0, 0, None), file(&site.trace));
     let mut code = None;
+    // The runner names the folder of a hunt, which is not in `labs`.
+    let named = std::env::var_os("LAB_CODE").map(PathBuf::from);
     loop {
         // The code whose run the replay page shows.
         let now = site.shown.lab().map(|lab| {
-            (
-                below(vec![site.root.join("labs").join(&lab).join("src")]),
-                lab,
-            )
+            let folder = named
+                .clone()
+                .unwrap_or_else(|| site.root.join("labs").join(&lab));
+            (below(vec![folder.join("src")]), lab)
         });
         if code
             .iter()

@@ -2,6 +2,8 @@
 //!
 //! The compiler reaches these files from the package of the graded tests, and on Windows it mixes both separators.
 
+use crate::hunt;
+
 /// The way from `tests/graded/LAB` to the labs.
 const DETOUR: &str = "/../../../labs/";
 
@@ -14,6 +16,9 @@ pub fn tidy(text: &str) -> String {
 
 fn tidy_word(word: &str) -> String {
     let path = word.replace('\\', "/");
+    if path.contains(&format!("../{}/", hunt::CODE)) {
+        return path.replace("../", "");
+    }
     let Some((package, file)) = path.split_once(DETOUR) else {
         return word.to_string();
     };
@@ -21,12 +26,16 @@ fn tidy_word(word: &str) -> String {
     format!("{}labs/{file}", &word[..start])
 }
 
-/// `place` from `labs/` on, if it is in a file that the learner of `lab` edits.
+/// `place` below the workbook's folder, if it is in a file that the learner of `lab` edits.
 pub fn in_lab(place: &str, lab: &str) -> Option<String> {
     let place = place.replace('\\', "/");
-    let start = ["src/", "tests/mine"]
-        .iter()
-        .find_map(|part| place.rfind(&format!("labs/{lab}/{part}")))?;
+    let start = [
+        ("labs", "src/"),
+        ("labs", "tests/mine"),
+        (hunt::CODE, "src/"),
+    ]
+    .iter()
+    .find_map(|(folder, part)| place.rfind(&format!("{folder}/{lab}/{part}")))?;
     Some(place[start..].to_string())
 }
 
@@ -41,6 +50,8 @@ mod tests {
         assert_eq!(tidy(text), tidied);
         assert_eq!(tidy(&text.replace('/', "\\")), tidied);
         assert_eq!(tidy(tidied), tidied);
+        let in_hunt = r"--> ..\../.lab/hunts/a/src\b.rs:3";
+        assert_eq!(tidy(in_hunt), "--> .lab/hunts/a/src/b.rs:3");
     }
 
     #[test]

@@ -335,7 +335,7 @@ fn run_one(
         program,
         folder: &package.folder,
         lab: "mine",
-        module: "",
+        path: test,
         test,
     };
     let evidence = one.run(&Limits::default(), &NEVER, |command| {

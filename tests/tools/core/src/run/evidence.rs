@@ -39,8 +39,9 @@ pub struct TestProcess<'a> {
     /// Its package.
     pub folder: &'a Path,
     pub lab: &'a str,
-    /// The prefix of the test's name in the program: empty, or a module with its `::`.
-    pub module: &'a str,
+    /// The test's function in the program, with its modules.
+    pub path: &'a str,
+    /// The test's name in its record and its traces.
     pub test: &'a str,
 }
 
@@ -88,7 +89,7 @@ impl TestProcess<'_> {
         cancel: &AtomicBool,
         set_environment: impl FnOnce(&mut Command),
     ) -> Result<Evidence, Error> {
-        let name = format!("{}{}", self.module, self.test);
+        let name = self.path.to_string();
         let place = TestFolder::new()?;
         let report = place.join("report");
         let nonce = process::random_hex();

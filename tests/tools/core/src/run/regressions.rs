@@ -33,6 +33,8 @@ pub struct Failure {
 const MOST_PER_TEST: usize = 3;
 
 fn file(workbook: &Workbook, lab: &str) -> PathBuf {
+    // The simulator knows a hunt by its lab.
+    let lab = workbook.hunt.as_ref().map_or(lab, |hunt| &hunt.lab);
     workbook
         .own_folder()
         .join("regressions")
@@ -45,7 +47,7 @@ fn last_file(workbook: &Workbook) -> PathBuf {
 
 /// The content of a file, or why it cannot be used. `None` if the file is missing.
 fn read<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Result<Option<T>, String> {
-    let shown = lab::portable::slashed(path.strip_prefix(&workbook.root).unwrap_or(path));
+    let shown = workbook.shown(path);
     match fs::read(path) {
         Ok(bytes) => serde_json::from_slice(&bytes)
             .map_err(|error| format!("{shown} is damaged ({error}) and is not tried: delete it")),
@@ -64,7 +66,7 @@ fn read_or_note<T: DeserializeOwned>(workbook: &Workbook, path: &Path) -> Option
 /// The stored seeds, or the reason why this simulator cannot use them.
 fn load(workbook: &Workbook, lab: &str, kit: u32) -> Result<Regressions, String> {
     let path = file(workbook, lab);
-    let shown = lab::portable::slashed(path.strip_prefix(&workbook.root).unwrap_or(&path));
+    let shown = workbook.shown(&path);
     match read::<Regressions>(workbook, &path)? {
         None => Ok(Regressions {
             version: kit,

@@ -8,6 +8,7 @@ mod stage;
 pub use packages::{Side, package, proofs};
 
 use crate::build::cargo::{self, Built, Package};
+use crate::build::paths;
 use crate::run::evidence::{Evidence, TestProcess};
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End};
@@ -156,7 +157,7 @@ impl StageRunner<'_> {
             program,
             folder: &self.package.folder,
             lab: &self.lab.name,
-            module,
+            path: &format!("{module}{}", test.function()),
             test: &test.name,
         };
         let evidence = one.run(&limits, self.cancel, |command| {
@@ -199,7 +200,22 @@ impl StageRunner<'_> {
                 result.invariant = record.invariant;
             }
         }
+        self.adapt_to_hunt(&mut result);
         Ok(result)
+    }
+
+    /// In a hunt, a result names the hunt in the place of its lab, and points to no test's source.
+    fn adapt_to_hunt(&self, result: &mut TestResult) {
+        let (Some(original), name) = (&self.lab.original, &self.lab.name) else {
+            return;
+        };
+        if let Some(command) = &mut result.replay {
+            *command = command.replace(&format!("replay {original} "), &format!("replay {name} "));
+        }
+        result.location = result
+            .location
+            .take()
+            .and_then(|place| paths::in_lab(&place, name));
     }
 
     fn set_environment(&self, command: &mut std::process::Command) {

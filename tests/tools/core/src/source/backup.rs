@@ -13,11 +13,17 @@ use std::time::{SystemTime, UNIX_EPOCH};
 pub fn replace(workbook: &Workbook, lab: &str, files: &Files, alone: bool) -> Result<(), Error> {
     let package = workbook.lab_folder(lab);
     // Said first: should the disk be full, the copy is what there is.
-    if let Some(kept) = keep(workbook, lab, &package)? {
+    keep_and_tell(workbook, lab, &package)?;
+    learner_sources::put(&package, files, alone)
+}
+
+/// Backs up the package's `src` under this name, and prints where the backup is.
+pub(crate) fn keep_and_tell(workbook: &Workbook, name: &str, package: &Path) -> Result<(), Error> {
+    if let Some(kept) = keep(workbook, name, package)? {
         let shown = lab::portable::slashed(kept.strip_prefix(&workbook.root).unwrap_or(&kept));
         style::put(&format!("your work is kept in {shown}\n"));
     }
-    learner_sources::put(&package, files, alone)
+    Ok(())
 }
 
 /// Copies the lab's sources; `None` if there are none.

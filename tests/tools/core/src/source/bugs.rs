@@ -17,6 +17,8 @@ pub struct Bug {
     pub stage: u32,
     pub invariant: String,
     pub title: String,
+    /// The Markdown between the front matter and the diff.
+    pub story: String,
     /// Whether the learner's own tests are asked for it.
     pub mine: bool,
     /// The test whose schedule the page tells, where several tests catch the bug.
@@ -68,11 +70,14 @@ pub fn read_bugs(graded: &Path, lab: &Lab) -> Result<Vec<Bug>, Error> {
     let mut bugs = Vec::new();
     for file in pages(&graded.join("bugs"))? {
         let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
-        let page = Page::parse(&file, &text)?;
-        bugs.push(page.bug(lab)?);
+        bugs.push(parse_bug(&file, &text, lab)?);
     }
     bugs.sort_by(|a: &Bug, b: &Bug| natural(&a.id, &b.id));
     Ok(bugs)
+}
+
+pub(crate) fn parse_bug(file: &Path, text: &str, lab: &Lab) -> Result<Bug, Error> {
+    Page::parse(file, text)?.bug(lab)
 }
 
 pub fn read_variants(workbook: &Workbook, lab: &Lab) -> Result<Vec<Variant>, Error> {
@@ -132,7 +137,7 @@ fn read_variant_folder(folder: PathBuf, lab: &Lab) -> Result<Variant, Error> {
     })
 }
 
-fn pages(folder: &Path) -> Result<Vec<PathBuf>, Error> {
+pub(crate) fn pages(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut files = entries(folder)?;
     files.retain(|path| {
         path.extension().is_some_and(|it| it == "md") && !path.ends_with("README.md")
@@ -223,11 +228,19 @@ impl<'t> Page<'t> {
             stage,
             invariant: self.required("invariant")?.1.to_string(),
             title: self.required("title")?.1.to_string(),
+            story: self.story(),
             mine,
             test: self.value("test").map(str::to_string),
             file: self.file.to_path_buf(),
             patch,
         })
+    }
+
+    fn story(&self) -> String {
+        let above_diff = self.text.lines().take(self.diff_line - 1);
+        let body = above_diff.skip(1).skip_while(|line| *line != "---").skip(1);
+        let lines = Vec::from_iter(body.take_while(|line| !line.starts_with("<details>")));
+        lines.join("\n").trim().to_string()
     }
 
     /// The line of `key`, and the stage that it names.

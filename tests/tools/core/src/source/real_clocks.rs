@@ -35,11 +35,12 @@ pub fn places(workbook: &Workbook, lab: &Lab, stages: &[&Stage]) -> Vec<String> 
             && lab.stages.iter().any(|it| is_in(it, path))
             && !stages.iter().any(|it| is_in(it, path))
     };
-    let sources = learner_sources::texts(&workbook.lab_folder(&lab.name));
+    let folder = workbook.lab_folder(&lab.name);
+    let sources = learner_sources::texts(&folder);
     reads(&sources)
         .into_iter()
         .filter(|(path, _)| !is_of_another_stage(path))
-        .map(|(path, line)| format!("labs/{}/{}:{line}", lab.name, slashed(path)))
+        .map(|(path, line)| format!("{}/{}:{line}", workbook.shown(&folder), slashed(path)))
         .collect()
 }
 

@@ -121,7 +121,7 @@ pub fn write_if_new(path: &Path, text: &str) -> Result<(), Error> {
 }
 
 /// The same crate versions as everywhere; cargo drops what the copy does not need.
-fn copy_lock(root: &Path, workspace: &Path) -> Result<(), Error> {
+pub(crate) fn copy_lock(root: &Path, workspace: &Path) -> Result<(), Error> {
     let (from, to) = (root.join("Cargo.lock"), workspace.join("Cargo.lock"));
     let is_newer = |a: &Path, b: &Path| {
         let time = |path: &Path| fs::metadata(path).and_then(|file| file.modified()).ok();

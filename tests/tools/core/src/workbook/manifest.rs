@@ -1,5 +1,6 @@
 //! Reads `tests/graded/<lab>/lab.toml` and `tests/graded/catalogue.toml`, and says file and line of what is wrong.
 
+mod for_hunt;
 mod validation;
 
 use crate::run::launcher::Limits;
@@ -67,6 +68,9 @@ pub struct Lab {
     pub questions: BTreeMap<String, Vec<String>>,
     #[serde(skip)]
     pub costs: DesignCosts,
+    /// In a hunt, the name of the lab that was copied. The simulator knows only this name.
+    #[serde(skip)]
+    pub original: Option<String>,
 }
 
 /// A program that the lab's exercise with the real system needs.
@@ -147,9 +151,17 @@ pub struct Test {
     pub kind: Kind,
     #[serde(default)]
     pub fault_free: bool,
+    /// The name of its function, where a hunt has replaced `name`.
+    #[serde(skip)]
+    function: Option<String>,
 }
 
 impl Test {
+    /// The test's name in its program.
+    pub fn function(&self) -> &str {
+        self.function.as_ref().unwrap_or(&self.name)
+    }
+
     /// Whether a command that says `word` means this test.
     pub fn is_called(&self, word: &str) -> bool {
         self.name == word
@@ -174,6 +186,7 @@ impl Test {
             points: None,
             kind: Kind::Scripted,
             fault_free: false,
+            function: None,
         }
     }
 }

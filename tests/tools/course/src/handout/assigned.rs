@@ -5,6 +5,7 @@ use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::assignments::{Assignments, Due};
 use lab_core::workbook::stage_set::StageSet;
+use lab_core::{hunt, names};
 use std::collections::BTreeSet;
 
 /// The handout's labs, each with its stages.
@@ -35,6 +36,26 @@ pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> 
     // A handout of several labs does not say which comes first.
     all.due = (options.labs.len() == 1).then_some(due);
     Ok(all)
+}
+
+/// The labs that `--hunts` names. `labs` are those of the handout.
+pub fn with_hunts(
+    workbook: &Workbook,
+    options: &Options,
+    labs: &BTreeSet<String>,
+) -> Result<BTreeSet<String>, Error> {
+    let mut released = BTreeSet::new();
+    // PowerShell may pass a list with spaces in the place of its commas.
+    for word in options.hunts.iter().flat_map(|list| list.split([',', ' '])) {
+        let lab = names::find(workbook, word)?.whole_lab();
+        if !labs.contains(&lab.name) || hunt::of_lab(workbook, lab)?.is_empty() {
+            return Err(Error::Usage(format!(
+                "--hunts {word}: name a lab that is in the handout and has hunts; `cargo lab hunt` lists them"
+            )));
+        }
+        released.insert(lab.name.clone());
+    }
+    Ok(released)
 }
 
 /// One line for each assignment whose solution is among these references.

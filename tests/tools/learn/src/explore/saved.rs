@@ -122,7 +122,7 @@ fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Pl
         program: &program.file,
         folder: &folder,
         lab: &lab.name,
-        module: "",
+        path: TEST,
         test: TEST,
     };
     let evidence = test.run(&lab.limits(), &AtomicBool::new(false), |command| {

@@ -15,7 +15,7 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile, name_of};
 
-const MORE: &str = "  `cargo lab replay` takes --at STEP for all fields, --only TEXT for the steps that name a value, --whole,\n  \
+const MORE: &str = "takes --at STEP for all fields, --only TEXT for the steps that name a value, --whole,\n  \
                     --without FAULT, --from STEP to take over, and --open for the picture.\n";
 
 /// Runs a test of the learner's code, and prints what happened and how it ended. An own test has no stage.
@@ -166,7 +166,8 @@ fn print(
         }
         Some(head) if head.violation.is_some() && result.verdict != Verdict::Todo => {
             style::put(&screen::printed(result));
-            say(&format!("\n{}", paint(Color::Dim, MORE)));
+            let more = format!("  `{}` {MORE}", super::command_for(lab));
+            say(&format!("\n{}", paint(Color::Dim, &more)));
             return Ok(());
         }
         _ => style::put(&screen::one(result)),

@@ -1,6 +1,7 @@
 //! What the window says about the work: the open task, and what a finished stage has achieved and leads to.
 
 use super::Window;
+use crate::hunt::overview;
 use crate::real;
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
@@ -110,6 +111,7 @@ impl Window<'_> {
         }
         text += "\n";
         text += &self.offers(&progress);
+        text += &overview::offer(self.workbook, &progress, lab, stage)?;
         if let Some((lab, stage)) = standing::following(self.workbook, &progress, lab, stage) {
             let how = match self.keys {
                 Some(_) => "Press n to go there",

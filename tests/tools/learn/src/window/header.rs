@@ -1,7 +1,8 @@
 //! What stands above and below the verdicts: where the learner is, the book's address, the keys.
 
-use super::Window;
+use super::{Window, on_call};
 use crate::book::State;
+use crate::hunt::texts;
 use crate::terminal;
 use lab::browser;
 use lab::error::Error;
@@ -54,6 +55,9 @@ impl Window<'_> {
     }
 
     fn page(&self) -> String {
+        if self.workbook.hunt.is_some() {
+            return "hunts.html".into();
+        }
         let (lab, stage) = (&self.lab.name, self.stage);
         format!("{lab}/{}-{}.html", stage.number(), stage.slug)
     }
@@ -66,15 +70,18 @@ impl Window<'_> {
             }
             Some(State::Failed(why)) => why.clone(),
             _ => match self.waiting_address() {
-                Some(address) => {
+                Some(address) if self.workbook.hunt.is_none() => {
                     format!("building; until then {address} shows the chapter")
                 }
-                None => "building, about a minute the first time; nothing waits for it".into(),
+                _ => "building, about a minute the first time; nothing waits for it".into(),
             },
         }
     }
 
     fn title(&self) -> String {
+        if let Some(hunt) = &self.workbook.hunt {
+            return texts::title(hunt);
+        }
         let name = paint(Color::Bold, NAME);
         format!("{name} · {}\n", self.totals)
     }
@@ -82,7 +89,7 @@ impl Window<'_> {
     /// The header is printed before a run. If the run has changed the points, this prints them again.
     pub(super) fn show_changed_points(&mut self) -> Result<(), Error> {
         let totals = standing::totals(self.workbook, &standing::load(self.workbook)?);
-        if totals != self.totals {
+        if totals != self.totals && self.workbook.hunt.is_none() {
             self.totals = totals;
             say(&self.title());
         }
@@ -91,9 +98,10 @@ impl Window<'_> {
 
     pub(super) fn show_place(&mut self) -> Result<(), Error> {
         let (header, page) = (self.new_screen()?, standing::page(self.lab, self.stage));
-        say(&format!(
-            "{header}  read      {page}\n  watching  save the file to test it\n"
-        ));
+        say(&match &self.workbook.hunt {
+            Some(hunt) => header + &texts::instructions(hunt),
+            None => format!("{header}  read      {page}\n  watching  save the file to test it\n"),
+        });
         Ok(())
     }
 
@@ -118,12 +126,16 @@ impl Window<'_> {
         if let Some(moved) = &self.moved {
             text.push_str(&format!("  moved     {moved}\n"));
         }
-        Ok(text + &stage_line(self.lab, self.stage))
+        Ok(match &self.workbook.hunt {
+            Some(hunt) => text + &texts::report(hunt),
+            None => text + &stage_line(self.lab, self.stage),
+        })
     }
 
     pub(super) fn show_keys(&self) {
         if self.keys.is_some() {
-            say(&format!("\n  {}\n", paint(Color::Dim, KEYS)));
+            let keys = self.workbook.hunt.as_ref().map_or(KEYS, |_| on_call::KEYS);
+            say(&format!("\n  {}\n", paint(Color::Dim, keys)));
         }
     }
 }

@@ -2,7 +2,8 @@
 
 use super::failure::add_failure;
 use super::layout::{Layout, Part};
-use super::{Window, compile_error, guide};
+use super::{Window, compile_error, guide, on_call};
+use crate::hunt::texts;
 use crate::{common_mistakes, terminal, test_command};
 use lab::error::Error;
 use lab::style;
@@ -44,7 +45,10 @@ impl Window<'_> {
         self.show_changed_points()?;
         say(&self.hints(outcome));
         if outcome.result.is_green() {
-            say(&(self.achievement() + &self.next_steps()?));
+            say(&match &self.workbook.hunt {
+                Some(hunt) => texts::solved() + &texts::whole_story(self.workbook, hunt),
+                None => self.achievement() + &self.next_steps()?,
+            });
         } else if outcome.is_built() {
             self.show_open_task()?;
         }
@@ -56,6 +60,21 @@ impl Window<'_> {
         let room = terminal::height().saturating_sub(ROWS_BELOW);
         let mut layout = Layout::new(readable::width());
         layout.add_header(&self.new_screen()?);
+        match &self.workbook.hunt {
+            Some(hunt) if outcome.result.is_green() => on_call::add_solved(&mut layout, hunt),
+            _ => self.add_outcome(&mut layout, outcome, room)?,
+        }
+        style::put(&layout.render(room));
+        self.show_keys();
+        Ok(())
+    }
+
+    fn add_outcome(
+        &self,
+        layout: &mut Layout,
+        outcome: &Outcome,
+        room: usize,
+    ) -> Result<(), Error> {
         // A failure needs every row.
         if outcome.failure().is_none() {
             layout.add_verbatim(Part::Top, "\n");
@@ -63,23 +82,21 @@ impl Window<'_> {
         layout.add_prose(Part::Top, &self.summary(outcome)?);
         layout.add_prose(Part::Hints, &self.hints(outcome));
         if !outcome.is_built() {
-            add_compile_error(&mut layout, outcome);
+            add_compile_error(layout, outcome);
         } else if outcome.result.is_green() {
-            add_tests(&mut layout, &outcome.result);
+            add_tests(layout, &outcome.result);
             layout.add_prose(Part::Verdict, &self.achievement());
             layout.add_prose(Part::Next, &self.next_steps()?);
         } else {
             match outcome.failure() {
-                Some(test) => add_failure(&mut layout, self.lab, self.stage, test, room),
-                None => add_tests(&mut layout, &outcome.result),
+                Some(test) => add_failure(layout, self.lab, self.stage, test, room),
+                None => add_tests(layout, &outcome.result),
             }
-            self.add_task(&mut layout, room)?;
+            self.add_task(layout, room)?;
         }
         if layout.has(Part::Tests) && layout.height() > room {
             layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));
         }
-        style::put(&layout.render(room));
-        self.show_keys();
         Ok(())
     }
 

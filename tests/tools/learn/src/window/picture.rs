@@ -40,14 +40,15 @@ impl<'w> Window<'w> {
     }
 
     /// Why `p` has printed the run as text.
-    fn without_book(&self) -> &'static str {
+    fn without_book(&self) -> String {
         match (&self.server, &self.book) {
             (Some(_), None | Some(State::Compiling)) => {
-                "The book is not built yet, so the run stands above as text. The picture opens when the book is ready."
+                "The book is not built yet, so the run stands above as text. The picture opens when the book is ready.".into()
             }
-            _ => {
-                "This window has no book, so the run stands above as text. `cargo lab replay --open` draws it."
-            }
+            _ => format!(
+                "This window has no book, so the run stands above as text. `{} --open` draws it.",
+                replay::command_for(self.lab)
+            ),
         }
     }
 

@@ -4,6 +4,7 @@ use crate::build::build_folder;
 use crate::build::cargo::Package;
 use crate::build::freshness::Part;
 use crate::build::independent::Module;
+use crate::hunt::Hunt;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::Lab;
 use std::collections::BTreeMap;
@@ -24,7 +25,7 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         Side::Reference => ("solution", workbook.solution_folder(lab)),
     };
     let name = format!("{lab}-{suffix}");
-    Package {
+    let package = Package {
         parts: Part::all_of(&workbook.root, lab, &name, &folder),
         name,
         compiler,
@@ -39,6 +40,24 @@ pub fn package(workbook: &Workbook, lab: &Lab, side: Side) -> Package {
         features,
         independent,
         settings: Vec::new(),
+    };
+    match &workbook.hunt {
+        Some(hunt) => of_hunt(hunt, package),
+        None => package,
+    }
+}
+
+/// A hunt is built like the learner's code, but in a workspace of its own.
+fn of_hunt(hunt: &Hunt, code: Package) -> Package {
+    let (name, folder) = (hunt.package_name(), hunt.package_folder(&code.root));
+    let mut parts = Part::all_of(&code.root, &hunt.lab, &name, &code.folder);
+    parts.retain(|part| !part.is_own_tests);
+    Package {
+        name,
+        parts,
+        workspace: folder.join("Cargo.toml"),
+        folder,
+        ..code
     }
 }
 

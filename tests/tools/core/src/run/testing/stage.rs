@@ -61,8 +61,11 @@ impl StageRunner<'_> {
         rows: &[Row<'_>],
     ) -> Result<Vec<TestResult>, Error> {
         let present = names(program, &self.package.folder, self.cancel)?;
-        let run = |test: &Test, max: Points| match module_of(&present, &stage.target(), &test.name)
-        {
+        let run = |test: &Test, max: Points| match module_of(
+            &present,
+            &stage.target(),
+            test.function(),
+        ) {
             Some(module) => self.run_graded(program, module, (test, max)),
             None => Ok(blank(test, max, Verdict::NotBuilt, absent(&test.name))),
         };

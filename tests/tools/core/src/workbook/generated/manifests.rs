@@ -258,7 +258,7 @@ fn items(feature: &Value) -> impl Iterator<Item = &str> {
     items.filter_map(Value::as_str)
 }
 
-fn table(parent: &Table, name: &str) -> Table {
+pub fn table(parent: &Table, name: &str) -> Table {
     let found = parent.get(name).and_then(Value::as_table);
     found.cloned().unwrap_or_default()
 }
@@ -278,7 +278,7 @@ fn section(text: &mut String, header: &str, table: &Table) {
 }
 
 /// The table with each `path` changed, also in the tables in it.
-fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
+pub fn with_paths(table: &Table, change: &dyn Fn(&str) -> String) -> Table {
     let changed = table.iter().map(|(key, value)| {
         let value = match value {
             Value::String(path) if key == "path" => change(path).into(),

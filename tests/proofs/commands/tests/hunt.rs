@@ -1,0 +1,251 @@
+//! `cargo lab hunt`, and the commands that take a hunt in the place of a lab.
+
+use crate::support::{Copy, Said};
+use std::fs;
+use std::io::{BufRead, BufReader};
+use std::process::Stdio;
+
+const CODE: &str = ".lab/hunts/odd-bill/src/lib.rs";
+const PAGE: &str = "tests/graded/toy/bugs/T1.md";
+
+/// The toy lab with the hunt `odd-bill` in stage 1, and `warm-winter` in stage 2.
+fn with_hunts(copy: Copy) -> Copy {
+    for (id, name) in [("T1", "odd-bill"), ("T2", "warm-winter")] {
+        let page = format!("tests/graded/toy/bugs/{id}.md");
+        let block = format!(
+            "\n<!-- hunt\nname = \"{name}\"\nminutes = 10\nreport = \"The number is too high.\"\n\
+             hints = [\"Which input?\", \"Which function?\", \"Which line?\"]\n-->\n"
+        );
+        copy.write(&page, &(copy.read(&page) + &block));
+    }
+    copy
+}
+
+/// Runs `cargo lab hunt` until its first failure.
+fn start(copy: &Copy, words: &str) {
+    let mut command = copy.command(&format!("hunt {words} --port 0"));
+    let mut window = command.stdout(Stdio::piped()).spawn().unwrap();
+    let mut lines = BufReader::new(window.stdout.take().unwrap()).lines();
+    let summary = lines.find(|line| line.as_ref().unwrap().contains(" tests: "));
+    window.kill().unwrap();
+    window.wait().unwrap();
+    assert!(summary.unwrap().unwrap().contains("failed"));
+}
+
+fn started(name: &str) -> Copy {
+    let copy = with_hunts(Copy::of_the_workbook(name));
+    start(&copy, "odd-bill --yes");
+    copy
+}
+
+fn fix(copy: &Copy) {
+    copy.edit(CODE, "total + u64::from(wrong)", "total");
+}
+
+#[test]
+fn a_hunt_asks_first_until_its_stages_are_done() {
+    let copy = with_hunts(Copy::solved("hunt_asks"));
+    copy.lab("hunt odd-bill")
+        .ends_with(2)
+        .has("`cargo lab hunt odd-bill --yes`");
+    for command in ["test", "watch", "reset", "solution", "hint", "replay"] {
+        copy.lab(&format!("{command} odd-bill"))
+            .ends_with(2)
+            .has("not started");
+    }
+    copy.lab("hunt odd-bil").ends_with(2).has("`odd-bill`");
+    assert!(!copy.path(".lab/hunts").exists());
+    copy.lab("test toy 1").ends_with(0);
+    copy.lab("hunt toy")
+        .has("ready   odd-bill")
+        .has("        warm-winter");
+    start(&copy, "odd-bill");
+}
+
+#[test]
+fn only_the_behaviour_gives_the_bug_away() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_hides"));
+    copy.edit(PAGE, "let wrong = ", "let   wrong=");
+    for file in [PAGE, "solutions/toy/src/lib.rs"] {
+        copy.write(file, &copy.read(file).replace('\n', "\r\n"));
+    }
+    start(&copy, "odd-bill --yes");
+    let mut seen = copy.read(CODE);
+    assert!(seen.contains("let wrong = ") && seen.contains("todo!(\"task 2.1\")"));
+    for line in ["test odd-bill", "replay odd-bill", "test odd-bill 1 none"] {
+        let said = copy.lab(line);
+        seen.extend([&*said.out, &said.err]);
+    }
+    seen += &copy.read(".lab/hunt-runs/odd-bill/.lab/traces/last.json");
+    assert!(
+        seen.contains("cargo lab replay odd-bill test_4") && seen.contains("Order"),
+        "{seen}"
+    );
+    for secret in [
+        "T1",
+        "first number",
+        "in_front",
+        "does_not_matter",
+        "s1_sum.rs",
+        "warning",
+        "best",
+    ] {
+        assert!(!seen.contains(secret), "{secret} in {seen}");
+    }
+}
+
+#[test]
+fn a_fix_tells_the_story_and_leaves_the_learners_work_alone() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_solved"));
+    copy.lab("test toy 1").ends_with(1);
+    let work = || {
+        [
+            "labs/toy/src/lib.rs",
+            ".lab/progress.json",
+            ".lab/results.json",
+        ]
+        .map(|it| copy.read(it))
+    };
+    let before = work();
+    start(&copy, "odd-bill --yes");
+    assert_eq!(copy.lab("hint odd-bill").out, "  H1  Which input?\n");
+    copy.lab("hint odd-bill").has("H2  Which function?");
+    copy.lab("solution odd-bill").ends_with(2).has("not solved");
+    fix(&copy);
+    copy.lab("test odd-bill --seeds 1").ends_with(0);
+    copy.lab("list").has("started hunt odd-bill");
+    copy.lab("test odd-bill")
+        .ends_with(0)
+        .has("Bug T1: a sum")
+        .has("The story.");
+    copy.lab("list").has("solved  hunt odd-bill");
+    assert_eq!(work(), before);
+    copy.lab("replay").has("no failure is recorded");
+    copy.lab("reset odd-bill")
+        .has("kept in .lab/backup/odd-bill/");
+    copy.lab("test odd-bill").ends_with(1);
+}
+
+#[test]
+fn a_fix_that_breaks_an_earlier_stage_does_not_count() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_earlier"));
+    start(&copy, "warm-winter --yes");
+    let code = ".lab/hunts/warm-winter/src/lib.rs";
+    copy.edit(code, ".max(Some(0))", "");
+    copy.edit(code, "left + right", "left * right");
+    copy.lab("test warm-winter")
+        .ends_with(1)
+        .has("3 tests: 3 passed")
+        .has("two and two");
+    copy.lab("hunt").has("started warm-winter");
+}
+
+#[test]
+fn cargo_and_the_commands_work_in_the_hunts_folder() {
+    let copy = started("hunt_folder");
+    let folder = copy.path(".lab/hunts/odd-bill");
+    let mut cargo = lab::cargo::command();
+    cargo
+        .args(["check", "--quiet", "--all-targets"])
+        .current_dir(&folder);
+    assert_eq!(Said::of(cargo.output().unwrap()).ends_with(0).err, "");
+    copy.edit(CODE, "left + right", "left + rihgt");
+    let said = copy
+        .command("test")
+        .current_dir(folder.join("src"))
+        .output();
+    Said::of(said.unwrap())
+        .ends_with(1)
+        .has(&format!("--> {CODE}:"));
+}
+
+#[test]
+fn a_handout_has_only_released_hunts_and_an_update_keeps_a_started_one() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_course"));
+    let hand_out = |name: &str, options: &str| {
+        let root = copy.root.with_file_name(name);
+        if root.exists() {
+            fs::remove_dir_all(&root).unwrap();
+        }
+        copy.lab(&format!("course handout ../{name} toy {options}"))
+            .ends_with(0);
+        Copy { root }
+    };
+    copy.lab("course handout ../hunt_none nasty --hunts toy")
+        .ends_with(2)
+        .has("--hunts toy");
+    let student = hand_out("hunt_student", "");
+    student.lab("hunt").has("released none");
+    assert!(!student.read(PAGE).contains("Which line?"));
+    let update = || {
+        let next = hand_out("hunt_next", "--hunts toy");
+        next.lab("update ../hunt_student").ends_with(0);
+    };
+    update();
+    start(&student, "odd-bill --yes");
+    fix(&student);
+    copy.edit("solutions/toy/src/lib.rs", "left + right", "right + left");
+    update();
+    student
+        .lab("test odd-bill")
+        .ends_with(0)
+        .has("an update has changed this hunt");
+    student.lab("reset odd-bill").ends_with(0);
+    assert!(student.read(CODE).contains("right + left"));
+    assert_eq!(student.lab("hint odd-bill").err, "");
+}
+
+#[test]
+fn the_check_refuses_a_hunt_that_passes_or_gives_something_away() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_check"));
+    copy.lab("check hunts")
+        .ends_with(0)
+        .has("warm-winter: 7 tests pass when fixed");
+    let page = copy.read(PAGE);
+    for (from, to, complaint) in [
+        (
+            "Some(&3)",
+            "Some(&u64::MAX)",
+            "no test of the bug's stage fails",
+        ),
+        ("let wrong", "let mut wrong", "its build says: warning"),
+        ("too high", "T1", "the learner can read `T1`"),
+    ] {
+        copy.write(PAGE, &page.replace(from, to));
+        copy.lab("check hunts toy odd-bill")
+            .ends_with(1)
+            .has(complaint);
+    }
+    copy.write(PAGE, &page.replace("odd-bill", "sum"));
+    copy.lab("check files").ends_with(1).has("has this name");
+    copy.edit(
+        "solutions/toy/src/lib.rs",
+        "    best\n",
+        "    // lab: yours\n    best\n",
+    );
+    copy.lab("check hunts").has("also solves a later stage");
+}
+
+#[cfg(unix)]
+#[test]
+fn the_window_leads_from_the_report_to_the_story() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_window"));
+    let command = copy.command("hunt odd-bill --port 0");
+    let mut seat = crate::support::seat::Seat::with_columns(command, 80);
+    seat.wait_for("[y/N]");
+    seat.press(b'y');
+    seat.press(b'\n');
+    let screen = seat.wait_for("q quit");
+    assert!(
+        screen.contains("The number is too high.") && screen.contains("test_"),
+        "{screen}"
+    );
+    seat.press(b'h');
+    seat.wait_for("H1  Which input?");
+    fix(&copy);
+    seat.wait_for("The story.");
+    seat.press(b'l');
+    assert!(seat.wait_for("warm-winter").contains("solved"));
+    seat.press(b'q');
+    assert!(seat.child.wait().unwrap().success());
+}

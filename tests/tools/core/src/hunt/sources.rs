@@ -1,0 +1,143 @@
+//! The code of a hunt. Every file is treated alike, so that the changed lines do not stand out.
+
+use super::Hunt;
+use crate::source::later_stages;
+use crate::workbook::Workbook;
+use lab::error::Error;
+use lab::markers;
+use lab::rust_text::{code_only, line_comments};
+use lab::skeleton::{self, Sources};
+use std::io::{self, Write};
+use std::ops::Range;
+use std::path::Path;
+use std::process::{Command, Stdio};
+
+/// The code that the learner gets, before it is [`formatted`].
+pub fn with_bug(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
+    let mut sources = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
+    let applied = hunt.bug.patch.apply(&mut sources);
+    applied.map_err(|why| invalid(hunt, why))?;
+    cut(workbook, hunt, &sources)
+}
+
+/// The same code with our fix.
+pub fn fixed(workbook: &Workbook, hunt: &Hunt) -> Result<Sources, Error> {
+    let reference = skeleton::read_sources(&workbook.solution_folder(&hunt.lab))?;
+    cut(workbook, hunt, &reference)
+}
+
+fn cut(workbook: &Workbook, hunt: &Hunt, whole: &Sources) -> Result<Sources, Error> {
+    let lab = workbook.lab(&hunt.lab)?;
+    if let Some(path) = later_stages::inseparable(whole, lab, hunt.last_stage) {
+        let path = path.display();
+        let why = format!("{path} also solves a later stage: raise the hunt's `last_stage`");
+        return Err(invalid(hunt, why));
+    }
+    let mut sources = later_stages::remove(whole, lab, hunt.last_stage);
+    for text in rust_files(&mut sources) {
+        // A patch changes the line ends of its file.
+        *text = without_remarks(&markers::strip(&text.replace("\r\n", "\n")));
+    }
+    Ok(sources)
+}
+
+fn invalid(hunt: &Hunt, message: String) -> Error {
+    Error::Manifest {
+        file: hunt.bug.file.clone(),
+        line: 1,
+        message,
+    }
+}
+
+fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
+    let is_rust = |path: &Path| path.extension().is_some_and(|ending| ending == "rs");
+    let files = sources.iter_mut();
+    files.filter_map(move |(path, text)| is_rust(path).then_some(text))
+}
+
+/// Removes plain comments and debug assertions, because they can describe a line that the bug has changed. Doc comments stay.
+fn without_remarks(text: &str) -> String {
+    let is_plain = |at: &Range<usize>| !text[at.start + 2..].starts_with(['/', '!']);
+    let mut text = without(text, line_comments(text).filter(is_plain));
+    while let Some(assertion) = first_assertion(&code_only(&text)) {
+        text = without(&text, [assertion]);
+    }
+    text
+}
+
+/// The first statement that is a debug assertion, in `code` without comments and strings.
+fn first_assertion(code: &str) -> Option<Range<usize>> {
+    let begins_statement = |at: &usize| code[..*at].trim_end().ends_with(['{', '}', ';']);
+    let mut starts = code.match_indices("debug_assert").map(|(at, _)| at);
+    let start = starts.find(begins_statement)?;
+    let mut depth = 0;
+    let length = code[start..].find(|letter| {
+        depth += i32::from(letter == '(') - i32::from(letter == ')');
+        letter == ')' && depth == 0
+    })?;
+    let end = start + length + 1;
+    Some(start..end + usize::from(code[end..].starts_with(';')))
+}
+
+/// Removes each part together with the white space before it, so that no empty line marks its place.
+fn without(text: &str, parts: impl IntoIterator<Item = Range<usize>>) -> String {
+    let (mut kept, mut done) = (String::new(), 0);
+    for part in parts {
+        let before = text[done..part.start].trim_end_matches([' ', '\t']);
+        kept += before.strip_suffix('\n').unwrap_or(before);
+        done = part.end;
+    }
+    kept + &text[done..]
+}
+
+/// The sources as rustfmt lays them out. A bug's diff is written to be short, and need not have that layout.
+pub fn formatted(root: &Path, mut sources: Sources) -> Result<Sources, Error> {
+    for text in rust_files(&mut sources) {
+        *text = rustfmt(root, text).map_err(|why| {
+            Error::Environment(format!(
+                "a hunt needs rustfmt, which has failed ({why}): `rustup component add rustfmt` installs it"
+            ))
+        })?;
+    }
+    Ok(sources)
+}
+
+fn rustfmt(root: &Path, text: &str) -> io::Result<String> {
+    let mut child = Command::new("rustfmt")
+        .args(["--edition", "2024"])
+        .current_dir(root)
+        .stdin(Stdio::piped())
+        .stdout(Stdio::piped())
+        .spawn()?;
+    // It reads all of its input before it writes.
+    let input = child.stdin.as_mut().expect("the input is a pipe");
+    input.write_all(text.as_bytes())?;
+    let output = child.wait_with_output()?;
+    match output.status.success() {
+        true => String::from_utf8(output.stdout).map_err(io::Error::other),
+        false => Err(io::Error::other(output.status.to_string())),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::without_remarks;
+
+    #[test]
+    fn comments_and_assertions_leave_no_gap_and_contracts_stay() {
+        let text = r#"/// Grants.
+fn grant() {
+    // The disk comes first,
+    // then the reply.
+    send("a // b"); // Größer.
+    debug_assert!(
+        is_synced(),
+        "a ); in a text"
+    );
+    assert!(is_sent());
+}
+"#;
+        let left = "/// Grants.\nfn grant() {\n    send(\"a // b\");\n    assert!(is_sent());\n}\n";
+        assert_eq!(without_remarks(text), left);
+    }
+}

@@ -1,0 +1,208 @@
+//! `cargo lab hunt`, and the other commands where they name a hunt in the place of a lab. [`lab_core::hunt`] has the design.
+
+pub mod overview;
+pub mod texts;
+
+use crate::args::{self, BookOptions};
+use crate::test_command::{self, Selection};
+use crate::{replay, window};
+use lab::command_line::CommandLine;
+use lab::error::{Error, GOOD, code};
+use lab::spelling::suggestion;
+use lab::style;
+use lab_core::build::cargo::Built;
+use lab_core::hunt::{self, Hunt, folder};
+use lab_core::names;
+use lab_core::report::readable::{fit, say};
+use lab_core::run::testing::Settings;
+use lab_core::workbook::verdict::StageResult;
+use lab_core::workbook::{Workbook, standing};
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::{env, slice};
+
+/// The environment variable that tells the book's server, and so the commands of its replay page, which hunt its window shows.
+pub const VARIABLE: &str = "LAB_HUNT";
+
+/// The commands that [`redirect`] runs.
+const COMMANDS: [&str; 7] = ["", "watch", "test", "replay", "hint", "reset", "solution"];
+
+/// `cargo lab hunt [LAB|HUNT]`
+pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
+    let Some(word) = &args.word else {
+        return overview::print(workbook, &workbook.labs).map(|()| GOOD);
+    };
+    let hunt = match (find(workbook, word), names::find(workbook, word)) {
+        (Err(_), Ok(named)) => {
+            return overview::print(workbook, slice::from_ref(named.lab)).map(|()| GOOD);
+        }
+        (hunt, _) => hunt?,
+    };
+    let is_ready = hunt.is_ready(workbook.lab(&hunt.lab)?, &standing::load(workbook)?);
+    let question = format!(
+        "This hunt shows our solution of {}, which you have not finished. Start it anyway?",
+        hunt.scope()
+    );
+    let may_start = args.yes || is_ready || hunt.is_started(&workbook.root);
+    if !may_start && !confirm(&question, "hunt", &hunt)? {
+        return Ok(GOOD);
+    }
+    window::run(&enter(workbook, hunt)?, Some(args.book))
+}
+
+fn find(workbook: &Workbook, name: &str) -> Result<Hunt, Error> {
+    let all = hunt::all(workbook)?;
+    let similar = suggestion(name, all.iter().map(|hunt| &hunt.name));
+    let found = all.into_iter().find(|hunt| hunt.name == name);
+    found.ok_or_else(|| {
+        Error::Usage(format!(
+            "there is no hunt `{name}`; `cargo lab hunt` lists them{similar}"
+        ))
+    })
+}
+
+/// Asks in a terminal. Elsewhere, the error names the command that needs no answer.
+fn confirm(question: &str, command: &str, hunt: &Hunt) -> Result<bool, Error> {
+    match style::interactive() {
+        true => Ok(style::confirm(&fit(question))),
+        false => Err(Error::Usage(format!(
+            "{question} Then say so: `cargo lab {command} {} --yes`",
+            hunt.name
+        ))),
+    }
+}
+
+fn enter(workbook: &Workbook, hunt: Hunt) -> Result<Workbook, Error> {
+    let entered = hunt.enter(workbook)?;
+    folder::note_if_outdated(workbook, of(&entered))?;
+    Ok(entered)
+}
+
+fn of(entered: &Workbook) -> &Hunt {
+    entered.hunt.as_ref().expect("a hunt was entered")
+}
+
+/// The hunt that a command for labs is about: the one that it names or, if it has no words, the one in whose folder it runs.
+pub fn meant_by(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>, Error> {
+    if !COMMANDS.contains(&line.command.name) {
+        return Ok(None);
+    }
+    let Some(word) = line.word(0) else {
+        let name = env::var(VARIABLE).ok().or_else(|| around(workbook));
+        return name.map(|name| find(workbook, &name)).transpose();
+    };
+    if !hunt::is_name(&word) || names::find(workbook, &word).is_ok() {
+        return Ok(None);
+    }
+    let mut all = hunt::all(workbook)?.into_iter();
+    Ok(all.find(|hunt| hunt.name == word))
+}
+
+/// The name of the hunt's folder in which the current folder is.
+fn around(workbook: &Workbook) -> Option<String> {
+    let here = env::current_dir().ok()?;
+    let inside = here.strip_prefix(workbook.root.join(hunt::CODE)).ok()?;
+    Some(inside.iter().next()?.to_str()?.to_string())
+}
+
+/// Runs one of the [`COMMANDS`] on a hunt.
+pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u8, Error> {
+    let name = hunt.name.clone();
+    if !hunt.is_started(&workbook.root) {
+        return Err(Error::Usage(format!(
+            "you have not started this hunt: `cargo lab hunt {name}` does that"
+        )));
+    }
+    let only_name = |line: &CommandLine| line.at_most(1);
+    match line.command.name {
+        "reset" => {
+            line.read(only_name)?;
+            folder::reset(workbook, &hunt)?;
+            say(&format!("{}/src has its bug again\n", hunt.code_folder()));
+        }
+        "solution" => {
+            let yes = line.read(|line| only_name(line).map(|()| line.flag("yes")))?;
+            let question = "You have not solved this hunt. See the bug anyway?";
+            if yes || hunt.is_solved(&workbook.root) || confirm(question, "solution", &hunt)? {
+                say(&texts::whole_story(workbook, &hunt));
+            }
+        }
+        "hint" => {
+            line.read(only_name)?;
+            let entered = enter(workbook, hunt)?;
+            say(&texts::next_hint(&entered, of(&entered))?);
+        }
+        _ => {
+            let (entered, mut line) = (enter(workbook, hunt)?, line.clone());
+            if line.words.is_empty() {
+                line.words.push(name);
+            }
+            return run_code(&entered, &args::with_exact_names(&entered, &line)?);
+        }
+    }
+    Ok(GOOD)
+}
+
+/// The commands that build the hunt's code.
+fn run_code(entered: &Workbook, line: &CommandLine) -> Result<u8, Error> {
+    match line.command.name {
+        "test" => test(entered, &line.read(args::Test::of)?).map(code),
+        "replay" => replay::replay(entered, &line.read(args::Replay::of)?).map(code),
+        "watch" => {
+            line.read(|line| line.at_most(1))?;
+            window::run(entered, None)
+        }
+        _ => window::run(entered, Some(line.read(BookOptions::of)?)),
+    }
+}
+
+fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
+    if args.mine {
+        return Err(Error::Usage(
+            "a hunt has no tests of your own: leave out --mine".into(),
+        ));
+    }
+    // A part of the tests solves nothing.
+    if args.words.len() > 1 || args.seconds.is_some() || args.run != args::RunOptions::default() {
+        return test_command::test(entered, args);
+    }
+    let (results, _) = judge(entered, true, &AtomicBool::new(false))?;
+    let is_solved = results.iter().all(StageResult::is_green);
+    if is_solved {
+        say(&(texts::solved() + &texts::whole_story(entered, of(entered))));
+    }
+    Ok(is_solved)
+}
+
+/// Tests the stages of an entered hunt until one is not green. If all are green, the hunt is solved.
+///
+/// The bug's stage comes first, so a save that does not fix the bug builds one stage, as in a lab.
+pub fn judge(
+    entered: &Workbook,
+    prints: bool,
+    cancel: &AtomicBool,
+) -> Result<(Vec<StageResult>, Built), Error> {
+    let hunt = of(entered);
+    let lab = entered.lab(&hunt.name)?;
+    let mut stages = Vec::from_iter(&lab.stages);
+    stages.sort_by_key(|stage| stage.number() != hunt.bug.stage);
+    let (mut results, mut last_built) = (Vec::new(), Built::default());
+    for stage in stages {
+        let selection = Selection {
+            lab,
+            stages: vec![stage],
+            test: None,
+        };
+        let (result, built) =
+            test_command::run(entered, &selection, &Settings::default(), prints, cancel)?;
+        results.extend(result);
+        if cancel.load(Ordering::Relaxed) || !results.iter().all(StageResult::is_green) {
+            return Ok((results, built));
+        }
+        if !prints && style::interactive() {
+            say(&format!("\x1b[K  stage {} passes\n", stage.number()));
+        }
+        last_built = built;
+    }
+    hunt.set_solved(&entered.root)?;
+    Ok((results, last_built))
+}

@@ -1,0 +1,67 @@
+//! What a hunt tells the learner: the report, the hints, and in the end the bug's story.
+
+use lab::chapter::without_markup;
+use lab::error::Error;
+use lab::style::{Color, paint};
+use lab_core::hunt::Hunt;
+use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, standing};
+
+pub fn title(hunt: &Hunt) -> String {
+    let on_call = paint(Color::Bold, "On call");
+    format!("{on_call} · {} · {}\n", hunt.code_folder(), hunt.scope())
+}
+
+pub fn report(hunt: &Hunt) -> String {
+    format!("  report    \"{}\"\n", hunt.report)
+}
+
+pub fn instructions(hunt: &Hunt) -> String {
+    format!(
+        "\n  Open the folder {} in your editor. Its code has one bug. The doc comments are right, and each `todo!` belongs to a \
+         later stage. Save a file to test your fix.\n",
+        hunt.code_folder()
+    )
+}
+
+/// Counts one more hint, and returns it below the earlier ones.
+pub fn next_hint(entered: &Workbook, hunt: &Hunt) -> Result<String, Error> {
+    let (name, stage) = (&hunt.name, hunt.bug.stage);
+    let mut level = 0;
+    standing::warn(Progress::update(entered, |progress| {
+        level = progress.stage(name, stage).hints_used.saturating_add(1);
+        progress.take_hint(name, stage, level);
+    })?);
+    let shown = (1..=level).zip(&hunt.hints);
+    let mut text = String::from_iter(shown.map(|(number, hint)| format!("  H{number}  {hint}\n")));
+    if usize::from(level) >= hunt.hints.len() {
+        text += &format!("  That was the last hint. `cargo lab solution {name}` shows the bug.\n");
+    }
+    Ok(text)
+}
+
+pub fn solved() -> String {
+    format!("\n  {}\n", paint(Color::Green, "Solved: all tests pass."))
+}
+
+/// The bug's title and its page, as plain text.
+pub fn story(hunt: &Hunt) -> String {
+    let title = format!("Bug {}: {}", hunt.bug.id, hunt.bug.title);
+    let mut text = format!("  {}\n", paint(Color::Bold, &title));
+    let paragraphs = hunt.bug.story.split("\n\n");
+    for paragraph in paragraphs.filter(|it| !it.starts_with('#')) {
+        text += &format!("\n  {}\n", without_markup(&paragraph.replace('\n', " ")));
+    }
+    text
+}
+
+/// The [`story`], with the addresses of its sources and the place of its diff.
+pub fn whole_story(workbook: &Workbook, hunt: &Hunt) -> String {
+    let mut text = story(hunt);
+    let links = hunt.bug.story.split("](http").skip(1);
+    for (address, _) in links.filter_map(|link| link.split_once(')')) {
+        text += &format!("    http{address}\n");
+    }
+    let file = workbook.shown(&hunt.bug.file);
+    text + &format!("\n  The changed lines are in {file}.\n")
+}

@@ -1,0 +1,35 @@
+//! What the window shows in a hunt, in the place of the tasks and of the next stage.
+
+use super::Window;
+use super::layout::{Layout, Part};
+use crate::hunt::{overview, texts};
+use lab::error::Error;
+use lab_core::hunt::Hunt;
+use lab_core::report::readable::say;
+use lab_core::workbook::Workbook;
+
+pub(super) const KEYS: &str = "p picture  r replay  i info  h hint  b book  l list  q quit";
+
+impl Window<'_> {
+    /// The keys `h`, `i`, `l` and `n`.
+    pub(super) fn key_in_hunt(&self, hunt: &Hunt, key: u8) -> Result<(), Error> {
+        let root = &self.workbook.root;
+        match key {
+            b'h' => say(&texts::next_hint(self.workbook, hunt)?),
+            b'i' if hunt.is_solved(root) => say(&texts::whole_story(self.workbook, hunt)),
+            b'i' => say(&(texts::report(hunt) + &texts::instructions(hunt))),
+            _ => {
+                let whole = Workbook::at(root.clone())?;
+                overview::print(&whole, &whole.labs)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+pub(super) fn add_solved(layout: &mut Layout, hunt: &Hunt) {
+    layout.add_prose(Part::Top, &texts::solved());
+    layout.add_prose(Part::Verdict, &texts::story(hunt));
+    let next = "\n  Press i for the whole story with its links, or l for the other hunts.\n";
+    layout.add_prose(Part::Next, next);
+}
