@@ -24,12 +24,14 @@ fn with_hunts(copy: Copy) -> Copy {
 /// Runs `cargo lab hunt` until its first failure.
 fn start(copy: &Copy, words: &str) {
     let mut command = copy.command(&format!("hunt {words} --port 0"));
+    command.stderr(fs::File::create(copy.path("window.log")).unwrap());
     let mut window = command.stdout(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(window.stdout.take().unwrap()).lines();
     let summary = lines.find(|line| line.as_ref().unwrap().contains(" tests: "));
     window.kill().unwrap();
     window.wait().unwrap();
-    assert!(summary.unwrap().unwrap().contains("failed"));
+    let summary = summary.unwrap_or_else(|| panic!("{}", copy.read("window.log")));
+    assert!(summary.unwrap().contains("failed"));
 }
 
 fn started(name: &str) -> Copy {
@@ -198,6 +200,11 @@ fn a_handout_has_only_released_hunts_and_an_update_keeps_a_started_one() {
 #[test]
 fn the_check_refuses_a_hunt_that_passes_or_gives_something_away() {
     let copy = with_hunts(Copy::of_the_workbook("hunt_check"));
+    copy.edit(
+        "Cargo.toml",
+        "[profile.book]",
+        "[profile.runner.package.nasty-lab]\ndebug = false\n[profile.book]",
+    );
     copy.lab("check hunts")
         .ends_with(0)
         .has("warm-winter: 7 tests pass when fixed");

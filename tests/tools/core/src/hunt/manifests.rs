@@ -4,11 +4,13 @@
 //! the other one.
 
 use super::{CODE, Hunt};
-use crate::build::build_folder::PROFILE;
 use crate::source::scratch::{copy_lock, read_table};
+use crate::workbook::generated::lock_file;
 use crate::workbook::generated::manifests::{table, with_paths};
 use crate::workbook::{Workbook, generated, manifest};
 use lab::error::Error;
+use std::collections::BTreeSet;
+use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
 
@@ -36,17 +38,34 @@ pub fn write(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let mut of_lab: Table = manifest::parse(Path::new(&path), &text)?;
     set(&mut of_lab, &["package", "name"], hunt.package_name());
     let (code, package) = (root.join(hunt.code_folder()), hunt.package_folder(root));
-    let top = read_table(&root.join("Cargo.toml"))?;
-    let manifests = [
-        (&code, for_editor(&of_lab)),
-        (&package, for_runner(&of_lab, &top, hunt)),
-    ];
-    for (folder, manifest) in manifests {
-        put(folder, "Cargo.toml", &manifest.to_string())?;
-        copy_lock(root, folder)?;
-    }
+    put(&code, "Cargo.toml", &for_editor(&of_lab).to_string())?;
+    copy_lock(root, &code)?;
     put(&code.join(ALIAS_FOLDER), "Cargo.toml", ALIAS)?;
-    put(&root.join(CODE), ".cargo/config.toml", CONFIG)
+    put(&root.join(CODE), ".cargo/config.toml", CONFIG)?;
+    let mut manifest = for_runner(&of_lab, hunt);
+    fs::create_dir_all(&package).map_err(Error::file("create", &package))?;
+    copy_lock(root, &package)?;
+    if !lock_file::names(&package).contains(&hunt.package_name()) {
+        put(&package, "Cargo.toml", &manifest.to_string())?;
+        lock_file::resolve(&package)?;
+    }
+    set(
+        &mut manifest,
+        &["profile"],
+        profiles(root, &lock_file::names(&package))?,
+    );
+    put(&package, "Cargo.toml", &manifest.to_string())
+}
+
+/// The workbook's profiles, so that a hunt compiles no crate again. Cargo would warn of the settings of a package that is not `used`.
+fn profiles(root: &Path, used: &BTreeSet<String>) -> Result<Table, Error> {
+    let mut profiles = table(&read_table(&root.join("Cargo.toml"))?, "profile");
+    for (_, profile) in &mut profiles {
+        if let Some(Value::Table(packages)) = profile.get_mut("package") {
+            packages.retain(|name, _| name == "*" || used.contains(name));
+        }
+    }
+    Ok(profiles)
 }
 
 fn put(folder: &Path, file: &str, text: &str) -> Result<(), Error> {
@@ -61,8 +80,7 @@ fn for_editor(of_lab: &Table) -> Table {
     manifest
 }
 
-/// `top` is the workbook's manifest.
-fn for_runner(of_lab: &Table, top: &Table, hunt: &Hunt) -> Table {
+fn for_runner(of_lab: &Table, hunt: &Hunt) -> Table {
     const TO_ROOT: &str = "../../../../../";
     let mut manifest = moved(of_lab, TO_ROOT);
     // A trace names a file by what follows the last `../`, and the replay page looks for it below the workbook's folder.
@@ -74,11 +92,6 @@ fn for_runner(of_lab: &Table, top: &Table, hunt: &Hunt) -> Table {
     let of_stages = tests.take(hunt.last_stage as usize);
     let of_stages = Vec::from_iter(of_stages.map(|test| moved(test, TO_ROOT)));
     set(&mut manifest, &["test"], of_stages);
-    // The simulator has the same settings as in a lab. Cargo warns of a setting for a package that is not used.
-    let used = ["dependencies", "dev-dependencies"].map(|kind| table(of_lab, kind));
-    let mut settings = table(&table(&table(top, "profile"), PROFILE), "package");
-    settings.retain(|name, _| name == "*" || used.iter().any(|it| it.contains_key(name)));
-    set(&mut manifest, &["profile", PROFILE, "package"], settings);
     manifest
 }
 

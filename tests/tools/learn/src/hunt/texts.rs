@@ -7,13 +7,13 @@ use lab_core::hunt::Hunt;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 
-pub fn title(hunt: &Hunt) -> String {
+pub fn report(hunt: &Hunt) -> String {
     let on_call = paint(Color::Bold, "On call");
-    format!("{on_call} · {} · {}\n", hunt.code_folder(), hunt.scope())
+    format!("{on_call}     \"{}\"\n", hunt.report)
 }
 
-pub fn report(hunt: &Hunt) -> String {
-    format!("  report    \"{}\"\n", hunt.report)
+pub fn code_line(hunt: &Hunt) -> String {
+    format!("  code      {} · {}\n", hunt.code_folder(), hunt.scope())
 }
 
 pub fn instructions(hunt: &Hunt) -> String {

@@ -80,7 +80,7 @@ impl Window<'_> {
 
     fn title(&self) -> String {
         if let Some(hunt) = &self.workbook.hunt {
-            return texts::title(hunt);
+            return texts::report(hunt);
         }
         let name = paint(Color::Bold, NAME);
         format!("{name} · {}\n", self.totals)
@@ -127,7 +127,7 @@ impl Window<'_> {
             text.push_str(&format!("  moved     {moved}\n"));
         }
         Ok(match &self.workbook.hunt {
-            Some(hunt) => text + &texts::report(hunt),
+            Some(hunt) => text + &texts::code_line(hunt),
             None => text + &stage_line(self.lab, self.stage),
         })
     }

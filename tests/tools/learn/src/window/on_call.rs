@@ -14,6 +14,7 @@ impl Window<'_> {
     /// The keys `h`, `i`, `l` and `n`.
     pub(super) fn key_in_hunt(&self, hunt: &Hunt, key: u8) -> Result<(), Error> {
         let root = &self.workbook.root;
+        say("\n");
         match key {
             b'h' => say(&texts::next_hint(self.workbook, hunt)?),
             b'i' if hunt.is_solved(root) => say(&texts::whole_story(self.workbook, hunt)),

@@ -5,6 +5,7 @@
 use crate::build::cargo;
 use crate::workbook::{Workbook, durable};
 use lab::error::Error;
+use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
@@ -43,11 +44,18 @@ pub fn resolve(folder: &Path) -> Result<(), Error> {
 
 /// Whether the folder's lock file names a downloaded crate.
 fn has_crates(folder: &Path) -> bool {
+    packages(folder).iter().any(|it| it.get("source").is_some())
+}
+
+/// The names of the packages in the folder's lock file.
+pub(crate) fn names(folder: &Path) -> BTreeSet<String> {
+    let name = |package: &Value| Some(package.get("name")?.as_str()?.to_string());
+    packages(folder).iter().filter_map(name).collect()
+}
+
+fn packages(folder: &Path) -> Vec<Value> {
     let text = fs::read_to_string(folder.join("Cargo.lock")).unwrap_or_default();
     let lock: Table = text.parse().unwrap_or_default();
     let packages = lock.get("package").and_then(Value::as_array);
-    packages
-        .into_iter()
-        .flatten()
-        .any(|package| package.get("source").is_some())
+    packages.cloned().unwrap_or_default()
 }
