@@ -84,17 +84,19 @@ runner() {
   *" submissions.zip "*) mkdir -p submissions.zip && printf 'Name,ID\nAnn,4711\n' >class.csv ;;&
   *" seed.key "*) [ -e seed.key ] || openssl rand -hex 16 >seed.key ;;
   *" handed-in "*) mkdir -p handed-in ;;
-  " diff "* | " solution "*) set -- "$@" --yes ;;
+  " diff "* | " solution "* | " hunt "*) set -- "$@" --yes ;;
   *" --schedule "*) echo '[]' >schedule.json ;;
   esac
   # These need the result of the reader's earlier work, which takes a compiler. They must say so.
   local refusal=
   case $* in
-  replay | "replay --"* | "explore "*" last") refusal="no failure" ;;
+  replay | "replay --"* | "replay same-invoice" | "explore "*" last") refusal="no failure" ;;
   "replay "*" path-1") refusal="path-1" ;;
   "course merge "*) refusal="missing" ;;
   "update --undo "*) refusal="no update" ;;
   "shop --mine "*) refusal="needs the finished lab" ;;
   esac
+  # These handouts release no hunts.
+  [[ ${2-} != same-invoice || ! -e $WORKBOOK/solutions/README.md ]] || refusal="\`same-invoice\`"
   judge "$refusal" "$RUNNER" "$@"
 }
