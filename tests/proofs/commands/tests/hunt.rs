@@ -131,7 +131,16 @@ fn a_fix_tells_the_story_and_leaves_the_learners_work_alone() {
 #[test]
 fn a_fix_that_breaks_an_earlier_stage_does_not_count() {
     let copy = with_hunts(Copy::of_the_workbook("hunt_earlier"));
+    copy.edit(
+        "tests/graded/toy/bugs/T2.md",
+        "mine: true",
+        "test: a_negative_largest_is_found",
+    );
     start(&copy, "warm-winter --yes");
+    // The bug's own test is the first of its stage.
+    copy.lab("test warm-winter test_5")
+        .ends_with(1)
+        .has("-3 and -2");
     let code = ".lab/hunts/warm-winter/src/lib.rs";
     copy.edit(code, ".max(Some(0))", "");
     copy.edit(code, "left + right", "left * right");

@@ -172,7 +172,7 @@ impl Hunt {
     /// Makes the learner's copy if there is none, and returns the workbook that has this copy as its only lab.
     pub fn enter(self, workbook: &Workbook) -> Result<Workbook, Error> {
         let lab = manifest::read_lab(&workbook.graded_folder(&self.lab).join("lab.toml"))?;
-        let lab = lab.for_hunt(&self.name, self.last_stage);
+        let lab = lab.for_hunt(&self);
         folder::prepare(workbook, &self, &lab)?;
         Ok(Workbook {
             root: workbook.root.clone(),
