@@ -25,8 +25,10 @@ working_tree() {
 
 # Writes rustdoc's description of each crate of the tree $1. This format is unstable, hence RUSTC_BOOTSTRAP.
 # cargo-semver-checks takes a hidden item for private. Ours are promised too, so the description loses that attribute.
+# The source loses it first, because rustdoc does not say whether a hidden type is Send or Sync.
 describe() {
     local crate
+    find "$work/$1"/{labs/node,labs/services,tests/sim} -name '*.rs' -exec sed -i '/^ *#\[doc(hidden)\]$/d' {} +
     RUSTC_BOOTSTRAP=1 CARGO_BUILD_BUILD_DIR=$build \
         RUSTDOCFLAGS="-Z unstable-options --output-format json --document-private-items --document-hidden-items --cap-lints allow" \
         cargo doc --quiet --locked --lib --no-deps --all-features "${crates[@]/#/--package=}" \
