@@ -2,6 +2,7 @@
 //!
 //! The line below the title says "1 hour to read, 2 hours 40 minutes to code". A checkpoint between two tasks begins
 //! "> **Checkpoint** after about 90 minutes: 4 tests pass", and its time counts from the checkpoint before it.
+//! One before the first task ends the reading, and names no tests.
 
 use super::Step;
 use crate::task_of;
@@ -23,7 +24,9 @@ pub fn problems(page: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
         };
         let (time, result) = checkpoint.split_once(": ").unwrap_or_default();
         stretches.push(minutes(time));
-        let task = tasks.last().copied().unwrap_or_default();
+        let Some(&task) = tasks.last() else {
+            continue;
+        };
         match steps.iter().find(|it| it.task == task && it.has_new_green) {
             Some(step) if result.starts_with(&format!("{} test", step.passing)) => {}
             Some(step) => problems.push(format!(
