@@ -36,6 +36,7 @@ const ELSEWHERE = [
   [/grading-a-class/, /\/hidden$|^tests\.(rs|toml)$/], // the instructor writes them
   [/writing-a-lab/, /restart|variants\/simple|r1-bug/], // the same
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects
+  [/term\.md/, /^pay\/ann\/7$/], // an idempotency key
 ];
 
 const [runner, place, ...chosen] = process.argv.slice(2);
