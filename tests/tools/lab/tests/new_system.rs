@@ -47,10 +47,7 @@ fn exits(code: i32, command: &mut Command) -> String {
 #[track_caller]
 fn assert_loads(folder: &Path) {
     let words = ["metadata", "--no-deps", "--format-version=1"];
-    let said = exits(
-        0,
-        Command::new(env!("CARGO")).args(words).current_dir(folder),
-    );
+    let said = exits(0, lab::cargo::command().args(words).current_dir(folder));
     assert!(!said.contains("will be ignored"), "{said}");
 }
 
