@@ -28,9 +28,12 @@ const FILES: [(&str, &str, &str); 10] = [
 ];
 
 /// `cargo lab check` takes these words for the name of a check.
-const CHECKS: [&str; 8] = [
+const CHECKS: [&str; 11] = [
+    "files",
+    "foreign",
     "further",
     "generated",
+    "hunts",
     "links",
     "mutants",
     "release",
