@@ -9,7 +9,7 @@ use sim::runs::{Finished, RunOptions, run_with};
 use sim::scenario::Takeover;
 use sim::shrink::shrink;
 use sim::trace::{Kind, Trace};
-use sim::{After, FaultKey, Faults, Scenario, SimTime, Strike};
+use sim::{After, FaultKey, Faults, Scenario, SimTime, Strike, ms};
 use std::sync::Arc;
 
 fn searched(design: Design, faults: Faults<Highest>) -> Scenario<Highest> {
@@ -196,4 +196,25 @@ fn the_delays_on_one_link_are_one_fault() {
     assert_eq!(keys.count(), outcome.faults.len());
     assert!(listed.len() <= 9, "three nodes have nine links: {listed:?}");
     assert!(listed[0].text.contains("more on this link until"));
+}
+
+#[test]
+fn a_crash_at_each_retry_is_one_fault() {
+    let faults = Faults {
+        crash_in_handler: 0.5,
+        down_for: ms(1)..ms(2),
+        ..Faults::none()
+    };
+    let scenario = searched(Design::Right, faults);
+    let mut recurring = 0;
+    for seed in 0..10 {
+        let options = RunOptions::new(seed).traced(true);
+        let trace = run_with(&scenario, JUDGE, &options).outcome.trace.unwrap();
+        for fault in &trace.faults {
+            let entries = trace.faults.iter().filter(|it| it.key == fault.key);
+            assert!(entries.count() < 3, "seed {seed}: {}", fault.text);
+            recurring += usize::from(fault.text.contains("; it strikes "));
+        }
+    }
+    assert!(recurring > 0);
 }

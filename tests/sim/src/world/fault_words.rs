@@ -10,7 +10,7 @@ use crate::world::lines::Lines;
 use cuts::Cut;
 use std::ops::Range;
 
-/// The least number of losses, or of delays, on one link that are a series.
+/// The least number of losses, or of delays, on one link that are a series. The same holds for the strikes of one key.
 const SERIES: usize = 3;
 
 /// A fault that has happened, and its place among the lines.
@@ -110,14 +110,18 @@ impl Lines {
     }
 
     /// A series of losses or delays on one link is one fault for a reader, and so is a cut that lasts for several phases.
+    /// So are the strikes of one key, such as a crash at each retry of an operation.
     fn fault_groups(&self) -> Vec<Vec<&InjectedFault>> {
         let mut groups: Vec<Vec<&InjectedFault>> = Vec::new();
         for fault in self.faults.iter().filter(|fault| fault.key.is_fault()) {
             let series = fault.series();
             let on_link = self.faults.iter().filter(|it| it.series() == series);
             let is_series = series.is_some() && on_link.count() >= SERIES;
+            let recurs = self.recurs(fault);
             let goes_on = |last: &&InjectedFault| {
-                (is_series && last.series() == series) || fault.prolongs(last)
+                (is_series && last.series() == series)
+                    || (recurs && last.key == fault.key)
+                    || fault.prolongs(last)
             };
             match groups
                 .iter_mut()
@@ -128,6 +132,12 @@ impl Lines {
             }
         }
         groups
+    }
+
+    /// Whether the fault's key strikes again and again. Losses, delays and cuts have their own groups.
+    fn recurs(&self, fault: &InjectedFault) -> bool {
+        let strikes = self.faults.iter().filter(|it| it.key == fault.key);
+        fault.series().is_none() && fault.cut.is_none() && strikes.count() >= SERIES
     }
 
     /// The message that the fault loses or delays, or the copy that it makes.
@@ -155,6 +165,9 @@ impl Lines {
             keys.push(fault.key);
             keys.extend(&fault.further_keys);
             impact.lost.extend(self.lost_in_cut(fault));
+        }
+        if self.recurs(first) {
+            keys.dedup();
         }
         impact.key = print_keys(&keys);
         for stop in self

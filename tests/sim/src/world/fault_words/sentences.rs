@@ -54,12 +54,19 @@ impl Lines {
         let Some(words) = self.words(group, impact) else {
             return format!("the fault {key} happens");
         };
-        match (key.kind, self.clients.get(key.a as usize)) {
+        let words = match (key.kind, self.clients.get(key.a as usize)) {
             (FaultKind::AfterAnswer, Some(client)) => {
                 format!("{words}, just after the answer to {client}")
             }
             (FaultKind::AfterSync, _) => {
                 format!("{words}, just after a sync of {}", self.name(key.a))
+            }
+            _ => words,
+        };
+        match group {
+            [first, .., last] if self.recurs(first) => {
+                let (times, end) = (group.len(), clock_text(last.time));
+                format!("{words}; it strikes {times} times until {end}")
             }
             _ => words,
         }
@@ -75,9 +82,8 @@ impl Lines {
                 let message = self.message(self.last_sent(fault)?);
                 format!("the network loses {message}{}", rest_of_series(group))
             }
-            (FaultKind::Duplicate | FaultKind::Late, _) => {
-                self.delay_words(fault)? + &rest_of_series(group)
-            }
+            (FaultKind::Late, _) => self.delay_words(fault)? + &rest_of_series(group),
+            (FaultKind::Duplicate, _) => self.delay_words(fault)?,
             (FaultKind::Echo, _) => self.redelivery_words(fault)?,
             (FaultKind::Drift, _) => format!("the clock of {node} drifts: {}", first_event?.m),
             (FaultKind::SlowSync, _) => {
