@@ -6,6 +6,7 @@ use super::outcome::{ROWS_BELOW, add_printed, command_for_all_tests, indented};
 use lab::style::{self, Color, paint};
 use lab::wrap;
 use lab_core::report::{costs, screen};
+use lab_core::run::regressions::MAX_EVENTS;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
@@ -47,7 +48,12 @@ pub(super) fn add_failure(
         layout.add_prose(Part::Questions, &format!("  ? {question}\n"));
     }
     if test.replay.is_some() {
-        let advice = "Press p to see this run as a picture, or r as text.";
+        let is_long = test.events.is_some_and(|events| events > MAX_EVENTS);
+        let advice = if is_long && test.explanation.is_none() {
+            "This run is long. For its steps to look at, press p (picture) or r (text)."
+        } else {
+            "Press p to see this run as a picture, or r as text."
+        };
         layout.add_prose(Part::Advice, &format!("  {}\n", paint(Color::Bold, advice)));
     }
     layout.add_prose(Part::Advice, &command_for_all_tests(lab, stage));
