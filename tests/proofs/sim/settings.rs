@@ -8,7 +8,7 @@ use sim::judge::Search;
 use sim::key::Draw;
 use sim::runs::{RunOptions, run_with};
 use sim::trace::{Event, Kind};
-use sim::{FaultKind, Faults, Scenario, Strike, grade, ms};
+use sim::{FaultKind, Faults, Scenario, Script, Strike, grade, ms};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn search() -> Search<Highest> {
@@ -71,15 +71,39 @@ fn of_kind(events: &[Event], kind: Kind) -> impl Iterator<Item = &Event> {
     events.iter().filter(move |event| event.k == kind)
 }
 
+fn is_fifo(events: &[Event]) -> bool {
+    let mut last = BTreeMap::new();
+    of_kind(events, Kind::Recv).all(|receipt| {
+        let sent = sending(events, receipt);
+        last.insert((sent.n, sent.to), sent.id) <= Some(sent.id)
+    })
+}
+
 #[test]
 fn no_message_overtakes_another_under_fifo() {
     check(stopping(), &|it, _| it.fifo = true, &|events, _| {
-        let mut last = BTreeMap::new();
-        of_kind(events, Kind::Recv).all(|receipt| {
-            let sent = sending(events, receipt);
-            last.insert((sent.n, sent.to), sent.id) <= Some(sent.id)
-        })
+        is_fifo(events)
     });
+}
+
+#[test]
+fn a_script_keeps_fifo_and_the_least_delay() {
+    for seed in 0..40 {
+        let (fifo, least) = (seed % 2 == 0, 3 + Draw::new(seed, 0).below(20));
+        let mut scenario = scenario(Design::Right, Faults::none());
+        (scenario.fifo, scenario.delay) = (fifo, ms(least)..ms(30));
+        let played = Script::play(&scenario, (), "T-I1", |world| {
+            for delay in [100, 40] {
+                world.delay(NODES[0], NODES[1], ms(delay));
+                world.op(NODES[0], Op::Raise(delay));
+            }
+            world.run_for(ms(300));
+        });
+        let events = &played.trace.events;
+        let delays = of_kind(events, Kind::Recv).map(|it| it.t - sending(events, it).t);
+        assert_eq!(delays.min(), Some(1_000 * least), "seed {seed}");
+        assert_eq!(is_fifo(events), fifo, "seed {seed}");
+    }
 }
 
 #[test]
@@ -218,6 +242,13 @@ fn only_refuses_a_kind_without_nodes() {
     stopping().only(FaultKind::Scene, &NODES);
 }
 
+#[test]
+#[should_panic(expected = "`only` is called twice for Crash")]
+fn only_refuses_a_second_limit_that_it_would_not_keep() {
+    let limited = stopping().only(FaultKind::Crash, &NODES);
+    limited.only(FaultKind::Crash, &NODES[..1]);
+}
+
 /// The hub of a contention is the only node that restarts after its handlers while two others compete.
 #[test]
 fn each_peer_is_a_hub_wherever_the_shared_node_stands() {
@@ -261,6 +292,20 @@ fn the_explorer_refuses_a_limit_that_its_budget_exceeds() {
         ..Faults::none()
     };
     let _ = explore(&scenario(Design::Right, faults), (), &two_crashes());
+}
+
+#[test]
+#[should_panic(expected = "the explorer cannot keep `max_amnesia: 0`")]
+fn the_explorer_refuses_to_lose_too_many_disks() {
+    let faults = Faults {
+        max_amnesia: 0,
+        ..Faults::none()
+    };
+    let scope = Scope::new().budget(Budget {
+        amnesias: 1,
+        ..Budget::NONE
+    });
+    let _ = explore(&scenario(Design::Right, faults), (), &scope);
 }
 
 #[test]

@@ -266,12 +266,17 @@ impl<N: Node> Faults<N> {
     /// - In a search, `Crash` limits all crashes of the phases, and `Duplicate` limits the redeliveries too.
     ///
     /// # Panics
-    /// If `kind` is `Skip`, `Scene` or `Probe`, which strike no node.
+    /// If `kind` is `Skip`, `Scene` or `Probe`, which strike no node. Also if an earlier call for `kind` has allowed further nodes.
     #[track_caller]
     pub fn only(mut self, kind: FaultKind, nodes: &[Addr]) -> Self {
         assert!(
             FaultKey::node(kind, 0, 0).is_fault(),
             "{kind:?} strikes no node, so `only` cannot limit it: limit Crash, Pause, Partition, Drop or Duplicate instead"
+        );
+        let earlier = self.only.iter().find(|(limited, _)| *limited == kind);
+        assert!(
+            earlier.is_none_or(|(_, allowed)| allowed.iter().all(|it| nodes.contains(it))),
+            "`only` is called twice for {kind:?}: call it once, with all nodes that this fault may strike"
         );
         self.only.push((kind, nodes.to_vec()));
         self
