@@ -50,4 +50,11 @@ await check(`${given.name}: the error page of a deep address has its style, and 
   must(!dead.length, dead.join('\n'));
   await done(page);
 });
+
+// The crawler cannot see its scripts, because the page loads them itself.
+await check(`${given.name}: Practice draws a problem`, async () => {
+  const page = await open(`${root}practice.html`);
+  await page.locator('lab-practice form').first().waitFor();
+  await done(page);
+});
 await finish();
