@@ -21,7 +21,7 @@ pub fn list(name: &str, path: &Path) -> Result<String, String> {
 }
 
 /// The text of the page `file`, with each list in the place of its `#include`. The include of a missing trace stays, for mdBook to
-/// report. Each `#types` becomes its listing.
+/// report. Each `#types` becomes its listing, and a bug's page is included without its hunt.
 pub fn filled(file: &Path, text: &str) -> Result<String, String> {
     let (mut done, mut rest) = (String::new(), text);
     while let Some((before, after)) = rest.split_once(INCLUDE) {
@@ -38,15 +38,42 @@ pub fn filled(file: &Path, text: &str) -> Result<String, String> {
                 done.push_str(list(name, &trace)?.trim_end());
                 rest = behind;
             }
-            None => done.push_str(INCLUDE),
+            None => {
+                done.push_str(INCLUDE);
+                if let Some(shorter) = above_hunt(file, path.trim()) {
+                    done.push_str(&shorter);
+                    rest = &after[path.len()..];
+                }
+            }
         }
     }
     types::filled(file, &(done + rest))
 }
 
+/// For an include that reads a bug's page to its end: the same include, but only of the lines above the hunt's name and hints.
+fn above_hunt(file: &Path, include: &str) -> Option<String> {
+    let (path, lines) = include.split_once(':').unwrap_or((include, ":"));
+    let first = lines.strip_suffix(':')?;
+    // mdBook reports a file that cannot be read.
+    let page = fs::read_to_string(file.with_file_name(path)).ok()?;
+    let last = page.lines().position(|it| it.starts_with("<!-- hunt"))?;
+    Some(format!("{path}:{first}:{last}"))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_bugs_page_is_included_without_its_hunt() {
+        let file = std::env::temp_dir().join(format!("bug-{}.md", std::process::id()));
+        fs::write(&file, "Title\r\nStory\r\n\r\n<!-- hunt\r\n-->\r\n").unwrap();
+        let name = file.file_name().unwrap().display();
+        let include = |lines| format!("{INCLUDE}{name}{lines}}}}}");
+        let seen = ["", ":2:", ":1:2"].map(|lines| filled(&file, &include(lines)).unwrap());
+        fs::remove_file(&file).unwrap();
+        assert_eq!(seen, ["::3", ":2:3", ":1:2"].map(include));
+    }
 
     #[test]
     fn the_lists_of_the_book_are_those_of_its_traces() {
