@@ -22,8 +22,8 @@ pub const CODE: &str = ".lab/hunts";
 /// The folder with all else. It lies outside of the code's folder, so that a search in the editor finds only code.
 const RUNS: &str = ".lab/hunt-runs";
 
-/// The block is a comment, because the book includes the page.
-const BEGIN: &str = "<!-- hunt";
+/// The block is a comment, so that a preview of the page does not show it. `lab-figures` keeps it out of the book.
+pub const BEGIN: &str = "<!-- hunt";
 const END: &str = "-->";
 
 pub struct Hunt {

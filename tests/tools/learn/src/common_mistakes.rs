@@ -71,10 +71,10 @@ pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -
 
 /// Hints for the learner's sources. A word gives no hint if the reference uses it in the same file.
 fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
-    let yours = learner_sources::texts(&workbook.lab_folder(lab));
-    let place = |path: &Path, index: usize| {
-        format!("labs/{lab}/{}:{}", lab::portable::slashed(path), index + 1)
-    };
+    let folder = workbook.lab_folder(lab);
+    let yours = learner_sources::texts(&folder);
+    let place =
+        |path: &Path, index: usize| format!("{}:{}", workbook.shown(&folder.join(path)), index + 1);
     if workbook.has_world(lab) {
         let hints = yours.iter().flat_map(|(path, text)| {
             let hints = in_async_code(&code_only(text)).into_iter();
@@ -82,6 +82,7 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
         });
         return hints.collect();
     }
+    let lab = workbook.hunt.as_ref().map_or(lab, |hunt| &hunt.lab);
     let Ok(reference) = skeleton::read_sources(&workbook.solution_folder(lab)) else {
         // Without the reference, a legitimate use of a word cannot be told from a mistake.
         return Vec::new();

@@ -114,6 +114,11 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
     }
     let only_name = |line: &CommandLine| line.at_most(1);
     match line.command.name {
+        "reset" if line.flag("manifest") => {
+            line.read(only_name)?;
+            enter(workbook, hunt)?;
+            say("the hunt's Cargo.toml is as it was in the beginning\n");
+        }
         "reset" => {
             line.read(only_name)?;
             folder::reset(workbook, &hunt)?;

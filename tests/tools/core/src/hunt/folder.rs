@@ -1,4 +1,4 @@
-//! The files of a started hunt. Only `src` is the learner's. The other files are derived, so they follow an update.
+//! The files of a started hunt. `src` and the README are the learner's. The other files are derived, so they follow an update.
 
 use super::{Hunt, manifests, sources};
 use crate::run::protocol::Regressions;
@@ -23,7 +23,9 @@ pub(super) fn prepare(workbook: &Workbook, hunt: &Hunt, lab: &Lab) -> Result<(),
         write_code(workbook, hunt)?;
     }
     manifests::write(workbook, hunt)?;
-    generated::write(&code, &("README.md".into(), readme(hunt)))?;
+    if !code.join("README.md").exists() {
+        generated::write(&code, &("README.md".into(), readme(hunt)))?;
+    }
     copy_regressions(root, hunt, lab)
 }
 

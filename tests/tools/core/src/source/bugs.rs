@@ -140,7 +140,9 @@ fn read_variant_folder(folder: PathBuf, lab: &Lab) -> Result<Variant, Error> {
 pub(crate) fn pages(folder: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut files = entries(folder)?;
     files.retain(|path| {
-        path.extension().is_some_and(|it| it == "md") && !path.ends_with("README.md")
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        // Editors and macOS leave hidden files such as `._A1.md`.
+        name.ends_with(".md") && name != "README.md" && !name.starts_with('.')
     });
     Ok(files)
 }
