@@ -114,7 +114,11 @@ fn a_fix_tells_the_story_and_leaves_the_learners_work_alone() {
     copy.lab("hint odd-bill").has("H2  Which function?");
     copy.lab("solution odd-bill").ends_with(2).has("not solved");
     fix(&copy);
+    copy.write(".lab/hunts/odd-bill/README.md", "My notes");
+    copy.lab("reset odd-bill --manifest").ends_with(0);
     copy.lab("test odd-bill --seeds 1").ends_with(0);
+    assert_eq!(copy.read(".lab/hunts/odd-bill/README.md"), "My notes");
+    fs::write(copy.path("tests/graded/toy/bugs/._T1.md"), [0xff]).unwrap();
     copy.lab("list").has("started hunt odd-bill");
     copy.lab("test odd-bill")
         .ends_with(0)
@@ -170,33 +174,58 @@ fn cargo_and_the_commands_work_in_the_hunts_folder() {
         .has(&format!("--> {CODE}:"));
 }
 
+fn hand_out(copy: &Copy, name: &str, words: &str) -> Copy {
+    let root = copy.root.with_file_name(name);
+    if root.exists() {
+        fs::remove_dir_all(&root).unwrap();
+    }
+    copy.lab(&format!("course handout ../{name} {words}"))
+        .ends_with(0);
+    Copy { root }
+}
+
+#[test]
+fn the_course_file_releases_hunts_for_all_later_weeks_and_asks_while_a_stage_is_due() {
+    let copy = with_hunts(Copy::of_the_workbook("hunt_weeks"));
+    let weeks = r#"assignment = [
+        { name = "first", lab = "toy", stages = 1 },
+        { name = "second", lab = "nasty", stages = 1, hunts = ["toy"] },
+        { name = "third", lab = "toy", stages = 2 },
+        { name = "fourth", lab = "nasty", stages = 1 },
+    ]"#;
+    copy.write("course.toml", weeks);
+    for (words, complaint) in [
+        ("second", "these labs: toy. Add --yes"),
+        ("third", "these labs: toy. Add --yes"),
+        ("toy --stages 1 --hunts toy", "these labs: toy. Add --yes"),
+        ("fourth --hunts toy", "in the course file"),
+        ("nasty --hunts toy", "hunts of `toy`"),
+        ("toy --hunts sum --hunts toy --yes", "a whole lab"),
+    ] {
+        let line = format!("course handout ../hunt_none {words}");
+        copy.lab(&line).ends_with(2).has(complaint);
+    }
+    for (week, listed) in [("first", "released none"), ("fourth", "odd-bill")] {
+        hand_out(&copy, "hunt_week", week).lab("hunt").has(listed);
+    }
+}
+
 #[test]
 fn a_handout_has_only_released_hunts_and_an_update_keeps_a_started_one() {
     let copy = with_hunts(Copy::of_the_workbook("hunt_course"));
-    let hand_out = |name: &str, options: &str| {
-        let root = copy.root.with_file_name(name);
-        if root.exists() {
-            fs::remove_dir_all(&root).unwrap();
-        }
-        copy.lab(&format!("course handout ../{name} toy {options}"))
-            .ends_with(0);
-        Copy { root }
-    };
-    copy.lab("course handout ../hunt_none nasty --hunts toy")
-        .ends_with(2)
-        .has("--hunts toy");
-    let student = hand_out("hunt_student", "");
+    let student = hand_out(&copy, "hunt_student", "toy");
     student.lab("hunt").has("released none");
     assert!(!student.read(PAGE).contains("Which line?"));
-    let update = || {
-        let next = hand_out("hunt_next", "--hunts toy");
+    let update = |words| {
+        let next = hand_out(&copy, "hunt_next", words);
         next.lab("update ../hunt_student").ends_with(0);
     };
-    update();
+    update("toy --hunts toy --yes");
+    update("toy nasty");
     start(&student, "odd-bill --yes");
     fix(&student);
     copy.edit("solutions/toy/src/lib.rs", "left + right", "right + left");
-    update();
+    update("toy --hunts toy --yes");
     student
         .lab("test odd-bill")
         .ends_with(0)

@@ -71,8 +71,10 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     style::put(&style::visible(&assigned::revealed(
         workbook, options, &kept,
     )));
-    if !served.is_empty() && !options.yes {
-        ask_about(&served)?;
+    if !options.yes {
+        let mut early = hunted.clone();
+        early.retain(|lab| assigned::may_be_due(workbook, options, lab));
+        ask_about(&[("the simulated services", &served), ("the hunts", &early)])?;
     }
     let handout = Handout {
         workbook,
@@ -93,12 +95,19 @@ pub fn references_of(workbook: &Workbook, lab: &str) -> Result<BTreeSet<String>,
     Ok(&packages.references_of(&labs) | &packages.references_of_worlds(&labs))
 }
 
-/// The capstone runs on the references of most other labs, and an instructor may still want to assign those.
-fn ask_about(references: &BTreeSet<String>) -> Result<(), Error> {
-    let names = Vec::from_iter(references.iter().map(String::as_str)).join(", ");
-    let warning = format!(
-        "the simulated services are compiled from reference solutions, so students can read those of these labs: {names}"
-    );
+/// Asks if one of these parts brings the references of labs that an instructor may still want to assign.
+fn ask_about(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
+    let mut warnings = Vec::new();
+    for (part, labs) in parts.iter().filter(|(_, labs)| !labs.is_empty()) {
+        let names = Vec::from_iter(labs.iter().map(String::as_str)).join(", ");
+        warnings.push(format!(
+            "{part} are compiled from reference solutions, so students can read those of these labs: {names}"
+        ));
+    }
+    if warnings.is_empty() {
+        return Ok(());
+    }
+    let warning = warnings.join("; ");
     let is_asked = style::interactive();
     if is_asked && style::confirm(&format!("note: {warning}.\nWrite the handout?")) {
         return Ok(());
@@ -151,7 +160,9 @@ impl Handout<'_> {
         }
         for lab in &self.kept {
             let reason = match self.hunted.contains(lab) {
-                true => "its hunts are released",
+                true => {
+                    "its hunts are released. It solves every stage, also those that you have not assigned"
+                }
                 false => "another lab is compiled with it",
             };
             style::put(&format!(

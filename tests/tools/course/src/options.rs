@@ -77,8 +77,8 @@ assignments up to this one, or else the named labs.
   --hints N           how many of a stage's three hints students get (default: 3)
   --free-hints        hints cost no points
   --designs           keep the book's descriptions of the reference solutions
-  --hunts LAB,LAB     release the hunts of these labs, and with them their whole reference solutions
-  --yes               include the references that the capstone runs on, without asking
+  --hunts LAB,LAB     release these labs' hunts and whole references; an assignment has `hunts` in the course file
+  --yes               include the references that the capstone or the hunts need, without asking
 
 exit     0 done   2 usage   3 environment
 ";
@@ -170,8 +170,8 @@ pub struct Handout {
     pub hints: u8,
     pub free_hints: bool,
     pub designs: bool,
-    /// The labs whose hunts are released, with commas between them.
-    pub hunts: Option<String>,
+    /// The value of each `--hunts`.
+    pub hunts: Vec<String>,
     pub yes: bool,
 }
 
@@ -439,6 +439,11 @@ impl Line {
                 "a stage or --stages needs one lab: for several labs, name an assignment of the course file".into(),
             );
         }
+        let hunts = self.take_all("hunts");
+        if self.assignment.is_some() && !hunts.is_empty() {
+            return Err("in the place of --hunts, add `hunts = \"LAB\"` to this assignment in the course file, so that each later handout has them too".into());
+        }
+        let hunts = hunts.into_iter().map(ValueExt::string);
         let labs = self.words.drain(1..).map(ValueExt::string);
         Ok(Handout {
             labs: labs.collect::<Parsed<_>>()?,
@@ -448,7 +453,7 @@ impl Line {
             assignment: self.assignment.take(),
             hints: hints.unwrap_or(3),
             free_hints: self.take("free-hints").is_some(),
-            hunts: self.take("hunts").map(ValueExt::string).transpose()?,
+            hunts: hunts.collect::<Parsed<_>>()?,
             designs: self.take("designs").is_some(),
             yes: self.take("yes").is_some(),
         })

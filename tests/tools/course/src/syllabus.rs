@@ -35,6 +35,8 @@ struct Entry {
     title: Option<String>,
     #[serde(default, deserialize_with = "text")]
     due: String,
+    #[serde(default, deserialize_with = "text")]
+    hunts: String,
 }
 
 #[derive(Clone)]
@@ -48,6 +50,8 @@ pub struct Assignment {
     pub title: Option<String>,
     /// The deadline as students read it. Nothing is computed from it.
     pub due: String,
+    /// The labs whose hunts are released from this assignment's handout on, with commas between them.
+    pub hunts: String,
 }
 
 /// A string, or a date, number or list that was typed without quotes.
@@ -81,6 +85,7 @@ impl Entry {
             stages,
             title: self.title.clone().filter(|title| !title.trim().is_empty()),
             due: self.due.clone(),
+            hunts: self.hunts.clone(),
         })
     }
 }

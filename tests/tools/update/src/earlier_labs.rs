@@ -1,4 +1,4 @@
-//! Keeps the labs of a student's earlier handouts, if the new handout lacks them.
+//! Keeps the labs and hunts of a student's earlier handouts, if the new handout lacks them.
 //!
 //! Their files are added to the new release, and so are their entries in the files that list all labs. The plan then finds nothing
 //! to remove.
@@ -9,34 +9,77 @@ use lab::archive::{self, File, Files};
 use lab::bundle::Release;
 use lab::error::Error;
 use lab::file_list::{self, Hashes};
+use lab_core::hunt;
 use lab_core::workbook::LAB_PLACES;
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::checksums::{self, version::Version};
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest;
+use std::collections::BTreeSet;
 use std::path::Path;
 use toml::Table;
 
 pub const CATALOGUE: &str = "tests/graded/catalogue.toml";
 
-/// Adds to `release`, a handout, what the handout at `root` must not lose. Returns the labs that it has added.
-pub fn add(root: &Path, release: &mut Release) -> Result<Vec<String>, Error> {
+/// Adds to `release`, a handout, what the handout at `root` must not lose. Returns the labs that it has added, and whether
+/// it has joined cargo's files.
+pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Error> {
     if !checksums::is_handed_out(root) {
-        return Ok(Vec::new());
+        return Ok((Vec::new(), false));
     }
     let mut labs = manifest::lab_names(&root.join("tests/graded"))?;
     labs.retain(|lab| !release.labs.contains(lab));
     let files = &mut release.files;
     combine(root, files, CATALOGUE, catalogue)?;
-    let carried = match labs.is_empty() {
-        true => Hashes::new(),
-        false => carry(root, files, &labs)?,
+    let mut places = pages_of_hunts(root, files, &release.labs)?;
+    for lab in &labs {
+        places.extend(LAB_PLACES.map(|place| format!("{place}/{lab}/")));
+    }
+    let is_joined = !places.is_empty();
+    let carried = match is_joined {
+        false => Hashes::new(),
+        true => carry(root, files, places)?,
     };
     // A kept file keeps its listed hash, so that a report still shows whether the student has changed it.
     let mut hashes = file_list::of(files);
     hashes.extend(carried);
     put(files, file_list::LIST, file_list::text(&hashes));
-    Ok(labs)
+    Ok((labs, is_joined))
+}
+
+/// The folders of bugs to keep, because the student has hunts of these labs and the new handout has none.
+fn pages_of_hunts(
+    root: &Path,
+    files: &Files,
+    labs: &BTreeSet<String>,
+) -> Result<Vec<String>, Error> {
+    let has_hunt = |page: &[u8]| String::from_utf8_lossy(page).contains(hunt::BEGIN);
+    let mut folders = Vec::new();
+    for lab in labs {
+        let folder = format!("tests/graded/{lab}/bugs/");
+        let (mut in_old, mut in_new) = (false, false);
+        for (path, new) in files.iter().filter(|(path, _)| path.starts_with(&folder)) {
+            in_old |= plan::read(root, path)?.is_some_and(|old| has_hunt(&old));
+            in_new |= has_hunt(&new.bytes);
+        }
+        if in_old && !in_new {
+            match is_same_release(root, files)? {
+                true => folders.push(folder),
+                // The old reference may not fit the new tests.
+                false => lab::notes::say(&format!(
+                    "this handout has a new release of `{lab}` without its hunts: ask your instructor for them. Your code stays in {}",
+                    hunt::CODE
+                )),
+            }
+        }
+    }
+    Ok(folders)
+}
+
+fn is_same_release(root: &Path, files: &Files) -> Result<bool, Error> {
+    let old = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
+    let new = files.get("Cargo.toml");
+    Ok(old == new.and_then(|file| Version::of_manifest(&file.bytes)))
 }
 
 /// The student's files of these labs are in no list, so the plan may take an unchanged one for a leftover of an earlier release.
@@ -67,19 +110,10 @@ pub fn overlook_lock_file(root: &Path, plan: &mut Plan, is_joined: bool) {
 }
 
 /// Returns the files that were added, as the workbook lists them.
-fn carry(root: &Path, files: &mut Files, labs: &[String]) -> Result<Hashes, Error> {
-    let old_version =
-        plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
-    let is_same_release = old_version
-        == files
-            .get("Cargo.toml")
-            .and_then(|file| Version::of_manifest(&file.bytes));
+fn carry(root: &Path, files: &mut Files, mut folders: Vec<String>) -> Result<Hashes, Error> {
+    let is_same_release = is_same_release(root, files)?;
     let mut carried = checksums::listed(root)?;
-    let mut folders: Vec<String> = labs
-        .iter()
-        .flat_map(|lab| LAB_PLACES.map(|place| format!("{place}/{lab}/")))
-        .collect();
-    // The references and servers that these labs are compiled with.
+    // The references and servers that the kept labs and hunts are compiled with.
     let packages = carried
         .keys()
         .filter(|path| !files.contains_key(*path))

@@ -61,10 +61,10 @@ fn command(args: &Args) -> Result<(), Error> {
     if let Some((record, false)) = records.last()? {
         take_back_half(&records, &record)?;
     }
-    let kept_labs = earlier_labs::add(&root, &mut release)?;
+    let (kept_labs, is_joined) = earlier_labs::add(&root, &mut release)?;
     let mut plan = plan::of(&root, &release)?;
     earlier_labs::leave_work(&mut plan, &kept_labs);
-    earlier_labs::overlook_lock_file(&root, &mut plan, !kept_labs.is_empty());
+    earlier_labs::overlook_lock_file(&root, &mut plan, is_joined);
     if plan.values().all(|step| step.did == plan::Action::Kept) {
         tell_each(&plan);
         style::put("this workbook has this release already: nothing was changed\n");
@@ -72,7 +72,7 @@ fn command(args: &Args) -> Result<(), Error> {
     }
     let earned = points::earned(&root)?;
     let record = records.apply(&plan, || points::keep(&root, &earned))?;
-    if !kept_labs.is_empty() && plan.contains_key(manifests::LOCK_FILE) {
+    if is_joined && plan.contains_key(manifests::LOCK_FILE) {
         manifests::fit_lock_file(&root);
     }
     tell(&root, &plan, &record);

@@ -38,24 +38,39 @@ pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> 
     Ok(all)
 }
 
-/// The labs that `--hunts` names. `labs` are those of the handout.
+/// The labs whose hunts `--hunts` releases, or an assignment up to this one. `labs` are those of the handout.
 pub fn with_hunts(
     workbook: &Workbook,
     options: &Options,
     labs: &BTreeSet<String>,
 ) -> Result<BTreeSet<String>, Error> {
+    let mut lists = options.hunts.clone();
+    let count = options.assignment.as_ref().map_or(0, |it| it.position + 1);
+    for assignment in options.syllabus.assignments(workbook).take(count) {
+        lists.push(assignment?.hunts);
+    }
     let mut released = BTreeSet::new();
     // PowerShell may pass a list with spaces in the place of its commas.
-    for word in options.hunts.iter().flat_map(|list| list.split([',', ' '])) {
-        let lab = names::find(workbook, word)?.whole_lab();
-        if !labs.contains(&lab.name) || hunt::of_lab(workbook, lab)?.is_empty() {
+    let words = lists.iter().flat_map(|list| list.split([',', ' ']));
+    for word in words.filter(|word| !word.is_empty()) {
+        let named = names::find(workbook, word)?;
+        let (lab, is_stage) = (named.lab, named.stage.is_some());
+        if is_stage || !labs.contains(&lab.name) || hunt::of_lab(workbook, lab)?.is_empty() {
             return Err(Error::Usage(format!(
-                "--hunts {word}: name a lab that is in the handout and has hunts; `cargo lab hunt` lists them"
+                "cannot release the hunts of `{word}`: name a whole lab that is in the handout and has hunts; `cargo lab hunt` lists them"
             )));
         }
         released.insert(lab.name.clone());
     }
     Ok(released)
+}
+
+/// Whether students may still have to hand in a stage of this lab of the handout. Only the course file can rule that out.
+pub fn may_be_due(workbook: &Workbook, options: &Options, lab: &str) -> bool {
+    options.assignment.as_ref().is_none_or(|due| {
+        let mut open = options.syllabus.assignments(workbook).skip(due.position);
+        !open.all(|assignment| assignment.is_ok_and(|it| it.lab != lab))
+    })
 }
 
 /// One line for each assignment whose solution is among these references.
