@@ -273,6 +273,16 @@ fn the_check_refuses_a_hunt_that_passes_or_gives_something_away() {
 
 #[cfg(unix)]
 #[test]
+fn a_finished_stage_offers_its_hunt() {
+    let copy = with_hunts(Copy::solved("hunt_offer"));
+    let mut seat = crate::support::seat::Seat::of(copy.command("watch"));
+    assert!(seat.wait_for("q quit").contains("cargo lab hunt odd-bill"));
+    seat.press(b'q');
+    assert!(seat.child.wait().unwrap().success());
+}
+
+#[cfg(unix)]
+#[test]
 fn the_window_leads_from_the_report_to_the_story() {
     let copy = with_hunts(Copy::of_the_workbook("hunt_window"));
     let command = copy.command("hunt odd-bill --port 0");
