@@ -68,17 +68,22 @@ fn what_needs_no_build_does_not_wait_for_one() {
         .has("your code has changed since. `cargo lab test toy 1` (process ")
         .has("is compiling");
     // What needs a build says who has the folder, and goes on when it is free.
-    let mut command = copy.command("test toy 1");
-    command.stdout(Stdio::piped()).stderr(Stdio::piped());
-    let mut child = command.spawn().unwrap();
-    let mut words = BufReader::new(child.stderr.take().unwrap()).lines();
-    let first = words.next().unwrap().unwrap();
-    assert!(
-        first.starts_with("waiting for `cargo lab test toy 1` (process "),
-        "{first}"
-    );
+    let waiting = ["test toy 1", "replay toy the_order_does_not_matter"].map(|line| {
+        let mut command = copy.command(line);
+        command.stdout(Stdio::piped()).stderr(Stdio::piped());
+        let mut child = command.spawn().unwrap();
+        let mut words = BufReader::new(child.stderr.take().unwrap()).lines();
+        let first = words.next().unwrap().unwrap();
+        assert!(
+            first.starts_with("waiting for `cargo lab test toy 1` (process "),
+            "{first}"
+        );
+        (child, words)
+    });
     drop(locks);
-    assert!(words.last().is_some_and(|line| line.is_ok()));
-    assert!(child.wait().unwrap().success());
+    for (mut child, mut words) in waiting {
+        assert!(words.all(|line| line.is_ok()));
+        assert!(child.wait().unwrap().success());
+    }
     copy.lab("replay").ends_with(0).has("the failure is gone");
 }

@@ -134,6 +134,10 @@ fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResul
     };
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same = last.code.is_some() && last.code == freshness::content_hash(&package.parts);
+    // After a save, the page names its test while the window compiles. It needs the verdict of the new code.
+    if !is_same && args.test.is_some() {
+        return Ok(None);
+    }
     let builder = package.target.as_deref().and_then(build_folder::builder);
     if builder.is_none() && (!is_same || result.replay.is_some()) {
         return Ok(None);
