@@ -51,7 +51,8 @@ pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
 
 fn find(workbook: &Workbook, name: &str) -> Result<Hunt, Error> {
     let all = hunt::all(workbook)?;
-    let similar = suggestion(name, all.iter().map(|hunt| &hunt.name));
+    let labs = workbook.labs.iter().map(|lab| &lab.name);
+    let similar = suggestion(name, all.iter().map(|hunt| &hunt.name).chain(labs));
     let found = all.into_iter().find(|hunt| hunt.name == name);
     found.ok_or_else(|| {
         Error::Usage(format!(
