@@ -126,7 +126,7 @@ pub enum Command {
     Help(&'static str),
     Grade(Box<Grade>),
     Merge(Merge),
-    Handout(Handout),
+    Handout(Box<Handout>),
     NewLab(String),
 }
 
@@ -231,7 +231,7 @@ impl Command {
             ("new-lab", _) => line.new_lab().map(Command::NewLab),
             ("grade", _) => line.grade().map(Box::new).map(Command::Grade),
             ("merge", _) => line.merge().map(Command::Merge),
-            ("handout", _) => line.handout().map(Command::Handout),
+            ("handout", _) => line.handout().map(Box::new).map(Command::Handout),
             _ => return Ok(Command::Help(HELP)),
         };
         let command = command.map_err(usage)?;
