@@ -80,6 +80,9 @@ pub fn roll_call_works_with_crashes_and_power_cuts() {
         }
         let plots = [restarts_and_stops, returns_again_and_again, three_are_down, witnesses_forget];
         tell(t, &plots, lossy(), Promises::default());
+        // Only a large cluster keeps the news of two lives going until the deadline, and not in every run.
+        let fifty = [polled(50).with_faults(lossy())];
+        t.stories(&fifty, Promises::default(), &[restarts_and_stops], 400_000);
     });
 }
 
