@@ -168,7 +168,7 @@ fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResul
 }
 
 const NO_TRACE: &str =
-    "  (no trace: the simulator has no run to tell of; what the test says is all there is)\n";
+    "  (no trace: this test has no simulated run. To see more, add a `println!`)\n";
 
 /// A stage's name stands for its first test that has failed. Any other word is returned as it is.
 fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String, Error> {
@@ -211,9 +211,10 @@ fn choose<'w>(
         // `replay lock --seed 9` is about the test that failed last.
         (_, Some(last)) => (workbook.lab(&last.lab)?, last.test),
         _ => {
-            return Err(Error::Usage(
-                "no failure is recorded: `cargo lab test` records one, `cargo lab replay lock TEST --seed S` runs a chosen one".into(),
-            ));
+            let lab = args.lab.as_deref().unwrap_or("LAB");
+            return Err(Error::Usage(format!(
+                "no failure is recorded: `cargo lab test {lab}` records one, `cargo lab replay {lab} TEST --seed S` runs a chosen one"
+            )));
         }
     };
     let words = [lab.name.clone(), test_named_by(workbook, lab, test)?];

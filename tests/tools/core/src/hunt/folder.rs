@@ -76,7 +76,8 @@ fn readme(hunt: &Hunt) -> String {
 
 > {report}
 
-`src` is our solution of {scope}, with one bug. The doc comments are right, and each `todo!` belongs to a later stage.
+`src` is our solution of {scope}, with one bug. The doc comments are right, and your fix must keep them true.
+Each `todo!` belongs to a later stage.
 Open this folder in your editor. `cargo lab hunt {name}` tests the code whenever you save.
 [Bug hunts](../../../book/src/hunts.md) explains the rest.
 "

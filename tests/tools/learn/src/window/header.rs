@@ -25,7 +25,7 @@ impl Window<'_> {
             self.draw_outcome(&outcome)?;
             self.outcome_on_screen = Some(outcome);
         } else if is_news {
-            say(&format!("  book      {}\n", self.book_line()));
+            self.show_book_line();
         }
         if self.awaits_picture && self.running.is_none() {
             self.open_picture();
@@ -46,8 +46,16 @@ impl Window<'_> {
             self.opened = browser::open(&address);
         }
         if asked {
-            say(&format!("  book      {}\n", self.book_line()));
+            self.show_book_line();
         }
+    }
+
+    fn show_book_line(&self) {
+        // The compiler's status may stand in this row.
+        if style::interactive() {
+            style::put("\x1b[K");
+        }
+        say(&format!("  book      {}\n", self.book_line()));
     }
 
     fn waiting_address(&self) -> Option<&String> {
