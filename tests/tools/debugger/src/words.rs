@@ -130,13 +130,14 @@ pub(crate) fn inner_variant(value: &str) -> Option<&str> {
         .rfind(|word| word.starts_with(char::is_uppercase) && !matches!(*word, "Some" | "None"))
 }
 
-/// The first words of a label, without its values: `not swapped`.
+/// The first words of a label, without its values and a leading condition: `not swapped`.
 pub(crate) fn first_words(label: &str) -> String {
     if label == "()" {
         return label.into();
     }
     let is_word = |word: &&str| !word.is_empty() && word.chars().all(char::is_alphabetic);
-    let phrase = label.split([',', ':']).next().unwrap_or_default();
+    let mut phrases = label.split([',', ':']).map(str::trim_start);
+    let phrase = phrases.find(|it| !it.starts_with("if ")).unwrap_or(label);
     let mut words: Vec<&str> = phrase
         .split(' ')
         .take(KIND_WORDS)
