@@ -14,7 +14,7 @@ use std::sync::atomic::AtomicBool;
 const WASM: &str = "wasm32-unknown-unknown";
 
 /// The settings of a module, which a page must download. Link-time optimisation makes it no smaller.
-const SMALL: [&str; 2] = ["profile.dev.opt-level='s'", "profile.dev.codegen-units=1"];
+const SMALL: [&str; 2] = ["profile.dev.opt-level='z'", "profile.dev.codegen-units=1"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Platform {
