@@ -324,8 +324,9 @@ fn put(path: &Path, text: &str) -> Result<(), Error> {
 /// The page of a bug without its hunt, its diff, and the fold around the diff. The lines above stay where they are, since pages include
 /// them by their numbers.
 fn without_diff(page: &str) -> String {
+    let page = hunt::without_block(page);
     let Some(diff) = page.find("```diff") else {
-        return page.to_string();
+        return page;
     };
     let start = page[..diff].rfind("<details>").unwrap_or(diff);
     let after = &page[diff + 3..];
@@ -334,7 +335,7 @@ fn without_diff(page: &str) -> String {
         true => end,
         false => end.split_once("</details>").map_or(end, |(_, end)| end),
     };
-    hunt::without_block(&format!("{}{}", &page[..start], end.trim_start()))
+    format!("{}{}", &page[..start], end.trim_start())
 }
 
 /// The manifest of a lab with the text of the first hints only.
@@ -363,5 +364,7 @@ mod tests {
             "Story.\n\nEnd.\n"
         );
         assert_eq!(without_diff("Story.\n"), "Story.\n");
+        let with_hunt = "Story.\n\n```diff\n- a\n```\n\n<!-- hunt\nminutes = 5\n-->\n";
+        assert_eq!(without_diff(with_hunt), "Story.\n\n");
     }
 }
