@@ -211,9 +211,12 @@ fn choose<'w>(
         // `replay lock --seed 9` is about the test that failed last.
         (_, Some(last)) => (workbook.lab(&last.lab)?, last.test),
         _ => {
-            let lab = args.lab.as_deref().unwrap_or("LAB");
+            let (test, lab) = match &args.lab {
+                Some(lab) => (format!("test {lab}"), lab.as_str()),
+                None => ("test".to_string(), "LAB"),
+            };
             return Err(Error::Usage(format!(
-                "no failure is recorded: `cargo lab test {lab}` records one, `cargo lab replay {lab} TEST --seed S` runs a chosen one"
+                "no failure is recorded: `cargo lab {test}` records one, `cargo lab replay {lab} TEST --seed S` runs a chosen one"
             )));
         }
     };
