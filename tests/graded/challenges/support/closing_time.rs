@@ -24,17 +24,17 @@ node::cast! {
         type Timer = <Teller as Node>::Timer;
         type Op = Op;
         type Ret = Ret;
-        type View = Rows;
+        type View = Option<Rows>;
     }
     /// The role of a node.
     pub enum Role;
 
     /// The learner's.
-    Teller(Box<Teller>) { node: Teller, config: Config, view: |_| Rows::default() }
+    Teller(Box<Teller>) { node: Teller, config: Config, view: |_| None }
     /// Given.
-    Store(Store<Teller>) { config: Config, view: |rows| rows }
+    Store(Store<Teller>) { config: Config, view: Some }
     /// Given.
-    Oracle(Oracle<Teller>) { view: |()| Rows::default() }
+    Oracle(Oracle<Teller>) { view: |()| None }
 }
 
 /// Three tellers, two stores and the oracle, without clients.
@@ -206,7 +206,8 @@ impl Balanced {
         balances: &[i64],
     ) -> Option<String> {
         let examine = |account: Account| {
-            let added = step.view(STORES[account as usize % STORES.len()])?.versions.get(&account);
+            let rows = step.view(STORES[account as usize % STORES.len()])?.as_ref()?;
+            let added = rows.versions.get(&account);
             let versions =
                 Vec::from_iter([&OPENING].into_iter().chain(added.into_iter().flatten()));
             let Some(own) = versions.iter().position(|it| it.transfer == transfer.id) else {
@@ -319,7 +320,7 @@ fn check_newest_version(
     journal: &Journal,
     commit: Option<Write>,
 ) -> Result<(), Violation> {
-    let versions = step.stepped().and_then(|rows| rows.versions.get(&account));
+    let versions = step.stepped().and_then(|rows| rows.as_ref()?.versions.get(&account));
     let Some((new, older)) = versions.and_then(|all| all.split_last()) else {
         return Ok(());
     };
