@@ -78,7 +78,7 @@ pub fn roll_call_works_with_crashes_and_power_cuts() {
         for size in SIZES {
             judge(t, size, &mixes, Promises::default());
         }
-        let plots = [restarts_and_stops, returns_again_and_again, three_are_down, witnesses_forget];
+        let plots = [restarts_and_stops, returns_again_and_again, several_crash, witnesses_forget];
         tell(t, &plots, lossy(), Promises::default());
         // Only a large cluster keeps the news of two lives going until the deadline, and not in every run.
         let fifty = [polled(50).with_faults(lossy())];
@@ -225,13 +225,16 @@ fn returns_again_and_again(story: &mut Story<Server>) {
     poll_until(story, END);
 }
 
-/// Three neighbours crash at once. Two of them return after the deadline, and must then learn of the third.
-fn three_are_down(story: &mut Story<Server>) {
+/// Neighbours crash at once. All but one return after the deadline, and must then learn of that one.
+fn several_crash(story: &mut Story<Server>) {
     let servers = circle(story);
-    let gone = story.one_of(&servers[..3]);
+    // At least three servers keep running. If only two did, a right design that picks random peers would now and then miss its only
+    // live peer for a whole timeout.
+    let down = &servers[..(servers.len() - 3).min(3)];
+    let gone = story.one_of(down);
     stop_within(story, gone, 1..5);
     // Each crash is an order of its own, so that shrinking can leave it out.
-    servers[..3].iter().for_each(|server| story.crash(&[*server]));
+    down.iter().for_each(|server| story.crash(&[*server]));
     poll_until(story, END);
 }
 
