@@ -11,7 +11,9 @@ git ls-files -z | tar --null -cf - -T - | tar -xf - -C "$copy"
 cd "$copy/tests/graded/raft"
 
 {
-  printf 'lab = "raft"\ntitle = "Raft"\npoints = 40\n[limits]\ncpu_seconds = 60\nwall_seconds = 120\n[[stage]]\nnumber = 1\nslug = "judge"\ntitle = "Judge"\n'
+  printf 'lab = "raft"\ntitle = "Raft"\npoints = 40\n'
+  sed -n '/^\[limits]/,/^$/p' ../challenges/lab.toml
+  printf '[[stage]]\nnumber = 1\nslug = "judge"\ntitle = "Judge"\n'
   printf 'points = 40\ntasks = ["1.1"]\nfiles = ["src/kv.rs"]\n'
   sed '1,/src\/own_consensus.rs/d; /^\[\[stage]]/,$d' ../challenges/lab.toml
 } >lab.toml
