@@ -141,7 +141,7 @@ pub enum Strike {
     Step,
     /// A crash, and a restart within a millisecond: the messages that are on their way reach the new process.
     Restart,
-    /// All nodes crash.
+    /// All nodes crash, whatever [`Faults::max_down`] says. Only [`Faults::only()`] with [`FaultKind::PowerCut`] spares a node.
     PowerCut,
 }
 
@@ -262,7 +262,8 @@ impl<N: Node> Faults<N> {
     /// - `Drop`, `Duplicate`, `Late` and `Partition` strike only the links from and to these nodes, and `LinkGone` those among them.
     /// - A script is not limited, neither by this nor by [`Faults::max_down`]. The explorer refuses a budget that could break them.
     /// - `Cancel` strikes only the clients that ask them.
-    /// - The kind of an aimed or a triggered fault is `Aimed`, `AfterAnswer` or `AfterSync`, whatever its [`Strike`] is.
+    /// - The kind of an aimed or a triggered fault is `Aimed`, `AfterAnswer` or `AfterSync`, whatever its [`Strike`] is. But once
+    ///   a [`Strike::PowerCut`] happens, it crashes every node that the kind `PowerCut` may strike.
     /// - In a search, `Crash` limits all crashes of the phases, and `Duplicate` limits the redeliveries too.
     ///
     /// # Panics

@@ -41,8 +41,9 @@
 //! [`Test::swarm`] is `judge` with one scenario, 200 runs and a shorter report. [`Test::search_orders`] is `explore`, but passes if
 //! there are too many states.
 //!
-//! `judge` and `search` obey [`Scenario::fifo()`], [`Faults::only()`] and [`Faults::max_down`]. A script or a story does what you
-//! order, whatever these say. The explorer refuses a budget that could break the last two, and reorders messages even under `fifo`.
+//! `judge` and `search` obey [`Scenario::fifo()`], [`Faults::only()`] and [`Faults::max_down`]. The last two do not limit what you
+//! order in a script or a story. Under `fifo`, a message arrives out of order there only if you hold or repeat it. The explorer
+//! refuses a budget that could break `only` or `max_down`, and reorders messages even under `fifo`.
 //!
 //! [`Model`]: linear::Model
 //! [`Service`]: judge::Service

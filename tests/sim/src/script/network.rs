@@ -72,7 +72,8 @@ impl<N: Node> Script<N> {
         let (from, to) = self.link(from, to);
         self.world.net_mut().drop_next(from, to, n);
     }
-    /// The next message sent from `from` to `to` arrives a second time, `later` after the first.
+    /// The next message sent from `from` to `to` arrives a second time, `later` after the first. Under
+    /// [`Scenario::fifo()`](crate::Scenario::fifo()), both arrive at the later time.
     #[track_caller]
     pub fn duplicate_next(&mut self, from: Addr, to: Addr, later: Duration) {
         let (from, to) = self.link(from, to);

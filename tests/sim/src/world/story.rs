@@ -32,7 +32,7 @@ pub type Plot<N> = fn(&mut Story<N>);
 ///
 /// A plot leaves the verdict to the checker, because shrinking can leave out any of its faults and operations. An order that is not possible, such as the
 /// crash of a node that is down, does nothing. The ordered faults end with the scenario's time for faults, at the latest.
-/// As in a script, `fifo`, `only` and `max_down` do not limit them.
+/// As in a script, `only` and `max_down` do not limit them, and `fifo` does not limit a message that is held or repeated.
 pub struct Story<N: Node> {
     world: World<N, Erased<N>>,
     /// Marks the run among the keys of its faults.
