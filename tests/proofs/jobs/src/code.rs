@@ -17,7 +17,7 @@ pub fn of(path: &str, bytes: Vec<u8>) -> Vec<u8> {
             .into_iter()
             .flat_map(|at| [&text[at], "\n"])
             .collect()
-    } else if path.ends_with("/README.md") {
+    } else if path.ends_with("/README.md") || path.ends_with("/UPGRADING.md") {
         String::new()
     } else if path.ends_with(".md") && (path.contains("/bugs/") || path.contains("/variants/")) {
         page(&text)
@@ -83,6 +83,8 @@ mod tests {
         assert_eq!(of("/// One.\nfn f() {}"), of("/// Another.\nfn f() {\n}"));
         assert_ne!(of("fn f() {}"), of("fn f() { g() }"));
         assert_eq!(of("f(\"a\nb\")"), of("f(\"a\r\nb\")"));
+        let of = |text: &str| run("tests/sim/UPGRADING.md", text);
+        assert_eq!(of("One row."), of("Another row."));
         let row = |title, kind| {
             format!("[[stage]]\ntests = [{{ title = \"{title}\", kind = \"{kind}\" }}]\n")
         };
