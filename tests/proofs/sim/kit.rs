@@ -3,6 +3,7 @@
 mod assumptions;
 mod consistency_page;
 mod debugger;
+mod explored_answers;
 mod explorer;
 mod explorer_agrees;
 mod faults;

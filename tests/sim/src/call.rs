@@ -3,6 +3,9 @@
 use crate::time::SimTime;
 use node::{Addr, OpId};
 
+/// The invariant that [`crate::Scenario::must_answer`] checks.
+pub(crate) const EVERY_OPERATION_ANSWERED: &str = "the kit: every operation is answered";
+
 /// One operation of one client. An operation that has no answer, because its node crashed or its client gave up, stays open
 /// forever: it may have taken effect, or may still take effect.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]

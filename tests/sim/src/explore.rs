@@ -19,6 +19,7 @@
 //
 // `cargo lab explore`, where a person chooses the steps, is `crate::interactive`.
 
+mod answers;
 mod audit;
 mod choice;
 mod draft;

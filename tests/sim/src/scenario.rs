@@ -78,7 +78,8 @@ pub struct Scenario<N: Node> {
     /// If set, every message is encoded and decoded on its way, and must come out equal.
     pub wire: bool,
     /// If set, an operation that has no answer at the end of the run is a violation, unless its node crashed. Set by
-    /// default, because a node that never answers passes every other check. Scripts and the explorer do not check this.
+    /// default, because a node that never answers passes every other check. The explorer checks this under
+    /// [`Scope::check_ends`](crate::explore::Scope::check_ends). A script may stop at any moment, so it checks its own answers.
     pub must_answer: bool,
     /// A handler that panics with one of these in its message stops its node, and is no violation.
     pub stops: Vec<&'static str>,

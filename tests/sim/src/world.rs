@@ -55,7 +55,7 @@ mod triggers;
 mod variant;
 
 use crate::breadcrumb;
-use crate::call::Call;
+use crate::call::{Call, EVERY_OPERATION_ANSWERED};
 use crate::check::{Checker, Event, Step, Violation};
 use crate::machine::count_effects;
 use crate::panics::Panic;
@@ -378,6 +378,17 @@ impl<N: Node, C: Checker<N>> World<N, C> {
         }
     }
 
+    /// Fails if a client still waits for the first answer to a call, from the call with the number `first` on.
+    pub(crate) fn check_answers(&mut self, first: usize) {
+        let mut calls = self.core.net.calls[first..].iter();
+        if let Some(call) = calls.find(|c| !c.done && !c.gone && c.rets.is_empty()) {
+            let (id, node, op, asked) = (call.id, call.node, &call.op, call.asked);
+            let text = format!("{node} was asked {op:?} at {asked} and never answered");
+            let violation = Violation::new(EVERY_OPERATION_ANSWERED, text);
+            self.fail(node, violation.at([node]).about([id]));
+        }
+    }
+
     /// Runs the checks at the end of the run.
     pub(crate) fn end(&mut self) {
         self.core.refresh();
@@ -385,21 +396,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             return;
         }
         if self.core.scenario.must_answer && !self.core.net.scripted {
-            let open = self
-                .core
-                .net
-                .calls
-                .iter()
-                .find(|c| !c.done && !c.gone && c.rets.is_empty());
-            if let Some(call) = open {
-                let (id, node, op, asked) = (call.id, call.node, call.op.clone(), call.asked);
-                let text = format!("{node} was asked {op:?} at {asked} and never answered");
-                self.fail(
-                    node,
-                    Violation::new("the kit: every operation is answered", text)
-                        .at([node])
-                        .about([id]),
-                );
+            self.check_answers(0);
+            if self.failed() {
                 return;
             }
         }

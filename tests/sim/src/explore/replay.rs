@@ -4,6 +4,7 @@ use super::choice::{Act, Choice};
 use super::execution::{BadSync, Drawn};
 use super::{Explored, Outside, Scope, Verdict, explore_from};
 use crate::assumption::{CLONE_ADVICE, INDEPENDENT_CLONES};
+use crate::call::EVERY_OPERATION_ANSWERED;
 use crate::check::Checker;
 use crate::erased::Erased;
 use crate::machine::SyncOutcome;
@@ -100,6 +101,7 @@ impl<N: Node> Script<N> {
             self.follow(scope, &schedule, |_| ());
             self.fail("the schedule of LAB_SCHEDULE breaks no invariant".to_owned());
         }
+        let calls_of_script = start.calls.len();
         let seen = match explore_from(start, scope) {
             Ok(seen) => seen,
             Err(why) => self.fail(why.to_string()),
@@ -117,6 +119,9 @@ impl<N: Node> Script<N> {
                     .collect();
                 crate::printed::remark(&format!("{found}\nin which {}", nodes.join(", ")));
                 self.follow(scope, &found.schedule, |_| ());
+                if found.violation.invariant == EVERY_OPERATION_ANSWERED {
+                    self.world.check_answers(calls_of_script);
+                }
                 self.world.end();
                 self.go_on();
                 let text = format!(

@@ -192,7 +192,8 @@ impl<N: Node> Scope<N> {
     }
 
     /// Calls [`crate::Checker::at_end`] in states in which nothing is left to do: no message, timer, operation, tick,
-    /// restart or pause.
+    /// restart or pause. It also checks [`Scenario::must_answer`] there, for the scope's clients, unless a timer is pending that the
+    /// scope does not let fire.
     pub fn check_ends(mut self) -> Self {
         self.at_end = true;
         self

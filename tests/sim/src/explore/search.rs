@@ -66,6 +66,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             stops: snapshot.stops,
             wire: snapshot.wire,
             max_effects: snapshot.max_effects,
+            retired: snapshot.retired,
+            must_answer: snapshot.must_answer && scope.at_end,
             success: snapshot.success,
         };
         let now = ground.start;
@@ -84,6 +86,12 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             hosts.push(Rc::new(HostState::new(machine, clock, timers, now, None)));
         }
         let rest = Rest::new(scope.budget);
+        // The search would restart a node that the script has retired.
+        for call in &ground.calls {
+            if let Some(answer) = call.answer() {
+                ground.refuse_retirement(&rest, call.id, answer);
+            }
+        }
         let mut root = State::new(hosts, Vec::new(), snapshot.checker, rest);
         for (from, to, msg) in snapshot.messages {
             let mut draft = Draft::new(&root, Base::of(&root));
@@ -110,6 +118,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             stops: scenario.stops.clone(),
             wire: scenario.wire,
             max_effects: scenario.max_effects,
+            retired: scenario.retired,
+            must_answer: scenario.must_answer && scope.at_end,
             success: scenario.success,
         };
         let hosts = scenario.places.iter().map(|place| {
@@ -335,7 +345,8 @@ impl<N: Node, C: Checker<N>> Search<N, C> {
             now,
         };
         let step = Step::new(SimTime(now), node, Event::End, &window);
-        let violation = state.checker.clone().at_end(&step).err()?;
+        let of_checker = || state.checker.clone().at_end(&step).err();
+        let violation = ground.unanswered(state).or_else(of_checker)?;
         let node = violation.nodes.first().copied().unwrap_or(node);
         Some(Box::new(Broken {
             violation,

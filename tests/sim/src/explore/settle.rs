@@ -143,6 +143,9 @@ impl<N: Node> Explorer<N> {
             }
         }
         for (id, ret, last) in &self.rets {
+            if *last {
+                ground.refuse_retirement(&rest, *id, ret);
+            }
             if ground.answered(&mut rest, node, *id, *last)? {
                 look(Event::Ret {
                     id: *id,

@@ -8,7 +8,7 @@ use crate::call::Call;
 use crate::check::{Look, Violation};
 use crate::clock::Clock;
 use crate::machine::Machine;
-use crate::scenario::IsGood;
+use crate::scenario::{IsGood, Retired};
 use crate::time::{SimTime, micros};
 use node::driver::Moment;
 use node::{Addr, LocalTime, Node, OpId};
@@ -110,6 +110,8 @@ pub(super) struct Rest {
     pub(super) asked: u8,
     /// Those of them that had their last answer, as bits.
     pub(super) done: u64,
+    /// Those that had an answer before their last one, as bits. Only [`Ground::must_answer`] needs them.
+    pub(super) partly_answered: u64,
     /// The calls of the script that had their last answer since the start, as bits: see [`Ground::answered_in_script`].
     told: u64,
     pub(super) clients: [ClientState; MAX_CLIENTS],
@@ -122,6 +124,7 @@ impl Rest {
             tick: 0,
             asked: 0,
             done: 0,
+            partly_answered: 0,
             told: 0,
             clients: Default::default(),
         }
@@ -141,6 +144,7 @@ impl Rest {
         hasher.write_u64(self.told);
         if clients > 0 {
             hasher.write_u64(self.done);
+            hasher.write_u64(self.partly_answered);
             self.clients[..clients].hash(hasher);
         }
     }
@@ -205,6 +209,9 @@ pub(super) struct Ground<N: Node> {
     /// The scenario's settings of these names.
     pub(super) wire: bool,
     pub(super) max_effects: usize,
+    pub(super) retired: Option<Retired<N>>,
+    /// The scenario's setting of this name, if the scope checks its ends.
+    pub(super) must_answer: bool,
     /// Which answers are a success.
     pub(super) success: Option<IsGood<N>>,
 }
@@ -297,6 +304,8 @@ impl<N: Node> Ground<N> {
         if last {
             client.open = 0;
             rest.done |= bit;
+        } else if self.must_answer {
+            rest.partly_answered |= bit;
         }
         Ok(true)
     }

@@ -189,7 +189,7 @@ impl<N: Node> Scenario<N> {
     }
 
     /// Switches nodes off forever when an answer says that they are no longer needed, such as the members that have left a cluster.
-    /// The explorer switches no node off.
+    /// The explorer cannot do this, so it panics with a message if it meets such an answer.
     pub fn retiring(mut self, nodes: Retired<N>) -> Self {
         self.retired = Some(nodes);
         self

@@ -4,7 +4,7 @@ use crate::call::Call;
 use crate::check::Checker;
 use crate::clock::Clock;
 use crate::machine::Machine;
-use crate::scenario::IsGood;
+use crate::scenario::{IsGood, Retired};
 use crate::time::SimTime;
 use crate::world::World;
 use crate::world::host::Waiting;
@@ -31,6 +31,8 @@ pub struct Snapshot<N: Node, C> {
     /// The scenario's settings of these names.
     pub(crate) wire: bool,
     pub(crate) max_effects: usize,
+    pub(crate) retired: Option<Retired<N>>,
+    pub(crate) must_answer: bool,
     /// Which answers are a success.
     pub(crate) success: Option<IsGood<N>>,
     /// The checkers with their memory.
@@ -74,6 +76,8 @@ impl<N: Node, C: Checker<N>> World<N, C> {
             stops: core.scenario.stops.clone(),
             wire: core.scenario.wire,
             max_effects: core.scenario.max_effects,
+            retired: core.scenario.retired,
+            must_answer: core.scenario.must_answer,
             success: core.scenario.success,
             checker: self.checker.clone(),
         }
