@@ -143,6 +143,15 @@ mkdir -p "$place/updated/half-finished" && cp -r labs/lock "$place/updated/half-
 diff -r --exclude=.lab "$before" . || fail "half-finished: the undone update has left something"
 echo "ok      half-finished: no line and no point is lost, and the update can be taken back"
 
+# Since 0.3.0, the open task 1.6 has given code that builds a `Participant`.
+begin "$place/$(awk '$2 == "0.2.0" { print $1 }' "$repository/tests/releases.txt")"
+cp solutions/two-phase-commit/src/participant.rs labs/two-phase-commit/src/
+sed -i 's/^pub struct Participant {$/&\n    pub(crate) records: u64,/' labs/two-phase-commit/src/participant.rs
+grep -q 'records: u64' labs/two-phase-commit/src/participant.rs || fail "own field: the field was not added"
+update own-field "$lab" update
+cp -r labs/two-phase-commit "$place/updated/half-finished"
+echo "ok      own field: no line is lost"
+
 finish_and_update() { # NAME COMMIT COMMAND…
   local name labs stages withheld points said
   mapfile -t labs < <(printf '%s\n' tests/graded/*/lab.toml | cut -d / -f 3)

@@ -11,14 +11,28 @@ updated=${CARGO_TARGET_DIR:-$PWD/target}/install/updated
 [ -d "$updated" ] || fail "$updated is missing: run install.sh first"
 reset_clone
 
-with_lab() { # FOLDER WORDS…: `cargo lab WORDS` in the clone, with the lab in this folder
-  local name=${1##*/} said examples
+put_lab() { # FOLDER: the clone gets the lab in this folder
+  local name=${1##*/} examples
   rm -rf "$clone/labs/$name"
   cp -r "$1" "$clone/labs/"
   # With today's first examples of own tests, which must pass on the reference too.
   examples=$clone/tests/graded/$name/mine.rs
   [ ! -f "$examples" ] || printf 'mod examples {\n%s\n}\n' "$(cat "$examples")" >>"$clone/labs/$name/tests/mine.rs"
+}
+
+with_lab() { # FOLDER WORDS…: `cargo lab WORDS` in the clone, with the lab in this folder
+  local said
+  put_lab "$1"
   said=$(enter_clone && cargo lab "${@:2}" 2>&1) || fail "$1: cargo lab ${*:2}: $said"
+}
+
+reaches_open_task() { # FOLDER TASK: the lab compiles, and the tests of the task's stage stop at the task
+  local said
+  put_lab "$1"
+  if said=$(enter_clone && cargo lab test "${1##*/}" "${2%.*}" 2>&1) || [[ $said == *"error["* || $said != *"task $2"* ]]; then
+    fail "$1 does not reach task $2: $said"
+  fi
+  echo "ok      ${1#"$updated/"} compiles, and reaches task $2"
 }
 
 code_of() { # FOLDER PLACE…: a hash of the files, without comments
@@ -51,6 +65,7 @@ mapfile -t labs < <(basename --suffix .stages "$updated"/finished/*/*.stages | s
 [ ${#labs[@]} -gt 0 ] || fail "part $1 of $2 has no lab"
 for lab in "${labs[@]}"; do
   [ "$lab" != lock ] || with_lab "$updated/half-finished/lock" test lock 1
+  [ "$lab" != two-phase-commit ] || reaches_open_task "$updated/half-finished/$lab" 1.6
   for folder in "$updated"/finished/*/"$lab"; do
     grade "$folder"
   done

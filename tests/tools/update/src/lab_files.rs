@@ -4,6 +4,7 @@ use crate::base;
 use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
 use crate::plan::{self, Action, Plan, Step, is_same};
+use crate::starter_code;
 use lab::archive::{self, File, Files};
 use lab::bundle::Release;
 use lab::error::Error;
@@ -125,7 +126,7 @@ impl Lab<'_> {
         let base = base::of(self.root, self.lab);
         let steps = match &base {
             _ if yours.is_empty() => Ok(all_added(&new)),
-            Ok(base) => steps(base, &yours, &new),
+            Ok(base) => fitting_steps(base, &yours, new),
             Err(error) => Err(format!(
                 "solutions/{} does not say with what you began ({error})",
                 self.lab
@@ -159,6 +160,17 @@ fn all_added(new: &Files) -> Plan {
     new.iter()
         .map(|(path, file)| (path.clone(), added(file)))
         .collect()
+}
+
+/// As [`steps`], but without the new code in open tasks that may not compile in this lab.
+fn fitting_steps(base: &Files, yours: &Files, mut new: Files) -> Result<Plan, String> {
+    let notes = starter_code::withhold(base, yours, &mut new);
+    let mut plan = steps(base, yours, &new)?;
+    for (path, note) in notes {
+        let step = plan.entry(path).or_insert(Step::new(Action::Kept, None));
+        step.note = Some(note);
+    }
+    Ok(plan)
 }
 
 /// An error says why the lab cannot be merged.

@@ -4,6 +4,7 @@
 //! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `originals` recognises the files
 //! that a release has brought, and `base` is the skeleton that the learner began with. `record` backs up each file before it
 //! changes, so that the update can be undone. `points` keeps the earned points.
+//! `starter_code` withholds new given code that does not fit the learner's types.
 //! `earlier_labs` keeps the labs of a course's earlier handouts, and joins their `manifests`.
 
 mod base;
@@ -17,6 +18,7 @@ mod own_labs;
 mod plan;
 mod points;
 mod record;
+mod starter_code;
 
 use lab::bundle::{self, Release};
 use lab::command_line::CommandLine;

@@ -45,10 +45,10 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
 }
 
 /// The path of a function, and which it is of several with that path, such as the `from` of two conversions.
-type Function = (String, usize);
+pub type Function = (String, usize);
 
 /// Where the body of each function stands.
-fn functions(text: &str) -> BTreeMap<Function, Range<usize>> {
+pub fn functions(text: &str) -> BTreeMap<Function, Range<usize>> {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut bodies = BTreeMap::new();
     for (path, range) in function_path::all(text) {
@@ -63,7 +63,7 @@ fn functions(text: &str) -> BTreeMap<Function, Range<usize>> {
 }
 
 /// Those functions of a skeleton that are tasks.
-fn tasks(base: &str) -> BTreeMap<Function, Range<usize>> {
+pub fn tasks(base: &str) -> BTreeMap<Function, Range<usize>> {
     let tasks = skeleton::tasks(base).unwrap_or_default();
     let mut functions = functions(base);
     functions.retain(|_, body| tasks.iter().any(|task| task.body.0 == body.start));
@@ -71,7 +71,7 @@ fn tasks(base: &str) -> BTreeMap<Function, Range<usize>> {
 }
 
 /// Replaces these ranges of `text`.
-fn put(text: &str, mut places: Vec<(Range<usize>, &str)>) -> String {
+pub fn put(text: &str, mut places: Vec<(Range<usize>, &str)>) -> String {
     places.sort_by_key(|(place, _)| place.start);
     let (mut changed, mut done) = (String::with_capacity(text.len()), 0);
     for (place, words) in places {

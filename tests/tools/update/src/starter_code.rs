@@ -1,0 +1,169 @@
+//! Withholds code that the release adds to an open task, if that code may not compile in the learner's lab.
+//!
+//! A learner may add a field to a struct, or remove an unused import. New code that builds this struct or needs this import
+//! then merges without a conflict, but breaks the build. Such a task keeps the body that it has.
+
+use crate::merge::{functions, put, tasks};
+use lab::archive::Files;
+use lab::rust_text::tokens;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Gives such tasks in `new` their bodies from `base`. Returns a note for each file that has one.
+pub fn withhold(base: &Files, yours: &Files, new: &mut Files) -> BTreeMap<String, String> {
+    let own_structs = structs(yours);
+    let mut changed = structs(base);
+    changed.retain(|name, fields| own_structs.get(name) != Some(fields));
+    let mut notes = BTreeMap::new();
+    for (path, file) in new {
+        let (Some(old), Some(own)) = (text(base, path), text(yours, path)) else {
+            continue;
+        };
+        let own_words = BTreeSet::from_iter(words(own));
+        let removed = imported(old).filter(|name| !own_words.contains(name));
+        let unfit = changed.keys().copied().chain(removed).collect();
+        let Ok(ours) = std::str::from_utf8(&file.bytes) else {
+            continue;
+        };
+        if let Some((fitting, note)) = without_unfit(old, own, ours, &unfit) {
+            file.bytes = fitting.into_bytes();
+            notes.insert(path.clone(), note);
+        }
+    }
+    notes
+}
+
+/// `new` with the old body of each open task that would begin to use an `unfit` name, and the note for the learner.
+fn without_unfit(
+    base: &str,
+    yours: &str,
+    new: &str,
+    unfit: &BTreeSet<&str>,
+) -> Option<(String, String)> {
+    let (own_bodies, new_bodies) = (functions(yours), functions(new));
+    let (mut old_bodies, mut notes) = (Vec::new(), Vec::new());
+    for (function, body) in tasks(base) {
+        let (Some(own), Some(place)) = (own_bodies.get(&function), new_bodies.get(&function))
+        else {
+            continue;
+        };
+        let old_words = words(&base[body.clone()]);
+        let is_open = words(&yours[own.clone()]) == old_words;
+        let mut new_words = words(&new[place.clone()]).into_iter();
+        let name = new_words.find(|word| unfit.contains(word) && !old_words.contains(word));
+        if let Some(name) = name.filter(|_| is_open) {
+            old_bodies.push((place.clone(), &base[body]));
+            notes.push(format!(
+                "`{}` does not get its new given code, because that code uses `{name}`, which you have changed or removed",
+                function.0
+            ));
+        }
+    }
+    (!notes.is_empty()).then(|| (put(new, old_bodies), notes.join("; ")))
+}
+
+fn text<'f>(files: &'f Files, path: &str) -> Option<&'f str> {
+    std::str::from_utf8(&files.get(path)?.bytes).ok()
+}
+
+fn words(text: &str) -> Vec<&str> {
+    tokens(text).into_iter().map(|at| &text[at]).collect()
+}
+
+/// The words of all `use` declarations.
+fn imported(text: &str) -> impl Iterator<Item = &str> {
+    let mut is_inside = false;
+    words(text).into_iter().filter(move |word| {
+        is_inside = *word == "use" || (is_inside && *word != ";");
+        is_inside && word.starts_with(char::is_alphabetic)
+    })
+}
+
+/// The name of each struct, and the words of its fields.
+fn structs(files: &Files) -> BTreeMap<&str, Vec<&str>> {
+    let mut found: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for text in files.keys().filter_map(|path| text(files, path)) {
+        for definition in words(text).split(|word| *word == "struct").skip(1) {
+            let Some((name, rest)) = definition.split_first() else {
+                continue;
+            };
+            let last = match rest.iter().find(|word| ["{", ";"].contains(word)) {
+                Some(&"{") => "}",
+                _ => ";",
+            };
+            let fields = rest.iter().take_while(|word| **word != last);
+            found.entry(name).or_default().extend(fields);
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lab::archive::File;
+
+    const BANK: &str = "pub struct Bank {\n    id: [u8; 4],\n    accounts: Accounts,\n}\n";
+    const RECOVERY: &str = "\
+use crate::{Accounts, Bank};
+
+/// **Task 1.1**: recovers.
+fn recover() -> Bank {
+    todo!(\"task 1.1\")
+}
+";
+    const GIVEN: &str = "let _ = Bank { id: [0; 4], accounts: Accounts::new() };\n    todo!";
+
+    fn lab(bank: &str, recovery: &str) -> Files {
+        let file = |text: &str| File {
+            bytes: text.into(),
+            is_program: false,
+        };
+        Files::from([
+            ("src/bank.rs".into(), file(bank)),
+            ("src/recovery.rs".into(), file(recovery)),
+        ])
+    }
+
+    /// The release's `recovery.rs` for a learner with these files, and the notes.
+    fn offered(bank: &str, recovery: &str) -> (String, Vec<String>) {
+        let newer = RECOVERY.replace("recovers", "restarts");
+        let mut new = lab(BANK, &newer.replace("todo!", GIVEN));
+        let notes = withhold(&lab(BANK, RECOVERY), &lab(bank, recovery), &mut new);
+        let offered = text(&new, "src/recovery.rs").unwrap();
+        (offered.to_string(), notes.into_values().collect())
+    }
+
+    #[test]
+    fn an_open_task_gets_new_code_that_fits() {
+        let noted = BANK.replace("    accounts", "    // My note.\n    accounts");
+        let with_helper = format!("{BANK}struct Mine(u8);\nimpl Bank {{ fn mine() {{}} }}\n");
+        for bank in [BANK, &noted, &with_helper, &BANK.replace('\n', "\r\n")] {
+            let (file, notes) = offered(bank, RECOVERY);
+            assert!(file.contains(GIVEN) && notes.is_empty(), "{bank}");
+        }
+    }
+
+    #[test]
+    fn an_open_task_keeps_its_body_if_the_learner_has_changed_what_the_new_code_uses() {
+        let added_field = BANK.replace("Accounts,\n", "Accounts,\n    records: u64,\n");
+        let other_type = BANK.replace("Accounts,", "Box<Accounts>,");
+        let fewer_imports = RECOVERY.replace("{Accounts, Bank}", "Bank");
+        for (bank, recovery, name) in [
+            (&*added_field, RECOVERY, "`Bank`"),
+            (&*other_type, RECOVERY, "`Bank`"),
+            (BANK, &*fewer_imports, "`Accounts`"),
+        ] {
+            let (file, notes) = offered(bank, recovery);
+            assert_eq!(file, RECOVERY.replace("recovers", "restarts"));
+            assert!(notes[0].starts_with("`recover`"), "{notes:?}");
+            assert!(notes[0].contains(name), "{notes:?}");
+        }
+    }
+
+    #[test]
+    fn a_solved_task_needs_no_note() {
+        let added_field = BANK.replace("Accounts,\n", "Accounts,\n    records: u64,\n");
+        let solved = RECOVERY.replace("todo!(\"task 1.1\")", "Bank::mine()");
+        assert_eq!(offered(&added_field, &solved).1, [""; 0]);
+    }
+}
