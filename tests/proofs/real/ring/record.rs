@@ -3,7 +3,7 @@
 use crate::outcome::{Checked, Outcome, fail};
 use crate::ring::registry::{Kind, Registry};
 use hash_ring_server::client::Client;
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::time::Duration;
 use transcript::play;
@@ -44,11 +44,35 @@ pub fn same() -> Checked {
     ))
 }
 
-/// Whether the catalog has all that the agent says of its node.
-async fn complete(client: &mut Client) -> Result<bool, Outcome> {
-    let told = client.ask("GET", "/v1/catalog/nodes", "").await?;
-    let nodes: Value = serde_json::from_slice(&told.body).unwrap_or_default();
-    Ok(nodes[0]["Meta"].is_object())
+/// Consul's own node, once the agent has given it its metadata and the leader has given it the service `consul`.
+async fn complete_node(client: &mut Client) -> Result<Option<Value>, Outcome> {
+    let told = client.ask("GET", "/v1/health/service/consul", "").await?;
+    let instances: Value = serde_json::from_slice(&told.body).unwrap_or_default();
+    let node = &instances[0]["Node"];
+    Ok(node["Meta"].is_object().then(|| node.clone()))
+}
+
+/// The agent and the leader register the node in either order. Only if the leader is first does the node's `ModifyIndex` differ
+/// from its `CreateIndex`. So this changes the node and changes it back, and every recording starts from the same state.
+async fn modify(client: &mut Client, node: &Value) -> Result<(), Outcome> {
+    for meta in [&json!({ "changed": "once" }), &node["Meta"]] {
+        let request = json!({
+            "ID": node["ID"],
+            "Node": node["Node"],
+            "Address": node["Address"],
+            "TaggedAddresses": node["TaggedAddresses"],
+            "NodeMeta": meta,
+        });
+        let told = client.ask("PUT", "/v1/catalog/register", request.to_string());
+        let told = told.await?;
+        if told.status != 200 {
+            return fail(format!(
+                "Consul refuses to change its node: {}",
+                told.text()
+            ));
+        }
+    }
+    Ok(())
 }
 
 fn record() -> Result<Vec<Value>, Outcome> {
@@ -56,10 +80,13 @@ fn record() -> Result<Vec<Value>, Outcome> {
     let requests = std::fs::read_to_string(file("requests.txt"))?;
     crate::block_on::block_on(async {
         let mut client = registry.client();
-        // The agent tells the catalog more of its node a moment after the start.
-        while !complete(&mut client).await? {
-            tokio::time::sleep(Duration::from_millis(20)).await;
-        }
+        let node = loop {
+            match complete_node(&mut client).await? {
+                Some(node) => break node,
+                None => tokio::time::sleep(Duration::from_millis(20)).await,
+            }
+        };
+        modify(&mut client, &node).await?;
         Ok(play(&registry.address(), &requests).await?)
     })
 }
