@@ -80,7 +80,8 @@ echo "ok      an old workbook's own runner does the work"
 differing() { git --git-dir="$new/.git" --work-tree=. status --porcelain --untracked-files=all | cut -c 4-; }
 
 before=$place/before
-update() { # NAME COMMAND…: what the learner has written is there afterwards, line by line; all else is the release `$new`
+update() { # NAME COMMAND…: what the learner has written is there afterwards, line by line; all else is the release `$new`,
+  # except for the file `$with_old_task`, in which an open task keeps its body
   local file lost said
   rm -rf "$before" && cp -a . "$before"
   said=$("${@:2}" 2>&1) || fail "$1: ${*:2}: $said"
@@ -96,7 +97,7 @@ update() { # NAME COMMAND…: what the learner has written is there afterwards, 
     [ -z "$lost" ] || fail "$1: $file has lost: $lost"
   done < <(cd "$before" && find . -type f -printf '%P\0' | xargs -0 sha256sum | grep -vxFf <(cd "$old" && find . -type f -printf '%P\0' | xargs -0 sha256sum) | cut -c 67-)
   while read -r file; do
-    [ -n "${is_learners[$file]-}" ] || fail "$1: $file is not the learner's, and not as in the release"
+    [ -n "${is_learners[$file]-}" ] || [ "$file" = "${with_old_task-}" ] || fail "$1: $file is not the learner's, and not as in the release"
   done < <(differing)
 }
 
@@ -148,7 +149,7 @@ begin "$place/$(awk '$2 == "0.2.0" { print $1 }' "$repository/tests/releases.txt
 cp solutions/two-phase-commit/src/participant.rs labs/two-phase-commit/src/
 sed -i 's/^pub struct Participant {$/&\n    pub(crate) records: u64,/' labs/two-phase-commit/src/participant.rs
 grep -q 'records: u64' labs/two-phase-commit/src/participant.rs || fail "own field: the field was not added"
-update own-field "$lab" update
+with_old_task=labs/two-phase-commit/src/write_ahead_log.rs update own-field "$lab" update
 cp -r labs/two-phase-commit "$place/updated/half-finished"
 echo "ok      own field: no line is lost"
 
