@@ -223,6 +223,11 @@ pub fn line_comments(source: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
+/// The text of each of the [`tokens`].
+pub fn words(source: &str) -> Vec<&str> {
+    tokens(source).into_iter().map(|at| &source[at]).collect()
+}
+
 /// Where each token stands: a word, a string or a character, or one byte of punctuation. Comments and white space are none.
 pub fn tokens(source: &str) -> Vec<Range<usize>> {
     let bytes = source.as_bytes();
@@ -307,8 +312,7 @@ mod tests {
     #[test]
     fn tokens_are_words_texts_and_punctuation() {
         let source = "let a /* b */ = r#\"x y\"#; // c\n  f(b'\\n', \"é // d\").0_u8";
-        let texts: Vec<&str> = tokens(source).into_iter().map(|at| &source[at]).collect();
         let expected = "let|a|=|r#\"x y\"#|;|f|(|b|'\\n'|,|\"é // d\"|)|.|0_u8";
-        assert_eq!(texts.join("|"), expected);
+        assert_eq!(words(source).join("|"), expected);
     }
 }

@@ -1,7 +1,7 @@
 //! Merges `use` and `mod` lines that the learner and the new release have both changed. Each declaration of either side stays,
 //! once.
 
-use lab::rust_text::tokens;
+use lab::rust_text::words;
 use std::collections::BTreeSet;
 
 /// The release's lines with what the learner has added to `base`; `None` if there is any other code.
@@ -20,7 +20,7 @@ pub fn united(yours: &str, base: &str, new: &str) -> Option<String> {
 /// `use a::{b, c as d}; mod e;` as `use a::b`, `use a::c as d` and `mod e`.
 fn declared(text: &str) -> Option<BTreeSet<String>> {
     let mut found = BTreeSet::new();
-    let words: Vec<&str> = tokens(text).into_iter().map(|at| &text[at]).collect();
+    let words = words(text);
     let mut rest = &words[..];
     while !rest.is_empty() {
         let end = rest.iter().position(|word| *word == ";")?;

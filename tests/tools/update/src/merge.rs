@@ -6,7 +6,7 @@
 
 use crate::declarations;
 use diffy::{ConflictStyle, IncompleteHunkStyle, MergeOptions};
-use lab::rust_text::{next_body, tokens};
+use lab::rust_text::{next_body, tokens, words};
 use lab::skeleton;
 use lab_core::source::function_path;
 use std::collections::BTreeMap;
@@ -118,11 +118,7 @@ fn settle(marked: &str, mark_length: usize) -> Result<String, Conflict> {
 }
 
 fn decide([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
-    let code = |text: &str| -> Vec<String> {
-        let tokens = tokens(text).into_iter();
-        tokens.map(|at| text[at].to_string()).collect()
-    };
-    let (in_yours, in_base, in_new) = (code(yours), code(base), code(new));
+    let (in_yours, in_base, in_new) = (words(yours), words(base), words(new));
     if in_new == in_base || in_new == in_yours {
         // The release has changed comments, or the same code in the same way.
         return Ok(yours.clone());

@@ -5,7 +5,7 @@
 
 use crate::merge::{functions, put, tasks};
 use lab::archive::Files;
-use lab::rust_text::tokens;
+use lab::rust_text::words;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Gives such tasks in `new` their bodies from `base`. Returns a note for each file that has one.
@@ -63,10 +63,6 @@ fn without_unfit(
 
 fn text<'f>(files: &'f Files, path: &str) -> Option<&'f str> {
     std::str::from_utf8(&files.get(path)?.bytes).ok()
-}
-
-fn words(text: &str) -> Vec<&str> {
-    tokens(text).into_iter().map(|at| &text[at]).collect()
 }
 
 /// The words of all `use` declarations.

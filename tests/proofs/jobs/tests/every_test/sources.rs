@@ -2,7 +2,7 @@
 
 use super::Texts;
 use super::selection::Run;
-use lab::rust_text::{line_comments, tokens};
+use lab::rust_text::{line_comments, words};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -43,7 +43,7 @@ impl Item<'_> {
 
 /// The items of a file. In the root of a test program, `main` is a test too.
 fn items(text: &str, is_program: bool) -> Vec<Item<'_>> {
-    let words: Vec<&str> = tokens(text).into_iter().map(|at| &text[at]).collect();
+    let words = words(text);
     let (mut items, mut own, mut rest) = (Vec::new(), Vec::<Vec<&str>>::new(), &words[..]);
     // The file and each open brace, with the name of its module, if it is one, and its conditions.
     let mut blocks = vec![(None, Vec::new())];

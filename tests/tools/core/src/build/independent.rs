@@ -12,7 +12,7 @@ use crate::build::diagnostics::CompileError;
 use crate::source::learner_sources;
 use crate::workbook::manifest::Lab;
 use lab::error::Error;
-use lab::rust_text::tokens;
+use lab::rust_text::{tokens, words};
 use lab::skeleton::{self, Sources};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -229,10 +229,6 @@ pub fn module_of(file: &Path) -> String {
     let file = file.with_extension("");
     let name = file.iter().rfind(|part| *part != "mod");
     name.unwrap_or_default().to_string_lossy().into_owned()
-}
-
-fn words(text: &str) -> Vec<&str> {
-    tokens(text).into_iter().map(|at| &text[at]).collect()
 }
 
 /// The outermost items that touch a line, with their comments. The whole text if there is none.

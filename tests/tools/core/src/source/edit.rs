@@ -1,6 +1,6 @@
 //! A change of a few lines of Rust, found in a source by its code: comments and white space do not count.
 
-use lab::rust_text::tokens;
+use lab::rust_text::{tokens, words};
 use std::ops::Range;
 
 /// What a line of a diff says about its code, by its first character.
@@ -91,8 +91,7 @@ impl Edit {
     fn expect(&mut self, lines: &[&str]) {
         // Together, since a string can be longer than a line.
         let text = lines.join("\n");
-        let words = tokens(&text).into_iter().map(|at| text[at].to_string());
-        self.old.extend(words);
+        self.old.extend(words(&text).into_iter().map(String::from));
         self.lines.extend(lines.iter().map(ToString::to_string));
     }
 
