@@ -22,7 +22,7 @@ impl<N: Node> Ground<N> {
             let (node, op) = &asks[usize::from(client.asked) - 1];
             Some(Open {
                 number,
-                id: OpId::external(self.calls.len() as u64 + u64::from(number)),
+                id: self.op_id(number),
                 node: *node,
                 op,
             })

@@ -160,7 +160,6 @@ impl<N: Node> Explorer<N> {
     ) -> ControlFlow<()> {
         let at = state.rest.clients[client];
         let asks = &self.ground.scope.clients[client];
-        let number = |id: u8| OpId::external(self.ground.calls.len() as u64 + u64::from(id));
         let mut base = Base::of(state);
         if let Some(open) = at.open() {
             let (addr, _) = asks[usize::from(at.asked) - 1];
@@ -170,7 +169,7 @@ impl<N: Node> Explorer<N> {
             }
             base.rest.hang_up(client);
             base.rest.left.cancels -= 1;
-            let job = Job::Input(Input::Cancel(number(open)));
+            let job = Job::Input(Input::Cancel(self.ground.op_id(open)));
             return self.run(state, Pick::Cancel { client }, host, job, base, visit);
         }
         let Some((addr, op)) = asks.get(usize::from(at.asked)).cloned() else {
@@ -181,7 +180,7 @@ impl<N: Node> Explorer<N> {
             return ControlFlow::Continue(());
         }
         base.rest.ask(client);
-        let job = Job::Input(Input::Op(number(state.rest.asked), op));
+        let job = Job::Input(Input::Op(self.ground.op_id(state.rest.asked), op));
         self.run(state, Pick::Ask { client }, host, job, base, visit)
     }
 

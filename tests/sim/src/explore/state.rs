@@ -228,6 +228,11 @@ impl<N: Node> Ground<N> {
         self.success.map_or(0, |_| all as u64)
     }
 
+    /// The id of the exploration's operation with this number. The ids before it belong to the script.
+    pub(super) fn op_id(&self, number: u8) -> OpId {
+        OpId::external(self.calls.len() as u64 + u64::from(number))
+    }
+
     pub(super) fn place(&self, addr: Addr) -> Option<usize> {
         self.addrs.iter().position(|a| *a == addr)
     }
