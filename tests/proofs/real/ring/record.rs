@@ -5,12 +5,15 @@ use crate::ring::registry::{Kind, Registry};
 use hash_ring_server::client::Client;
 use serde_json::{Value, json};
 use std::path::PathBuf;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 use transcript::play;
 
 /// The same file plays the requests for the server's own tests.
 #[path = "../../servers/hash-ring/server/transcript.rs"]
 mod transcript;
+
+/// How long Consul may take to register its own node.
+const PATIENCE: Duration = Duration::from_secs(30);
 
 fn file(name: &str) -> PathBuf {
     crate::checks::of_servers("hash-ring/server").join(name)
@@ -45,11 +48,24 @@ pub fn same() -> Checked {
 }
 
 /// Consul's own node, once the agent has given it its metadata and the leader has given it the service `consul`.
-async fn complete_node(client: &mut Client) -> Result<Option<Value>, Outcome> {
-    let told = client.ask("GET", "/v1/health/service/consul", "").await?;
-    let instances: Value = serde_json::from_slice(&told.body).unwrap_or_default();
-    let node = &instances[0]["Node"];
-    Ok(node["Meta"].is_object().then(|| node.clone()))
+async fn complete_node(client: &mut Client) -> Result<Value, Outcome> {
+    let started = Instant::now();
+    loop {
+        let told = client.ask("GET", "/v1/health/service/consul", "").await?;
+        let Ok(instances) = serde_json::from_slice::<Value>(&told.body) else {
+            return fail(format!("Consul's answer is not JSON: {}", told.text()));
+        };
+        let node = &instances[0]["Node"];
+        if node["Meta"].is_object() {
+            return Ok(node.clone());
+        }
+        if started.elapsed() > PATIENCE {
+            return fail(format!(
+                "Consul's own node is not complete after {PATIENCE:?}: {instances}"
+            ));
+        }
+        tokio::time::sleep(Duration::from_millis(20)).await;
+    }
 }
 
 /// The agent and the leader register the node in either order. Only if the leader is first does the node's `ModifyIndex` differ
@@ -80,12 +96,7 @@ fn record() -> Result<Vec<Value>, Outcome> {
     let requests = std::fs::read_to_string(file("requests.txt"))?;
     crate::block_on::block_on(async {
         let mut client = registry.client();
-        let node = loop {
-            match complete_node(&mut client).await? {
-                Some(node) => break node,
-                None => tokio::time::sleep(Duration::from_millis(20)).await,
-            }
-        };
+        let node = complete_node(&mut client).await?;
         modify(&mut client, &node).await?;
         Ok(play(&registry.address(), &requests).await?)
     })
