@@ -1,6 +1,6 @@
 //! The part of a file that can affect a run: the file without comments, stories and hints.
 
-use lab::rust_text::tokens;
+use lab::rust_text::words;
 use toml::{Table, Value};
 
 /// The keys of `lab.toml` that affect only texts and points.
@@ -13,9 +13,9 @@ pub fn of(path: &str, bytes: Vec<u8>) -> Vec<u8> {
     };
     let text = text.replace("\r\n", "\n");
     let code = if path.ends_with(".rs") {
-        tokens(&text)
+        words(&text)
             .into_iter()
-            .flat_map(|at| [&text[at], "\n"])
+            .flat_map(|word| [word, "\n"])
             .collect()
     } else if path.ends_with("/README.md") || path.ends_with("/UPGRADING.md") {
         String::new()

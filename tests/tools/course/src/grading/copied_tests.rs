@@ -56,13 +56,8 @@ fn functions(source: &str) -> Vec<Function> {
     all
 }
 
-fn tokens(source: &str) -> Vec<&str> {
-    let ranges = rust_text::tokens(source).into_iter();
-    ranges.filter_map(|range| source.get(range)).collect()
-}
-
 fn shingles(body: &str) -> BTreeSet<u64> {
-    let mut tokens = tokens(body);
+    let mut tokens = rust_text::words(body);
     // A formatter adds and removes a comma before a closing bracket, and braces around the body of a closure.
     tokens.retain(|token| ![",", "{", "}", ";"].contains(token));
     let normal = |at: usize| {
@@ -114,7 +109,7 @@ impl GradedTests {
         let shown: BTreeSet<u64> = examples.iter().flat_map(|body| shingles(body)).collect();
         graded.retain(|body| !examples.contains(body));
         let original = |body: &String| Original {
-            tokens: tokens(body).concat(),
+            tokens: rust_text::words(body).concat(),
             shingles: &shingles(body) - &shown,
         };
         Ok(GradedTests(graded.iter().map(original).collect()))
@@ -147,7 +142,7 @@ impl GradedTests {
     }
 
     fn is_copy(&self, body: &str) -> bool {
-        let (tokens, shingles) = (tokens(body).concat(), shingles(body));
+        let (tokens, shingles) = (rust_text::words(body).concat(), shingles(body));
         self.0.iter().any(|original| {
             let all = original.shingles.len();
             let shared = original.shingles.intersection(&shingles).count();
@@ -169,7 +164,7 @@ fn includes_other_code(source: &str) -> bool {
         });
         from_helper.next().is_some() && from_helper.all(|part| part != "..")
     };
-    tokens(source).windows(4).any(|four| match four {
+    rust_text::words(source).windows(4).any(|four| match four {
         ["include", "!", _, path] | ["[", "path", "=", path] => !is_allowed(path),
         // Inside `cfg_attr`, and not a named argument of `format!`.
         [",", "path", "=", path] => path.ends_with(".rs\"") && !is_allowed(path),
@@ -237,6 +232,15 @@ mod tests {
         }
         let helpers = "#[path = \"../../../tests/graded/lock/support.rs\"] mod support;";
         assert_eq!(check("lock", helpers).0, None);
+    }
+
+    #[test]
+    fn an_include_is_found_before_broken_text_with_wide_characters() {
+        let include = "include!(\"../s3_fencing.rs\");";
+        for broken in ["\"\\é", "'\\→'", "'é", "r#\"é\"", "/*é*", "→→'é'→"] {
+            let (_, left) = check("lock", &format!("{include}{broken}"));
+            assert_eq!(left, "", "{broken}");
+        }
     }
 
     #[test]

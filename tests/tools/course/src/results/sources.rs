@@ -114,8 +114,8 @@ pub fn hash_of_code(folder: &Path) -> Result<Option<String>, Error> {
     for path in paths {
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         let text = String::from_utf8_lossy(&bytes).replace(['\r', '\u{feff}'], "");
-        for token in rust_text::tokens(&text) {
-            code.extend(&text.as_bytes()[token]);
+        for word in rust_text::words(&text) {
+            code.extend(word.as_bytes());
             code.push(b' ');
         }
     }

@@ -94,11 +94,7 @@ fn is_declared(work: &Work, path: &Path) -> bool {
     let mut others = others.filter(|(other, _)| other.extension().is_some_and(|it| it == "rs"));
     others.any(|(other, bytes)| {
         let text = String::from_utf8_lossy(bytes).replace('\u{feff}', "");
-        let tokens = Vec::from_iter(
-            rust_text::tokens(&text)
-                .into_iter()
-                .filter_map(|at| text.get(at)),
-        );
+        let tokens = rust_text::words(&text);
         let has = |name: &OsStr, end: &str| {
             let name = name.to_string_lossy();
             tokens.windows(3).any(|three| three == ["mod", &name, end])
