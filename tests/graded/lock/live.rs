@@ -1,5 +1,6 @@
 //! The scenes of the lock lab's live pictures and puzzles.
 
+pub mod figures;
 mod invariants;
 mod puzzle_scenes;
 mod support {

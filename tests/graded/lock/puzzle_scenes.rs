@@ -11,7 +11,7 @@ use sim::{Ask, Scenario, Turn, ms};
 use std::time::Duration;
 
 pub fn scenes() -> Vec<AnyScene> {
-    vec![invoices::scene(), plain_clients(), writers(), majority()]
+    vec![invoices::scene(), plain_clients(), writers(), majority(), queue()]
 }
 
 /// Slow messages, and clients that wait for them.
@@ -79,6 +79,20 @@ fn majority() -> AnyScene {
     }
     Scene::new("majority", ms(250), scenario, OneHolder)
         .watching_from(crate::WORDING, &["D-I1 ServiceMutex"])
+        .with_facts(serde_json::json!({ "ttl": ttl.as_micros() as u64 }))
+        .erased()
+}
+
+/// Stage 5. The clients do only what moves ask for. The lease is long, so renewals are rare.
+fn queue() -> AnyScene {
+    let clients = [A, B, C];
+    let ttl = ms(4_000);
+    let scenario = slow(sessions(&clients), "Three clients and a queue");
+    let wait = move |_, _| Op::Lock { name: name(), ttl, wait: Some(ms(60_000)) };
+    Scene::new("queue", ms(200), scenario, NoHerd::default())
+        .watching_from(crate::WORDING, &["D-I6 NoHerd"])
+        .asking(&clients, "wait", "Wait for the lock", wait)
+        .asking(&clients, "unlock", "Unlock", |_, _| unlock())
         .with_facts(serde_json::json!({ "ttl": ttl.as_micros() as u64 }))
         .erased()
 }

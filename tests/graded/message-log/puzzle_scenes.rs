@@ -1,13 +1,15 @@
 //! The scenes of the puzzles in `tests/proofs/labs/message-log/puzzles`.
 
 use crate::support::*;
-use dist_message_log::{Batching, Cast, CastConfig, Op, Record};
-use live::{AnyScene, Scene};
-use sim::{Ask, Scenario, Turn, ms};
+use dist_message_log::{Batching, Cast, CastConfig, Op, ProducerId, Record, View};
+use live::{AnyScene, Fault, Scene};
+use sim::{Ask, Checker, Scenario, Step, Turn, Violation, ms};
 use std::time::Duration;
 
+const ONCE_APPEND: &str = "E-I5 OnceAppend";
+
 pub fn scenes() -> Vec<AnyScene> {
-    vec![producer(), three_brokers(), group()]
+    vec![producer(), three_brokers(), group(), idempotent()]
 }
 
 /// Slow messages, and nodes that wait for them.
@@ -48,6 +50,42 @@ fn three_brokers() -> AnyScene {
         .asking(&all, "pay", "Append a payment", |_, nth| produce(&format!("pay {}", 4711 + nth)))
         .sparing(&[CONTROLLER])
         .erased()
+}
+
+/// Stage 5. Each record is a batch, and several batches can be in flight.
+fn idempotent() -> AnyScene {
+    let batching = Batching { records: 1, linger: Duration::ZERO, in_flight: 5 };
+    let scenario = slow(producing(5, 1, batching), "An idempotent producer and a broker");
+    let scenario = scenario.configured(|_, cfg| {
+        if let CastConfig::Producer(cfg) = cfg {
+            cfg.idempotent = Some(ProducerId(7));
+        }
+    });
+    let order = |_, nth| Op::Send(Record::of(&format!("order {}", nth + 1)));
+    Scene::new("idempotent", ms(25), scenario, NoDuplicate)
+        .watching_from(crate::WORDING, &[ONCE_APPEND])
+        .asking(&[PRODUCER], "send", "Send the next order", order)
+        .allowing([Fault::Hold])
+        .erased()
+}
+
+/// Compares the records of a log, because a renumbered batch has valid sequence numbers.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct NoDuplicate;
+
+impl Checker<Cast> for NoDuplicate {
+    fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
+        let Some(View::Replica(broker)) = step.stepped() else { return Ok(()) };
+        let records = broker.log.iter().flat_map(|batch| batch.records().unwrap_or_default());
+        let mut seen = sim::Set::new();
+        for value in records.filter_map(|record| record.value) {
+            if !seen.insert(value.to_string()) {
+                let text = format!("the log has {value} twice");
+                return Err(Violation::new(ONCE_APPEND, text).at([step.node]));
+            }
+        }
+        Ok(())
+    }
 }
 
 /// Stage 6. There is one partition, so B has work only when it replaces A. A is always a little behind the producer,

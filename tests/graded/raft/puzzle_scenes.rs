@@ -2,7 +2,7 @@
 
 use crate::SAFETY;
 use crate::support::*;
-use dist_raft::{Kv, KvOp, KvRet, Op, Raft};
+use dist_raft::{Kv, KvConfig, KvOp, KvRet, Op, Raft};
 use live::{AnyScene, Fault, Scene};
 use sim::{Ask, Retries, Scenario, Turn, ms};
 use std::ops::Range;
@@ -17,7 +17,7 @@ pub fn scenes() -> Vec<AnyScene> {
     let by_hand = manual(3, &THREE).titled("Three servers whose timers you fire");
     let running = cluster(3, &THREE).titled("Three servers");
     let by_hand = logs("by-hand", by_hand).allowing([Fault::Hold, Fault::Stall(S2)]);
-    vec![by_hand.erased(), logs("three-logs", running).erased(), store()]
+    vec![by_hand.erased(), logs("three-logs", running).erased(), store(), snapshots()]
 }
 
 /// The servers append only what moves ask for: `a`, `b`, and so on.
@@ -49,6 +49,20 @@ fn store() -> AnyScene {
         scenario.client("client", appends).retrying(Retries { pause: ms(60), ..retries });
     Scene::new("retries", ms(50), scenario, ExactlyOnce::default())
         .watching_from(crate::WORDING, &["G-I9 ExactlyOnce"])
+        .firing(|timer| *timer == ELECTION)
+        .erased()
+}
+
+/// Stage 5. Each server takes a snapshot after every two entries.
+fn snapshots() -> AnyScene {
+    let scenario = stores_of(&THREE, |_| KvConfig { compact_every: Some(2), ..kv(5, &THREE) });
+    let scenario = scenario.titled("A store that takes snapshots").with_delay(DELAY);
+    Scene::new("snapshots", PACE, scenario, Content::default())
+        .watching_from(crate::WORDING, &["G-I12 SnapshotLabel"])
+        .asking(&THREE, "write", "Append a letter", |_, nth| {
+            KvOp::Write(write(nth + 1, 1, add("x", &letter(nth))))
+        })
+        .allowing([Fault::Hold, Fault::Copy])
         .firing(|timer| *timer == ELECTION)
         .erased()
 }

@@ -1,5 +1,6 @@
 //! The scenes of the warm-up's live pictures and puzzles.
 
+pub mod figures;
 mod support {
     mod common;
     pub use common::*;

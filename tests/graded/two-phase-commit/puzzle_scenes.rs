@@ -1,11 +1,16 @@
 //! The scenes of the puzzles in `tests/proofs/labs/two-phase-commit/puzzles`.
 
 use crate::support::*;
-use dist_commit::{Cast, CastConfig, Op};
+use dist_commit::{Cast, CastConfig, Msg, Op, SqlResult};
 use live::{AnyScene, Fault, Scene};
-use sim::{Checker, Scenario, ms};
+use node::Addr;
+use sim::{Checker, Event, Map, Scenario, Step, Violation, ms};
 
 const AGREEMENT: &str = "F-I1 Agreement";
+const NO_ORPHAN: (&str, &str) = (
+    "NoOrphan",
+    "If a transaction stays prepared in a database, its driver asks the coordinator about it.",
+);
 
 pub fn scenes() -> Vec<AnyScene> {
     let votes = ["F-I5 WAL rule", "F-I6 HoldLocks"];
@@ -28,12 +33,21 @@ pub fn scenes() -> Vec<AnyScene> {
             Op::Run(dist_commit::audit(&all_accounts(&[A, B])))
         })
         .erased(),
+        transfers("databases", databases(), NoOrphan::default()).watching(&[NO_ORPHAN]).erased(),
     ]
 }
 
-/// A coordinator and two banks, with slow messages and timers that wait for them.
 fn banks(stage: u32, title: &str) -> Scenario<Cast> {
-    let mut scenario = coordinated(stage, &[A, B]).titled(title).with_delay(ms(30)..ms(35));
+    slow(coordinated(stage, &[A, B]), title)
+}
+
+fn databases() -> Scenario<Cast> {
+    slow(over_databases([SERVER_A, SERVER_B]), "Two drivers and their databases")
+}
+
+/// Slow messages, and timers that wait for them.
+fn slow(scenario: Scenario<Cast>, title: &str) -> Scenario<Cast> {
+    let mut scenario = scenario.titled(title).with_delay(ms(30)..ms(35));
     scenario.places.retain(|place| place.addr != CLIENT);
     scenario.configured(|_, cfg| match cfg {
         CastConfig::Coordinator(cfg) => (cfg.patience, cfg.repeat_every) = (ms(600), ms(400)),
@@ -50,4 +64,35 @@ fn transfers(name: &str, scenario: Scenario<Cast>, checker: impl Checker<Cast>) 
         "Transfer 10 from A to B",
         |_, _| transfer(A, B, 10),
     )
+}
+
+/// Resolve is judged only when all faults are over, which a reader never promises. So this counts
+/// how often in a row each driver has found a prepared transaction, and has not asked about it.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+struct NoOrphan(Map<Addr, u32>);
+
+/// Enough for a coordinator that remembers the transaction to end it by itself.
+const SWEEPS: u32 = 5;
+
+impl Checker<Cast> for NoOrphan {
+    fn watches_messages(&self) -> bool {
+        true
+    }
+
+    fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
+        let found = self.0.entry(step.node).or_default();
+        match step.event {
+            Event::Message { msg: Some(Msg::Result(_, _, SqlResult::Prepared(names))), .. } => {
+                *found = if names.is_empty() { 0 } else { *found + 1 };
+            }
+            Event::Sent { msg: Msg::Inquiry(_), .. } | Event::Crash => *found = 0,
+            _ => {}
+        }
+        if *found < SWEEPS {
+            return Ok(());
+        }
+        let text =
+            format!("the driver has found a prepared transaction {SWEEPS} times, and ignores it");
+        Err(Violation::new(NO_ORPHAN.0, text).at([step.node]))
+    }
 }

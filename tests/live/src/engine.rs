@@ -1,10 +1,12 @@
 //! [`Engine`]: answers the questions of the [`crate::protocol`] for one lab.
 
+use crate::figure::Figure;
 use crate::moves::{self, Action, Move};
 use crate::protocol::{About, Answer, Frame, Moment, Problem, Question, Run};
 use crate::scene::AnyScene;
 use crate::session::{AnySession, EVENT_TIME};
 use crate::{history, link};
+use serde_json::Value;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// How many worlds are kept: one for each picture and puzzle of a page, and some for rewinding.
@@ -20,6 +22,8 @@ pub struct Lab {
     pub about: &'static str,
     /// The scenes, that of the lab's first page first.
     pub scenes: fn() -> Vec<AnyScene>,
+    /// The figures of the lab's chapters.
+    pub figures: fn() -> Vec<Figure>,
     /// Switches the reference to one of [`About::bugs`], counted from 1, or with 0 to none.
     pub plant: fn(u32),
 }
@@ -34,6 +38,7 @@ struct World {
 pub struct Engine {
     pub(crate) about: About,
     scenes: Vec<AnyScene>,
+    figures: Vec<Figure>,
     plant: fn(u32),
     /// The one that was used last comes last.
     worlds: Vec<World>,
@@ -51,6 +56,7 @@ impl Engine {
         Engine {
             about,
             scenes,
+            figures: (lab.figures)(),
             plant: lab.plant,
             worlds: Vec::new(),
         }
@@ -80,6 +86,11 @@ impl Engine {
         let moment = match question {
             Question::About => return Ok(Answer::About(self.about.clone())),
             Question::Trace(moment) => return self.diagram(&moment),
+            Question::Figure {
+                name,
+                bug,
+                settings,
+            } => return self.figure(&name, bug.as_deref(), settings),
             Question::Frame(moment) => moment,
             Question::Step(moment) => self.step(moment)?,
             Question::Back(moment) => self.back(moment)?,
@@ -162,6 +173,16 @@ impl Engine {
         Ok(Answer::Diagram { trace, figure })
     }
 
+    fn figure(&self, name: &str, bug: Option<&str>, settings: Value) -> Result<Answer, Problem> {
+        let names = self.figures.iter().map(|it| it.name).collect();
+        let figure = &self.figures[find("figure", name, names)?];
+        self.switch_on(bug)?;
+        EVENT_TIME.set(0);
+        (figure.compute)(settings)
+            .map(Answer::Figure)
+            .map_err(|why| refused(format!("The settings are malformed: {why}.")))
+    }
+
     /// The session of a run at a time. It continues the latest world that it can, or starts a new one.
     fn session(&mut self, run: &Run, at: u64) -> Result<&mut dyn AnySession, Problem> {
         let moves = moves::parse(&run.moves).map_err(refused)?;
@@ -198,29 +219,31 @@ impl Engine {
 
     /// Switches the run's bug on. Returns the run's origin.
     fn prepare(&self, run: &Run) -> Result<(usize, u32, u32), Problem> {
-        let find = |what: &str, wanted: &str, names: Vec<&str>| {
-            let found = names.iter().position(|name| *name == wanted);
-            let names = || names.join(", ");
-            found.ok_or_else(|| {
-                refused(format!(
-                    "There is no {what} `{wanted}`. There are: {}.",
-                    names()
-                ))
-            })
-        };
-        let About { scenes, bugs, .. } = &self.about;
-        let scene = find(
-            "scene",
-            &run.scene,
-            scenes.iter().map(|it| &*it.name).collect(),
-        )?;
-        let bug = match &run.bug {
-            Some(id) => find("bug", id, bugs.iter().map(|it| &*it.id).collect())? as u32 + 1,
+        let names = self.about.scenes.iter().map(|it| &*it.name).collect();
+        let scene = find("scene", &run.scene, names)?;
+        Ok((scene, run.seed, self.switch_on(run.bug.as_deref())?))
+    }
+
+    /// Switches this bug on, and all others off. Returns its number.
+    fn switch_on(&self, bug: Option<&str>) -> Result<u32, Problem> {
+        let ids = self.about.bugs.iter().map(|it| &*it.id);
+        let number = match bug {
+            Some(id) => find("bug", id, ids.collect())? as u32 + 1,
             None => 0,
         };
-        (self.plant)(bug);
-        Ok((scene, run.seed, bug))
+        (self.plant)(number);
+        Ok(number)
     }
+}
+
+fn find(what: &str, wanted: &str, names: Vec<&str>) -> Result<usize, Problem> {
+    let found = names.iter().position(|name| *name == wanted);
+    found.ok_or_else(|| {
+        let names = names.join(", ");
+        refused(format!(
+            "There is no {what} `{wanted}`. There are: {names}."
+        ))
+    })
 }
 
 fn refused(message: String) -> Problem {

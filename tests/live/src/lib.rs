@@ -13,11 +13,14 @@
 //! 4. `session.rs` lets the time pass in [`sim::steered`], and carries out the moves (`moves.rs`, `session/actions.rs`).
 //! 5. `session/frame.rs` describes the world, and `link.rs` writes the run as text.
 //!
+//! A [`Figure`] needs no run: the engine passes the reader's settings to its function, and answers with the result.
+//!
 //! **For authors.** `cargo lab live LAB help` lists the commands that play moves, search for a puzzle's solution, and check
 //! the scenes and puzzles.
 
 pub mod command;
 mod engine;
+pub mod figure;
 mod history;
 mod link;
 pub mod module;
@@ -27,6 +30,7 @@ mod scene;
 mod session;
 
 pub use engine::{Engine, Lab};
+pub use figure::Figure;
 pub use scene::{AnyScene, Fault, Scene};
 
 /// The whole program of a [`Lab`]: `main` for the native one, and the exports for WebAssembly.

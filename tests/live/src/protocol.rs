@@ -1,6 +1,6 @@
 //! What a page asks, and what it is told. Both are JSON, with the field names of these types.
 //!
-//! **Every question contains the whole [`Run`] and a time.** The answer depends on nothing else. So playing is a question with
+//! **Every question about a run contains the whole [`Run`] and a time.** The answer depends on nothing else. So playing is a question with
 //! a later time, rewinding is a question with an earlier time, and several pictures can share one engine. The engine keeps
 //! its newest worlds, so a question that continues one of them costs only the new events.
 //!
@@ -10,6 +10,7 @@
 //! {"ask":"about"}
 //! {"ask":"frame","run":{"scene":"five","seed":1,"bug":null,"moves":["400 crash 2"]},"at":900000}
 //! {"ask":"act","run":{…},"at":900000,"action":"restart 2"}
+//! {"ask":"figure","name":"ring","settings":{"points":3,"joined":true}}
 //! ```
 //!
 //! # How a page finds the engine
@@ -84,6 +85,16 @@ pub enum Question {
         /// A [`Frame::link`].
         link: String,
     },
+    /// What a [`Figure`](crate::Figure) shows.
+    Figure {
+        /// The name of one of the lab's figures.
+        name: String,
+        /// The id of the bug that is switched on.
+        #[serde(default)]
+        bug: Option<String>,
+        /// The value of each of the figure's controls.
+        settings: Value,
+    },
 }
 
 /// A time in a run.
@@ -110,6 +121,8 @@ pub enum Answer {
         /// The same as the list that a `<trace-player>` contains.
         figure: String,
     },
+    /// To [`Question::Figure`]. Each figure has its own fields.
+    Figure(Value),
     /// To any question.
     Error(Problem),
 }

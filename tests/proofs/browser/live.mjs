@@ -3,10 +3,11 @@
 //   node live.mjs --site FOLDER [--url URL] [--only LAB]
 //
 // --site: the book with all modules, as `cargo lab site` writes it; --url: the book's own server, whose engine is then
-// checked with one lab; --only: check only the picture and the puzzles of this lab, or only the `toys`.
+// checked with one lab; --only: check only the picture, the figures and the puzzles of this lab, or only the `toys`.
 import { parseArgs } from 'node:util';
 import { THEMES, check, finish, must, open } from './harness.mjs';
 import { fallbacks, loading, survival } from './live/delivery.mjs';
+import { drawsFigure } from './live/figures.mjs';
 import { links, otherReaders, reacts, timeAndKeys } from './live/pictures.mjs';
 import { helps, solves } from './live/puzzles.mjs';
 import { liveRuns, serve } from './live/site.mjs';
@@ -17,14 +18,17 @@ const { values: given } = parseArgs({ options: { site: { type: 'string' }, url: 
 const withoutRecordings = (page) => String(page).replace(/<trace-player[\s\S]*?<\/trace-player>/g, '');
 const site = await serve(given.site, { '.html': withoutRecordings }), runs = liveRuns(given.site).filter((run) => !given.only || run.lab === given.only);
 const toys = runs.filter((run) => run.lab === 'toys'), ofLabs = runs.filter((run) => run.lab !== 'toys');
-const pictures = ofLabs.filter((run) => !run.puzzle), puzzles = ofLabs.filter((run) => run.puzzle);
+const pictures = ofLabs.filter((run) => !run.puzzle && !run.figure), puzzles = ofLabs.filter((run) => run.puzzle);
+const figures = ofLabs.filter((run) => run.figure);
 
-await check(`the book has ${pictures.length} pictures, ${puzzles.length} puzzles and ${toys.length} toys`, () => {
+await check(`the book has ${pictures.length} pictures, ${figures.length} figures, ${puzzles.length} puzzles and ${toys.length} toys`, () => {
   if (given.only !== 'toys') must(pictures.length && puzzles.length, 'too few');
   if (!given.only || given.only === 'toys') must(toys.length, 'no toys');
+  if (!given.only) must(figures.length, 'no figures');
 });
 // Each picture is checked in a light theme and in a dark one.
 for (const [i, run] of pictures.entries()) await reacts(site.url(run.page), run, [THEMES[i % 2], THEMES[2 + (i % 3)]]);
+for (const run of figures) await drawsFigure(site.url(run.page), run);
 // Without animations and without the sidebar, the browser has much less to paint.
 const page = await open('about:blank', { reducedMotion: 'reduce', viewport: { width: 800, height: 900 } });
 for (const run of puzzles) await solves(page, site.url(run.page), run);
@@ -45,5 +49,6 @@ if (given.url && given.only !== 'toys') {
   const [picture, puzzle] = [pictures, puzzles].map((all) => all.find((run) => run.lab === (given.only ?? 'rpc')));
   await reacts(new URL(picture.page, given.url).href, picture, []);
   await solves(page, new URL(puzzle.page, given.url).href, puzzle);
+  for (const run of figures.filter(({ lab }) => lab === picture.lab)) await drawsFigure(new URL(run.page, given.url).href, run);
 }
 await finish();

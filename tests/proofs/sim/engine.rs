@@ -1,6 +1,6 @@
 //! The engine, asked as a page asks it, about a small lab: a sender counts up, and a receiver stores the largest number.
 
-use live::{AnyScene, Engine, Fault, Lab, Scene};
+use live::{AnyScene, Engine, Fault, Figure, Lab, Scene};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde_json::{Value, json};
 use sim::{Checker, Event, Scenario, Step, Violation, ms};
@@ -94,6 +94,7 @@ fn engine_of(scenes: fn() -> Vec<AnyScene>) -> Engine {
     Engine::new(Lab {
         about,
         scenes,
+        figures: || vec![Figure::new("echo", |number: u8| json!([number, BUG.get()]))],
         plant: |bug| BUG.set(bug),
     })
 }
@@ -113,6 +114,22 @@ fn question(kind: &str, bug: Option<&str>, moves: &[&str], millis: u64) -> Value
 
 fn frame(moves: &[&str], millis: u64) -> Value {
     ask(&mut engine(), question("frame", None, moves, millis))["frame"].take()
+}
+
+#[test]
+fn a_figure_gets_its_settings_and_only_its_own_bug() {
+    let mut engine = engine();
+    let mut figure = |name: &str, bug: Option<&str>, settings: u32| {
+        let question = json!({ "ask": "figure", "name": name, "bug": bug, "settings": settings });
+        ask(&mut engine, question)
+    };
+    assert_eq!(figure("echo", Some("T2"), 7)["figure"], json!([7, 2]));
+    assert_eq!(figure("echo", None, 8)["figure"], json!([8, 0]));
+    assert_eq!(figure("echo", None, 256)["error"]["kind"], "question");
+    assert_eq!(
+        figure("ring", None, 7)["error"]["message"],
+        "There is no figure `ring`. There are: echo."
+    );
 }
 
 /// The first number arrives at 260 ms, after the second.

@@ -58,6 +58,7 @@ const openLink = async (picture, link) => {
 export const start = async (host, entry, address) => {
   const lab = host.getAttribute('lab') ?? '',
     engine = engineOf(lab, entry);
+  if (host.hasAttribute('figure')) return (await import('./figures/figure.js')).startFigure(host, engine);
   const [{ about }] = await Promise.all([demand(engine, { ask: 'about' }), styleSheet('picture.css')]);
   const setting = await settingOf(host, /** @type {About} */ (about));
   const { moves, at } = setting.opening ?? { moves: setting.run.moves, at: setting.start };

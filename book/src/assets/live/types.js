@@ -36,7 +36,10 @@
 /** @typedef {{id: string, name: string, title: string}} Bug */
 /** @typedef {{lab: string, scenes: Scene[], bugs: Bug[], puzzles: Puzzle[]}} About */
 /** @typedef {{kind: string, message: string, at?: number | null}} Problem */
-/** @typedef {{about?: About, frame?: Frame, diagram?: {trace: object, figure: string}, error?: Problem}} Answer */
+/**
+ * @typedef {{about?: About, frame?: Frame, diagram?: {trace: object, figure: string}, figure?: object,
+ *   error?: Problem}} Answer
+ */
 
 /**
  * How one node looks: a disc in the cluster, and a card with its state.

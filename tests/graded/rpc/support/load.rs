@@ -13,17 +13,26 @@ use std::ops::Range;
 use std::time::Duration;
 
 pub const CLIENTS: u32 = 50;
-/// The server takes this long for a request: 1,000 requests per second.
-const SERVICE: Duration = ms(1);
 const DELAY: Duration = ms(1);
 /// A run ends after this many events, so that a send loop does not take all memory.
 const MAX_EVENTS: u64 = 1_000_000;
+
+/// The machines of a run.
+pub struct Setup {
+    pub clients: u32,
+    /// The server takes this long for a request.
+    pub service: Duration,
+    /// Without it, every random number is the smallest possible one.
+    pub has_randomness: bool,
+}
 
 /// What happened in a run.
 #[derive(Default)]
 pub struct Run {
     /// When each request was sent, and by which client.
     pub requests: Vec<(Duration, Addr)>,
+    /// How long each of these requests takes to get through the server's queue.
+    pub waits: Vec<Duration>,
     /// When each call was made, and whether it got a total.
     pub calls: Vec<(Duration, bool)>,
 }
@@ -31,12 +40,13 @@ pub struct Run {
 struct Machine {
     files: Files,
     draws: u64,
+    has_randomness: bool,
 }
 
 impl Machine {
     fn below(&mut self, n: u64) -> u64 {
         self.draws += 1;
-        mix(self.draws) % n.max(1)
+        if self.has_randomness { mix(self.draws) % n.max(1) } else { 0 }
     }
 }
 
@@ -71,6 +81,7 @@ struct Network {
     events: BTreeMap<Key, (Addr, Input<Msg, Timer, Op>)>,
     scheduled: u64,
     timers: BTreeMap<(Addr, Timer), Key>,
+    service: Duration,
     /// While the server is frozen, requests join its queue.
     frozen: Range<Duration>,
     /// When the server will have handled all requests in its queue.
@@ -95,7 +106,7 @@ impl Network {
     fn enqueue(&mut self) -> Duration {
         let start = self.busy_until.max(self.now + DELAY);
         let start = if self.frozen.contains(&start) { self.frozen.end } else { start };
-        self.busy_until = start + SERVICE;
+        self.busy_until = start + self.service;
         self.busy_until
     }
 
@@ -115,6 +126,7 @@ impl Network {
                 Effect::Send { to: to @ Addr(0), msg } => {
                     self.run.requests.push((self.now, node));
                     let at = self.enqueue();
+                    self.run.waits.push(at - self.now);
                     self.schedule(at, to, Input::Message(node, msg));
                 }
                 Effect::Send { to, msg } => {
@@ -129,19 +141,33 @@ impl Network {
     }
 }
 
-/// Makes `calls` (time and client, from 1 on) and runs until `end`. The server has the address 0.
+/// Makes `calls` (time and client, from 1 on) and runs until `end`. The server has the address 0, and handles 1,000
+/// requests per second.
 pub fn run(
     config: &Config,
     calls: impl Iterator<Item = (Duration, Addr)>,
     frozen: Range<Duration>,
     end: Duration,
 ) -> Run {
-    let mut network = Network { frozen, ..Network::default() };
+    let setup = Setup { clients: CLIENTS, service: ms(1), has_randomness: true };
+    run_on(setup, config, calls, frozen, end)
+}
+
+/// As [`run`], on other machines.
+pub fn run_on(
+    Setup { clients, service, has_randomness }: Setup,
+    config: &Config,
+    calls: impl Iterator<Item = (Duration, Addr)>,
+    frozen: Range<Duration>,
+    end: Duration,
+) -> Run {
+    let mut network = Network { service, frozen, ..Network::default() };
     let mut nodes = Vec::new();
-    for number in 0..=CLIENTS {
+    for number in 0..=clients {
         let role =
             if number == 0 { CastConfig::Server } else { CastConfig::Client(config.clone()) };
-        let mut machine = Machine { files: Files::default(), draws: u64::from(number) << 32 };
+        let mut machine =
+            Machine { files: Files::default(), draws: u64::from(number) << 32, has_randomness };
         let mut out = Output::default();
         let node: Cast = driver::boot(network.moment(Addr(number)), &role, &mut machine, &mut out);
         network.carry_out(Addr(number), out);

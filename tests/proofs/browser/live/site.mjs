@@ -22,11 +22,12 @@ export async function serve(folder, changes = {}) {
   return { asked, url: (name) => `http://127.0.0.1:${server.address().port}${PREFIX}${name}` };
 }
 
-// Every <live-run> of the book, with its page. A free picture has no `puzzle`.
+// Every <live-run> of the book, with its page. A free picture has no `puzzle` and no `figure`.
 export function liveRuns(folder) {
   const pages = fs.readdirSync(folder, { recursive: true }).map(String).filter((name) => name.endsWith('.html') && !['print.html', 'index.html'].includes(path.basename(name)));
   return pages.sort().flatMap((page) => [...fs.readFileSync(path.join(folder, page), 'utf8').matchAll(/<live-run [^>]*>/g)].map(([tag]) => {
-    const [lab, puzzle, scene] = ['lab', 'puzzle', 'scene'].map((name) => tag.match(new RegExp(` ${name}="([^"]*)"`))?.[1]);
+    const [lab, puzzle, scene, figure] = ['lab', 'puzzle', 'scene', 'figure'].map((name) => tag.match(new RegExp(` ${name}="([^"]*)"`))?.[1]);
+    if (figure) return { page, lab, figure, selector: `live-run[figure="${figure}"]` };
     return { page, lab, puzzle, scene, selector: `live-run[lab="${lab}"]${puzzle ? `[puzzle="${puzzle}"]` : ':not([puzzle])'}` };
   }));
 }

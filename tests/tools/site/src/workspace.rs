@@ -124,9 +124,13 @@ fn write_program(
     folder: &Path,
 ) -> Result<(), Error> {
     let crate_name = format!("{}_scenes", program.name().replace('-', "_"));
+    let figures = match scenes.with_file_name("figures.rs").is_file() {
+        true => format!("{crate_name}::figures::all"),
+        false => "Vec::new".to_owned(),
+    };
     let main = format!(
         "live::program!(live::Lab {{\n    about: include_str!(\"about.json\"),\n    scenes: {crate_name}::scenes,\n    \
-         plant: {plant},\n}});\n"
+         figures: {figures},\n    plant: {plant},\n}});\n"
     );
     let sources = Sources::from([
         ("src/main.rs".into(), main),

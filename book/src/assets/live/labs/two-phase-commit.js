@@ -79,6 +79,6 @@ export default {
     side: ['client', 'coordinator'].includes(role) ? 'left' : 'right',
     height: role === 'coordinator' ? 156 : 96,
   }),
-  links: ['coordinator participant', 'coordinator driver'],
+  links: ['coordinator participant', 'coordinator driver', 'driver database'],
   message: ({ text }) => text.replace(/ · .*| '.*/, ''),
 };

@@ -1,0 +1,112 @@
+//! The figure of stage 6.
+
+use dist_raft::{Change, Config, Membership, Op, Raft, Ret, Timer, View};
+use live::Figure;
+use node::Addr;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sim::{Scenario, Script, ms};
+use std::time::Duration;
+
+const S1: Addr = Addr(1);
+const S2: Addr = Addr(2);
+const S3: Addr = Addr(3);
+const S4: Addr = Addr(4);
+const VOTERS: [Addr; 4] = [S1, S2, S3, S4];
+/// The two sides of the partition. Each has a spare server.
+const SIDES: [&[Addr]; 2] = [&[Addr(5), S1, S2], &[S3, S4, Addr(6)]];
+/// Enough time for several rounds of messages.
+const MOMENT: Duration = ms(20);
+
+pub fn all() -> Vec<Figure> {
+    vec![Figure::new("majorities", majorities)]
+}
+
+/// The server that each leader removes, or adds if it is a spare.
+#[derive(Deserialize)]
+struct Changes {
+    first: Option<u32>,
+    second: Option<u32>,
+}
+
+/// S1 begins a change that no server receives. S3 is elected, the network splits, and S3 begins
+/// another change. Then each of the two tries to commit on its own side.
+fn majorities(Changes { first, second }: Changes) -> Value {
+    live::figure::play(&servers(), |w| {
+        fire(w, S1, Timer::Election);
+        let committed = view(w, S1).commit_index;
+        w.isolate(S1);
+        let first_refusal = first.and_then(|server| change(w, S1, Addr(server)));
+        w.crash(S1);
+
+        // S2 receives the request for its vote, but no entry of the new term.
+        w.fire(S3, &Timer::Election);
+        w.run_for(ms(1));
+        w.cut_link(S3, S2);
+        w.run_for(MOMENT);
+        w.heal();
+        w.partition(&SIDES);
+        let second_refusal = second.and_then(|server| change(w, S3, Addr(server)));
+
+        // S1 loses its first election, because S2 has voted for S3 in that term.
+        w.restart(S1);
+        fire(w, S1, Timer::Election);
+        fire(w, S1, Timer::Election);
+        let leaders = [(S1, first_refusal), (S3, second_refusal)];
+        let sides = leaders.into_iter().zip(SIDES).map(|((leader, refusal), side)| {
+            // A new member may need several rounds to catch up.
+            for _ in 0..4 {
+                fire(w, leader, Timer::Heartbeat);
+            }
+            let view = view(w, leader);
+            json!({
+                "leader": leader,
+                "reaches": side,
+                "voters": view.membership.voters,
+                "refusal": refusal,
+                "commits": view.commit_index > committed,
+            })
+        });
+        json!({ "sides": Value::from_iter(sides) })
+    })
+}
+
+/// Their timers fire only when the script says so. So PreVote, CheckQuorum and leases are off.
+fn servers() -> Scenario<Raft> {
+    let mut scenario = Scenario::new("raft");
+    for server in (1..=6).map(Addr) {
+        let mut config = Config::of_stage(5, VOTERS);
+        config.election_timeout = ms(100_000)..ms(200_000);
+        config.heartbeat = ms(30_000);
+        if !VOTERS.contains(&server) {
+            config.initial = Membership::default();
+        }
+        scenario = scenario.node(server, format!("S{}", server.0), "server", config);
+    }
+    scenario
+}
+
+fn view(w: &Script<Raft>, server: Addr) -> View {
+    w.view(server).unwrap_or_default()
+}
+
+/// Fires a timer if it is set, and waits for the messages that follow.
+fn fire(w: &mut Script<Raft>, server: Addr, timer: Timer) {
+    if w.timers(server).contains(&&timer) {
+        w.fire(server, &timer);
+        w.run_for(MOMENT);
+    }
+}
+
+/// Asks `leader` to remove or add a server. Returns its reason if it refuses.
+fn change(w: &mut Script<Raft>, leader: Addr, server: Addr) -> Option<String> {
+    let change =
+        if VOTERS.contains(&server) { Change::Remove(server) } else { Change::AddVoter(server) };
+    let id = w.op(leader, Op::Change(change));
+    w.run_for(MOMENT);
+    match w.answer(id)? {
+        Ret::Refused(refusal) => Some(format!("{refusal:?}")),
+        Ret::NotLeader { .. } => Some("NotLeader".to_owned()),
+        _ => None,
+    }
+}

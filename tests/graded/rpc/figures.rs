@@ -1,0 +1,59 @@
+//! The figure of stage 4.
+
+#[allow(dead_code)] // The graded tests use the rest.
+#[path = "support/load.rs"]
+mod load;
+
+use dist_rpc::Config;
+use live::Figure;
+use node::Addr;
+use serde::Deserialize;
+use serde_json::{Value, json};
+use sim::ms;
+
+const CLIENTS: u32 = 5;
+const SECONDS: u32 = 12;
+/// Of all clients together, per second.
+const CALLS: u32 = 50;
+/// The requests that the server handles per second.
+const LIMIT: u32 = 100;
+
+pub fn all() -> Vec<Figure> {
+    vec![Figure::new("storm", storm)]
+}
+
+#[derive(Deserialize)]
+struct Remedies {
+    backoff: bool,
+    jitter: bool,
+    budget: bool,
+}
+
+/// The run of `the_server_recovers`, with a tenth of its clients and of its server's speed, so that
+/// a page need not wait for it.
+fn storm(remedies: Remedies) -> Value {
+    let second = ms(1_000);
+    let mut config = Config { max_attempts: 10, deadline: second, ..Config::new(Addr(0)) };
+    if remedies.backoff {
+        config.max_backoff = second;
+    }
+    if remedies.budget {
+        config.retry_budget = 5;
+    }
+    let setup =
+        load::Setup { clients: CLIENTS, service: second / LIMIT, has_randomness: remedies.jitter };
+    let calls = (0..CALLS * SECONDS).map(|n| (second / CALLS * n, Addr(1 + n % CLIENTS)));
+    let run = load::run_on(setup, &config, calls, second * 2..second * 4, second * (SECONDS + 1));
+    let sent_before = |time| run.requests.partition_point(|(at, _)| *at < time);
+    let seconds = (0..SECONDS).map(|n| {
+        let during = second * n..second * (n + 1);
+        let sent = sent_before(during.start)..sent_before(during.end);
+        let wait = run.waits[sent.clone()].last().copied().unwrap_or_default();
+        json!({
+            "load": 100 * sent.len() / LIMIT as usize,
+            "wait": wait.as_secs_f64(),
+            "succeeded": run.percent_succeeded(during),
+        })
+    });
+    json!({ "seconds": Value::from_iter(seconds) })
+}
