@@ -50,7 +50,7 @@ fn storm(remedies: Remedies) -> Value {
         let sent = sent_before(during.start)..sent_before(during.end);
         let wait = run.waits[sent.clone()].last().copied().unwrap_or_default();
         json!({
-            "load": 100 * sent.len() / LIMIT as usize,
+            "load": sent.len(),
             "wait": wait.as_secs_f64(),
             "succeeded": run.percent_succeeded(during),
         })

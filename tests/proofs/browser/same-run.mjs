@@ -6,6 +6,7 @@ import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
+import { liveRuns } from './live/site.mjs';
 
 const SEEDS = 100;
 /** What a page may load for a picture, in compressed bytes. */
@@ -17,7 +18,10 @@ const native = (more, input) => execFileSync(program, [...words, ...more], { inp
 const folder = join(site, 'assets/live');
 const file = JSON.parse(readFileSync(join(folder, 'engines.json'), 'utf8'))[lab].module;
 const scripts = readdirSync(folder, { recursive: true }).filter((name) => /\.(js|css)$/.test(name));
-const bytes = [file, ...scripts].reduce((sum, name) => sum + gzipSync(readFileSync(join(folder, name))).length, 0);
+// A page loads no drawing of another lab's figure.
+const ofOthers = liveRuns(site).filter((run) => run.figure && run.lab !== lab).map((run) => join('figures', `${run.figure}.js`));
+const loaded = [file, ...scripts.filter((name) => !ofOthers.includes(name))];
+const bytes = loaded.reduce((sum, name) => sum + gzipSync(readFileSync(join(folder, name))).length, 0);
 assert.ok(bytes <= MOST_BYTES, `${lab}: the module and the scripts have ${bytes} compressed bytes`);
 
 const compiled = new WebAssembly.Module(readFileSync(join(folder, file)));

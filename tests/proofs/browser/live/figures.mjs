@@ -51,7 +51,7 @@ const CHECKS = {
     await figure.press('slider', 'Points per server', 'End');
     await figure.says(/owns 3\d %/);
     await figure.shows('.fg-key.fg-solid', [0, 0]);
-    await figure.press('checkbox', 'Add the server owl', 'Space');
+    await figure.press('checkbox', 'Add a server', 'Space');
     await figure.shows('.fg-arc', [640, 0]);
     const [ring, modulo] = await figure.counts('.fg-key.fg-solid');
     must(Math.abs(ring - 50) < 15 && Math.abs(modulo - 150) < 15, `${ring} and ${modulo} of 200 keys move`);
@@ -70,18 +70,21 @@ const CHECKS = {
   },
 
   async bounds(figure) {
+    for (const [row, presses] of [0, 5, 3].entries()) {
+      await figure.press('slider', 'Allowance ε', ...Array(presses).fill('ArrowLeft'));
+      const [cap, walk, jump] = await figure.printed(row);
+      await figure.says(new RegExp(`^The cap is ${cap}.* on to ${walk} bin.* over ${jump} bins`));
+      const ways = await figure.panels.first().locator('.fg-way').evaluateAll((all) => all.map((way) => way.getAttribute('d')));
+      assert.equal(new Set(ways).size, walk);
+    }
     await figure.press('slider', 'Allowance ε', 'Home');
-    await figure.says(/^The cap is 10. The walk fills 20 bins.* fill 20 bins/);
-    await figure.press('slider', 'Allowance ε', ...Array(3).fill('ArrowRight'));
-    const [walk, jump] = [await figure.printed(0), await figure.printed(1)];
-    await figure.says(new RegExp(`^The cap is 13. The walk fills ${walk[0]} bins.* fill ${jump[0]} bins`));
-    await figure.shows('.fg-way', [walk[1], jump[1]]);
+    await figure.shows(`[aria-label="Loads, clockwise: ${Array(20).fill(10).join(', ')}"]`, [1, 1]);
   },
 
   async storm(figure) {
     for (const [row, remedy] of ['Backoff', 'Jitter', 'Budget'].entries()) {
       const [load] = await figure.printed(row);
-      await figure.says(new RegExp(`keeps growing.* send ${load} %`));
+      await figure.says(new RegExp(`keeps growing.* send ${load} requests`));
       assert.equal((await figure.counts('rect.fg-red'))[1], 10, 'seconds with a long queue');
       await figure.press('checkbox', remedy, 'Space');
     }
@@ -111,7 +114,7 @@ const CHECKS = {
     await figure.press('slider', 'Items scanned', 'End', 'ArrowLeft', 'ArrowLeft');
     await figure.press('button', 'Start the scan', 'Enter');
     await figure.host.getByRole('button', { name: 'Start the scan' }).waitFor();
-    await figure.says(/scan of 20 items.*LRU 6, SIEVE 0, S3-FIFO 0/);
+    await figure.says(/scan of 20 items.*LRU 0, SIEVE 6, S3-FIFO 6/);
     await figure.shows('.fg-violet', await figure.printed(0));
     await figure.press('checkbox', 'Read each one twice', 'Space');
     await figure.shows('.fg-violet', await figure.printed(1));
@@ -135,8 +138,8 @@ const CHECKS = {
   },
 
   async majorities(figure) {
-    await figure.shows('.fg-majority', [1, 0]);
-    await figure.press('radio', 'remove S1', 'Space');
+    await figure.shows('.fg-majority', [0, 1]);
+    await figure.press('radio', 'add S5', 'Space', 'ArrowLeft');
     await figure.says(/Split brain.*{S1, S2} and {S3, S4}/);
     await figure.press('radio', 'remove S2', 'Space');
     await figure.shows('.fg-majority', [0, 1]);

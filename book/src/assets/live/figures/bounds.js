@@ -5,19 +5,24 @@ import { PANEL, box, count, homeless, label, legend, line, mark, moves, panel, r
 
 /** @typedef {{bins: number, cap: number, walk: Key[], jump: Key[]}} Data */
 
-const FLOOR = 170;
+const FLOOR = 140;
 /** The height of one key. */
-const KEY = 5;
+const KEY = 6;
 
 /** @type {(keys: Key[], bins: number) => number[]} */
 const loadsOf = (keys, bins) => range(bins).map((bin) => keys.filter((key) => key.to === bin).length);
 
-/** @type {(keys: Key[], data: Data) => string} */
-const fullBins = (keys, { bins, cap }) => count(loadsOf(keys, bins).filter((load) => load >= cap).length, 'bin');
+/** The bin that owns the most keys, the keys that it refuses, and how many bins take them. */
+const overflow = (/** @type {Key[]} */ keys, /** @type {number} */ bins) => {
+  const owned = range(bins).map((bin) => keys.filter((key) => key.from === bin).length);
+  const busiest = owned.indexOf(Math.max(...owned));
+  const refused = keys.filter((key) => key.from === busiest && moves(key));
+  return { busiest, refused, takers: new Set(refused.map((key) => key.to)).size };
+};
 
 /** @type {(title: string, keys: Key[], data: Data) => unknown} */
-const chart = (title, keys, data) => {
-  const { bins, cap } = data;
+const chart = (title, keys, { bins, cap }) => {
+  const { busiest, refused } = overflow(keys, bins);
   const column = PANEL / bins;
   const loads = loadsOf(keys, bins);
   const away = keys.filter(moves);
@@ -28,7 +33,7 @@ const chart = (title, keys, data) => {
     return html`${box('fg-tint fg-blue', x, FLOOR - unit * own, column - 4, unit * own, 1)}
       ${box('fg-solid fg-amber', x, FLOOR - unit * loads[bin], column - 4, unit * guests, 1)}`;
   });
-  const ways = away.map(({ from, to }) => {
+  const ways = refused.map(({ from, to }) => {
     if (from === null || to === null) return false;
     const span = column * (to - from);
     const depth = 4.5 * Math.sqrt(Math.abs(span));
@@ -36,9 +41,15 @@ const chart = (title, keys, data) => {
   });
   const top = FLOOR - unit * cap;
   return panel(
-    { title, note: `${fullBins(keys, data)} full`, spoken: `Loads, clockwise: ${loads.join(', ')}`, height: FLOOR + 64 },
+    {
+      title,
+      note: `${count(away.length, 'key')} passed on`,
+      spoken: `Loads, clockwise: ${loads.join(', ')}`,
+      height: FLOOR + 64,
+    },
     html`${line('fg-faint', `M0 ${FLOOR}H${PANEL}`)}${bars}${line('fg-dashed', `M0 ${top}H${PANEL}`)}
-      ${label('fg-end fg-bold', PANEL, top - 6, `cap ${cap}`)}${ways}`,
+      ${label('fg-end fg-bold', PANEL, top - 6, `cap ${cap}`)}
+      ${label('fg-middle', column * (busiest + 0.5), top - 6, 'busiest')}${ways}`,
   );
 };
 
@@ -50,8 +61,8 @@ export default {
       kind: 'slider',
       name: 'permille',
       label: 'Allowance ε',
-      values: range(21).map((i) => 100 * i),
-      start: 2000,
+      values: range(11).map((i) => 100 * i),
+      start: 1000,
       text: (permille) => (permille / 1000).toFixed(1),
     },
   ],
@@ -59,14 +70,14 @@ export default {
     html`${chart('Walk clockwise', data.walk, data)}${chart('Jump at random', data.jump, data)}${legend({
       'keys with their owner': mark('square', 'fg-tint fg-blue'),
       'keys of another, full bin': mark('square', 'fg-solid fg-amber'),
-      'their way': line('fg-amber', 'M-6-4c0 11 12 11 12 0'),
+      'where the busiest bin’s keys go': line('fg-amber', 'M-6-4c0 11 12 11 12 0'),
     })}`,
-  say(/** @type {Data} */ data) {
-    const { bins, cap, walk, jump } = data;
+  say(/** @type {Data} */ { bins, cap, walk, jump }) {
+    const { refused, takers } = overflow(walk, bins);
     const most = Math.max(...loadsOf(walk, bins), ...loadsOf(jump, bins));
     return html`${homeless([...walk, ...jump])} ${most > cap && verdict(false, `A bin has ${most} keys.`)}
-      The cap is ${cap}. The walk fills <b>${fullBins(walk, data)}</b>, and takes
-      ${count(walk.filter(moves).length, 'key')} from their owners. The jumps fill <b>${fullBins(jump, data)}</b>, and
-      take ${jump.filter(moves).length}.`;
+      The cap is ${cap}. With the walk, the busiest bin passes ${count(refused.length, 'key')} on to
+      <b>${count(takers, 'bin')}</b>. The jumps scatter its overflow over
+      <b>${count(overflow(jump, bins).takers, 'bin')}</b>.`;
   },
 };

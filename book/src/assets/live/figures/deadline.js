@@ -18,9 +18,16 @@ const millis = (time) => (Number.isFinite(time) ? `${time.toLocaleString('en')}\
 
 /** @type {import('./figure.js').Design} */
 export default {
-  title: 'Does A stop before its lease expires?',
+  title: 'Does A stop in time?',
   controls: [
-    { kind: 'slider', name: 'delay', label: 'The grant travels for', values: range(50).map((i) => 10 * i + 10), start: 250, text: millis },
+    {
+      kind: 'slider',
+      name: 'delay',
+      label: 'The grant travels for',
+      values: range(50).map((i) => 10 * i + 10),
+      start: 250,
+      text: millis,
+    },
     {
       kind: 'slider',
       name: 'slow',
@@ -29,7 +36,13 @@ export default {
       start: 0,
       text: (slow) => (slow ? `${Math.abs(slow)} % ${slow > 0 ? 'slow' : 'fast'}` : 'exact'),
     },
-    { kind: 'choice', name: 'bug', label: 'A counts from', values: [null, 'D7'], text: (bug) => (bug ? 'the reply' : 'its request') },
+    {
+      kind: 'choice',
+      name: 'bug',
+      label: 'A counts from',
+      values: [null, 'D7'],
+      text: (bug) => (bug ? 'the reply' : 'its request'),
+    },
   ],
   draw(/** @type {Data} */ { lease, acting }, { delay }, width) {
     const x = (/** @type {number} */ time) => 6 + ((width - 12) * Math.min(time, END)) / END;
@@ -55,7 +68,7 @@ export default {
         ${label('fg-bold fg-green', x(0), client + BAR + 18, ofClient)}
         ${line('', `M${x(0)} ${client}V${server + BAR}L${arrival} ${client}`)}
         ${mark('circle', 'fg-solid', arrival, client, 3)}
-        ${label('', (x(0) + arrival) / 2 + 12, client - 27, 'grant')}
+        ${label('', (x(0) + arrival) / 2 + 12, client - 30, 'grant')}
         ${line('fg-dashed', `M${expiry} ${server}V${axis}`)}${line('', `M${x(0)} ${axis}H${x(END)}`)}${ticks}`,
     );
   },

@@ -34,7 +34,10 @@ export class Figure {
   /** The figure that a `<live-run>` names. It is empty until it gets an engine. @param {Element} host */
   static async of(host) {
     const name = host.getAttribute('figure') ?? '';
-    const [file] = await Promise.all([import(`./${name}.js`), ...['picture.css', 'figures/figures.css'].map(styleSheet)]);
+    const [file] = await Promise.all([
+      import(`./${name}.js`),
+      ...['picture.css', 'figures/figures.css'].map(styleSheet),
+    ]);
     return new Figure(name, file.default);
   }
 
@@ -99,7 +102,10 @@ export class Figure {
     const { root, design, shown } = this;
     const isWide = root.classList.toggle('fg-wide', root.clientWidth >= WIDE);
     patch(find(root, '.fg-problem'), html`${this.problem}`);
-    patch(find(root, '.fg-drawing'), html`${shown && design.draw(shown.data, shown.settings, PANEL * (isWide ? 2 : 1))}`);
+    patch(
+      find(root, '.fg-drawing'),
+      html`${shown && design.draw(shown.data, shown.settings, PANEL * (isWide ? 2 : 1))}`,
+    );
     patch(find(root, '.fg-says'), html`${shown && design.say(shown.data, shown.settings)}`);
   }
 }

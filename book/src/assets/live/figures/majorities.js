@@ -21,20 +21,22 @@ const refusalOf = ({ leader, refusal }) => {
   return reason && `S${leader} refuses its change: ${reason}. `;
 };
 
-/** All servers, as one leader's log sees them. @type {(side: Side, hue: string, all: number[], width: number) => unknown} */
+/** @type {(side: Side, hue: string, all: number[], width: number) => unknown} */
 const row = (side, hue, all, width) => {
   const column = width / all.length;
   const x = (/** @type {number} */ server) => column * (all.indexOf(server) + 0.5);
   const group = reached(side);
   const discs = all.map((server) => {
-    const kind = side.voters.includes(server) ? `${hue} ${group.includes(server) ? 'fg-solid' : 'fg-tint'}` : 'fg-hollow';
+    const kind = side.voters.includes(server)
+      ? `${hue} ${group.includes(server) ? 'fg-solid' : 'fg-tint'}`
+      : 'fg-hollow';
     return html`${mark('circle', kind, x(server), 28, 17)}${label('fg-inside', x(server), 33, `S${server}`)}`;
   });
-  const left = Math.min(...group.map(x)) - 23;
-  const right = Math.max(...group.map(x)) + 23;
-  const majority = side.commits && group.length > 0 &&
-    html`${box(`fg-majority fg-tint ${hue}`, left, 5, right - left, 46, 23)}
-      ${label(`fg-middle fg-bold ${hue}`, (left + right) / 2, 67, 'commits')}`;
+  const places = (group.length ? group : [side.leader]).map(x);
+  const left = Math.min(...places) - 22;
+  const right = Math.max(...places) + 22;
+  const majority = html`${side.commits && box(`fg-majority fg-tint ${hue}`, left, 6, right - left, 44, 22)}
+    ${label(`fg-middle fg-bold ${hue}`, (left + right) / 2, 66, side.commits ? 'commits' : 'cannot commit')}`;
   const note = `it reaches ${group.length} of ${side.voters.length}`;
   const spoken = `The voters are ${names(side.voters)}. It reaches ${names(group)}.`;
   return panel(
@@ -45,10 +47,17 @@ const row = (side, hue, all, width) => {
 
 /** @type {import('./figure.js').Design} */
 export default {
-  title: 'Can both sides of a partition commit?',
+  title: 'Can both sides commit?',
   controls: [
-    { kind: 'choice', name: 'second', label: 'S3’s change', values: [null, 4, 1, 6], text: change },
-    { kind: 'choice', name: 'first', label: 'S1’s earlier change', values: [null, 2, 4, 5], start: 4, text: change },
+    { kind: 'choice', name: 'first', label: 'S1’s change, in term 1', values: [null, 2, 4, 5], text: change },
+    {
+      kind: 'choice',
+      name: 'second',
+      label: 'S3’s change, in term 2',
+      values: [null, 4, 1, 6],
+      start: 1,
+      text: change,
+    },
     {
       kind: 'choice',
       name: 'bug',
@@ -71,6 +80,7 @@ export default {
     if (other)
       return html`${verdict(false, 'Split brain: both sides commit.')} The majorities {${names(reached(one))}} and
         {${names(reached(other))}} share no server.`;
-    return html`${verdict(true, one ? `Only S${one.leader}’s side commits.` : 'Neither side commits.')} ${sides.map(refusalOf)}`;
+    return html`${verdict(true, one ? `Only S${one.leader}’s side commits.` : 'Neither side commits.')}
+      ${sides.map(refusalOf)}`;
   },
 };

@@ -31,7 +31,9 @@ const column = (server, keys, leaving) => {
 /** @type {import('./figure.js').Design} */
 export default {
   title: 'One of ten servers leaves',
-  controls: [{ kind: 'choice', name: 'leaving', label: 'Remove server', values: SERVERS, start: 4, text: (i) => `${i + 1}` }],
+  controls: [
+    { kind: 'choice', name: 'leaving', label: 'Remove server', values: SERVERS, start: 4, text: (i) => `${i + 1}` },
+  ],
   draw(/** @type {Data} */ { maps }, { leaving }) {
     const panels = maps.map(({ name, keys }) => {
       const wasted = needless(keys, leaving);

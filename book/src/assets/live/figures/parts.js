@@ -17,7 +17,8 @@ export const count = (number, one, many = `${one}s`) => `${number} ${number === 
  *   content: unknown) => Markup}
  */
 export const panel = ({ title, note, spoken, width = PANEL, height }, content) =>
-  html`<div class="fg-panel${width > PANEL && ' fg-whole'}">${title && html`<p><b>${title}</b> <span>${note}</span></p>`}
+  html`<div class="fg-panel${width > PANEL && ' fg-whole'}">
+    ${title && html`<p><b>${title}</b> <span>${note}</span></p>`}
     <svg viewBox="0 0 ${width} ${height}" role="img" aria-label="${spoken}">${content}</svg></div>`;
 
 /** @type {(kind: string, x: number, y: number, width: number, height: number, radius?: number) => Markup} */
@@ -41,7 +42,8 @@ const SHAPES = {
 
 /** @type {(shape: string, kind: string, x?: number, y?: number, radius?: number) => Markup} */
 export const mark = (shape, kind, x = 0, y = 0, radius = 5) =>
-  html`<path class="fg-mark ${kind}" d="${SHAPES[shape]}" style="transform:translate(${x}px,${y}px) scale(${radius})"/>`;
+  html`<path class="fg-mark ${kind}" d="${SHAPES[shape]}"
+    style="transform:translate(${x}px,${y}px) scale(${radius})"/>`;
 
 /** Each entry is a text, and a mark at 0, 0. @type {(entries: Record<string, Markup>) => Markup} */
 export const legend = (entries) =>

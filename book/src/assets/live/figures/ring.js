@@ -46,11 +46,13 @@ const rim = (points) => {
 
 /** Neighbours stand in different lanes, so that they do not cover each other. @type {(keys: Key[]) => Markup[]} */
 const keyMarks = (keys) =>
-  [...keys].sort((a, b) => a.at - b.at).map((key, i) => {
-    const { shape, hue } = look(key.to);
-    const kind = `fg-key ${hue} ${moves(key) ? 'fg-solid' : 'fg-tint'}`;
-    return mark(shape, kind, ...place(key.at, RADIUS - 17 - 9 * ((2 * i) % 5)), moves(key) ? 4 : 2.3);
-  });
+  [...keys]
+    .sort((a, b) => a.at - b.at)
+    .map((key, i) => {
+      const { shape, hue } = look(key.to);
+      const kind = `fg-key ${hue} ${moves(key) ? 'fg-solid' : 'fg-tint'}`;
+      return mark(shape, kind, ...place(key.at, RADIUS - 17 - 9 * ((2 * i) % 5)), moves(key) ? 4 : 2.3);
+    });
 
 /** @type {(servers: Server[]) => Markup[]} */
 const shareBars = (servers) =>
@@ -64,7 +66,8 @@ const shareBars = (servers) =>
 
 /** @type {(title: string, keys: Key[], servers: Server[], points: Point[]) => Markup} */
 const circle = (title, keys, servers, points) => {
-  const note = servers.length > NEW_SERVER ? `${keys.filter(moves).length} of ${keys.length} keys move` : `${keys.length} keys`;
+  const note =
+    servers.length > NEW_SERVER ? `${keys.filter(moves).length} of ${keys.length} keys move` : `${keys.length} keys`;
   const spoken = `Shares: ${servers.map(({ name, share }) => `${name} ${percent(share)}`).join(', ')}`;
   return panel(
     { title, note, spoken, height: HEIGHT },
@@ -85,7 +88,7 @@ export default {
   title: 'Who owns the keys?',
   controls: [
     { kind: 'slider', name: 'points', label: 'Points per server', values: [1, 2, 3, 5, 10, 20, 40, 80, 160] },
-    { kind: 'switch', name: 'joined', label: 'Add the server owl' },
+    { kind: 'switch', name: 'joined', label: 'Add a server' },
   ],
   draw(/** @type {Data} */ { servers, points, ring, modulo }) {
     const even = servers.map(({ name }) => ({ name, share: 1 / servers.length }));
@@ -98,7 +101,8 @@ export default {
   },
   say(/** @type {Data} */ { servers, ring, modulo }, { joined }) {
     const [busiest] = [...servers].sort((a, b) => b.share - a.share);
-    return html`${homeless(ring)} The busiest server, ${busiest.name}, owns <b>${percent(busiest.share)}</b> of the ring.
+    return html`${homeless(ring)}
+      The busiest server, ${busiest.name}, owns <b>${percent(busiest.share)}</b> of the ring.
       A fair share is ${percent(1 / servers.length)}.
       ${joined && html`The ring moves ${movement(ring)}. <code>hash % n</code> moves ${movement(modulo)}.`}`;
   },

@@ -11,7 +11,7 @@ const kept = (items, popular) => popular.filter((item) => items.includes(item)).
 
 /** @type {import('./figure.js').Design} */
 export default {
-  title: 'One scan, three caches with ten places',
+  title: 'One scan, three caches',
   controls: [
     { kind: 'slider', name: 'length', label: 'Items scanned', values: range(21), play: 'Start the scan' },
     { kind: 'switch', name: 'twice', label: 'Read each one twice' },
@@ -39,8 +39,8 @@ export default {
   },
   say(/** @type {Data} */ { popular, policies }, { length }) {
     if (!length) return html`The caches are full, so each item of the scan must replace another one.`;
-    const misses = policies.map(({ name, items }) => `${name} ${popular.length - kept(items, popular)}`);
-    return html`After a scan of ${count(length, 'item')}, the caches have lost this many popular items:
-      <b>${misses.join(', ')}</b>.`;
+    const counts = policies.map(({ name, items }) => `${name} ${kept(items, popular)}`);
+    return html`After a scan of ${count(length, 'item')}, the caches still have this many popular items:
+      <b>${counts.join(', ')}</b>.`;
   },
 };

@@ -2,18 +2,20 @@
 import { html } from '../html.js';
 import { box, label, line, panel, range, verdict } from './parts.js';
 
-/** @typedef {{load: number, wait: number, succeeded: number}} Second `load` is in percent of the server's limit. */
+/** @typedef {{load: number, wait: number, succeeded: number}} Second `load` counts the requests. */
 /** @typedef {{title: string, unit: string, most: number, limit?: number, height: number}} Scale */
 
+/** The requests that the server handles per second. */
+const LIMIT = 100;
 const FROZEN = { from: 2, until: 4 };
 
 /**
- * One bar for each second. The scale is fixed, so that the reader can compare settings.
+ * One bar for each second. The scale ends at `most`, unless a value is larger.
  * @type {(scale: Scale, values: number[], isBad: (value: number) => boolean, width: number) => unknown}
  */
 const chart = ({ title, unit, most, limit, height }, values, isBad, width) => {
   const column = width / values.length;
-  const y = (/** @type {number} */ value) => height - (height - 16) * Math.min(1, value / most);
+  const y = (/** @type {number} */ value) => height - (height - 16) * (value / Math.max(most, ...values));
   const bars = values.map((value, i) => {
     const kind = isBad(value) ? 'fg-solid fg-red' : 'fg-tint fg-blue';
     return html`${box(`fg-growing ${kind}`, column * (i + 0.12), y(value), column * 0.76, height - y(value))}
@@ -37,9 +39,9 @@ const axis = (seconds, width) => {
   );
 };
 
-const LOAD = { title: 'Requests', unit: '% of the server’s limit (dashed)', most: 500, limit: 100, height: 100 };
-const QUEUE = { title: 'Queue', unit: 'seconds that a request waits', most: 40, height: 100 };
-const CALLS = { title: 'Calls that succeed', unit: '%', most: 100, height: 40 };
+const LOAD = { title: 'Requests', unit: `the server handles ${LIMIT} (dashed)`, most: 500, limit: LIMIT, height: 100 };
+const QUEUE = { title: 'Queue', unit: 'seconds that a request waits', most: 8, height: 80 };
+const CALLS = { title: 'Calls that succeed', unit: 'percent', most: 100, height: 40 };
 
 /** @type {import('./figure.js').Design} */
 export default {
@@ -53,15 +55,16 @@ export default {
     const loads = seconds.map(({ load }) => load);
     const waits = seconds.map(({ wait }) => Number(wait.toFixed(wait < 10 ? 1 : 0)));
     const calls = seconds.map(({ succeeded }) => succeeded);
-    return html`${chart(LOAD, loads, (load) => load > 100, width)}${chart(QUEUE, waits, (wait) => wait >= 1, width)}
+    return html`${chart(LOAD, loads, (load) => load > LIMIT, width)}${chart(QUEUE, waits, (wait) => wait >= 1, width)}
       ${chart(CALLS, calls, (percent) => percent < 100, width)}${axis(seconds.length, width)}`;
   },
   say(/** @type {{seconds: Second[]}} */ { seconds }) {
     const { load, wait, succeeded } = seconds[seconds.length - 1];
     const recovery = seconds.findLastIndex((second) => second.succeeded < 100) + 1;
-    if (succeeded === 100) return html`${verdict(true, 'The queue drains.')} From second ${recovery} on, every call succeeds.`;
-    return html`${verdict(false, load > 100 ? 'The queue keeps growing.' : 'Calls keep failing.')} In the last second,
-      the clients send ${load}&nbsp;% of what the server can handle. A request waits for ${Math.round(wait)}&nbsp;s, and
+    if (succeeded === 100)
+      return html`${verdict(true, 'The queue drains.')} From second ${recovery} on, every call succeeds.`;
+    return html`${verdict(false, load > LIMIT ? 'The queue keeps growing.' : 'Calls keep failing.')} In the last second,
+      the clients send ${load} requests. A request waits for ${Math.round(wait)}&nbsp;s, and
       ${succeeded}&nbsp;% of the calls succeed.`;
   },
 };
