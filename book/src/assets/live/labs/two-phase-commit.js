@@ -77,8 +77,8 @@ export default {
   },
   card: ({ role }) => ({
     side: ['client', 'coordinator'].includes(role) ? 'left' : 'right',
-    height: role === 'coordinator' ? 156 : 96,
+    height: { coordinator: 156, driver: 60 }[role] ?? 96,
   }),
-  links: ['coordinator participant', 'coordinator driver', 'driver database'],
+  links: ['coordinator participant', 'coordinator driver'],
   message: ({ text }) => text.replace(/ · .*| '.*/, ''),
 };
