@@ -54,6 +54,11 @@ const drawn = (page) => page.waitForFunction(() => [...document.querySelectorAll
 
 export const done = (page) => page.context().close();
 
+export async function printedPages(page, format) {
+  const pdf = await page.pdf({ format, margin: { top: '12mm', bottom: '12mm', left: '12mm', right: '12mm' } });
+  return pdf.toString('latin1').match(/\/Type \/Page\b/g).length;
+}
+
 // Reports what axe finds against WCAG 2.2 A and AA: all of it in the first theme, what depends on colours in the others.
 // `within` is a selector for the part of the page to check.
 export async function accessible(page, themes, within = 'html') {

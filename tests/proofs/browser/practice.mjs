@@ -1,7 +1,7 @@
 // The pages "Practice" and "Print an exam". The answers come from the solvers, which read the page.
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { THEMES, accessible, check, done, must, open } from './harness.mjs';
+import { THEMES, accessible, check, done, must, open, printedPages } from './harness.mjs';
 import { KINDS, rightAnswers, solve } from './practice-solvers.mjs';
 
 const SECRET = '<b>sésame</b> & 42';
@@ -16,7 +16,7 @@ async function answer(page, question, text) {
 }
 
 async function problems(url) {
-  const page = await open(url, { viewport: { width: 360, height: 740 } }), problem = page.locator('lab-practice');
+  const page = await open(url, { viewport: { width: 320, height: 740 } }), problem = page.locator('lab-practice');
   const heading = (seed) => page.getByRole('heading', { name: new RegExp(`problem ${seed}$`) });
   const visit = async (kind, seed) => {
     await page.goto(`${url}#${kind}/${seed}`);
@@ -80,7 +80,23 @@ async function exam(url) {
     const stored = await page.evaluate(() => JSON.stringify([localStorage, sessionStorage]));
     must(page.url() === url && !(stored + (await page.content())).includes('sésame'), 'the secret has left its field');
   });
-  await page.emulateMedia({ media: 'screen' });
+  await page.emulateMedia({ media: null });
+  await check('exam: sheets and key have the same points and rule, and each printed page has a name line', async () => {
+    for (const button of ['Show the key', 'Show the sheets']) {
+      await show(SECRET, '2', button);
+      must(/42 points.*A right answer earns 2 points. A list earns 1 point/s.test(await page.locator('.lp-paper').innerText()), button);
+    }
+    // Without the first kinds, the tallest problems share the page that has the instructions.
+    for (const dropped of [[], ['Vector clocks', 'Order a history', 'Keys on a ring'], ['Fenced writes']]) {
+      for (const kind of dropped) await page.getByRole('checkbox', { name: kind }).uncheck();
+      for (const isLarge of [false, true]) {
+        await page.getByLabel('Large print').setChecked(isLarge);
+        await press(page, 'Show the sheets');
+        const names = await page.getByText('Name:').count();
+        for (const format of ['A4', 'Letter']) must((await printedPages(page, format)) === names, `a page has no name: ${format}, large ${isLarge}, without ${dropped}`);
+      }
+    }
+  });
   await check('exam: a wrong setting is named, and leaves nothing to print', async () => {
     must((await show('exam', '2', 'Show the key')).includes('12 characters'), 'a short secret passes');
     for (const count of ['', '0', '101', '2.5', 'two']) must((await show(SECRET, count, 'Show the key')).includes('1 to 100'), `"${count}" passes`);

@@ -5,21 +5,45 @@
   const { add, addButton, addField, addStatement, start, lettered, keyOf } = PracticeView;
   const MOST_VARIANTS = 100;
   const SHORTEST_SECRET = 12;
+  const POINTS = 2;
+  const MARKING = `A right answer earns ${POINTS} points. A list earns 1 point if it has a right item, and one change
+    would make it right: to add, remove, replace or move one item. Any other answer earns 0 points.`;
 
   /** @typedef {(paper: Element, variants: ReturnType<typeof Practice.exam>) => void} Layout */
 
+  /** @param {PracticeProblem[]} problems */
+  const pointsOf = (problems) => `${POINTS * problems.flatMap(({ questions }) => questions).length} points`;
+
+  /** @param {Element} parent @param {string[]} labels */
+  function addBlanks(parent, labels) {
+    const row = add(add(parent, 'div'), 'div', { className: 'lp-blanks' });
+    for (const textContent of labels) add(row, 'p', { className: 'lp-blank', textContent });
+  }
+
+  /** Pages get separated, so each one asks for the name. @param {Element} sheet */
+  function addPage(sheet) {
+    const page = add(sheet, 'div', { className: 'lp-page' });
+    addBlanks(page, ['Name:', 'Student number:']);
+    return page;
+  }
+
   /** @type {Layout} */
   function addSheets(paper, variants) {
+    const problemsPerPage = paper.matches('.lp-large') ? 1 : 2;
     for (const { name, problems } of variants) {
       const sheet = add(paper, 'article', { className: 'lp-sheet' });
-      add(sheet, 'h2', { textContent: 'Distributed systems: exam' });
-      add(sheet, 'p', { className: 'lp-blank', textContent: 'Name:' });
-      add(sheet, 'p', {
-        textContent: 'Where a question asks "which" or "whose", name all that apply: one or several.',
+      let page = addPage(sheet);
+      addBlanks(page, ['Course:', 'Date:']);
+      add(page, 'h2', { textContent: `Distributed systems: exam, ${pointsOf(problems)}` });
+      add(page, 'p', {
+        textContent: `Where a question asks "which" or "whose", name all that apply: one or several. ${MARKING}`,
       });
       for (const [number, problem] of problems.entries()) {
-        const section = add(sheet, 'section');
-        const heading = add(section, 'h3', { textContent: `${number + 1}. ${problem.kind.title} ` });
+        if (number > 0 && number % problemsPerPage === 0) page = addPage(sheet);
+        const section = add(page, 'section');
+        const heading = add(section, 'h3', {
+          textContent: `${number + 1}. ${problem.kind.title} (${pointsOf([problem])}) `,
+        });
         add(heading, 'small', { textContent: name });
         addStatement(section, problem);
         for (const [i, { prompt }] of problem.questions.entries())
@@ -43,7 +67,9 @@
     }
     add(paper, 'h2', { textContent: 'Key: do not hand out' });
     add(paper, 'p', {
-      textContent: 'The order of an answer counts only in a vector, a history and a list of versions.',
+      textContent: `The exam has ${pointsOf(variants[0].problems)}. ${MARKING} So for "A, C", the answers "A", "A, B"
+        and "A, B, C" earn 1 point each, and "B" earns 0. The order of an answer counts only in a vector, a history
+        and a list of versions.`,
     });
     for (const { name, problems } of variants) addList(name, problems, (one) => one.questions.map(keyOf).map(lettered));
     addList('What all variants have in common', variants[0].problems, ({ kind }) => [kind.hardness]);
@@ -75,10 +101,13 @@
         box.after(title);
         return box;
       });
-      const [secretRow, countRow, buttons] = [1, 2, 3].map(() => add(controls, 'div', { className: 'lp-row' }));
+      const [secretRow, countRow] = [1, 2].map(() => add(controls, 'div', { className: 'lp-row' }));
       const secretField = addField(secretRow, 'Secret');
       const countField = addField(countRow, `Variants (1 to ${MOST_VARIANTS})`);
       Object.assign(countField, { value: '4', inputMode: 'numeric' });
+      const large = add(add(controls, 'label'), 'input', { type: 'checkbox' });
+      large.after('Large print');
+      const buttons = add(controls, 'div', { className: 'lp-row' });
       const says = add(controls, 'p', { role: 'alert' });
       const paper = add(this, 'div', { className: 'lp-paper' });
 
@@ -94,6 +123,7 @@
         const count = Number(countField.value.normalize('NFKC'));
         says.textContent = objection(kinds, secret, count);
         if (says.textContent) return;
+        paper.classList.toggle('lp-large', large.checked);
         layout(paper, Practice.exam(kinds, secret, count));
         printButton.disabled = false;
       };
