@@ -4,7 +4,7 @@ interface PracticeKind<Facts> {
   /** Its name in a problem's address. */
   id: string;
   title: string;
-  /** What all its problems have in common, so that they are equally hard. */
+  /** What all its problems have in common, so that they are equally hard. It hints at answers: only a key shows it. */
   hardness: string;
   /** One try. A draw that is dull, or does not have the stated hardness, gives `null`. */
   draw(random: PracticeRandom): Facts | null;

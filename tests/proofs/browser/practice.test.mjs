@@ -75,6 +75,13 @@ test('answers are read as people type them, or the message names the cause', () 
   for (const [question, answer, message] of refused) assert.match(Object.values(question.check(answer)).join(' '), message);
 });
 
+test('an answer may use the labels of its figure', () => {
+  const verdicts = (id, i, ...answers) => answers.map((answer) => problem(kinds.find((kind) => kind.id === id), 4711).questions[i].check(answer).is).join(' ');
+  assert.equal(verdicts('history', 0, 'G reads 1', '"g  READS 1".', 'G reads 12', 'G writes 1'), 'right right unreadable unreadable');
+  assert.equal(verdicts('cache', 0, 'A=2 B=2 C=1 D=0', 'd: v0, c: v1, b: v2 and A reads version 2.', 'D=2 B=2 C=1 A=0'), 'right right wrong');
+  assert.equal(verdicts('cache', 0, 'A=2 A=2 C=1 D=0', 'A=2 B=2 C=1 D=0 E=1', 'A=2.5 B=2 C=1 D=0'), 'unreadable unreadable unreadable');
+});
+
 test('the hash of a secret is SHA-256', () => {
   for (const text of range(140).flatMap((length) => ['x'.repeat(length), 'é🔑'.repeat(length)]))
     assert.equal(sha256(text).map((word) => word.toString(16).padStart(8, '0')).join(''), hash(text));

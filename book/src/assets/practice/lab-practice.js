@@ -64,9 +64,6 @@
       add(this.problem, 'h2', { textContent: `${kind.title}, problem ${seed}` });
       addStatement(this.problem, problem);
       problem.questions.forEach((question, i) => addQuestion(this.problem, question, i));
-      const hardness = add(this.problem, 'details');
-      add(hardness, 'summary', { textContent: 'What all problems of this kind have in common' });
-      add(hardness, 'p', { textContent: kind.hardness });
     }
   }
 

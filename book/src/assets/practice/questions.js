@@ -4,7 +4,7 @@
 const PracticeQuestions = (() => {
   class Unreadable extends Error {}
 
-  const FILLERS = /\b(and|then|only|(key|step|offset|record|server|event|reader|transaction)s?)\b/gi;
+  const FILLERS = /\b(and|then|only|(key|step|offset|record|server|event|reader|transaction|version)s?)\b/gi;
   const quoted = (/** @type {string} */ word) => `"${word.length > 20 ? `${word.slice(0, 20)}…` : word}"`;
 
   /**
@@ -70,12 +70,24 @@ const PracticeQuestions = (() => {
    */
   const order = (texts, names, mistakeIn) => question(texts, (answer) => mistakeIn(namesIn(answer, names)));
 
-  /** @param {string} prompt @param {{value: number, why: string}[]} entries */
-  function numbers(prompt, entries) {
+  /** Turns `B=0 A: 2` into `2 0`, and leaves other answers alone. @param {string} answer @param {string[]} names */
+  function inOrderOf(answer, names) {
+    const named = new RegExp(`\\b(${names.join('|')})\\s*(?:=|:|->|→|reads)?\\s*(\\d+)`, 'gi');
+    const pairs = [...answer.matchAll(named)];
+    if (!names.length || !pairs.length) return answer;
+    const values = names.map((name) => pairs.find((pair) => pair[1].toUpperCase() === name)?.[2]);
+    if (pairs.length !== names.length || values.includes(undefined))
+      throw new Unreadable(`Give one number for each of ${names.join(', ')}.`);
+    return `${values.join(' ')} ${answer.replace(named, ' ')}`;
+  }
+
+  /** @param {string} prompt @param {{value: number, why: string}[]} entries @param {string[]} names Their labels. */
+  function numbers(prompt, entries, names = []) {
     const key = [entries.map(({ value }) => value).join(', ')];
     return question({ prompt, key, reasons: entries.map(({ why }) => why) }, (answer) => {
       const wanted = entries.length === 1 ? 'one number' : `${entries.length} numbers, with commas between them`;
-      const words = answer.replace(/\.$/, '').match(/[^\s,;/|()[\]{}<>⟨⟩]+/g) ?? [];
+      const bare = answer.replace(/\.$|\bv(?=\d)/gi, '');
+      const words = inOrderOf(bare, names).match(/[^\s,;/|()[\]{}<>⟨⟩]+/g) ?? [];
       const odd = words.find((word) => !/^\d+$/.test(word));
       if (odd) throw new Unreadable(`${quoted(odd)} is not a number such as 0 or 3. Give ${wanted}.`);
       if (words.length !== entries.length) throw new Unreadable(`Give ${wanted}. You have given ${words.length}.`);
@@ -83,5 +95,14 @@ const PracticeQuestions = (() => {
     });
   }
 
-  return { subset, order, numbers };
+  /**
+   * The same question, which also takes a label of the figure, such as `G reads 1`, for the name that begins it.
+   * @param {PracticeQuestion} asked @param {string[]} labels @returns {PracticeQuestion}
+   */
+  function withLabels(asked, labels) {
+    const pattern = new RegExp(`\\b(${labels.join('|').replaceAll(' ', '\\s+')})\\b`, 'gi');
+    return { ...asked, check: (answer) => asked.check(answer.replace(pattern, (label) => label.split(/\s/)[0])) };
+  }
+
+  return { subset, order, numbers, withLabels };
 })();

@@ -69,7 +69,7 @@
       return { name, belongs: isStored, why: `${name}'s token from step ${miss + 1} ${fate}.` };
     });
     return [
-      PracticeQuestions.numbers('Which versions do A, B, C and D read, in this order?', versions),
+      PracticeQuestions.numbers('Which versions do A, B, C and D read, in this order?', versions, READERS),
       PracticeQuestions.subset("Whose fills are older than the database's row when they arrive, stored or not?", stale),
       PracticeQuestions.subset('Whose fills does the cache store?', stored),
     ];

@@ -104,7 +104,9 @@
       return { name: event.name, belongs, why };
     });
     return [
-      ...stamped.map((event) => PracticeQuestions.numbers(`What is the vector of ${event.name}?`, entries(event))),
+      ...stamped.map((event) =>
+        PracticeQuestions.numbers(`What is the vector of ${event.name}?`, entries(event), NODES),
+      ),
       PracticeQuestions.subset(`Which events are concurrent with ${compared.name}?`, choices),
     ];
   }

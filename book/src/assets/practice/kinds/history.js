@@ -108,7 +108,7 @@
           return `Leave out one read and nothing else. You have left out ${listed(omitted) || 'nothing'}.`;
         return mistakeIn(names.map((name) => ops[NAMES.indexOf(name)]));
       }),
-    ];
+    ].map((question) => PracticeQuestions.withLabels(question, ops.map(label)));
   }
 
   const hardness = `Three writes and four reads. Each read alone is possible. At most two orders are right, and sorting
