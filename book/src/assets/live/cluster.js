@@ -173,7 +173,9 @@ ${links}<div class="cl-nodes"></div><div class="cl-messages"></div></div><div cl
       stopped = STOPPED[node.state];
     const ring = node.state !== 'down' && look.ring,
       badge = stopped?.[1] ?? look.badge;
-    const spoken = [node.name, look.unit && `${look.unit} ${look.text}`, look.note, stopped?.[0] ?? look.status]
+    const unreachable = this.frame.nodes.filter((other) => other !== node && this.isCut(node.id, other.id));
+    const cuts = unreachable.length > 0 && `cut off from ${unreachable.map(({ name }) => name).join(' and ')}`;
+    const spoken = [node.name, look.unit && `${look.unit} ${look.text}`, look.note, cuts, stopped?.[0] ?? look.status]
       .filter(Boolean)
       .join(', ');
     const badgeIcon = badge && html`<span class="cl-badge" data-key="${badge}">${icon(badge)}</span>`;
@@ -236,7 +238,9 @@ ${links}<div class="cl-nodes"></div><div class="cl-messages"></div></div><div cl
     const root = this.root.getBoundingClientRect(),
       box = clicked(event, 'button')?.getBoundingClientRect();
     const [x, y] = box ? [box.left + box.width / 2, box.top + box.height / 2] : [event.clientX, event.clientY];
-    return { x: x - root.left, y: y - root.top };
+    // A presented picture is scaled.
+    const scale = root.width / this.root.offsetWidth;
+    return { x: (x - root.left) / scale, y: (y - root.top) / scale };
   }
 }
 

@@ -49,7 +49,7 @@ export class Controls {
 
   /** @param {KeyboardEvent} event */
   key(event) {
-    if (event.altKey || event.ctrlKey || event.metaKey || clicked(event, 'select, input[type=text], .lv-knobs')) return;
+    if (event.altKey || event.ctrlKey || event.metaKey || clicked(event, 'select, input:not(.lv-track *)')) return;
     const { playback } = this;
     const command = {
       ArrowLeft: () => playback.back(),

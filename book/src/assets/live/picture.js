@@ -31,13 +31,14 @@ const CLUSTER_BUTTON = html`<button type="button" data-view="cluster" aria-press
 const DIAGRAM_BUTTON = html`<button type="button" data-view="diagram" aria-pressed="false">Time diagram</button>`;
 const CHECKS = html`<ul class="lv-invariants" aria-label="Invariants"></ul><p class="lv-meaning" role="status"></p>`;
 const EVENTS = html`<ol aria-label="Earlier events"></ol><p aria-live="polite" aria-atomic="true"></p>`;
-const FRAME = html`<div class="lv" role="group"><div class="lv-head"><p class="lv-title"></p><div class="lv-tools">
+const FRAME = html`<div class="lv" role="group" tabindex="-1">
+<div class="lv-head"><p class="lv-title"></p><div class="lv-tools">
 <div class="lv-views" role="group" aria-label="View">${CLUSTER_BUTTON}${DIAGRAM_BUTTON}</div>
 <button type="button" class="lv-share">${icon('link')}Share</button></div></div>
 <div class="lv-note" role="status"></div><div class="lv-above"></div><div class="lv-diagram" hidden></div>
 <div class="lv-live"><div class="lv-stage"><div class="lv-moves" aria-hidden="true"></div></div>
-<div class="lv-checks">${CHECKS}</div><div class="lv-verdict" role="alert"></div>
-<div class="lv-below"></div><div class="lv-events">${EVENTS}</div></div></div>`;
+<div class="lv-verdict" role="alert"></div><div class="lv-below"></div>
+<div class="lv-checks">${CHECKS}</div><div class="lv-events">${EVENTS}</div></div></div>`;
 
 /**
  * A checker's message for a reader: without the nodes' addresses, and with its quoted names as code.
@@ -101,7 +102,10 @@ export class Picture {
 
   listen() {
     const { playback } = this;
-    this.part('live').addEventListener('keydown', (event) => this.controls.key(event));
+    this.root.addEventListener('keydown', (event) => this.part('live').hidden || this.controls.key(event));
+    this.root.addEventListener('step', (event) =>
+      /** @type {CustomEvent} */ (event).detail > 0 ? playback.step() : playback.back(),
+    );
     this.part('views').addEventListener('click', (event) =>
       this.view(clicked(event, 'button')?.dataset.view === 'diagram'),
     );
@@ -136,6 +140,7 @@ export class Picture {
 
   show() {
     const { frame, time, running, playing, pending, problem } = this.playback;
+    const hadFocus = this.root.contains(document.activeElement);
     this.cluster.show(frame, running || time > frame.now ? time : undefined);
     for (const { action, label } of frame.nodes.flatMap((node) => node.offers)) this.labels.set(action, label);
     this.controls.show();
@@ -144,15 +149,16 @@ export class Picture {
     Object.assign(this.root.dataset, { now: frame.now, playing, busy: pending > 0 });
     patch(
       this.part('invariants'),
-      html`${frame.invariants.map(({ name, words, broken }) => {
+      html`${frame.invariants.map(({ name, broken }) => {
         const mark = icon(broken ? 'cross' : 'check');
         return html`<li><button type="button"
- class="${broken ? 'lv-fails' : 'lv-holds'}" data-name="${name}" title="${words}"
+ class="${broken ? 'lv-fails' : 'lv-holds'}" data-name="${name}"
  aria-expanded="${String(name === this.explained)}"
  aria-label="${shortName(name)} ${broken ? 'is broken' : 'holds'}">${mark}${shortName(name)}</button></li>`;
       })}`,
     );
-    patch(this.part('meaning'), html`${frame.invariants.find(({ name }) => name === this.explained)?.words}`);
+    const meaning = frame.invariants.find(({ name }) => name === this.explained)?.words.replace(/\.$/, '');
+    patch(this.part('meaning'), html`${meaning && html`<b>${shortName(this.explained)}.</b> ${sentence(meaning)}`}`);
     const violation =
       frame.broken &&
       html`<p><b>${shortName(frame.broken.invariant)} is broken:</b> ${sentence(frame.broken.message)}</p>`;
@@ -161,6 +167,8 @@ export class Picture {
     patch(this.part('verdict'), html`${violation}${failure}`);
     this.tell(frame, playing);
     this.setting.show(this);
+    // The keys go on working when the button that had the focus is gone.
+    if (hadFocus && !this.root.contains(document.activeElement)) this.cluster.stage.focus({ preventScroll: true });
   }
 
   /**

@@ -50,12 +50,33 @@ export class PuzzleSetting {
         return this.replay(picture, { ...playback.frame.run, bug: null }, this.until);
       },
       again: () => this.startAgain(picture),
+      guide: () => this.guide(picture),
     };
-    for (const slot of ['above', 'below']) {
-      picture
-        .part(slot)
-        .addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
-    }
+    picture
+      .part('above')
+      .addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
+  }
+
+  /** In a `guided` puzzle, the solution's next move, while the reader follows it. @param {Picture} picture */
+  nextMove({ root, playback }) {
+    const made = this.ownMoves(playback.frame.run);
+    const { solution } = this.puzzle;
+    return root.closest('[guided]') && made.every((move, i) => move === solution[i])
+      ? solution[made.length]
+      : undefined;
+  }
+
+  /** Makes that move, and plays until the one after it is due. @param {Picture} picture */
+  async guide(picture) {
+    const { playback } = picture;
+    const move = this.nextMove(picture);
+    if (!move) return;
+    picture.view(false);
+    await playback.load({ ...this.run, moves: [...playback.frame.run.moves, move] }, timeOf(move));
+    const next = this.nextMove(picture);
+    playback.last = next ? timeOf(next) : Infinity;
+    playback.announce([move]);
+    playback.play(true);
   }
 
   /** @param {Picture} picture @param {Run} run @param {number} until */
@@ -67,18 +88,17 @@ export class PuzzleSetting {
     await playback.load(run, this.start);
     // The button that was pressed may be gone.
     picture.cluster.stage.focus({ preventScroll: true });
-    picture.cluster.stage.scrollIntoView({ block: 'nearest' });
+    picture.part('outcome').scrollIntoView({ block: 'nearest' });
     playback.announce(this.ownMoves(run).filter((move) => timeOf(move) <= this.start));
     playback.play(true);
   }
 
   /** @param {Picture} picture */
-  startAgain({ playback, cluster }) {
+  startAgain({ playback }) {
     this.shown = undefined;
     playback.last = Infinity;
     playback.play(false);
     playback.load(this.run, this.start);
-    if (document.activeElement?.closest('.lv-below')) cluster.stage.focus({ preventScroll: true });
   }
 
   /** @param {Run} run */
@@ -97,11 +117,11 @@ export class PuzzleSetting {
       this.bug && (fixed ? 'The bug is now switched off.' : `The code has a bug, ${this.bug.name}: ${this.bug.title}`);
     patch(
       picture.part('above'),
-      html`<div class="lv-goal"><div><p><b>Goal:</b> ${puzzle.goal}</p>
-<p class="lv-code">${bugStatus}</p></div>
+      html`<div class="lv-goal"><p><b>Goal:</b> ${puzzle.goal}</p>
 <div class="lv-buttons"><button type="button" data-do="hint"
  aria-expanded="${String(this.hinted)}">${icon('hint')}Hint</button>${button('show', 'eye', 'Show me')}</div>
-<p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p></div>`,
+<p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p></div>
+<div class="lv-outcome lv-${state}" role="status">${outcome}</div>`,
     );
     const moves = this.ownMoves(frame.run).map((move) => {
       const skipped = frame.skipped.includes(move) && html` <em>(not possible in this run)</em>`;
@@ -109,18 +129,16 @@ export class PuzzleSetting {
 <span>${picture.inWords(move)}${skipped}</span> <time>${clock(timeOf(move))}</time></li>`;
     });
     const list = moves.length > 0 && html`<ol aria-label="Moves">${moves}</ol>`;
-    patch(
-      picture.part('below'),
-      html`<div class="lv-outcome lv-${state}"><div role="status">${outcome}</div>${list}</div>`,
-    );
+    patch(picture.part('below'), html`<div class="lv-made"><p class="lv-code">${bugStatus}</p>${list}</div>`);
   }
 
   /**
    * The state of the puzzle, and what the reader is told in it.
    * @param {Picture} picture @returns {[string, unknown]}
    */
-  outcome({ playback }) {
+  outcome(picture) {
     const { puzzle } = this,
+      { playback } = picture,
       { frame } = playback,
       { broken, run } = frame,
       name = shortName(puzzle.invariant);
@@ -142,6 +160,11 @@ export class PuzzleSetting {
     if (shown) return ['showing', html`<p>Watch one solution.</p>`];
     if (frame.now > puzzle.until)
       return ['open', html`<p>${name} still holds. Try another move, or start again.</p>${again}`];
+    const next = this.nextMove(picture);
+    if (next && frame.now >= timeOf(next)) {
+      const offer = button('guide', kindOfMove(next), picture.inWords(next), true);
+      return ['open', html`${offer}<p>Or make your own move: click a node, a message or a link.</p>`];
+    }
     if (this.ownMoves(run).length)
       return [
         'open',

@@ -59,6 +59,7 @@ export class Traffic {
         button.className = kind;
         const route = `from ${nodeName(message.from)} to ${nodeName(message.to)}`;
         button.ariaLabel = `${name} ${route}${STATES[message.state] ?? ''}`;
+        if (message.state === 'lost') this.takeFocusFrom(button);
         button.toggleAttribute('disabled', message.state === 'lost');
         label.textContent = name;
         find(button, 'b').dataset.text = cargo?.text ?? '';
@@ -67,10 +68,14 @@ export class Traffic {
       this.dots.set(id, Object.assign(dot, { message, name, way: new Way(layout, message.from, message.to) }));
     }
     for (const { button } of before.values()) {
-      // The keys of the picture go on working when the message that had the focus arrives.
-      if (button === document.activeElement) this.root.parentElement?.focus({ preventScroll: true });
+      this.takeFocusFrom(button);
       button.remove();
     }
+  }
+
+  /** The picture's keys go on working when the focused message arrives or is lost. @param {HTMLElement} button */
+  takeFocusFrom(button) {
+    if (button === document.activeElement) this.root.parentElement?.focus({ preventScroll: true });
   }
 
   /** @param {string} id */

@@ -37,18 +37,23 @@ const balancer = (node, frame, facts) => {
     keys = facts?.keys ?? [],
     { ejected = [] } = node.view;
   const arcs = points.map(({ at, member }, i) => {
-    const from = points.at(i - 1)?.at ?? 0,
-      long = (at - from + 1) % 1 > 0.5;
+    const from = points.at(i - 1)?.at ?? 0;
+    const share = (at - from + 1) % 1;
+    const [x, y] = pointAt(from + share / 2, RADIUS);
+    // A gap separates each arc from the next.
+    const end = pointAt(at - Math.min(0.005, share / 2), RADIUS).join(' ');
+    const number = share > 0.02 && html`<text x="${x}" y="${y}">${member.at(-1)}</text>`;
     return html`<path class="cl-hue${hueOfName(member)}"
- d="M${pointAt(from, RADIUS).join(' ')}A${RADIUS} ${RADIUS} 0 ${+long} 1 ${pointAt(at, RADIUS).join(' ')}"/>`;
+ d="M${pointAt(from, RADIUS).join(' ')}A${RADIUS} ${RADIUS} 0 ${+(share > 0.5)} 1 ${end}"/>${number}`;
   });
   const asked = frame.calls.findLast((call) => call.node === node.id && call.answer === null && !call.gone);
   const dots = keys.map((/** @type {any} */ { at, label }) => {
     const owner = ownerOf(points, at),
       [x, y] = pointAt(at, RADIUS + 13);
     return html`<circle class="${owner ? `cl-hue${hueOfName(owner)}` : 'cl-grey'}" cx="${x}" cy="${y}"
- r="${asked?.text.endsWith(label) ? 6.5 : 3.5}"><title>${label}</title></circle>`;
+ r="${asked?.text.endsWith(label) ? 6.5 : 3.5}"><title>${label}: ${owner}</title></circle>`;
   });
+  const owners = keys.map((/** @type {any} */ { at, label }) => `${label} at ${ownerOf(points, at) ?? 'no backend'}`);
   const backends = new Set(points.map((point) => point.member)).size;
   const count = html`<text y="1">${backends}</text><text y="15">${backends === 1 ? 'backend' : 'backends'}</text>`;
   return {
@@ -56,7 +61,7 @@ const balancer = (node, frame, facts) => {
     hue: 1,
     status: ejected.length ? `ejected ${ejected.join(', ')}` : undefined,
     body: html`<svg class="cl-hash" viewBox="-70 -70 140 140" role="img"
- aria-label="A ring with ${backends} backends and ${keys.length} keys"><circle r="${RADIUS}"/>
+ aria-label="A ring with ${backends} backends and ${keys.length} keys: ${owners.join(', ')}"><circle r="${RADIUS}"/>
 <g>${arcs}</g><g>${dots}</g>${count}</svg>${calls(node, frame, 2)}`,
   };
 };
@@ -64,7 +69,9 @@ const balancer = (node, frame, facts) => {
 /** @type {(known: Record<string, any>) => import('../html.js').Markup} */
 const health = (known) => {
   const chips = Object.entries(known).map(([name, { status }]) =>
-    status === 'Passing' ? chip(name, hueOfName(name)) : chip(name, undefined, 'cl-struck'),
+    status === 'Passing'
+      ? chip(name, hueOfName(name))
+      : html`<span role="img" aria-label="${name}: ${status}">${chip(name, undefined, 'cl-struck')}</span>`,
   );
   return chips.length ? html`<div class="cl-chips">${chips}</div>` : nothing('no instances');
 };

@@ -52,7 +52,8 @@ const broker = (node, frame) => {
     body: logRow(entryAt, {
       start: start(frame),
       uncommitted: watermark,
-      spoken: `epoch ${epoch}, log end ${end}, high watermark ${watermark}`,
+      unit: 'epoch',
+      spoken: `log end ${end}, high watermark ${watermark}`,
     }),
   };
 };

@@ -82,10 +82,10 @@ export const windowStart = (first, lastPositions) => Math.max(first, Math.max(fi
  * A log from position `start` on. An entry is filled once it is committed, and has the colour of its term. It shows its
  * `face`, or else its term.
  * @param {(position: number) => {term: number, text: string, face?: string} | 'compacted' | undefined} entryAt
- * @param {{start: number, uncommitted: number, spoken: string}} log `uncommitted` is the first position that is not
- *   committed.
+ * @param {{start: number, uncommitted: number, unit: string, spoken: string}} log `uncommitted` is the first position
+ *   that is not committed. `unit` is the lab's word for a term.
  */
-export const logRow = (entryAt, { start, uncommitted, spoken }) => {
+export const logRow = (entryAt, { start, uncommitted, unit, spoken }) => {
   const cells = Array.from({ length: WINDOW }, (_, i) => {
     const position = start + i,
       entry = entryAt(position);
@@ -95,7 +95,13 @@ export const logRow = (entryAt, { start, uncommitted, spoken }) => {
     return html`<i data-key="${position} ${entry.term}" class="${classes}"
  title="${entry.text}">${entry.face ?? entry.term}</i>`;
   });
-  return html`<div class="cl-log" role="img" aria-label="${spoken}"
+  const entries = cells.flatMap((_, i) => {
+    const entry = entryAt(start + i);
+    if (!entry) return [];
+    if (entry === 'compacted') return `entry ${start + i} is compacted`;
+    return `entry ${start + i} ${entry.face ? `is order ${entry.face}` : `has ${unit} ${entry.term}`}`;
+  });
+  return html`<div class="cl-log" role="img" aria-label="Log: ${[...entries, spoken].join(', ')}"
  style="--mark:${Math.max(0, uncommitted - start)}"><b></b>${cells}</div>`;
 };
 

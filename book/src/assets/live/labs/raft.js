@@ -18,12 +18,7 @@ const start = (frame) => windowStart(1, frame.nodes.map(lastIndex));
 
 /** @type {(node: Node, frame: Snapshot) => import('../html.js').Markup} */
 const log = (node, frame) => {
-  const {
-    log: entries = [],
-    snapshot_index: snapshot = 0,
-    commit_index: commit = 0,
-    current_term: term,
-  } = raftOf(node);
+  const { log: entries = [], snapshot_index: snapshot = 0, commit_index: commit = 0 } = raftOf(node);
   const entryAt = (/** @type {number} */ index) => {
     const text = entries[index - snapshot - 1];
     return index <= snapshot ? 'compacted' : text && { term: parseInt(text.slice(1), 10), text };
@@ -31,7 +26,8 @@ const log = (node, frame) => {
   return logRow(entryAt, {
     start: start(frame),
     uncommitted: commit + 1,
-    spoken: `term ${term}, last index ${lastIndex(node)}, commit index ${commit}`,
+    unit: 'term',
+    spoken: `last index ${lastIndex(node)}, commit index ${commit}`,
   });
 };
 

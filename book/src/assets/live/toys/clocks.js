@@ -25,11 +25,21 @@ const isBefore = (a, b) => a !== b && a.vector.every((count, i) => count <= b.ve
 /** @type {(event: Stamp) => string} */
 const vector = (event) => `[${event.vector.join(',')}]`;
 
-/** @param {Stamped[]} selected */
-const verdict = (selected) => {
+/** @type {(to: Stamped, events: Stamped[]) => Stamped | undefined} */
+const senderOf = (to, events) => events.find((one) => to.received && vector(one) === vector(to.received));
+
+/** @type {(event: Stamped, events: Stamped[]) => string} */
+const spoken = (event, events) => {
+  const from = senderOf(event, events);
+  return `${event.name} ${event.lamport} ${vector(event)}${from ? `, receives from ${from.name}` : ''}`;
+};
+
+/** @param {Stamped[]} selected @param {Stamped[]} events */
+const verdict = (selected, events) => {
   const [a, b] = [...selected].sort((x, y) => x.lamport - y.lamport);
   if (!a) return 'Select two events. Each shows its name, its Lamport time and its vector.';
-  if (!b) return `The events with a thick border happened before ${a.name}. Select a second event.`;
+  const causes = events.filter((one) => isBefore(one, a)).map(({ name }) => name);
+  if (!b) return `${causes.join(', ') || 'No event'} happened before ${a.name}. Select a second event.`;
   if (isBefore(a, b)) {
     const reason = html`No entry of ${vector(a)} is greater than that of ${vector(b)}.`;
     return html`<b>${a.name} happened before ${b.name}.</b> ${reason}`;
@@ -47,7 +57,7 @@ const down = ({ lamport }) => (lamport - 0.5) * ROW;
 
 /** @type {(to: Stamped, events: Stamped[]) => unknown} */
 const arrow = (to, events) => {
-  const from = events.find((one) => to.received && vector(one) === vector(to.received));
+  const from = senderOf(to, events);
   return (
     from &&
     html`<line class="lv-arrow" x1="${across(from.lane)}" y1="${down(from) + HALF}"
@@ -77,10 +87,10 @@ export const clocks = () => {
 ${lanes}${events.map((one) => arrow(one, events))}</svg>
 ${events.map(
   (one) => html`<button type="button" data-event="${one.name}" aria-pressed="${String(selected.includes(one))}"
- class="${selected.length === 1 && isBefore(one, selected[0]) && 'lv-cause'}"
+ class="${selected.length === 1 && isBefore(one, selected[0]) && 'lv-cause'}" aria-label="${spoken(one, events)}"
  style="left:${across(one.lane)};top:${down(one)}px">${one.name} <span>${one.lamport} ${vector(one)}</span></button>`,
 )}
-</div><p role="status">${verdict(selected)}</p>`;
+</div><p role="status">${verdict(selected, events)}</p>`;
     },
   };
 };

@@ -26,8 +26,9 @@ const draw = (frame) => {
     move &&
     html`<line x1="${part(crash)}" x2="${part(crash)}" y1="15" y2="58"/><text x="${part(crash)}" y="11">crash</text>`;
   const legend =
-    'A dot is a heartbeat that arrived. A bar is a suspicion: red if the server was alive, green after its crash.';
-  return html`<svg class="lv-record" role="img" aria-label="The heartbeats and the suspicions over time">
+    'A dot is a heartbeat that arrived. A bar is a suspicion: hollow if the server was alive, filled after its crash.';
+  const times = suspicions.map((time) => `${Math.round(time)} ms`).join(', ') || 'none';
+  return html`<svg class="lv-record" role="img" aria-label="${arrivals.length} heartbeats. Suspicions: ${times}">
 ${bars}
 ${arrivals.map((time) => html`<circle cx="${part(time)}" cy="52" r="2.5"/>`)}
 ${crashMark}</svg>
