@@ -17,6 +17,8 @@ jobs:
       - uses: actions/checkout@v7
       - run: rustup toolchain install && rustup target add wasm32-unknown-unknown
       - run: cargo lab site "$RUNNER_TEMP/site"
+        env:
+          MDBOOK_OUTPUT__HTML__GIT_REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-pages-artifact@v5
         with:
           path: ${{ runner.temp }}/site

@@ -1,4 +1,4 @@
-// <lab-chart> and <lab-quiz>, and fixes of stock mdBook's pages.
+// <lab-chart> and <lab-quiz>.
 //
 // Both elements read the page's own text: a chart its table, a quiz its list and its folded answer. Without this script
 // the table and the list are the figure.
@@ -235,29 +235,4 @@ ${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks
 
   customElements.define('lab-chart', LabChart);
   customElements.define('lab-quiz', LabQuiz);
-})();
-
-// What scrolls sideways must be reached by the keyboard: a listing or a table that is wider than the page.
-(() => {
-  const reach = () =>
-    document.querySelectorAll('main pre > code, main .table-wrapper').forEach((el) => {
-      if (el.scrollWidth > el.clientWidth) el.setAttribute('tabindex', '0');
-      else el.removeAttribute('tabindex');
-    });
-  reach();
-  addEventListener('resize', reach);
-  addEventListener('load', reach);
-})();
-
-// mdBook's switch of the sidebar is a label with a button's attributes: make it the button that it says it is.
-(() => {
-  const toggle = document.getElementById('mdbook-sidebar-toggle');
-  if (!toggle) return;
-  toggle.setAttribute('role', 'button');
-  toggle.tabIndex = 0;
-  toggle.addEventListener('keydown', (event) => {
-    if (event.key !== 'Enter' && event.key !== ' ') return;
-    event.preventDefault();
-    toggle.click();
-  });
 })();

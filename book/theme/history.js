@@ -58,8 +58,9 @@
 
     /** The column and the row under a pointer. @param {MouseEvent} event */
     under({ clientX, clientY }) {
-      const { left, top, width } = this.rows.getBoundingClientRect();
-      return { column: this.first + ((clientX - left) / width) * this.columns, row: Math.floor((clientY - top) / ROW) };
+      const { left, top, width, height } = this.rows.getBoundingClientRect();
+      const row = Math.floor(((clientY - top) / height) * this.clients.length);
+      return { column: this.first + ((clientX - left) / width) * this.columns, row };
     }
   }
 

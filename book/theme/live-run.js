@@ -8,7 +8,7 @@
   const folder = new URL('../assets/live/', /** @type {HTMLScriptElement} */ (document.currentScript).src);
   /** @type {Promise<Record<string, {server?: string, module?: string} | undefined>>} */
   const engines =
-    location.protocol.startsWith('http') && document.querySelector('live-run')
+    location.protocol.startsWith('http') && document.querySelector('live-run') && !document.getElementById('whole-book')
       ? fetch(new URL('engines.json', folder))
           .then((answer) => answer.json())
           .catch(() => ({}))
@@ -27,7 +27,8 @@
 
     /** What the reader sees where the simulator does not run. */
     get fallback() {
-      return this.querySelector('.drawing') ? 'a drawing' : 'a recorded run';
+      if (this.querySelector('.drawing')) return 'a drawing';
+      return this.querySelector('trace-player') ? 'a recorded run' : 'a still picture';
     }
 
     async engine() {

@@ -78,6 +78,12 @@
         : `Choose step ${schedule.length + 1} of ${this.steps.length}.`;
     }
 
+    /** Takes the first step that is ready, or takes the last one back. @param {number} direction */
+    step(direction) {
+      const next = play(this.design, this.schedule).ready.slice(0, 1);
+      this.show(direction > 0 ? [...this.schedule, ...next] : this.schedule.slice(0, -1));
+    }
+
     search() {
       const all = schedules(this.design);
       const broken = all.filter((schedule) => play(this.design, schedule).outcome?.isBroken);
@@ -98,10 +104,13 @@
         const board = add(box, 'div', '');
         const names = Object.keys(designs);
         const buttons = names.map((name) => addButton(choices, name, () => choose(name)));
+        /** @type {Board} */
+        let shown;
+        box.addEventListener('step', (event) => shown.step(/** @type {CustomEvent} */ (event).detail));
         /** @param {string} name */
         function choose(name) {
           buttons.forEach((button, i) => button.setAttribute('aria-pressed', String(names[i] === name)));
-          new Board(board, designs[name]);
+          shown = new Board(board, designs[name]);
         }
         choose(names[0]);
         this.dataset.ready = 'yes';

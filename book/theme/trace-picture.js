@@ -13,6 +13,8 @@ const TracePicture = (() => {
   // How often the time axis is widened for missing labels, and the number of events that count as the last ones.
   const ROUNDS = 5,
     LAST = 20;
+  // The pixels that two printed rows share, so that a label at the cut can be read.
+  const OVERLAP = 110;
   /** @type {Record<string, string>} */
   const MARKS = {
     timer: '<circle class="tp-ring" r="8"/><path class="tp-hand" d="M0 -5V0L3.5 2.5"/>',
@@ -344,17 +346,10 @@ const TracePicture = (() => {
       ].join('');
     }
 
-    /** @param {string} title */
-    svg(title) {
-      const { s, run, id, height } = this,
-        scene = this.scene.join(''),
-        marks = this.markScene.join('');
-      const lanes = run.nodes
-        .map((n) => {
-          const label = `<text class="tp-printed" x="4" y="${this.y(n.id) - 14}">${esc(n.name)}</text>`;
-          return `<path class="tp-lane" d="M4 ${this.y(n.id)}H${s.width - 6}"/>${label}`;
-        })
-        .join('');
+    /** The patterns, the axis and the lanes. */
+    background() {
+      const { s, run, id } = this;
+      const lanes = run.nodes.map((n) => `<path class="tp-lane" d="M4 ${this.y(n.id)}H${s.width - 6}"/>`);
       const hatches = Object.entries({
         p: 'M-2 10L10 -2',
         d: 'M-2 10L10 -2M-2 -2L10 10',
@@ -363,13 +358,37 @@ const TracePicture = (() => {
         const tile = `<rect class="tp-hatch-${key}-bg" width="8" height="8"/><path class="tp-hatch-${key}" d="${d}"/>`;
         return `<pattern id="${id}${key}" width="8" height="8" patternUnits="userSpaceOnUse">${tile}</pattern>`;
       });
+      return `<defs>${hatches.join('')}</defs><g>${this.axis()}${lanes.join('')}</g>`;
+    }
+
+    /** The whole run for paper, in rows of the least width. Each row repeats the end of the row above. */
+    rows() {
+      const { s, run, height } = this;
+      const content = [this.background(), ...this.scene, ...this.markScene, ...this.labels.svg, this.flag].join('');
+      const names = run.nodes.map((n) => `<text y="${this.y(n.id) + 4}">${esc(n.name)}</text>`).join('');
+      const column = Math.max(...run.nodes.map((n) => widthOf(n.name))) + 8;
+      // The rows shrink a little if that saves a last row that is nearly empty.
+      const count = Math.ceil((s.width - OVERLAP) / (s.least - OVERLAP) - 0.15);
+      const width = Math.max(s.least, (s.width - OVERLAP) / count + OVERLAP);
+      return Array.from({ length: count }, (_, row) => {
+        const view = `${row * (width - OVERLAP)} 0 ${width} ${height}`;
+        const part = `<svg x="${column}" width="${width}" viewBox="${view}">${content}</svg>`;
+        return `<svg viewBox="0 0 ${column + width} ${height}">${names}${part}</svg>`;
+      });
+    }
+
+    /** @param {string} title */
+    svg(title) {
+      const { s, id, height } = this,
+        scene = this.scene.join(''),
+        marks = this.markScene.join('');
       const done = `<g class="tp-done" clip-path="url(#${id}k)">${scene}</g><g class="tp-done">${marks}</g>`;
       const cursorLabel = `<rect x="-34" y="${TOP - 34}" width="68" height="20" rx="10"/><text y="${TOP - 20}"></text>`;
       const labels = `<g class="tp-labels">${this.labels.svg.join('')}</g>`;
       return `<svg role="img" aria-label="${esc(title)}"
  viewBox="0 0 ${s.width} ${height}" width="${s.width}" height="${height}">
-<defs>${hatches.join('')}<clipPath id="${id}k"><rect x="-20" y="0" width="0" height="${height}"/></clipPath></defs>
-<g>${this.axis()}${lanes}</g><g class="tp-ghost">${scene}${marks}</g>${done}
+<defs><clipPath id="${id}k"><rect x="-20" y="0" width="0" height="${height}"/></clipPath></defs>
+${this.background()}<g class="tp-ghost">${scene}${marks}</g>${done}
 <g class="tp-cursor"><path d="M0 ${TOP - 12}V${height - 8}"/>${cursorLabel}</g>
 <g class="tp-current"></g><circle class="tp-focus" r="13"/>${labels}${this.flag}<g class="tp-flying"></g></svg>`;
     }

@@ -7,6 +7,8 @@ const TracePlayback = (() => {
   // Pixels a second while the run plays, and the pixels that stay visible beside the current event.
   const SPEED = 110,
     MARGIN = 44;
+  // The pixels of a printed row. On A4, labels then have about 7 pt.
+  const PAPER = 780;
   /** @type {Record<string, string>} */
   const CLASSES = {
     request: 'request',
@@ -118,7 +120,7 @@ const TracePlayback = (() => {
       this.root.innerHTML = `<div class="tp-head"><p class="tp-title">${esc(trace.title)}</p>${seed}${legend}</div>
 <div class="tp-stage"><div class="tp-scroll" tabindex="0" role="group"
  aria-label="Diagram: arrow keys step, space plays"></div><div class="tp-names" aria-hidden="true"></div></div>
-<div class="tp-controls" role="group" aria-label="Playback">
+<div class="tp-paper"></div><div class="tp-controls" role="group" aria-label="Playback">
 <button type="button" data-do="first" aria-label="First event" title="First event (Home)">${ICONS.first}</button>
 <button type="button" data-do="back" aria-label="One event back" title="One event back (←)">${ICONS.back}</button>
 <button type="button" data-do="play" class="tp-play">${ICONS.play}<span>Play</span></button>
@@ -142,10 +144,16 @@ const TracePlayback = (() => {
       for (const [name, action] of Object.entries(actions))
         this.root.querySelector(`[data-do=${name}]`)?.addEventListener('click', action);
       this.root.addEventListener('keydown', (event) => this.key(event));
+      // A run opens at its end, so a clicker's first step leads to its start.
+      this.root.addEventListener('step', (event) =>
+        this.go((this.i + /** @type {CustomEvent} */ (event).detail) % (this.last + 1)),
+      );
       slider.addEventListener('input', () => this.go(+slider.value));
       speed.addEventListener('change', () => (this.rate = +speed.value));
-      const scrub = (/** @type {MouseEvent} */ event) =>
-        this.seek(event.clientX - this.$('svg[role]').getBoundingClientRect().left);
+      const scrub = (/** @type {MouseEvent} */ event) => {
+        const { left, width } = this.$('svg[role]').getBoundingClientRect();
+        this.seek(((event.clientX - left) / width) * this.picture.s.width);
+      };
       scroll.addEventListener('pointerdown', (event) => {
         if (event.pointerType === 'mouse' && event.button === 0) {
           scroll.setPointerCapture(event.pointerId);
@@ -178,9 +186,13 @@ const TracePlayback = (() => {
       this.$('.tp-names').innerHTML = run.nodes
         .map((n) => `<span style="top:${picture.y(n.id)}px">${esc(n.name)}</span>`)
         .join('');
-      stage.classList.toggle('tp-wide', picture.s.width > room);
       this.$('.tp-scale-note').hidden = picture.s.linear;
       return picture;
+    }
+
+    drawForPaper() {
+      this.go(this.last);
+      this.$('.tp-paper').innerHTML = TracePicture.of(this.run, PAPER, `${this.id}paper`).rows().join('');
     }
 
     // Shows the current event in a new picture.

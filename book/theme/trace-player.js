@@ -53,6 +53,7 @@
     players = [];
 
     connectedCallback() {
+      if (document.getElementById('whole-book')) this.dataset.ready = 'list';
       if (this.dataset.ready) return;
       this.dataset.ready = 'far';
       // The list that stands there until then scrolls, so the keyboard must reach it.
@@ -61,11 +62,7 @@
       this.addEventListener('keydown', (event) => event.key.startsWith('Arrow') && event.stopPropagation());
       addEventListener('beforeprint', () => {
         this.draw();
-        for (const list of all(this, '.tp-list')) list.toggleAttribute('open', true);
-        for (const player of this.players) {
-          player.unfold(true);
-          player.go(player.last);
-        }
+        for (const player of this.players) player.drawForPaper();
       });
       near.observe(this);
     }

@@ -23,6 +23,8 @@ jobs:
           [ -f solutions/README.md ] || [ "$PUBLISH_REFERENCES" = true ] || { echo "This is the full workbook. Publish a handout, or set PUBLISH_REFERENCES."; exit 1; }
       - run: rustup toolchain install && rustup target add wasm32-unknown-unknown
       - run: cargo lab site "$RUNNER_TEMP/site"
+        env:
+          MDBOOK_OUTPUT__HTML__GIT_REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-pages-artifact@v5
         with:
           path: ${{ runner.temp }}/site
