@@ -12,6 +12,7 @@ import { addresses } from './addresses.mjs';
 import { areAccessible, drawTheirFigures, fitAPhone, pageOf, pagesOf } from './each-page.mjs';
 import { histories } from './history.mjs';
 import { practice } from './practice.mjs';
+import { reading } from './reading.mjs';
 import { longRuns } from './runs.mjs';
 import { schedules } from './schedule.mjs';
 import { THEMES, accessible, check, done, finish, must, open } from './harness.mjs';
@@ -182,14 +183,15 @@ async function otherWays() {
     must(await page.getByText('nothing bounds the time').isVisible(), 'the answer does not unfold');
     await done(page);
   });
-  await check('print: the whole run drawn and told, both tabs, no buttons', async () => {
-    const page = await open(figures);
+  await check('print: the whole run drawn, both tabs, no buttons, and only the list that is open', async () => {
+    const page = await open(figures), list = page.locator('.tp-list').first();
+    await list.locator('summary').click();
     await page.emulateMedia({ media: 'print' });
     await page.evaluate(() => dispatchEvent(new Event('beforeprint')));
     must((await page.locator('.tp-controls:visible').count()) === 0, 'buttons are printed');
     must((await page.locator('.trace:visible').count()) === 3, 'a tab is not printed');
-    must((await page.locator('.trace-events > li:visible').count()) > 100, 'the lists are not printed');
-    must((await page.locator('.tp-ghost').first().evaluate((el) => getComputedStyle(el).opacity)) === '1', 'the future is pale');
+    must((await page.locator('.trace-events > li:visible').count()) === (await list.locator('li').count()), 'other lists are printed');
+    must((await page.locator('.tp-paper:visible').count()) === 3, 'a diagram is missing');
     must((await page.pdf()).length > 20000, 'no PDF');
     await done(page);
   });
@@ -315,6 +317,7 @@ if (given.book) await histories(given.book);
 if (given.book) await schedules(given.book);
 if (given.book) await practice(given.book);
 if (given.book) await addresses(given.book);
+if (given.book) await reading(given.book);
 await chartsAndQuestions();
 await otherWays();
 if (given.stock && given.book) await stock();

@@ -1,13 +1,14 @@
 // The front page, the sidebar and the wide pictures. Builds nothing.
 //
-//   node front.mjs FOLDER
+//   node front.mjs FOLDER REPOSITORY
 //
-// FOLDER is the book with all modules, as `cargo lab site` writes it. `workbook.mjs` checks the progress on the map.
+// FOLDER is the book with all modules, as `cargo lab site` writes it for that repository. `workbook.mjs` checks the progress on the map.
 import assert from 'node:assert/strict';
 import { THEMES, accessible, check, done, finish, must, open } from './harness.mjs';
 import { serve } from './live/site.mjs';
 
 const site = await serve(process.argv[2]), LAPTOP = { width: 1366, height: 768 };
+const REPOSITORY = process.argv[3];
 const page = await open(site.url(''), { viewport: LAPTOP, reducedMotion: 'reduce' });
 const box = (selector) => page.locator(selector).first().boundingBox();
 const targets = async (selector) => (await page.locator(selector).evaluateAll((links) => links.map((link) => link.href))).map((url) => url.replace(site.url(''), ''));
@@ -21,6 +22,15 @@ await check('front page: a laptop shows the puzzle, from its goal to its control
 await check('front page: the puzzle is wider than the text', async () => {
   must((await box('live-run')).width > (await box('main')).width + 100, 'it is not');
 });
+await check('front page: its one strong button leads to the solution, which is in sight', async () => {
+  await page.emulateMedia({ reducedMotion: 'no-preference' });
+  await page.getByRole('combobox', { name: 'Speed' }).selectOption('4');
+  for (const name of ['Pause machine A', 'Resume machine A']) await page.getByRole('button', { name }).click();
+  await page.getByText('Solved.').waitFor();
+  const { y, height } = await box('.lv-outcome');
+  must(y + height <= LAPTOP.height && (await page.evaluate(() => scrollY)) === 0, `the outcome is at ${y} px`);
+  await page.emulateMedia({ reducedMotion: 'reduce' });
+});
 await check('map: it links to each lab and each challenge', async () => {
   const wanted = (await targets('#mdbook-sidebar a')).filter((name) => /^challenges\/\d|^(?!challenges).*\/README\.html$/.test(name));
   assert.deepEqual((await targets('.course-map a')).sort(), wanted.sort());
@@ -33,6 +43,17 @@ await check('sidebar: only the current lab is open', async () => {
   assert.deepEqual(await openLabs(), ['lock']);
   await page.goto(site.url('cache/2-store.html'));
   assert.deepEqual(await openLabs(), ['cache']);
+});
+await check('the site leads to the repository that its build was given', async () => {
+  await page.goto(site.url('install.html'));
+  assert.equal(await page.getByRole('link', { name: 'Git repository' }).getAttribute('href'), REPOSITORY);
+  assert.equal(await page.locator('.clone code').textContent(), `git clone ${REPOSITORY} workbook\ncd workbook\ncargo lab\n`);
+});
+await check('the whole book loads for printing, without events and simulators', async () => {
+  await page.addInitScript(() => { window.print = () => (document.title = 'printed'); });
+  await page.goto(site.url('print.html'));
+  await page.waitForFunction(() => document.title === 'printed');
+  must(await page.evaluate(() => ![...document.querySelectorAll('.trace-events, .lv')].some((one) => one.checkVisibility())), 'some are shown');
 });
 await done(page);
 

@@ -18,10 +18,12 @@ cargo --quiet lab course handout "$work/handout" lock challenges capstone --hint
 reset_clone
 enter_clone
 build_lab_book
-cargo --quiet lab site "$work/site" 2>&1 | tee "$work/site.log"
+repository=https://git.example/course/labs
+MDBOOK_OUTPUT__HTML__GIT_REPOSITORY_URL=$repository cargo --quiet lab site "$work/site" 2>&1 | tee "$work/site.log"
 if grep -q '^warning' "$work/site.log"; then echo "error: the scenes compile with warnings"; exit 1; fi
 node "$browser/links.mjs" --name site --site "$work/site"
-node "$browser/front.mjs" "$work/site"
+node "$browser/front.mjs" "$work/site" "$repository"
+node "$browser/live/audience.mjs" "$work/site"
 
 # The clone's programs do the work; they find the handout by the folder that they are called in.
 (cd "$work/handout" &&

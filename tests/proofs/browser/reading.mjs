@@ -1,0 +1,70 @@
+// What surrounds a chapter's text: keys, search, titles and the printer.
+import assert from 'node:assert/strict';
+import fs from 'node:fs';
+import path from 'node:path';
+import { pageOf, pagesOf } from './each-page.mjs';
+import { check, done, must, open, printedPages } from './harness.mjs';
+
+const FOUND_IN = {
+  '2PC': 'two-phase-commit/README', 'consistent hashing': 'hash-ring/', idempotency: 'rpc/', accessibility: 'accessibility',
+  linearisability: 'consistency', quorom: 'foundations/quorums', fencnig: 'lock/',
+};
+
+export async function reading(book) {
+  const page = await open(pageOf(book, 'install.html'), { colorScheme: 'dark' });
+  const visit = (name, rest = '') => page.goto(pageOf(book, name) + rest);
+  const press = async (...keys) => { for (const key of keys) await page.keyboard.press(key); };
+  await check('a build without an address names no repository', async () => assert.equal(await page.locator('.clone code').textContent(), 'cargo lab\n'));
+  await check('keys: the first stop skips to the text, and the sidebar folds', async () => {
+    await press('Tab', 'Enter', 'Tab');
+    must(await page.locator('main :focus').count(), 'the focus is not in the text');
+    await page.getByRole('button', { name: 'Parts of Distributed lock', expanded: false }).press('Enter');
+    must(await page.getByRole('link', { name: '3. Fencing tokens' }).isVisible(), 'it stays folded');
+    await page.getByRole('button', { name: 'Parts of Distributed lock', expanded: true }).press(' ');
+  });
+  await check('keys: the shortcuts can be switched off', async () => {
+    await visit('accessibility.html');
+    for (const isOn of [false, true]) {
+      await page.getByLabel('Use these shortcuts').setChecked(isOn);
+      await page.reload();
+      await press('s');
+      assert.equal(await page.locator('#mdbook-searchbar').isVisible(), isOn);
+    }
+  });
+  await check('search: common names and other spellings find their chapter first', async () => {
+    for (const [words, chapter] of Object.entries(FOUND_IN)) {
+      await page.locator('#mdbook-searchbar').fill(words);
+      await press('End');
+      await page.getByText(`for '${words}'`).waitFor();
+      const [first] = await page.locator('#mdbook-searchresults a').evaluateAll((all) => all.map((one) => one.getAttribute('href')));
+      must(first?.startsWith(chapter), `${words} finds ${first}`);
+    }
+    await visit('glossary.html', '?highlight=split%20brain#s');
+    await page.locator('#split-brain:target').waitFor();
+  });
+  await check('each page has a title of its own, also for link previews', () => {
+    const texts = pagesOf(book).map((name) => fs.readFileSync(path.join(book, name), 'utf8'));
+    const titles = texts.filter((text) => text.includes('<main>')).map((text) => text.match(/og:title" content="(.*)"/)[1]);
+    assert.deepEqual(titles.filter((title, i) => titles.indexOf(title) < i), []);
+  });
+  await check('print: the icon prints the chapter, dark on light, with its answers and with labels of a legible size', async () => {
+    await visit('raft/figure-8.html');
+    const pages = await printedPages(page, 'A4');
+    must(pages <= 12 && await page.locator('html.navy').count(), `${pages} pages, or the theme is not restored`);
+    await page.evaluate(() => { window.print = () => dispatchEvent(new Event('beforeprint')); });
+    await page.getByRole('link', { name: 'Print this chapter' }).click();
+    await page.emulateMedia({ media: 'print' });
+    must(await page.locator('html.light details:not(.tp-list) > p').last().isVisible(), 'the last answer is not on light paper');
+    const scales = await page.locator('.tp-paper > svg').evaluateAll((rows) => rows.map((row) => row.getScreenCTM().a));
+    must(scales.length > 4 && Math.min(...scales) > 0.75, `the rows shrink to ${scales}`);
+    await page.emulateMedia({ media: null });
+  });
+  await check('keys: on a phone, the arrows scroll a wide table in a fold', async () => {
+    await page.setViewportSize({ width: 360, height: 740 });
+    await visit('cache/benchmark.html');
+    await page.locator('details').evaluateAll((folds) => folds.forEach((fold) => (fold.open = true)));
+    await page.locator('details .table-wrapper[tabindex]').first().press('ArrowRight');
+    await page.waitForFunction(() => document.activeElement.scrollLeft > 0);
+  });
+  await done(page);
+}
