@@ -152,3 +152,10 @@ test('the instructor’s plan has the same assignments, with the points of their
   }
   assert.ok(plan.includes([1, 2].map((column) => `**${sum(rows.map((row) => row[column]))}**`).join(' | ')), 'the sums');
 });
+
+test('each week has three or four pictures with a question, and one page lists all pictures to try', () => {
+  for (const week of term.split('\n## Week ').slice(1)) assert.ok([3, 4].includes(all(week, /^ {2}- \[(.*)\?$/gm).length), week.slice(0, 30));
+  const pictures = all(read('book/src/SUMMARY.md'), /\]\((.*)\)/g).flatMap((page) =>
+    all(read(`book/src/${page}`), /^(<(?:live-run|lab-schedule|lab-history goals).*)/gm).map((tag) => `${page}#${all(tag, / id="(.*?)"/g)}`));
+  assert.deepEqual(all(read('book/src/pictures.md'), /\((\S+#\S+)\)/g).sort(), pictures.sort());
+});

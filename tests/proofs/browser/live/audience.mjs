@@ -60,6 +60,7 @@ await page.setViewportSize(HALL);
 // A picture of each kind, with the part that a step changes.
 const PRESENTED = [
   ['raft/README.html', '#try-raft', '.lv-clock'],
+  ['hash-ring/1-ring.html', '#try-ring', '.fg-says'],
   ['capstone/1-pay.html', 'trace-player', '.tp-when'],
   ['foundations/total-order.html', '#try-account', '.ls-verdict'],
 ];
