@@ -6,6 +6,7 @@
     for (const title of document.querySelectorAll('.trace:first-of-type > .trace-title'))
       title.append(' (a recorded run: print its chapter to get the diagram)');
   } else if (icon) {
+    document.getElementById('to-whole-book')?.setAttribute('href', icon.href);
     icon.title = 'Print this chapter';
     icon.ariaLabel = icon.title;
     icon.addEventListener('click', (event) => {

@@ -51,7 +51,8 @@ await check('the site leads to the repository that its build was given', async (
 });
 await check('the whole book loads for printing, without events and simulators', async () => {
   await page.addInitScript(() => { window.print = () => (document.title = 'printed'); });
-  await page.goto(site.url('print.html'));
+  await page.goto(site.url('accessibility.html'));
+  await page.getByRole('link', { name: 'print.html' }).click();
   await page.waitForFunction(() => document.title === 'printed');
   must(await page.evaluate(() => ![...document.querySelectorAll('.trace-events, .lv')].some((one) => one.checkVisibility())), 'some are shown');
 });
