@@ -25,6 +25,7 @@ pub fn unsuitable() -> Checked {
         other_services().await?;
         old_versions().await?;
         old_consul().await?;
+        silent_first_broker().await?;
         throttling_kafka().await
     })?;
     Ok("each refusal names its cause; an old Consul and a Kafka with a quota work".into())
@@ -162,6 +163,13 @@ async fn old_consul() -> Result<(), Outcome> {
     ensure(registered.is_err(), || {
         "404 counts as a registration".into()
     })
+}
+
+async fn silent_first_broker() -> Result<(), Outcome> {
+    let silent = mocks::line("").await?;
+    let brokers = format!("{silent},{}", mocks::kafka(7, Arc::default()).await?);
+    let log = connect(&Addresses::all_at("test", &brokers), PATIENT).log;
+    Ok(log.publish("key", "value").await?)
 }
 
 async fn throttling_kafka() -> Result<(), Outcome> {

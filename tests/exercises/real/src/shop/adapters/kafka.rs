@@ -72,12 +72,16 @@ impl Kafka {
         }
     }
 
-    /// Connects through the first broker that knows which one has the role.
+    /// Connects to the broker with this role. It asks all brokers at once, because a silent one would use up the deadline.
     async fn connect(&self, role: Role) -> Result<Client, Refusal> {
-        let mut refusal = Refusal::from("there is no broker");
+        let mut answers = tokio::task::JoinSet::new();
         for broker in self.pool.address().split(',') {
-            match self.find(broker, role).await {
-                Ok(address) => return self.open(&address).await,
+            answers.spawn(Self::find(broker.into(), self.topic.clone(), role));
+        }
+        let mut refusal = Refusal::from("there is no broker");
+        while let Some(answer) = answers.join_next().await {
+            match answer? {
+                Ok(address) => return Self::open(&address).await,
                 Err(why) => refusal = why,
             }
         }
@@ -85,7 +89,7 @@ impl Kafka {
     }
 
     /// Connects to a broker, and refuses one that lacks a request.
-    async fn open(&self, address: &str) -> Result<Client, Refusal> {
+    async fn open(address: &str) -> Result<Client, Refusal> {
         let mut client = Client::new(address);
         let served = client.ask(0, &ApiVersionsRequest::default()).await?;
         for (key, version) in VERSIONS {
@@ -98,12 +102,12 @@ impl Kafka {
     }
 
     /// The address that `broker` gives for the broker with this role.
-    async fn find(&self, broker: &str, role: Role) -> Result<String, Refusal> {
-        let topic = MetadataRequestTopic::default().with_name(Some(self.topic.clone()));
+    async fn find(broker: String, topic: TopicName, role: Role) -> Result<String, Refusal> {
+        let topic = MetadataRequestTopic::default().with_name(Some(topic));
         let request = MetadataRequest::default()
             .with_topics(Some(vec![topic]))
             .with_allow_auto_topic_creation(false);
-        let cluster = ask(&mut self.open(broker).await?, &request).await?;
+        let cluster = ask(&mut Self::open(&broker).await?, &request).await?;
         let mut partitions = cluster.topics.iter().flat_map(|topic| &topic.partitions);
         let (id, missing) = match role {
             Role::Controller => (Some(cluster.controller_id), "the cluster has no controller"),
