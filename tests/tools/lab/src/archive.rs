@@ -165,6 +165,7 @@ pub fn is_left_behind(folder: &Path, name: &str) -> bool {
         || name.ends_with('~')
         || name.ends_with(".snap.new")
         || LEFT_BEHIND.contains(&name)
+        || (name == "Cargo.lock" && folder.ends_with("tests/patterns"))
         || (name == "Cargo.lock" && folder.ends_with("tests/proofs/comparisons"))
 }
 
