@@ -13,7 +13,6 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::num::NonZeroU32;
 
-// ANCHOR: main
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let registry = std::env::args().nth(1);
@@ -49,7 +48,6 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
     }
     Ok(())
 }
-// ANCHOR_END: main
 
 /// Something to send requests to: it answers each with its name.
 fn serve(id: &'static str) -> std::io::Result<u16> {

@@ -1,18 +1,25 @@
 //! First contact: appends two records to a log on a real Kafka, and reads the log from its beginning.
 //!
-//! Start a broker (the page says how), then `cargo run -p real --example first_contact_message_log`; another address than
-//! `127.0.0.1:9092` goes behind `--`.
+//! Start a broker with `cargo run -p real -- message-log start-kafka`, then
+//! `cargo run -p real --example first_contact_message_log`; another address than `127.0.0.1:9092` goes behind `--`.
 
-use rskafka::chrono::Utc;
+use rskafka::chrono::DateTime;
 use rskafka::client::ClientBuilder;
 use rskafka::client::partition::{Compression, UnknownTopicHandling};
 use rskafka::record::Record;
 use std::collections::BTreeMap;
+use std::time::{Duration, UNIX_EPOCH};
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn std::error::Error>> {
     let address = std::env::args().nth(1);
     let address = address.unwrap_or_else(|| "127.0.0.1:9092".into());
+    // By default, the client retries forever.
+    let result = tokio::time::timeout(Duration::from_secs(20), run(address.clone())).await;
+    result.map_err(|_| format!("Kafka at {address} has not answered within 20 s"))?
+}
+
+async fn run(address: String) -> Result<(), Box<dyn std::error::Error>> {
     let client = ClientBuilder::new(vec![address]).build().await?;
 
     // One partition, one replica. The second run of this program finds the topic of the first one.
@@ -29,7 +36,7 @@ async fn main() -> Result<(), Box<dyn std::error::Error>> {
             key: None,
             value: Some(order.into()),
             headers: BTreeMap::new(),
-            timestamp: Utc::now(),
+            timestamp: DateTime::UNIX_EPOCH + UNIX_EPOCH.elapsed()?,
         };
         let offsets = log.produce(vec![record], Compression::NoCompression);
         println!("{order} is at offset {:?}", offsets.await?);

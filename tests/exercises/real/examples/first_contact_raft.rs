@@ -1,10 +1,26 @@
 //! First contact: a configuration key on a cluster of three, put, watched, read.
 //!
-//! Start three members (the page says how), then
+//! Start three members ("Consistency with etcd" in the book says how), then
 //! `cargo run -p real --features etcd-client --example first_contact_raft`; other addresses than
 //! 127.0.0.1:2379, 22379 and 32379 go behind `--`.
 
 use etcd_client::{Client, Error, PutOptions, WatchOptions};
+use std::time::Duration;
+
+/// Connects to the first member that answers a read. Given all addresses, `etcd-client` would
+/// also send calls to a dead member. The further rounds wait for an election.
+async fn connect(endpoints: &[String]) -> Result<Client, Error> {
+    for endpoint in endpoints.iter().cycle().take(3 * endpoints.len()) {
+        let mut client = Client::connect([endpoint], None).await?;
+        let read = client.get("workbook/limit", None);
+        match tokio::time::timeout(Duration::from_secs(2), read).await {
+            Ok(Ok(_)) => return Ok(client),
+            Ok(Err(why)) => eprintln!("{endpoint}: {why}"),
+            Err(why) => eprintln!("{endpoint}: {why}"),
+        }
+    }
+    Err(Error::EndpointError("no member answers".into()))
+}
 
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Error> {
@@ -14,8 +30,8 @@ async fn main() -> Result<(), Error> {
             .map(|port| format!("127.0.0.1:{port}"))
             .into();
     }
-    // Any member will do, because a follower forwards requests to the leader.
-    let mut client = Client::connect(&endpoints, None).await?;
+    // Any live member will do, because a follower forwards requests to the leader.
+    let mut client = connect(&endpoints).await?;
 
     let put = client.put("workbook/limit", "100", None).await?;
     let revision = put.header().map_or(0, |header| header.revision());

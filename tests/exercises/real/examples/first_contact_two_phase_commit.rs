@@ -6,7 +6,6 @@
 use std::error::Error;
 use tokio_postgres::{Client, NoTls};
 
-// ANCHOR: main
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> Result<(), Box<dyn Error>> {
     let urls: Vec<String> = std::env::args().skip(1).collect();
@@ -39,7 +38,6 @@ async fn main() -> Result<(), Box<dyn Error>> {
     }
     Ok(())
 }
-// ANCHOR_END: main
 
 /// Connects, and creates a table whose only account has 100. Fails if the table exists.
 async fn open(url: &str, table: &str, account: &str) -> Result<Client, tokio_postgres::Error> {

@@ -1,4 +1,4 @@
-//! The page's first contact, run as a reader runs it: on a real Kafka, then on our server.
+//! The example of the first contact, run as a reader runs it: on a real Kafka, then on our server.
 
 use crate::log::exercise::Broker;
 use crate::outcome::{Checked, ensure};

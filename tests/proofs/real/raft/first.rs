@@ -1,4 +1,4 @@
-//! The page's first contact, run as a reader runs it: on a real etcd, then on ours.
+//! The example of the first contact, run as a reader runs it: on a real etcd, then on ours.
 
 use crate::outcome::Checked;
 
@@ -22,7 +22,9 @@ pub fn contact() -> Checked {
     ];
     let cargo = std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into());
     for kind in [Kind::Etcd, Kind::Ours(Build::Dev)] {
-        let cluster = Cluster::start(kind)?;
+        let mut cluster = Cluster::start(kind)?;
+        cluster.kill(0);
+        cluster.wait_for_leader()?;
         let output = Command::new(&cargo)
             .args(["run", "--quiet"])
             .args(this_crate())
@@ -39,5 +41,5 @@ pub fn contact() -> Checked {
             format!("on {}: {said}{why}", kind.name())
         })?;
     }
-    Ok("put, watched and read on etcd and on ours".into())
+    Ok("put, watched and read on etcd and on ours, with one member down".into())
 }

@@ -1,4 +1,4 @@
-//! The page's first contact, run as a reader runs it: on a real Consul, then on ours.
+//! The example of the first contact, run as a reader runs it: on a real Consul, then on ours.
 
 use crate::outcome::{Checked, Outcome, ensure};
 use crate::ring::registry::{Kind, Registry};

@@ -1,4 +1,4 @@
-//! The page's first contact, run as a reader runs it.
+//! The example of the first contact, run as a reader runs it.
 
 use crate::block_on::block_on;
 use crate::outcome::{Checked, ensure};
