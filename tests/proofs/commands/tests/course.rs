@@ -220,7 +220,7 @@ fn the_compiled_reference_is_removed_also_with_a_build_target() {
         .has("ann  10 of 10 points");
 
     let build_folder = class.copy.root.join(class.copy.build_folder());
-    let template = build_folder.join("course/toy-1/clean/target/lab");
+    let template = build_folder.join("course/toy-1/stages-1/clean/target/lab");
     let built = template.read_dir().unwrap().next().unwrap().unwrap().path();
     let files = built.join(host).join("runner/deps").read_dir().unwrap();
     let mut names: Vec<String> = files

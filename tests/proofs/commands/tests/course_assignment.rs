@@ -13,6 +13,10 @@ fn only_the_assigned_stages_and_their_hidden_tests_count() {
         .grade("--no-sandbox --stages 1")
         .ends_with(0)
         .has("ann  12 of 12 points");
+    let shared = class.copy.build_folder().join("course/toy-1/stages-1");
+    let program = shared.join("clean/workbook/tests/graded/toy/submission.rs");
+    let program = class.copy.read(program.to_str().unwrap());
+    assert!(program.contains("mod s1_") && !program.contains("mod s2_"));
     let table = class.copy.read("results/course.csv");
     assert!(table.contains("max,stage 1,tries"), "{table}");
     let report = &class.result("results", "ann")["report"];
@@ -124,6 +128,8 @@ fn an_independent_stage_that_does_not_compile_costs_only_its_own_points() {
         .ends_with(0)
         .has("ann  12 of 35 points")
         .has("stage 2 does not compile");
+    let late = class.grade("--no-sandbox --stages 1 --out first --student ann");
+    assert!(!late.ends_with(0).err.contains("what all students share"));
     let feedback = class.copy.read("results/students/ann/feedback.html");
     assert!(
         feedback.contains("mismatched types (labs/toy/src/big.rs:"),

@@ -81,7 +81,7 @@ fn it_includes_nothing_that_was_compiled_from_the_reference() {
     let code = format!(
         "{}\npub const STOLEN: &[u8] = include_bytes!({:?});\n",
         class.reference(),
-        cache.replace("/clean/", "/now/")
+        cache.replace("/stages-1-2/clean/", "/now/")
     );
     class.hand_in("a/src/lib.rs", &code);
     class.grade("--out out").ends_with(0);

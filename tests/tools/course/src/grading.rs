@@ -1,7 +1,7 @@
 //! `cargo lab course grade`: finds the students of a class, and grades one after the other.
 //!
 //! The [`grader`] runs `cargo lab grade` on one copy of the lab, in a [`clean_copy`] of the release. The student's code runs in the
-//! [`sandbox`](lab_core::run::sandbox) or in a [`container`]. The clean copy has all stages and the [`hidden`] tests as one
+//! [`sandbox`](lab_core::run::sandbox) or in a [`container`]. The clean copy has the assigned stages and the [`hidden`] tests as one
 //! [`program`]. [`copied_tests`] removes graded tests from the student's own, and [`assessment`] turns the report into a status.
 //! The [`reference`] is graded before the first student. A [`run`] adds the results to those of earlier runs.
 

@@ -1,6 +1,6 @@
 //! A clean copy of the release for each student, with everything compiled that all students share.
 //!
-//! It consists of two folders. `clean` is the template, which is made once. `now` is copied from the template for each student and
+//! It consists of two folders. `clean` is the template, which is made once for each set of stages. `now` is copied from the template for each student and
 //! removed afterwards. The template is compiled under the name `now`, so cargo finds its own paths in each copy. Several graders on
 //! one machine each have their own pair of folders.
 
@@ -14,6 +14,7 @@ use lab_core::source::scratch::read_table;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::checksums::{self, baseline::Baseline};
 use lab_core::workbook::durable::{self, Claim};
+use lab_core::workbook::stage_set::StageSet;
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
@@ -24,6 +25,7 @@ pub struct CleanCopy {
     /// Whether a student's code can write to the compiled files. If it cannot, large files are hard links to the template.
     pub is_writable: bool,
     lab: String,
+    stages: StageSet,
     _claim: Option<File>,
 }
 
@@ -41,12 +43,13 @@ const RELEASE: [&str; 8] = [
 
 impl CleanCopy {
     /// Claims the first pair of folders that no other grader uses.
-    pub fn claim(workbook: &Workbook, lab: &str) -> Result<CleanCopy, Error> {
+    pub fn claim(workbook: &Workbook, lab: &str, stages: &StageSet) -> Result<CleanCopy, Error> {
         let all = build_folder::of(&workbook.root).join("course");
         let copy = |name: String, claim| CleanCopy {
             folder: all.join(name),
             is_writable: true,
             lab: lab.to_string(),
+            stages: stages.clone(),
             _claim: claim,
         };
         for number in 1.. {
@@ -87,15 +90,22 @@ impl CleanCopy {
         self.folder.join("log.txt")
     }
 
+    /// Holds `clean` and `ready`. Each assignment keeps its own, for late hand-ins.
+    fn shared(&self) -> PathBuf {
+        self.folder.join(format!("stages-{}", self.stages))
+    }
+
     /// Whether the template is compiled for the release with this hash.
     pub fn is_ready(&self, release: &str) -> bool {
-        fs::read_to_string(self.folder.join("ready")).is_ok_and(|ready| ready == release)
+        fs::read_to_string(self.shared().join("ready")).is_ok_and(|ready| ready == release)
     }
 
     /// Removes the template, and copies the release into `now`.
     pub fn create(&self, workbook: &Workbook, hidden: &Hidden) -> Result<(), Error> {
-        for name in ["ready", "clean", "now"] {
-            remove(&self.folder.join(name))?;
+        let shared = self.shared();
+        fs::create_dir_all(&shared).map_err(Error::file("create", &shared))?;
+        for path in [shared.join("ready"), shared.join("clean"), self.current()] {
+            remove(&path)?;
         }
         let root = self.workbook();
         let never = |_: &Path| false;
@@ -107,7 +117,7 @@ impl CleanCopy {
             }
         }
         Baseline::of(&workbook.root)?.write_into(&root)?;
-        program::add(workbook.lab(&self.lab)?, hidden, &root)?;
+        program::add(workbook.lab(&self.lab)?, &self.stages, hidden, &root)?;
         let temporary = self.temporary();
         fs::create_dir_all(&temporary).map_err(Error::file("create", &temporary))
     }
@@ -118,9 +128,9 @@ impl CleanCopy {
         for own in [self.workbook().join(".lab"), self.temporary()] {
             remove(&own)?;
         }
-        let (now, clean) = (self.folder.join("now"), self.folder.join("clean"));
+        let (now, clean) = (self.folder.join("now"), self.shared().join("clean"));
         lab::portable::rename(&now, &clean).map_err(Error::file("keep", &now))?;
-        durable::replace(&self.folder.join("ready"), release.as_bytes())
+        durable::replace(&self.shared().join("ready"), release.as_bytes())
     }
 
     /// Removes the compiled reference, which a student's code could include, and the incremental caches of the crates that no student changes.
@@ -179,7 +189,7 @@ impl CleanCopy {
         self.clear()?;
         let is_linked = |file: &Path| !self.is_writable && is_replaced(file);
         copy(
-            &self.folder.join("clean"),
+            &self.shared().join("clean"),
             &self.folder.join("now"),
             &is_linked,
         )?;

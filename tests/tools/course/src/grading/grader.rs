@@ -98,7 +98,7 @@ impl<'a> Grader<'a> {
             true => Isolation::Nothing,
             false => Isolation::find(&workbook.root, &lab.name)?,
         };
-        let mut copy = CleanCopy::claim(workbook, &lab.name)?;
+        let mut copy = CleanCopy::claim(workbook, &lab.name, &stages)?;
         copy.is_writable = !matches!(isolation, Isolation::Sandbox(_));
         let place = copy.workbook().display().to_string();
         let (toolchain, assigned) = (grade::toolchain(), stages.to_string());
@@ -142,7 +142,7 @@ impl<'a> Grader<'a> {
         Record::new(&self.lab.name, stages.collect(), status, note)
     }
 
-    /// Compiles what all students share, once for each release, by grading the reference. If the reference fails, no student could
+    /// Compiles what all students share, once for each assignment, by grading the reference. If the reference fails, no student could
     /// pass.
     pub fn prepare(&self) -> Result<(), Error> {
         if self.copy.is_ready(&self.release) {

@@ -1,4 +1,4 @@
-//! Adds one test program with all stages to the clean copy. A learner has a program for each stage, because a save builds only one
+//! Adds one test program with the assigned stages to the clean copy. A learner has a program for each stage, because a save builds only one
 //! stage. A submission is built once, and with one program the simulator's generic code is compiled once.
 
 use super::hidden::{self, Hidden};
@@ -6,6 +6,7 @@ use lab::error::Error;
 use lab_core::build::build_folder::PROFILE;
 use lab_core::workbook::generated::programs;
 use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::stage_set::StageSet;
 use std::fs;
 use std::path::Path;
 
@@ -19,11 +20,12 @@ pub fn files(lab: &str) -> [String; 3] {
 }
 
 /// Adds the program and the hidden tests to the clean copy at `root`, and writes the compiler's settings beside the copy.
-pub fn add(lab: &Lab, hidden: &Hidden, root: &Path) -> Result<(), Error> {
+pub fn add(lab: &Lab, assigned: &StageSet, hidden: &Hidden, root: &Path) -> Result<(), Error> {
     let [manifest, program, stages] = files(&lab.name).map(|file| root.join(file));
     let target =
         |name: &str, path: &str| format!("\n[[test]]\nname = \"{name}\"\npath = \"{path}\"\n");
-    let mut modules = programs::together(lab, program.parent().unwrap_or(root), "");
+    let assigned = lab.stages.iter().filter(|it| assigned.has(it.number()));
+    let mut modules = programs::together(assigned.collect(), program.parent().unwrap_or(root), "");
     append(&manifest, &target(TARGET, &format!("{TARGET}.rs")))?;
     if !hidden.is_empty() {
         let name = Hidden::target(lab);

@@ -48,16 +48,16 @@ pub fn all(lab: &Lab, graded: &Path) -> Vec<(String, String)> {
         .filter(|name| graded.join(format!("{name}.rs")).is_file());
     let others: String = others.map(|name| module(name, files.is_empty())).collect();
     let about = "//! All stages as one program, so that the reference and its changed copies compile the simulator once.";
+    let modules = together(lab.stages.iter().collect(), graded, &others);
     files.push((
         "stages.rs".into(),
-        format!("{about}\n{GENERATED}\n\n{}", together(lab, graded, &others)),
+        format!("{about}\n{GENERATED}\n\n{modules}"),
     ));
     files
 }
 
-/// The declarations of one program with all stages, and with the declarations `others`.
-pub fn together(lab: &Lab, graded: &Path, others: &str) -> String {
-    let mut stages: Vec<&Stage> = lab.stages.iter().collect();
+/// The declarations of one program with these stages, and with the declarations `others`.
+pub fn together(mut stages: Vec<&Stage>, graded: &Path, others: &str) -> String {
     // rustfmt puts `s10` before `s1_`.
     stages.sort_by_key(|stage| stage.target());
     let mut text = String::new();
