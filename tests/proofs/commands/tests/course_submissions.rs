@@ -47,6 +47,8 @@ fn canvass_download_is_read_as_a_zip_file_and_its_last_upload_counts() {
         ("leeann_LATE_1_20_toy-1.zip", lab_zip(&other)),
         ("kimbo_2_11_lib.rs", one.clone().into()),
         ("kimbo_2_12_lib-1.rs", other.clone().into()),
+        ("wufay_LATE_5_15_toy.zip", lab_zip(&one)),
+        ("wufay_5_21_extended.zip", lab_zip(&other)),
         ("oliver_3_13_toy", lab_zip(&one)),
         ("parkcy_4_14_lib.rs.txt", one.clone().into()),
         ("__MACOSX/._kimbo_2_11_lib.rs", Vec::new()),
@@ -61,7 +63,8 @@ fn canvass_download_is_read_as_a_zip_file_and_its_last_upload_counts() {
                 "leeann [1]: would grade {prefix}leeann_LATE_1_20_toy-1.zip/toy\n    note: late"
             ))
             .has(&format!("skipped {prefix}__MACOSX"))
-            .has("4 students: 4 to grade");
+            .has("wufay_5_21_extended.zip/toy\n    from")
+            .has("5 students: 5 to grade");
     }
 }
 

@@ -49,12 +49,15 @@ pub fn find(uploads: &[Upload], skeleton: &Skeleton) -> Found {
     for mut files in attempts.into_values() {
         files.sort_by_key(|upload| upload.sequence);
         let labels: Vec<&str> = files.iter().map(|file| file.label.as_str()).collect();
-        let together = Upload {
+        let mut together = Upload {
             label: labels.join(", "),
             file_name: String::new(),
-            is_late: files.iter().all(|file| file.is_late),
-            ..files[0].clone()
+            ..files[files.len() - 1].clone()
         };
+        // Files of several attempts have no single place among the other uploads.
+        if files.iter().any(|file| file.is_late != together.is_late) {
+            together.sequence = Sequence::Unknown;
+        }
         found.add(&together, loose::read_uploads(&files, skeleton), skeleton);
     }
     found.copies.sort_by(|a, b| a.name.cmp(&b.name));

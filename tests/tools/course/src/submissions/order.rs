@@ -25,7 +25,10 @@ impl Position {
         let upload = |position: &Position| position.path.get(1).map(|name| words(name));
         match (self.sequence, other.sequence) {
             (Sequence::Attempt(a), Sequence::Attempt(b)) if a != b => Some(a.cmp(&b)),
-            _ if self.is_late != other.is_late => Some(self.is_late.cmp(&other.is_late)),
+            // These are two attempts. After an extension, the one with `LATE` is the earlier one.
+            (Sequence::FileId(a), Sequence::FileId(b)) if self.is_late != other.is_late => {
+                Some(a.cmp(&b))
+            }
             // Two files of one name cannot belong to the same attempt.
             (Sequence::FileId(a), Sequence::FileId(b))
                 if a != b && upload(self) == upload(other) && !self.is_versioned(other) =>

@@ -88,7 +88,8 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
         }
         outcome
     };
-    if student.uploads.iter().any(|upload| upload.is_late) {
+    let latest = student.uploads.iter().max_by_key(|upload| upload.sequence);
+    if latest.is_some_and(|upload| upload.is_late) {
         notes.insert(0, "late".to_string());
     }
     let is_empty = matches!(outcome, Outcome::NoFiles | Outcome::Unchanged(_));
