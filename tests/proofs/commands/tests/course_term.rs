@@ -27,7 +27,9 @@ fn a_handout_has_all_weeks_so_far_and_can_be_handed_in_whole() {
         "tests/new-folder/src/lib.rs",
         &copy.read("solutions/toy/src/lib.rs"),
     );
+    copy.write("book/src/term.md", "- **Assignment:** `toy` 1-2\r\n");
     let student = hand_out(&copy, "term_file_out", "week-3");
+    assert!(!student.read("book/src/term.md").contains("1-2"));
     let list = student.lab("list");
     list.has("Due now: week-3, stage 2 of `toy`, by 2026-10-16")
         .has("of 20 points   due now")

@@ -51,7 +51,7 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     let to = resolved(&options.folder)?;
     if to.exists() {
         return Err(Error::Usage(format!(
-            "{} is there already: name a new folder",
+            "{0} is there already: name a new folder. To bring an earlier handout up to date, then run `cargo lab update {0}` in the new one",
             to.display()
         )));
     }
@@ -136,6 +136,7 @@ impl Handout<'_> {
         let chosen = self.workbook.labs.iter().filter(|lab| is_chosen(&lab.name));
         let chosen: Vec<&Lab> = chosen.collect();
         pages::adapt(&self.workbook.root, &self.to)?;
+        assigned::adapt_term(self.workbook, options, &self.to.join("book/src/term.md"))?;
         let gone = |folder: &Path| !self.has(&folder.join("Cargo.toml"));
         packages.write(&self.to, &gone)?;
         let absent: Vec<&str> = self.all_labs().filter(|lab| !is_chosen(lab)).collect();

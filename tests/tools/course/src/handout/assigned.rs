@@ -1,5 +1,6 @@
 //! What a handout assigns, and which assignments it gives away.
 
+use super::{put, read};
 use crate::options::Handout as Options;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
@@ -7,6 +8,7 @@ use lab_core::workbook::assignments::{Assignments, Due};
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::{hunt, names};
 use std::collections::BTreeSet;
+use std::path::Path;
 
 /// The handout's labs, each with its stages.
 pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
@@ -36,6 +38,25 @@ pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> 
     // A handout of several labs does not say which comes first.
     all.due = (options.labs.len() == 1).then_some(due);
     Ok(all)
+}
+
+/// Takes the assignments out of the page "Twelve weeks", unless they are those of the course.
+pub fn adapt_term(workbook: &Workbook, options: &Options, page: &Path) -> Result<(), Error> {
+    const LABEL: &str = "- **Assignment:**";
+    if !page.is_file() {
+        return Ok(());
+    }
+    let text = read(page)?;
+    let planned = options.syllabus.assignments(workbook).flatten();
+    let planned = planned.map(|it| format!("{LABEL} `{}` {}", it.lab, it.stages));
+    if options.assignment.is_some() && planned.eq(text.lines().filter(|it| it.starts_with(LABEL))) {
+        return Ok(());
+    }
+    let lines = text.lines().map(|line| match line.starts_with(LABEL) {
+        true => format!("{LABEL} as your instructor announces it\n"),
+        false => format!("{line}\n"),
+    });
+    put(page, &lines.collect::<String>())
 }
 
 /// The labs whose hunts `--hunts` releases, or an assignment up to this one. `labs` are those of the handout.
