@@ -1,6 +1,6 @@
 # Grades the repositories of a class, in parts that run side by side, and puts the results together.
 # Needs two secrets: CLASS_TOKEN, a token that may read the students' repositories, and SEED_KEY, any secret text.
-# For a gradebook, commit a roster with the GitHub user names, and set ROSTER and REPORT below.
+# For a gradebook, commit a roster with a column `GitHub` for the user names, and set ROSTER and REPORT below.
 name: Grade
 on:
   workflow_dispatch:

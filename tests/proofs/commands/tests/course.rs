@@ -48,6 +48,8 @@ fn each_student_is_found_and_judged_on_their_own() {
     class.hand_in_bytes("long.zip", &zip(&files, true));
     let said = class.grade("--no-sandbox");
     said.ends_with(1)
+        .has("of stage 2 (book/src/toy/2-own.md)")
+        .has("  3 of 6  the_largest_is_found")
         .has("11 students: 6 graded, 1 does not compile, 2 nothing handed in, 2 needs a look");
     assert_eq!(
         class.table("results"),

@@ -18,7 +18,7 @@ fn read(name: &str) -> String {
 fn run(copy: &Copy, script: &str, variables: &[(&str, &str)]) -> Said {
     let (runner, cargo) = (env!("CARGO_BIN_EXE_lab-end-to-end"), env!("CARGO"));
     let shim = format!(
-        "#!/bin/sh\n[ \"$1\" = lab ] || exec '{cargo}' \"$@\"\nshift\nexec '{runner}' \"$@\" --no-sandbox\n"
+        "#!/bin/sh\n[ \"$1\" = lab ] || exec '{cargo}' \"$@\"\nshift\n[ \"$1\" != course ] || set -- \"$@\" --no-sandbox\nexec '{runner}' \"$@\"\n"
     );
     copy.write(".bin/cargo", &shim);
     fs::set_permissions(copy.path(".bin/cargo"), fs::Permissions::from_mode(0o755)).unwrap();
@@ -190,4 +190,33 @@ fn the_ready_files_use_options_that_exist() {
     assert_eq!(after(&github, "part:").split(',').count(), parts);
     let parallel: usize = after(&read("gitlab-ci.yml"), "parallel:").parse().unwrap();
     assert!((1..=200).contains(&parallel));
+}
+
+/// The first commands below a heading of the book, for the small workbook.
+fn recipe(page: &str, heading: &str) -> String {
+    let text = read(&format!("../../book/src/{page}.md"));
+    let (_, section) = text.split_once(heading).unwrap();
+    let block = section.split("```").nth(1).unwrap()["sh".len()..].replace("lock", "toy");
+    block.replace("../", "../ready_").replace(" --open", "")
+}
+
+#[test]
+fn the_manuals_recipes_publish_a_handout_and_replay_a_students_failure() {
+    let class = Class::new("ready_recipes");
+    let course =
+        "assignment = [{name='week-2', lab='sum'}, {name='week-6', lab='nasty', stages=1}]";
+    class.copy.write("course.toml", course);
+    class.hand_in("ann/lib.rs", &class.doing("assert!(left < 1, \"by Ann\");"));
+    let start = "rm -rf ../ready_{for-students,week-6,office}
+        cargo lab course grade in week-2
+        cargo lab course handout ../ready_for-students week-2
+        git init --bare remote && cd ../ready_for-students && touch own.txt
+        git init && git config user.name A && git config user.email a@example.org
+        git add . && git commit -m first && git push -u $OLDPWD/remote HEAD";
+    run(&class.copy, start, &[]).ends_with(0);
+    run(&class.copy, &recipe("teaching", "### Publish next"), &[]).ends_with(0);
+    let compare = "git clone remote got && rm got/own.txt && diff -r -x '.*' got ../ready_week-6";
+    run(&class.copy, compare, &[]).ends_with(0);
+    let office = recipe("grading-a-class", "### Office hours");
+    run(&class.copy, &format!("set +e{office}"), &[]).has("by Ann");
 }

@@ -88,6 +88,8 @@ fn only_newer_work_replaces_points_unless_the_instructor_says_so() {
         .has("kept: this hand-in is older")
         .has("kept: the new hand-in has no work")
         .has("no points have changed");
+    let dry = class.grade("--dry-run");
+    dry.has("would keep \"11 of 30 points\" (this hand-in is older; to count it, grade with --r");
     arrive(&class, &["ann_1_40_21.pdf"], "").has("changed: Ann: 11 of 30 points -> ");
     assert!(
         class
@@ -325,4 +327,36 @@ fn a_student_who_enrols_late_gets_no_zero_from_a_part_or_a_single_run() {
             .has("Fay Wu  needs a look: wu-fay may be");
         assert!(!grades(&class).contains("8="), "{options}");
     }
+}
+
+#[test]
+fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
+    for roster in [
+        "Section;Student;ID;toy (5)\n;Punkte;;1.000,00\nA;Ann;1;\nA;Student, Test;9;\n",
+        "ID,Name,Note,Max,T (a),T (b)\nTeilnehmer/in7,Ann,,1000,-,-\n",
+    ] {
+        let class = class("results_scale");
+        class.grade("--roster roster --scale").has("no maximum");
+        class.copy.write("export", roster);
+        let dry = class.grade("--roster export --dry-run");
+        dry.has("full marks would arrive as 30 of 1000");
+        arrive(&class, &["ann_1_20_11.pdf"], "--roster export");
+        for (options, wanted) in [("", "1=11"), ("--scale", "1=366.67"), ("", "1=366.67")] {
+            arrive(&class, &[], options).has("1000");
+            assert_eq!(grades(&class), wanted);
+        }
+    }
+}
+
+#[test]
+fn a_late_hand_in_is_graded_as_the_class_was() {
+    let class = class("results_key");
+    class.copy.write("key", "last week's key");
+    arrive(&class, &["ann_1_20_11.pdf"], "--seed-key key --tries best").has("begins new results");
+    arrive(&class, &["bo_2_21_12.pdf"], "").has("key, --tries best");
+    class.copy.write("key", "this week's key");
+    for options in ["", "--seed-key key", "--dry-run"] {
+        class.grade(options).ends_with(2).has("another seed key");
+    }
+    arrive(&class, &[], "--seed-key key --new-key").has("differ in the id of the seed key");
 }

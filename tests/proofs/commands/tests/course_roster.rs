@@ -237,3 +237,47 @@ fn points_and_groups_that_were_typed_into_a_spreadsheet_are_understood() {
         );
     }
 }
+
+#[test]
+fn a_student_who_has_submitted_gets_no_zero() {
+    let class = Class::new("roster_submitted");
+    let roster = "ID,Name,Status,T (a),T (b)\nTeilnehmer/in7,Ann,Abgegeben,8. Mai,-\n\
+        Teilnehmer/in8,Bo,Submitted,,-\nTeilnehmer/in9,Cy,Keine Abgabe,-,-\n";
+    class.copy.write("roster", roster);
+    for option in ["--dry-run", "--no-sandbox"] {
+        let said = class.grade(&format!("--roster roster {option}"));
+        said.ends_with(1).has("1 nothing handed in, 2 needs a look");
+    }
+}
+
+#[test]
+fn a_github_name_is_remembered_and_is_no_login() {
+    let class = Class::new("roster_github");
+    class.hand_in("Wizz-87/lib.rs", &class.skeleton());
+    for roster in ["GitHub,Login\n@wizz-87,ann", "Login\nann"] {
+        class.copy.write("roster", roster);
+        let said = class.grade("--no-sandbox --roster roster --report canvas");
+        said.ends_with(0).has("1 student: ");
+        assert!(class.copy.read("results/canvas.csv").ends_with(",ann,,0\n"));
+    }
+}
+
+#[test]
+fn feedback_goes_back_under_the_numbers_of_the_download() {
+    let moodle = "Owls_3_assignsubmission_file_";
+    for (kind, start, end) in [
+        ("canvas", "ann_1_9_", "lib.rs"),
+        ("moodle", moodle, "feedback.html"),
+    ] {
+        let class = Class::new("roster_feedback");
+        let roster = "Identifier,Name,Group\nParticipant 7,Ann,Owls\n";
+        class.copy.write("roster", roster);
+        class.hand_in(&format!("{start}lib.rs"), &class.skeleton());
+        class.hand_in("unknown_2_8_lib.rs", &class.skeleton());
+        class.grade(&format!("--no-sandbox --roster roster --report {kind}"));
+        let path = class.copy.path(&format!("results/{kind}-feedback.zip"));
+        let mut zip = zip::ZipArchive::new(std::fs::File::open(path).unwrap()).unwrap();
+        let text = std::io::read_to_string(zip.by_name(&format!("{start}{end}")).unwrap());
+        assert!(text.unwrap().contains("toy: Ann") && zip.len() == 1);
+    }
+}

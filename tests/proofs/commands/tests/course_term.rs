@@ -46,6 +46,11 @@ fn a_handout_has_all_weeks_so_far_and_can_be_handed_in_whole() {
     copy.lab("course grade in week-1 --out results-week-3")
         .ends_with(2)
         .has("of the assignment `week-3`");
+    copy.edit("course.toml", "week-3", "last");
+    let renamed = "course grade in last --no-sandbox";
+    copy.lab(renamed).ends_with(2).has("rename that folder");
+    fs::rename(copy.path("results-week-3"), copy.path("results-last")).unwrap();
+    copy.lab(renamed).has("(week-3 and last)").has("as before");
 }
 
 #[test]

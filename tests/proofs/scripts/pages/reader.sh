@@ -13,8 +13,8 @@ command_not_found_handle() { fail "no rule says how to judge the program \`$1\`"
 system() { PATH=$path command "$@"; }
 
 # Programs of others, and what must not happen here. They are not run; `book.sh` runs mdbook, and `real.sh` the real systems.
-for name in cat consul curl cut etcd etcdctl etcdutl git grep initdb java kcat kill mdbook memcached moss mvn postgres psql redis-cli \
-  redis-server rm rustup sleep which; do eval "$name() { :; }"; done
+for name in cat consul curl cut etcd etcdctl etcdutl git grep initdb install java kcat kill mdbook memcached moss mvn postgres psql \
+  redis-cli redis-server rm rustup sleep which; do eval "$name() { :; }"; done
 for name in cp mkdir openssl seq; do eval "$name() { system $name \"\$@\"; }"; done
 parallel() { # -j N COMMAND… ::: VALUE…, with the first value only
   local line=${*:3} && line=${line%% :::*}

@@ -3,42 +3,46 @@
 //! The [`grader`] runs `cargo lab grade` on one copy of the lab, in a [`clean_copy`] of the release. The student's code runs in the
 //! [`sandbox`](lab_core::run::sandbox) or in a [`container`]. The clean copy has the assigned stages and the [`hidden`] tests as one
 //! [`program`]. [`copied_tests`] removes graded tests from the student's own, and [`assessment`] turns the report into a status.
-//! The [`reference`] is graded before the first student. A [`run`] adds the results to those of earlier runs.
+//! The [`reference`] is graded before the first student. A [`run`] follows the [`plan`], and adds to the [`earlier`] results.
 
 mod assessment;
 mod clean_copy;
 mod container;
 mod copied_tests;
 mod dry_run;
+mod earlier;
 mod grader;
 pub mod hidden;
 mod log;
+mod plan;
 mod program;
 mod reference;
 mod run;
 
 use crate::options::Grade;
-use crate::results::conditions::Conditions;
 use crate::results::store::Store;
-use crate::results::{Course, rows, sources};
+use crate::results::{Course, gradebook, rows, sources};
 use crate::roster::index::Index;
-use crate::roster::{self, matching};
+use crate::roster::matching;
 use crate::submissions::selection::{self, Outcome};
 use crate::submissions::skeleton::Skeleton;
 use crate::submissions::{self, Identity, Student, inventory};
 use grader::Grader;
 use lab::error::Error;
 use lab::style;
-use lab_core::report::seed_key::SeedKey;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::stage_set::StageSet;
+use plan::Plan;
 use run::Run;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Returns true if no row needs a look.
-pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
+pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
+    let earlier = Course::earlier(&options.output.folder)?;
+    let remembered = earlier::remember(earlier.as_ref(), &mut options)?;
+    let options = &options;
     let lab = workbook.lab(&options.lab)?;
     let out = &options.output.folder;
     reference::check_workbook(workbook, options)?;
@@ -48,8 +52,14 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
         .unwrap_or_else(|| workbook.assigned(lab));
     let mut stages = stages.within(lab)?;
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
-    let earlier = Course::earlier(out)?;
-    let mut course = continued(workbook, earlier.as_ref(), some_stages, options)?;
+    let mut course = earlier::continued(workbook, earlier.as_ref(), some_stages, options)?;
+    course.announce(earlier.as_ref(), out);
+    if !remembered.is_empty() {
+        style::put(&format!(
+            "  as in the last run: {}\n",
+            remembered.join(", ")
+        ));
+    }
     let skeleton = Skeleton::of(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
@@ -91,14 +101,19 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
     course.skipped.clone_from(&inventory.skipped);
     print_skipped(&course.skipped);
     let hidden = hidden::Hidden::read(workbook, lab)?.of_stages(&stages);
+    earlier::check_key(earlier.as_ref(), &course, &class, options)?;
+    let points = grader::stage_points(lab, &stages, &hidden, options.in_handout);
+    if let Some(note) = gradebook::compare_maxima(&course, points.iter().map(|it| it.max).sum())? {
+        style::put(&format!("note: {note}\n"));
+    }
+    let plan = Plan {
+        options,
+        skeleton: &skeleton,
+        stages: stages.clone(),
+    };
     if options.dry_run {
-        if earlier.is_some() && !options.replace {
-            style::put(&format!(
-                "{} has results: a student who has handed in nothing here keeps them\n",
-                out.display()
-            ));
-        }
-        return Ok(dry_run::print(&class, &skeleton, options.tries));
+        let store = Store::unlocked(out, uploads);
+        return Ok(dry_run::print(&plan, course, &store, &class, &absent));
     }
     let grader = Grader::new(workbook, lab, stages, &skeleton, hidden, options)?;
     let store = Store::open(out, earlier.as_ref(), uploads)?;
@@ -109,61 +124,7 @@ pub fn command(workbook: &Workbook, options: &Grade) -> Result<bool, Error> {
         course.write(out)?;
         grader.prepare()?;
     }
-    Run::new(&grader, options, course, store).grade(class, &absent)
-}
-
-/// The course of this run, without its rows. What the options do not say comes from the earlier run.
-fn continued(
-    workbook: &Workbook,
-    earlier: Option<&Course>,
-    stages: Option<StageSet>,
-    options: &Grade,
-) -> Result<Course, Error> {
-    let name = options.assignment.as_ref().map(|it| &it.name);
-    if let Some(earlier) = earlier {
-        earlier.refuse_another(&options.output.folder, name, &options.lab, stages.as_ref())?;
-    }
-    let roster = match &options.roster {
-        Some(path) => Some(roster::read(path)?),
-        None => earlier.and_then(|it| it.roster.clone()),
-    };
-    if options.groups
-        && roster
-            .iter()
-            .flat_map(|it| &it.students)
-            .all(|it| it.group.is_empty())
-    {
-        return Err(Error::Usage(
-            "--groups needs a --roster with a column `Group`".into(),
-        ));
-    }
-    let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
-    let title = options
-        .output
-        .assignment
-        .as_ref()
-        .or_else(|| options.assignment.as_ref()?.title.as_ref())
-        .or_else(|| earlier?.title.as_ref());
-    let replaces_all = options.replace && options.students.is_empty();
-    Ok(Course {
-        version: 1,
-        lab: options.lab.clone(),
-        stages,
-        seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
-        conditions: Conditions::of(workbook, options, roster.is_some())?,
-        shard: options.shard,
-        students: Vec::new(),
-        identities: BTreeMap::new(),
-        skipped: Vec::new(),
-        assignment: name.or_else(|| earlier?.assignment.as_ref()).cloned(),
-        title: title.cloned(),
-        roster,
-        is_group_work: options.groups
-            || (!replaces_all && earlier.is_some_and(|it| it.is_group_work)),
-        kept: earlier.iter().flat_map(|it| it.students.clone()).collect(),
-        digests: earlier.map(|it| it.digests.clone()).unwrap_or_default(),
-        handed_in: earlier.map(|it| it.handed_in.clone()).unwrap_or_default(),
-    })
+    Run::new(&grader, &plan, course, store).grade(class, &absent)
 }
 
 /// The rows that this run decides: those of its shard, or those that `--student` names and that share an upload with them.

@@ -34,7 +34,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             style::put(text);
             true
         }
-        Command::Grade(options) => grading::command(&Workbook::open()?, &options)?,
+        Command::Grade(options) => grading::command(&Workbook::open()?, *options)?,
         Command::Merge(options) => results::merge::command(options)?,
         Command::NewLab(name) => {
             new_lab::command(&Workbook::open()?, &name)?;

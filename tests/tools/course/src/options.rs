@@ -33,7 +33,7 @@ cargo lab course grade FOLDER LAB
 Grades what a class has handed in. FOLDER holds a file or a folder for each student, or a download of Canvas, Moodle,
 Blackboard or Gradescope. It may also be that download's zip file. A run adds to the results of earlier runs.
 
-  --dry-run           only show who was found and which copy would count
+  --dry-run           only show what the run would do: who was found, and which copy would count
   --roster FILE       the class list as CSV; a student who handed in nothing gets a row too
   --groups            what one member hands in counts for the roster's whole group
   --course FILE       the course file (default: course.toml, or else the book's twelve weeks)
@@ -42,12 +42,14 @@ Blackboard or Gradescope. It may also be that download's zip file. A run adds to
   --replace           let an older or a missing hand-in replace a stored result; without --student, for the whole class
   --stages 1-3        count only these stages of the lab
   --seed-key FILE     run the random tests with seeds that no student has seen
+  --new-key           accept another seed key than the stored results have, or none
   --names PATTERN     how other file names are made: {student}, {try} for a number, {} for anything
   --tries last|best   which of several tries counts (default: last)
   --shard I/N         grade only the I-th of N parts of the class
   --minutes N         the time limit for one student (default: 30)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: from the course file, or the lab's name)
+  --scale             scale the points for Canvas or Moodle to the roster's maximum
   --no-sandbox        run students' code with your user's rights
   --in-handout        grade in a handout, without the points for students' own tests
 
@@ -62,6 +64,7 @@ Puts the results of several shards together, and names the shards and students t
   --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
+  --scale             scale the points for Canvas or Moodle to the roster's maximum
 
 exit     0 done   1 something is missing or needs a look   2 usage   3 environment
 ";
@@ -112,7 +115,9 @@ const WITH_VALUE: [&str; 14] = [
     "hunts",
     "stages",
 ];
-const FLAGS: [&str; 8] = [
+const FLAGS: [&str; 10] = [
+    "scale",
+    "new-key",
     "groups",
     "replace",
     "no-sandbox",
@@ -133,6 +138,7 @@ pub enum Command {
 
 pub struct Grade {
     pub submissions: PathBuf,
+    pub syllabus: Syllabus,
     /// `None` if the command names a lab.
     pub assignment: Option<Assignment>,
     pub lab: String,
@@ -140,8 +146,11 @@ pub struct Grade {
     pub output: Output,
     pub roster: Option<PathBuf>,
     pub seed_key: Option<PathBuf>,
+    pub new_key: bool,
     pub names: Option<Pattern>,
     pub tries: Tries,
+    /// Without `--tries`, an earlier run decides.
+    pub are_tries_named: bool,
     pub shard: Shard,
     /// For one try.
     pub time_limit: Duration,
@@ -156,8 +165,6 @@ pub struct Grade {
 
 pub struct Merge {
     pub parts: Vec<PathBuf>,
-    /// Without `--out`, the parts' assignment names the folder.
-    pub is_folder_named: bool,
     pub output: Output,
 }
 
@@ -179,6 +186,9 @@ pub struct Handout {
 /// Where the results go, and in which formats.
 pub struct Output {
     pub folder: PathBuf,
+    /// Without `--out`, the assignment names the folder.
+    pub is_folder_named: bool,
+    pub scale: bool,
     pub reports: Vec<ReportKind>,
     pub assignment: Option<String>,
 }
@@ -361,10 +371,11 @@ impl Line {
             })
         });
         let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
-        let for_canvas = reports.contains(&ReportKind::Canvas);
-        let assignment = for_canvas.then(|| self.take("assignment")).flatten();
+        let assignment = self.take("assignment");
         let usual = Output::usual_folder(self.assignment.as_ref().map(|it| it.name.as_str()));
         Ok(Output {
+            is_folder_named: self.options.iter().any(|(name, _)| name == "out"),
+            scale: self.take("scale").is_some(),
             folder: self.take("out").map_or(usual, PathBuf::from),
             assignment: assignment.map(ValueExt::string).transpose()?,
             reports,
@@ -385,6 +396,9 @@ impl Line {
         })?;
         Ok(Grade {
             submissions: submissions.into(),
+            syllabus: std::mem::take(&mut self.syllabus),
+            new_key: self.take("new-key").is_some(),
+            are_tries_named: tries.is_some(),
             assignment: self.assignment.clone(),
             students: self
                 .take_all("student")
@@ -419,7 +433,6 @@ impl Line {
         }
         Ok(Merge {
             parts: self.words.iter().map(PathBuf::from).collect(),
-            is_folder_named: self.options.iter().any(|(name, _)| name == "out"),
             output: self.output()?,
         })
     }

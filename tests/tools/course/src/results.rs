@@ -4,11 +4,14 @@
 //! and the [`gradebook`] for the instructor, and the [`feedback`] and the files of [`autograders`] for each student. The counted
 //! [`sources`] lie beside them. [`merge`] puts several such folders together, if their [`conditions`] are equal.
 //! A later run finds its students among the earlier [`rows`], and adds to the [`store`]. The sum must fit the roster's [`groups`].
+//! The summary names the class's common [`failures`], and the [`feedback_zip`] returns all feedback in one upload.
 
 mod autograders;
 pub mod conditions;
+mod failures;
 mod feedback;
-mod gradebook;
+mod feedback_zip;
+pub mod gradebook;
 mod groups;
 pub mod merge;
 pub mod record;
@@ -31,7 +34,7 @@ use record::{Record, Status};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use store::Store;
 
 /// The content of `course.json`.
@@ -43,6 +46,11 @@ pub struct Course {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stages: Option<StageSet>,
     pub seed_key_id: String,
+    /// Where the key was. The key itself is in no result.
+    pub seed_key_file: Option<PathBuf>,
+    /// The book's page of each stage.
+    #[serde(default)]
+    pub chapters: BTreeMap<u32, String>,
     /// Empty in the results of release 0.1.0.
     #[serde(default)]
     pub conditions: Conditions,
@@ -64,6 +72,9 @@ pub struct Course {
     /// Whether a run had `--groups`. Only `--replace` for the whole class takes that back.
     #[serde(default)]
     pub is_group_work: bool,
+    /// The same for `--scale`.
+    #[serde(default)]
+    pub is_scaled: bool,
     /// The rows whose results count although they come from an earlier run.
     #[serde(default)]
     pub kept: BTreeSet<String>,
@@ -109,7 +120,46 @@ impl Course {
     }
 
     fn has_roster(&self) -> bool {
-        self.conditions.has_roster()
+        self.conditions.option("--roster").is_some()
+    }
+
+    /// The title of the assignment's column in Canvas.
+    fn column_title(&self) -> &str {
+        let title = self.title.as_ref().or(self.assignment.as_ref());
+        title.unwrap_or(&self.lab)
+    }
+
+    /// Says which results this run continues, and what differs from them.
+    pub fn announce(&self, earlier: Option<&Course>, results: &Path) {
+        let folder = results.display();
+        let Some(earlier) = earlier else {
+            return style::put(&format!("this run begins new results in {folder}\n"));
+        };
+        let students = style::count(earlier.students.len(), "student");
+        let mut text = format!("this run continues the results of {students} in {folder}\n");
+        let mut differences = earlier.conditions.differences(&self.conditions);
+        for ((what, before), (_, now)) in earlier.settings().into_iter().zip(self.settings()) {
+            differences.extend((before != now).then(|| format!("{what} ({before} and {now})")));
+        }
+        for difference in differences {
+            text += &format!("  the last run and this one differ in {difference}\n");
+        }
+        style::put(&style::visible(&text));
+    }
+
+    /// What can differ between two runs, beside their [`Conditions`].
+    fn settings(&self) -> [(&str, String); 6] {
+        let name = self.assignment.as_deref().unwrap_or("none");
+        let enrolled = self.roster.as_ref().map_or(0, |it| it.students.len());
+        let switch = |is_on| if is_on { "on" } else { "off" }.to_string();
+        [
+            ("the assignment's name", name.into()),
+            ("the title in Canvas", self.column_title().into()),
+            ("the id of the seed key", self.seed_key_id.clone()),
+            ("the number of enrolled students", enrolled.to_string()),
+            ("--groups", switch(self.is_group_work)),
+            ("--scale", switch(self.is_scaled)),
+        ]
     }
 
     /// The stages that the stored results were graded on.
@@ -177,6 +227,27 @@ impl Course {
         }
     }
 
+    /// Why records do not fit today's roster, by their positions.
+    pub fn doubts(&self, records: &[Record]) -> BTreeMap<usize, String> {
+        let mut doubts = BTreeMap::new();
+        for (at, record) in records.iter().enumerate() {
+            let who = self.identities.get(&record.student);
+            let is_missing = record.status == Status::NothingHandedIn && record.counted.is_none();
+            if is_missing && who.is_some_and(|it| it.has_submitted == Some(true)) {
+                let why = "the roster says that this student has submitted, but no files were found: download the submissions again";
+                doubts.insert(at, why.to_string());
+            }
+        }
+        for at in groups::in_doubt(self, records) {
+            doubts.insert(at, groups::DOUBT.to_string());
+        }
+        for (at, label) in unclaimed::possible_owners(self, records) {
+            let advice = "An earlier run had it: grade it again with this roster";
+            doubts.insert(at, format!("{label} may be this student's work. {advice}"));
+        }
+        doubts
+    }
+
     /// Makes the rows need a look whose stored results do not fit today's roster, and releases those that fit again.
     fn note_changed_roster(
         &self,
@@ -184,17 +255,9 @@ impl Course {
         output: &Output,
         records: &mut [Record],
     ) -> Result<(), Error> {
-        let in_changed_groups = groups::in_doubt(self, records);
-        let possible_owners = unclaimed::possible_owners(self, records);
+        let mut doubts = self.doubts(records);
         for (at, record) in records.iter_mut().enumerate() {
-            let doubt = match possible_owners.get(&at) {
-                Some(label) => Some(format!(
-                    "{label} may be this student's work. An earlier run had it: grade it again with this roster"
-                )),
-                None => in_changed_groups
-                    .contains(&at)
-                    .then(|| groups::DOUBT.to_string()),
-            };
+            let doubt = doubts.remove(&at);
             let before = record.outcome();
             if record.set_doubt(doubt.as_deref()) {
                 if record.outcome() != before {
@@ -273,6 +336,7 @@ impl Course {
         note_equal(&mut records, &groups);
         self.note_outdated(&mut records);
         self.write_table(&output.folder, &records)?;
+        style::put(&style::visible(&failures::summary(self, &records)));
         let table = output.folder.join("course.csv");
         style::put(&format!(
             "{}\nthe table: {}\n",
@@ -292,14 +356,8 @@ impl Course {
         }
         let mut is_complete = true;
         for kind in &output.reports {
-            let title = output
-                .assignment
-                .as_ref()
-                .or(self.title.as_ref())
-                .or(self.assignment.as_ref())
-                .unwrap_or(&self.lab);
             let (name, book) = match kind {
-                ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, &records, title)?),
+                ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, &records)?),
                 ReportKind::Moodle => ("moodle.csv", gradebook::moodle(self, &records)?),
                 ReportKind::Gradescope | ReportKind::Classroom50 => continue,
             };
@@ -319,6 +377,7 @@ impl Course {
                     "{name} lacks the students whose id is not known: {names}. Grade with a --roster that has their ids\n"
                 ));
             }
+            feedback_zip::write(self, &records, *kind, &output.folder)?;
         }
         Ok(is_complete && records.iter().all(|one| one.status != Status::NeedsALook))
     }

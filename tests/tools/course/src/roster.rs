@@ -30,9 +30,32 @@ pub struct Roster {
     pub assignments: Vec<String>,
     /// `None` unless the file is Moodle's grading worksheet.
     pub worksheet: Option<Worksheet>,
+    /// The points that the gradebook allows, by the title of the column.
+    #[serde(default)]
+    pub maxima: BTreeMap<String, f64>,
 }
 
 impl Roster {
+    /// Takes from an earlier run's roster what this one lacks. A fresh export has no column that was added by hand.
+    pub fn complete(&mut self, earlier: &Roster, is_group_work: bool) {
+        if self.maxima.is_empty() {
+            self.maxima.clone_from(&earlier.maxima);
+        }
+        let lacks_groups = is_group_work && self.students.iter().all(|it| it.group.is_empty());
+        let index = index::Index::new(&earlier.students, "", "");
+        for student in &mut self.students {
+            let Some(row) = index.find(student).student() else {
+                continue;
+            };
+            if student.alias.is_empty() {
+                student.alias.clone_from(&earlier.students[row].alias);
+            }
+            if lacks_groups {
+                student.group.clone_from(&earlier.students[row].group);
+            }
+        }
+    }
+
     /// Moodle's words in the roster's language, or else in English.
     pub fn words(&self) -> Worksheet {
         self.worksheet.clone().unwrap_or_default()
@@ -45,9 +68,12 @@ pub fn without_assignment_id(title: &str) -> Option<&str> {
     id.parse::<u64>().is_ok().then_some(name.trim_end())
 }
 
-/// The value of a cell such as `7.50` or `7,50`.
+/// The value of a cell such as `7.50`, `7,50` or `1,000.00`.
 pub fn number(cell: &str) -> Option<f64> {
-    cell.replace(',', ".").parse().ok()
+    let cell: String = cell.nfkc().filter(|it| !" '=\"".contains(*it)).collect();
+    let (whole, decimals) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));
+    let whole = whole.replace(['.', ','], "");
+    format!("{whole}.{decimals}").parse().ok()
 }
 
 /// Whether a gradebook's cell says that the student is excused.
@@ -65,15 +91,19 @@ enum Column {
     Participant,
     Number,
     Login,
+    Alias,
     Email,
     Section,
     Group,
     Grade,
     GradedAt,
+    Maximum,
+    Status,
+    SubmittedAt,
 }
 
 /// The titles of each column, as [`matching::folded`] writes them.
-const TITLES: [(Column, &str); 12] = [
+const TITLES: [(Column, &str); 16] = [
     (
         Column::Name,
         "name fullname student studentname displayname vollstandigername nomcomplet nombrecompleto",
@@ -95,7 +125,11 @@ const TITLES: [(Column, &str); 12] = [
     ),
     (
         Column::Login,
-        "username login loginid sisloginid netid githubusername anmeldename benutzername",
+        "username login loginid sisloginid netid anmeldename benutzername",
+    ),
+    (
+        Column::Alias,
+        "github githubusername githubuser githubname githublogin githubhandle githubaccount githubid gitlab gitlabusername",
     ),
     (
         Column::Email,
@@ -108,6 +142,9 @@ const TITLES: [(Column, &str); 12] = [
     ),
     (Column::Grade, "grade bewertung calificacion"),
     (Column::GradedAt, "lastmodifiedgrade"),
+    (Column::Maximum, "maximumgrade"),
+    (Column::Status, "status"),
+    (Column::SubmittedAt, "lastmodifiedsubmission"),
 ];
 
 pub fn read(path: &Path) -> Result<Roster, Error> {
@@ -163,6 +200,7 @@ fn parse(bytes: &[u8]) -> Result<Roster, String> {
         true => Err("it has no students below its column titles".into()),
         false => Ok(Roster {
             students: students.into_iter().map(|(_, student)| student).collect(),
+            maxima: table.maxima(),
             assignments: table
                 .titles
                 .into_iter()
@@ -176,6 +214,13 @@ fn parse(bytes: &[u8]) -> Result<Roster, String> {
 struct Row {
     line: u64,
     cells: Vec<String>,
+}
+
+impl Row {
+    fn has_maxima(&self) -> bool {
+        let mut cells = self.cells.iter();
+        cells.any(|cell| matching::folded(cell) == "pointspossible")
+    }
 }
 
 struct Table {
@@ -254,6 +299,9 @@ impl Table {
                 Column::Group,
                 Column::Grade,
                 Column::GradedAt,
+                Column::Maximum,
+                Column::Status,
+                Column::SubmittedAt,
             ]
             .contains(column)
         };
@@ -309,17 +357,48 @@ impl Table {
         grades
     }
 
+    /// Moodle repeats the maximum in each row. Canvas has a row of maxima, in any language, that is no student's.
+    fn maxima(&self) -> BTreeMap<String, f64> {
+        let mut cells = self.rows.iter().map(|row| self.cell(row, Column::Maximum));
+        if let Some(maximum) = cells.find_map(number) {
+            return [(self.worksheet.clone().unwrap_or_default().grade, maximum)].into();
+        }
+        let above = self
+            .rows
+            .iter()
+            .take_while(|row| self.is_canvas && self.cell(row, Column::Id).is_empty());
+        let unnamed = above.filter(|row| self.student(row) == Ok(None));
+        let rows = unnamed.chain(self.rows.iter().filter(|row| row.has_maxima()));
+        rows.flat_map(|row| self.grades(row))
+            .filter_map(|(title, cell)| Some((title, number(&cell)?)))
+            .collect()
+    }
+
+    /// The row's cells in the columns of this kind.
+    fn cells<'r>(&self, row: &'r Row, wanted: Column) -> impl Iterator<Item = &'r str> {
+        let cells = self.columns.iter().zip(&row.cells);
+        cells.filter_map(move |(column, cell)| (*column == Some(wanted)).then_some(cell.as_str()))
+    }
+
+    fn cell<'r>(&self, row: &'r Row, wanted: Column) -> &'r str {
+        self.cells(row, wanted).next().unwrap_or_default()
+    }
+
+    /// The name in a cell such as `@ann` or `https://github.com/ann/`, or else in a second column of user names.
+    fn alias(&self, row: &Row) -> Result<String, String> {
+        let logins = self.cells(row, Column::Login).skip(1);
+        let cell = self.cells(row, Column::Alias).chain(logins).next();
+        let cell = cell.unwrap_or_default().trim_matches(['@', '/']);
+        plain_id(cell.split_once(".com/").map_or(cell, |(_, name)| name))
+    }
+
     fn score(&self) -> (usize, usize) {
         (self.columns.iter().flatten().count(), self.columns.len())
     }
 
     /// `None` for a row that is no student's: an empty one, a repeated header, a sum, or one of Canvas's own.
     fn student(&self, row: &Row) -> Result<Option<Identity>, String> {
-        let cell = |wanted: Column| {
-            let cells = self.columns.iter().zip(&row.cells);
-            let mut cells = cells.filter(|(column, _)| **column == Some(wanted));
-            cells.next().map_or("", |(_, cell)| cell.as_str())
-        };
+        let cell = |wanted| self.cell(row, wanted);
         let mut filled = row.cells.iter().filter(|cell| !cell.is_empty());
         let first = filled.next().map_or("", String::as_str);
         let others = ["total", "sum", "average", "count", "summe"];
@@ -340,7 +419,8 @@ impl Table {
             && (first.starts_with('#')
                 || first.contains(':')
                 || row.cells.len() == 1 && first.split(' ').count() > 3);
-        if is_other || is_header || is_remark || (self.is_canvas && first == "Student, Test") {
+        let is_test_student = self.is_canvas && cell(Column::Name) == "Student, Test";
+        if is_other || is_header || is_remark || is_test_student || row.has_maxima() {
             return Ok(None);
         }
         if row
@@ -361,6 +441,8 @@ impl Table {
             number: id(Column::Number)?,
             login: id(Column::Login)?,
             email: id(Column::Email)?,
+            alias: self.alias(row)?,
+            has_submitted: worksheet::has_submitted(self, row),
             section: cell(Column::Section).to_string(),
             graded_at: cell(Column::GradedAt).to_string(),
             group: group(cell(Column::Group)),

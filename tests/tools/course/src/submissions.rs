@@ -8,7 +8,7 @@
 mod archive;
 mod copies;
 pub mod digest;
-mod download;
+pub mod download;
 mod gradescope;
 pub mod inventory;
 mod left_out;
@@ -37,6 +37,12 @@ pub struct Identity {
     pub number: String,
     pub login: String,
     pub email: String,
+    /// A user name outside of the gradebook, such as on GitHub. It finds a hand-in, and is never imported.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub alias: String,
+    /// What Moodle's grading worksheet says. Other rosters do not know it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub has_submitted: Option<bool>,
     pub section: String,
     /// The cell "Last modified (grade)" of Moodle's grading worksheet.
     pub graded_at: String,
@@ -54,6 +60,7 @@ pub struct Identity {
 impl Identity {
     /// Takes from `other` the name and the ids that are not known yet.
     pub fn complete(&mut self, other: &Identity) {
+        self.has_submitted = self.has_submitted.or(other.has_submitted);
         for (known, new) in [
             (&mut self.name, &other.name),
             (&mut self.canvas_id, &other.canvas_id),
@@ -74,6 +81,7 @@ impl Identity {
             &self.number,
             &self.login,
             &self.email,
+            &self.alias,
         ];
         let all = all.into_iter().map(String::as_str);
         all.filter(|id| !id.is_empty())
@@ -148,10 +156,10 @@ impl Sequence {
 }
 
 /// The student to whom an upload belongs.
-struct Sender {
+pub struct Sender {
     /// Equal for two uploads only if they belong to the same student.
     key: String,
-    identity: Identity,
+    pub identity: Identity,
 }
 
 /// Groups uploads by their sender. The first upload of a student gives the name.

@@ -157,6 +157,10 @@ impl Syllabus {
             })
     }
 
+    pub fn has(&self, name: &str) -> bool {
+        self.entries.iter().any(|it| it.name == name)
+    }
+
     /// The assignment of this name, if there is one.
     pub fn named(&self, workbook: &Workbook, name: &str) -> Result<Option<Assignment>, Error> {
         let position = self

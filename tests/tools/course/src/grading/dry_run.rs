@@ -1,57 +1,135 @@
-//! `--dry-run`: shows who was found and which copy would count. It compiles nothing and writes nothing.
+//! `--dry-run`: shows what the run would do with each row. It compiles nothing and writes nothing.
 
+use super::plan::{Plan, Step};
+use crate::results::Course;
+use crate::results::record::{Record, Status};
+use crate::results::store::Store;
 use crate::submissions::Student;
-use crate::submissions::selection::{self, Outcome, Tries};
-use crate::submissions::skeleton::Skeleton;
+use crate::submissions::selection::{self, Outcome, Selection};
 use lab::style;
+use std::collections::BTreeMap;
 
-/// Returns true if no row needs a look.
-pub fn print(class: &[Student], skeleton: &Skeleton, tries: Tries) -> bool {
-    let (mut to_grade, mut nothing, mut unclear) = (0, 0, 0);
-    for student in class {
-        let mut selection = selection::select(student, skeleton, tries);
-        let mut lines = Vec::new();
-        let verdict = match &selection.outcome {
-            Outcome::Grade(copies) => {
-                let notes = copies
-                    .iter()
-                    .filter_map(|(_, work)| selection::note_on(work));
-                selection.notes.extend(notes);
-                let names: Vec<&str> = copies.iter().map(|(name, _)| name.as_str()).collect();
-                Some(format!("would grade {}", names.join(" and ")))
+/// `absent` are earlier rows that are not in `class`. Returns true if no row would need a look.
+pub fn print(
+    plan: &Plan,
+    mut course: Course,
+    store: &Store,
+    class: &[Student],
+    absent: &[Student],
+) -> bool {
+    let out = &plan.options.output.folder;
+    let mut rows = Vec::from_iter(class);
+    for row in absent {
+        match Record::read(out, &row.name) {
+            Ok(stored) if plan.options.replace || store.is_superseded(row, &stored) => {
+                let line = format!(
+                    "{}: would remove the row ({})\n",
+                    row.name,
+                    stored.outcome()
+                );
+                style::put(&style::visible(&line));
+                course.students.retain(|name| *name != row.name);
             }
-            Outcome::Unchanged(name) => {
-                Some(format!("nothing handed in: {name} is as it was handed out"))
-            }
-            Outcome::NoFiles => Some("nothing handed in".to_string()),
-            Outcome::Undecided => None,
-        };
-        match (&selection.doubt, &selection.outcome) {
-            (Some(_), _) => unclear += 1,
-            (None, Outcome::Grade(_)) => to_grade += 1,
-            (None, _) => nothing += 1,
+            _ => rows.push(row),
         }
-        lines.extend(selection.doubt.map(|why| format!("needs a look: {why}")));
-        lines.extend(verdict);
-        lines.extend(selection.notes.iter().map(|note| format!("note: {note}")));
+    }
+    let mut texts = BTreeMap::new();
+    let mut expected = BTreeMap::new();
+    for student in rows {
+        let (record, mut lines) = foresee(plan, &mut course, store, student);
         lines.extend(
             student
                 .uploads
                 .iter()
                 .map(|it| format!("from {}", it.label)),
         );
-        let name = match student.identity.ids().next() {
-            Some(id) if !student.name.contains(id) => format!("{} [{id}]", student.name),
-            _ => student.name.clone(),
-        };
-        style::put(&style::visible(&format!(
-            "{name}: {}\n",
-            lines.join("\n    ")
-        )));
+        texts.insert(&student.name, lines);
+        expected.insert(student.name.clone(), record);
     }
-    let students = style::count(class.len(), "student");
+    let records = course.records(out, expected);
+    let mut doubts = course.doubts(&records);
+    let (mut to_grade, mut nothing, mut unclear, mut kept) = (0, 0, 0, 0);
+    for (at, record) in records.iter().enumerate() {
+        let mut lines = texts.remove(&record.student).unwrap_or_default();
+        let own_doubt = (!record.has_points()).then(|| record.note.clone());
+        match doubts.remove(&at).or(own_doubt) {
+            Some(why) => {
+                lines.insert(0, format!("needs a look: {why}"));
+                unclear += 1;
+            }
+            None if lines.is_empty() => continue,
+            None if record.status == Status::NothingHandedIn => nothing += 1,
+            None if record.stages.is_empty() => to_grade += 1,
+            None => kept += 1,
+        }
+        let name = match course.identities[&record.student].ids().next() {
+            Some(id) if !record.student.contains(id) => format!("{} [{id}]", record.student),
+            _ => record.student.clone(),
+        };
+        let text = format!("{name}: {}\n", lines.join("\n    "));
+        style::put(&style::visible(&text));
+    }
+    let students = style::count(to_grade + nothing + unclear + kept, "student");
     style::put(&format!(
-        "{students}: {to_grade} to grade, {nothing} nothing handed in, {unclear} needs a look\n"
+        "{students}: {to_grade} to grade, {nothing} nothing handed in, {unclear} needs a look, {kept} already graded\n"
     ));
     unclear == 0
+}
+
+/// The record that the run would leave, and the lines that say so. A new record has no stages, because its points are not known.
+fn foresee(
+    plan: &Plan,
+    course: &mut Course,
+    store: &Store,
+    student: &Student,
+) -> (Record, Vec<String>) {
+    let step = plan.step(course, store, student);
+    if !matches!(step, Step::Keep(..)) {
+        course.kept.remove(&student.name);
+    }
+    let (stored, why) = match step {
+        Step::Keep(stored, why) => (stored, why),
+        Step::Reuse(stored) => (stored, "as before"),
+        Step::Write(selection, _, Some(stored))
+            if plan.may_reuse(&stored)
+                && stored.inputs == plan.inputs(course, student, &selection) =>
+        {
+            (stored, "as before")
+        }
+        Step::Write(selection, arrival, stored) => {
+            let (mut record, mut lines) = describe(&course.lab, selection);
+            record.student.clone_from(&student.name);
+            record.uploads = arrival.uploads;
+            lines.extend(stored.map(|it| format!("in place of: {}", it.outcome())));
+            return (record, lines);
+        }
+    };
+    let line = format!("would keep \"{}\" ({why})", stored.outcome());
+    (stored, vec![line])
+}
+
+fn describe(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
+    let mut record = Record::new(lab, Vec::new(), Status::NothingHandedIn, String::new());
+    let mut lines = Vec::new();
+    match selection.outcome {
+        Outcome::Grade(copies) => {
+            let works = copies.iter().map(|(_, work)| work);
+            selection.notes.extend(works.filter_map(selection::note_on));
+            let names: Vec<&str> = copies.iter().map(|(name, _)| name.as_str()).collect();
+            lines.push(format!("would grade {}", names.join(" and ")));
+            record.status = Status::Graded;
+        }
+        Outcome::Unchanged(name) => {
+            lines.push(format!("nothing handed in: {name} is as it was handed out"));
+            record.counted = Some(name);
+        }
+        Outcome::NoFiles => lines.push("nothing handed in".into()),
+        Outcome::Undecided => {}
+    }
+    if let Some(why) = selection.doubt {
+        record.status = Status::NeedsALook;
+        record.note = why;
+    }
+    lines.extend(selection.notes.iter().map(|note| format!("note: {note}")));
+    (record, lines)
 }

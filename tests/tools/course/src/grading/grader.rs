@@ -127,19 +127,8 @@ impl<'a> Grader<'a> {
 
     /// A record without points.
     pub fn record(&self, status: Status, note: String) -> Record {
-        let stages = self.lab.stages.iter();
-        let stages = stages
-            .filter(|stage| self.stages.has(stage.number()))
-            .map(|stage| StagePoints {
-                stage: stage.number(),
-                title: stage.title.clone(),
-                points: Points::default(),
-                max: match self.in_handout {
-                    true => stage.points() - stage.own_points(),
-                    false => stage.points(),
-                } + self.hidden.points_of(stage.number()),
-            });
-        Record::new(&self.lab.name, stages.collect(), status, note)
+        let stages = stage_points(self.lab, &self.stages, &self.hidden, self.in_handout);
+        Record::new(&self.lab.name, stages, status, note)
     }
 
     /// Compiles what all students share, once for each assignment, by grading the reference. If the reference fails, no student could
@@ -329,6 +318,28 @@ impl<'a> Grader<'a> {
             None => text.to_string(),
         }
     }
+}
+
+/// The assigned stages with their maxima, and without points.
+pub fn stage_points(
+    lab: &Lab,
+    assigned: &StageSet,
+    hidden: &Hidden,
+    in_handout: bool,
+) -> Vec<StagePoints> {
+    let stages = lab.stages.iter();
+    stages
+        .filter(|stage| assigned.has(stage.number()))
+        .map(|stage| StagePoints {
+            stage: stage.number(),
+            title: stage.title.clone(),
+            points: Points::default(),
+            max: match in_handout {
+                true => stage.points() - stage.own_points(),
+                false => stage.points(),
+            } + hidden.points_of(stage.number()),
+        })
+        .collect()
 }
 
 /// Why a student's file could not be written. Students read this, so it names no folder of the grader's machine.

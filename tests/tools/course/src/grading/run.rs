@@ -1,16 +1,16 @@
 //! One run over a class: each row is graded, or keeps its stored result.
 
 use super::grader::Grader;
+use super::plan::{Plan, Step};
 use crate::options::Grade;
 use crate::results::record::{self, Graded, Record, Status};
-use crate::results::store::{Arrival, REASSIGNED, Store};
+use crate::results::store::{Arrival, Store};
 use crate::results::{Course, sources};
-use crate::submissions::selection::{self, Outcome, Selection};
+use crate::submissions::selection::{Outcome, Selection};
 use crate::submissions::{Student, Upload, digest};
 use lab::error::Error;
 use lab::style;
 use lab_core::source::learner_sources::Files;
-use lab_core::workbook::checksums;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
@@ -20,6 +20,7 @@ const TABLE_INTERVAL: Duration = Duration::from_secs(120);
 pub struct Run<'a> {
     grader: &'a Grader<'a>,
     options: &'a Grade,
+    plan: &'a Plan<'a>,
     course: Course,
     store: Store<'a>,
     /// A student who has the result for these inputs. The other members of a group share it.
@@ -31,15 +32,11 @@ pub struct Run<'a> {
 }
 
 impl<'a> Run<'a> {
-    pub fn new(
-        grader: &'a Grader,
-        options: &'a Grade,
-        course: Course,
-        store: Store<'a>,
-    ) -> Run<'a> {
+    pub fn new(grader: &'a Grader, plan: &'a Plan, course: Course, store: Store<'a>) -> Run<'a> {
         Run {
             grader,
-            options,
+            options: plan.options,
+            plan,
             course,
             store,
             by_inputs: BTreeMap::new(),
@@ -101,67 +98,19 @@ impl<'a> Run<'a> {
 
     /// Keeps or replaces the student's result, and returns it as a line for the screen.
     fn decide(&mut self, student: &Student) -> Result<String, Error> {
-        let stored = match Record::read(&self.options.output.folder, &student.name) {
-            Ok(old) if self.has_same_uploads(student, &old) => return self.reuse(old),
-            stored => stored,
-        };
-        let mut selection = selection::select(student, self.grader.skeleton, self.options.tries);
-        let uploads: Vec<String> = student.uploads.iter().map(|it| it.label.clone()).collect();
-        let arrival = Arrival {
-            uploads: &uploads,
-            sequence: student
-                .uploads
-                .iter()
-                .map(|it| it.sequence)
-                .max()
-                .unwrap_or_default(),
-            is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
-        };
-        match stored {
-            _ if self.options.replace => {}
-            Ok(ref old) if self.store.is_reassigned(old, &arrival) => {
-                selection.doubt = Some(REASSIGNED.into())
-            }
-            Ok(old) if let Some(why) = self.store.reason_to_keep(&old, &arrival) => {
-                let line = format!("{} (kept: {why})", line(&old));
+        match self.plan.step(&self.course, &self.store, student) {
+            Step::Reuse(stored) => self.reuse(stored),
+            Step::Keep(stored, why) => {
+                let line = format!("{} (kept: {why})", line(&stored));
                 self.course.kept.insert(student.name.clone());
-                self.leave(old)?;
-                return Ok(line);
+                self.leave(stored)?;
+                Ok(line)
             }
-            Err(ref why) if uploads.is_empty() && self.course.handed_in.contains(&student.name) => {
-                selection.doubt = Some(format!(
-                    "an earlier run had a hand-in of this student ({why}): grade it again"
-                ));
+            Step::Write(selection, arrival, stored) => {
+                self.course.kept.remove(&student.name);
+                self.write(student, selection, &arrival, stored)
             }
-            _ => {}
         }
-        self.course.kept.remove(&student.name);
-        self.write(student, selection, &arrival, stored.ok())
-    }
-
-    /// Whether the stored result is complete, and was given for exactly these uploads under this run's conditions.
-    fn has_same_uploads(&self, student: &Student, stored: &Record) -> bool {
-        let sources = sources::folder(&self.options.output.folder, &student.name);
-        stored.stamp.is_some()
-            && stored.stamp == self.stamp(student)
-            && self.may_reuse(stored)
-            && (stored.code.is_none() || sources.exists())
-    }
-
-    /// The [`Record::stamp`] of a student who has uploads, all of which can be read.
-    fn stamp(&self, student: &Student) -> Option<String> {
-        let conditions = self.course.conditions.id(&self.course.seed_key_id)?;
-        let (stages, in_handout) = (&self.grader.stages, self.options.in_handout);
-        let mut all = format!("{conditions} {stages} {in_handout} {:?}", student.doubt);
-        for upload in &student.uploads {
-            let name = (&upload.file_name, upload.sequence, upload.is_late);
-            all += &format!("\n{name:?} {}", upload.digest.as_ref()?);
-        }
-        (!student.uploads.is_empty()).then(|| checksums::hash_of(all.as_bytes()))
-    }
-
-    fn may_reuse(&self, stored: &Record) -> bool {
-        self.options.students.is_empty() && stored.is_settled(self.options.time_limit)
     }
 
     /// Counts a stored result as this run's own, and returns it as a line for the screen.
@@ -192,11 +141,7 @@ impl<'a> Run<'a> {
         let out = &options.output.folder;
         let conditions = course.conditions.id(&course.seed_key_id);
         let tests = course.conditions.id_of_tests(&course.seed_key_id);
-        let inputs = fingerprint(
-            student,
-            &selection,
-            &format!("{tests:?} {} {}", self.grader.stages, options.in_handout),
-        );
+        let inputs = self.plan.inputs(course, student, &selection);
         let copies: BTreeMap<String, Files> = match &selection.outcome {
             Outcome::Grade(copies) => copies
                 .iter()
@@ -213,9 +158,12 @@ impl<'a> Run<'a> {
         let is_current =
             |it: &Upload| digest::of(&it.path, &it.label, self.grader.skeleton) == it.digest;
         let stamp = self
-            .stamp(student)
+            .plan
+            .stamp(course, student)
             .filter(|_| student.uploads.iter().all(is_current));
-        if let Some(mut old) = stored.take_if(|old| old.inputs == inputs && self.may_reuse(old)) {
+        if let Some(mut old) =
+            stored.take_if(|old| old.inputs == inputs && self.plan.may_reuse(old))
+        {
             if !folder.exists() {
                 keep_sources(&old)?;
             }
@@ -238,7 +186,7 @@ impl<'a> Run<'a> {
         };
         let record = &mut graded.record;
         record.student.clone_from(&student.name);
-        record.uploads = arrival.uploads.to_vec();
+        record.uploads.clone_from(&arrival.uploads);
         record.sequence = arrival.sequence;
         record.waits_for.clone_from(&student.waits_for);
         record.inputs.clone_from(&inputs);
@@ -306,26 +254,4 @@ fn line(record: &Record) -> String {
         Some(note) => format!("{text}: {note}"),
         None => text,
     }
-}
-
-/// A hash of everything that decides a student's result.
-fn fingerprint(student: &Student, selection: &Selection, grader: &str) -> String {
-    let uploads: Vec<&String> = student.uploads.iter().map(|it| &it.label).collect();
-    let about = (
-        uploads,
-        &selection.copies,
-        &selection.notes,
-        &selection.doubt,
-    );
-    let mut all = format!("{grader} {about:?}").into_bytes();
-    if let Outcome::Grade(copies) = &selection.outcome {
-        for (name, work) in copies {
-            all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
-            for (path, bytes) in &work.files {
-                all.extend(format!("\n{} {}\n", lab::portable::slashed(path), bytes.len()).bytes());
-                all.extend(bytes);
-            }
-        }
-    }
-    checksums::hash_of(&all)
 }

@@ -82,8 +82,9 @@ impl Conditions {
         tests.id(seed_key_id)
     }
 
-    pub fn has_roster(&self) -> bool {
-        self.0.get("--roster").is_some_and(|value| value != "none")
+    /// The value of an option, if it had one.
+    pub fn option(&self, name: &str) -> Option<&String> {
+        self.0.get(name).filter(|value| *value != "none")
     }
 
     /// Each condition that differs, with both values. If the release differs, most others do too, so it is named alone.

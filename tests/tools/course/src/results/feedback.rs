@@ -200,3 +200,12 @@ pub fn in_words(test: &TestResult) -> &'static str {
 pub fn score(points: Points) -> f64 {
     points.to_string().parse().unwrap_or_default()
 }
+
+/// The [`page`] as plain text.
+pub fn text(record: &Record) -> String {
+    let page = page(record).replace("pre>", "pre>\n");
+    let parts = page.split('<').skip_while(|it| !it.starts_with("h1>"));
+    let text: String = parts.filter_map(|it| Some(it.split_once('>')?.1)).collect();
+    let text = text.replace("&lt;", "<").replace("&gt;", ">");
+    text.replace("&quot;", "\"").replace("&amp;", "&")
+}

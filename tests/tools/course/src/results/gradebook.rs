@@ -9,6 +9,7 @@ use super::table::without_formula;
 use crate::roster::{self, Roster, matching::folded};
 use crate::submissions::Identity;
 use lab::error::Error;
+use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
 
 pub struct Gradebook {
@@ -34,7 +35,8 @@ impl<'a> Column<'a> {
     fn find(course: &'a Course, title: &'a str) -> Column<'a> {
         let exported = course.roster.iter().flat_map(|it| &it.assignments);
         let filled = course.identities.values().flat_map(|who| who.grades.keys());
-        let all: BTreeSet<&String> = exported.clone().chain(filled).collect();
+        let limited = course.roster.iter().flat_map(|it| it.maxima.keys());
+        let all: BTreeSet<&String> = exported.clone().chain(filled).chain(limited).collect();
         let mut cells = course
             .identities
             .values()
@@ -86,6 +88,48 @@ impl<'a> Column<'a> {
     }
 }
 
+/// The points that the roster allows for the assignment, if it says so.
+fn maximum(course: &Course) -> Option<f64> {
+    let roster = course.roster.as_ref()?;
+    let in_canvas = match Column::find(course, course.column_title()).keys[..] {
+        [only] => roster.maxima.get(only),
+        _ => None,
+    };
+    let in_moodle = roster.maxima.get(&roster.words().grade);
+    in_moodle.or(in_canvas).copied()
+}
+
+/// What the instructor must know if the assignment has `max` points. Fails if there is nothing to scale to.
+pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
+    let title = course.column_title();
+    Ok(match maximum(course) {
+        None | Some(..=0.0) if course.is_scaled => {
+            return Err(Error::Usage(format!(
+                "--scale finds no maximum for `{title}`. Give the gradebook's export as --roster, and for Canvas the column's title with --assignment"
+            )));
+        }
+        None if Column::find(course, title).is_missing => Some(format!(
+            "the roster has no assignment `{title}`, so its excuses and its maximum are not known. If Canvas has the assignment, give its title with --assignment"
+        )),
+        None => None,
+        Some(theirs) if (theirs - score(max)).abs() < 0.005 => None,
+        Some(theirs) if course.is_scaled => Some(format!(
+            "the assignment's {max} points are scaled to the gradebook's {theirs}"
+        )),
+        Some(theirs) => Some(format!(
+            "the gradebook's maximum differs, so full marks would arrive as {max} of {theirs} points. Add --scale, or set that maximum to {max} and export the roster again"
+        )),
+    })
+}
+
+/// The gradebook's entry for `points` of `max`, if it is scaled to `target`.
+fn scaled(points: Points, max: Points, target: Option<f64>) -> f64 {
+    match target.filter(|_| max > Points::default()) {
+        Some(target) => (100.0 * target * score(points) / score(max)).round() / 100.0,
+        None => score(points),
+    }
+}
+
 /// Whether two titles differ only in letter case and punctuation. `Lab 1.1` is not `Lab 11`.
 fn is_respelt(one: &str, other: &str) -> bool {
     fn numbers(title: &str) -> impl Iterator<Item = &str> {
@@ -104,13 +148,15 @@ fn has_same_id(one: &str, other: &str) -> bool {
 }
 
 /// Canvas wants these five columns in this order. It finds a student by any of the three ids, and the assignment by its title.
-pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradebook, Error> {
+pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
+    let title = course.column_title();
+    let target = maximum(course).filter(|_| course.is_scaled);
     let column = Column::find(course, title);
     let max = records
         .iter()
         .map(|record| record.max)
         .max()
-        .map(|max| max.to_string());
+        .map(|max| scaled(max, max, target).to_string());
     let head = [
         vec![
             "Student",
@@ -145,11 +191,6 @@ pub fn canvas(course: &Course, records: &[Record], title: &str) -> Result<Gradeb
         book.warnings.push(format!(
             "`{title}` is taken for the roster's assignment `{}`",
             column.title
-        ));
-    }
-    if column.is_missing {
-        book.warnings.push(format!(
-            "the roster has no assignment `{title}`, so its excuses are not known. If Canvas has the assignment, give its title with --assignment"
         ));
     }
     Ok(book)
@@ -242,9 +283,9 @@ fn may_be_group(name: &str) -> bool {
         || words.iter().any(means_group)
 }
 
-/// Whether a gradebook's cell has the record's points. The gradebooks show two decimals.
-fn has_points_of(cell: &str, record: &Record) -> bool {
-    roster::number(cell).is_some_and(|entry| (entry - score(record.points)).abs() < 0.01)
+/// Whether a gradebook's cell has this grade. The gradebooks show two decimals.
+fn has_grade(cell: &str, grade: f64) -> bool {
+    roster::number(cell).is_some_and(|entry| (entry - grade).abs() < 0.01)
 }
 
 /// `row` returns the cells of a student with this grade, or `None` if the system could not find the student.
@@ -261,18 +302,20 @@ fn write(
     let mut left_out = Vec::new();
     let mut untouched = Vec::new();
     let mut replaced = Vec::new();
+    let target = maximum(course).filter(|_| course.is_scaled);
     for record in records {
+        let grade = scaled(record.points, record.max, target);
         let identity = course.identities.get(&record.student);
         if let Some(why) = identity.and_then(|who| column.reason_to_leave(record, who)) {
             untouched.push(format!("{} ({why})", record.student));
             continue;
         }
         if let Some(entry) = identity.and_then(|who| column.entry(who))
-            && !has_points_of(entry, record)
+            && !has_grade(entry, grade)
         {
-            replaced.push(format!("{} ({entry} -> {})", record.student, record.points));
+            replaced.push(format!("{} ({entry} -> {grade})", record.student));
         }
-        match identity.and_then(|who| row(who, record.points.to_string())) {
+        match identity.and_then(|who| row(who, grade.to_string())) {
             Some(cells) => rows.push(cells),
             None => left_out.push(record.student.clone()),
         }
@@ -294,6 +337,9 @@ fn write(
         .into_inner()
         .map_err(|error| failed(error.to_string()))?;
     let mut warnings = Vec::new();
+    if let Some(record) = records.first() {
+        warnings.extend(compare_maxima(course, record.max)?);
+    }
     if !replaced.is_empty() {
         warnings.push(format!(
             "the import replaces other points in the gradebook: {}. Delete the rows whose points you have changed by hand",

@@ -15,7 +15,7 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     let courses = parts.iter().map(|part| Course::read(part));
     let courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
     let first = &courses[0];
-    if !options.is_folder_named {
+    if !options.output.is_folder_named {
         options.output.folder = Output::usual_folder(first.assignment.as_deref());
     }
     let out = &options.output.folder;
@@ -30,6 +30,8 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     if let Some(earlier) = &earlier {
         continue_from(earlier, &mut whole, out)?;
     }
+    whole.is_scaled |= options.output.scale;
+    whole.announce(earlier.as_ref(), out);
     let records = shards
         .iter()
         .flat_map(|part| part.records.values().flatten());
@@ -98,6 +100,10 @@ fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(),
     whole.assignment = whole.assignment.take().or(earlier.assignment.clone());
     whole.title = whole.title.take().or(earlier.title.clone());
     whole.is_group_work |= earlier.is_group_work;
+    whole.is_scaled |= earlier.is_scaled;
+    if let Some((roster, old)) = whole.roster.as_mut().zip(earlier.roster.as_ref()) {
+        roster.complete(old, whole.is_group_work);
+    }
     whole.digests.extend(earlier.digests.iter().cloned());
     whole.handed_in.extend(earlier.handed_in.iter().cloned());
     Ok(())
@@ -246,7 +252,7 @@ fn take(
     let mut is_edited = new.set_doubt(None);
     let stored = Record::read(out, row).ok();
     let arrival = Arrival {
-        uploads: &new.uploads,
+        uploads: new.uploads.clone(),
         sequence: new.latest(),
         is_nothing: new.status == Status::NothingHandedIn,
     };

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 type Key = fn(&Student) -> String;
 
 /// The strongest evidence comes first. Moodle's number alone is none, because it may be a group's.
-const KEYS: [Key; 5] = [
+const KEYS: [Key; 6] = [
     |it| match it.identity.ids().collect::<Vec<_>>() {
         ids if ids.is_empty() => it.name.clone(),
         ids => format!("{} {ids:?}", it.identity.name),
@@ -19,6 +19,7 @@ const KEYS: [Key; 5] = [
     |it| trusted(it, &it.identity.email),
     |it| trusted(it, &it.identity.login),
     |it| trusted(it, &it.identity.number),
+    |it| trusted(it, &it.identity.alias),
 ];
 
 fn trusted(student: &Student, id: &str) -> String {

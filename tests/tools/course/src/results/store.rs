@@ -20,8 +20,8 @@ pub const REASSIGNED: &str = "the hand-in that was graded for this student now b
 const CHANGES: &str = ".changes";
 
 /// What a run has found for one student.
-pub struct Arrival<'a> {
-    pub uploads: &'a [String],
+pub struct Arrival {
+    pub uploads: Vec<String>,
     pub sequence: Sequence,
     /// Whether its status is "nothing handed in".
     pub is_nothing: bool,
@@ -62,12 +62,21 @@ impl<'a> Store<'a> {
             return Err(busy());
         }
         Ok(Store {
+            is_first_run: earlier.is_none(),
+            _claim: claim,
+            ..Store::unlocked(folder, uploads)
+        })
+    }
+
+    /// For a dry run, which writes nothing.
+    pub fn unlocked(folder: &'a Path, uploads: BTreeSet<String>) -> Store<'a> {
+        Store {
             folder,
             uploads,
             new_code: BTreeSet::new(),
-            is_first_run: earlier.is_none(),
-            _claim: claim,
-        })
+            is_first_run: false,
+            _claim: None,
+        }
     }
 
     /// Why the stored result stays. `None` if the arrival replaces it.
@@ -90,9 +99,9 @@ impl<'a> Store<'a> {
                 .iter()
                 .all(|label| stored.uploads.contains(label));
         if new.is_nothing && stored.has_work() {
-            Some("the new hand-in has no work")
+            Some("the new hand-in has no work; to count it, grade with --replace --student NAME")
         } else if new.sequence.is_before(stored.latest()) && !is_settled {
-            Some("this hand-in is older")
+            Some("this hand-in is older; to count it, grade with --replace --student NAME")
         } else {
             None
         }

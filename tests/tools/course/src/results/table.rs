@@ -13,7 +13,10 @@ const IDS: [(&str, Field); 6] = [
     ("id", |who| &who.number),
     ("canvas id", |who| &who.canvas_id),
     ("moodle participant", |who| &who.moodle_id),
-    ("username", |who| &who.login),
+    ("username", |who| match who.login.is_empty() {
+        true => &who.alias,
+        false => &who.login,
+    }),
     ("email", |who| &who.email),
     ("group", |who| &who.group),
 ];

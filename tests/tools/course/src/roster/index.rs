@@ -145,7 +145,7 @@ impl<'a> Index<'a> {
     fn find_by_id(&self, sender: &Identity) -> Option<Match> {
         let mut rows = &self.with_same(sender, |it| &it.canvas_id)
             | &self.with_same(sender, |it| &it.moodle_id);
-        for id in [&sender.number, &sender.login, &sender.email] {
+        for id in [&sender.number, &sender.login, &sender.email, &sender.alias] {
             rows.extend(self.with_id(id));
         }
         if sender.ids().next().is_none() {

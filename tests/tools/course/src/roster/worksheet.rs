@@ -3,7 +3,7 @@
 //! Moodle translates the titles, but the order of the columns is fixed (`mod/assign/gradingtable.php`). Its import looks for the
 //! translated words again (`mod/assign/feedback/offline/importgradeslib.php`), so the roster keeps them.
 
-use super::{Column, Table};
+use super::{Column, Row, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -46,14 +46,22 @@ pub(super) fn recognise(table: &mut Table) -> Option<Worksheet> {
     let has_names =
         2 * BTreeSet::from_iter(&names).len() > names.len() && table.titles[1] != "Status";
     let email = (1..width).find(|at| has_only(*at, |cell| cell.contains('@')));
-    let maximum = (2..width).rfind(|at| has_only(*at, is_decimal));
-    let graded_at = (0..width).rfind(|at| table.titles[*at].ends_with([')', '）']));
+    let mut times = (0..width).filter(|at| table.titles[*at].ends_with([')', '）']));
+    let graded_at = times.next_back();
+    let submitted_at = times.next_back();
+    // A spreadsheet saves `60.00` as `60`. The maximum is then the last number before the times.
+    let maximum = (2..submitted_at.unwrap_or(0))
+        .rfind(|at| has_only(*at, |cell| super::number(cell).is_some()))
+        .filter(|at| BTreeSet::from_iter(cells(table, *at)).len() == 1)
+        .or_else(|| (2..width).rfind(|at| has_only(*at, is_decimal)));
     table.columns[identifier] = Some(Column::Participant);
     for (column, at) in [
         (Column::Email, email),
         (Column::Name, has_names.then_some(1)),
         (Column::Grade, maximum.map(|at| at - 1)),
         (Column::GradedAt, graded_at),
+        (Column::Maximum, maximum),
+        (Column::SubmittedAt, submitted_at),
     ] {
         if let Some(at) = at.filter(|_| !table.columns.contains(&Some(column))) {
             table.columns[at].get_or_insert(column);
@@ -70,6 +78,17 @@ pub(super) fn recognise(table: &mut Table) -> Option<Worksheet> {
         grade: title(Column::Grade).unwrap_or(english.grade),
         graded_at: title(Column::GradedAt).unwrap_or(english.graded_at),
     })
+}
+
+/// Whether the student has submitted. In any language, the time of the submission is a hyphen until there is one.
+pub(super) fn has_submitted(table: &Table, row: &Row) -> Option<bool> {
+    let status = table.cell(row, Column::Status).to_lowercase();
+    let time = table.cell(row, Column::SubmittedAt);
+    match status.split_whitespace().next() {
+        Some("submitted") => Some(true),
+        Some("no" | "draft") => Some(false),
+        _ => (!time.is_empty()).then(|| time.contains(char::is_numeric)),
+    }
 }
 
 /// The word that stands before a number in each cell of this column. Ids such as `S1001` and `user7` have no such word.

@@ -1,0 +1,182 @@
+//! What a run takes from the stored results, and when it refuses to continue them or to begin new ones.
+
+use crate::options::{Grade, Shard};
+use crate::results::Course;
+use crate::results::conditions::Conditions;
+use crate::results::record::Record;
+use crate::roster;
+use crate::submissions::Student;
+use crate::submissions::pattern::Pattern;
+use crate::submissions::selection::Tries;
+use lab::error::Error;
+use lab::style;
+use lab_core::report::seed_key::SeedKey;
+use lab_core::workbook::stage_set::StageSet;
+use lab_core::workbook::{Workbook, standing};
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::{self, Path};
+
+/// Adds the earlier run's options that the command line leaves out, and returns them as words.
+pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<String>, Error> {
+    let mut words = Vec::new();
+    let Some(earlier) = earlier else {
+        return Ok(words);
+    };
+    if options.roster.is_none() && earlier.roster.is_some() {
+        words.push("the roster".into());
+    }
+    if options.seed_key.is_none()
+        && !options.new_key
+        && let Some(file) = &earlier.seed_key_file
+        && SeedKey::read(file).is_ok_and(|key| key.id() == earlier.seed_key_id)
+    {
+        options.seed_key = Some(file.clone());
+        words.push(format!("--seed-key {}", file.display()));
+    }
+    if let (None, Some(text)) = (&options.names, earlier.conditions.option("--names")) {
+        options.names = Some(Pattern::parse(text)?);
+        words.push(format!("--names {text}"));
+    }
+    let tries = earlier.conditions.option("--tries");
+    if !options.are_tries_named && tries.is_some_and(|it| it == "best") {
+        options.tries = Tries::Best;
+        words.push("--tries best".into());
+    }
+    Ok(words)
+}
+
+/// The course of this run, without its rows. What the options do not say comes from the earlier run.
+pub fn continued(
+    workbook: &Workbook,
+    earlier: Option<&Course>,
+    stages: Option<StageSet>,
+    options: &Grade,
+) -> Result<Course, Error> {
+    let name = options.assignment.as_ref().map(|it| &it.name);
+    if let Some(earlier) = earlier {
+        let name = name.filter(|_| !may_be_renamed(earlier, options));
+        earlier.refuse_another(&options.output.folder, name, &options.lab, stages.as_ref())?;
+    } else {
+        look_for_others(stages.as_ref(), options)?;
+    }
+    let replaces_all = options.replace && options.students.is_empty();
+    let lasting = earlier.filter(|_| !replaces_all);
+    let is_group_work = options.groups || lasting.is_some_and(|it| it.is_group_work);
+    let mut roster = match &options.roster {
+        Some(path) => Some(roster::read(path)?),
+        None => earlier.and_then(|it| it.roster.clone()),
+    };
+    if let (Some(roster), Some(old)) = (&mut roster, earlier.and_then(|it| it.roster.as_ref())) {
+        roster.complete(old, is_group_work);
+    }
+    if options.groups
+        && roster
+            .iter()
+            .flat_map(|it| &it.students)
+            .all(|it| it.group.is_empty())
+    {
+        return Err(Error::Usage(
+            "--groups needs a --roster with a column `Group`".into(),
+        ));
+    }
+    let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
+    let title = options
+        .output
+        .assignment
+        .as_ref()
+        .or_else(|| options.assignment.as_ref()?.title.as_ref())
+        .or_else(|| earlier?.title.as_ref());
+    let key_file = options.seed_key.as_ref();
+    let lab = workbook.lab(&options.lab)?;
+    let all_stages = lab.stages.iter();
+    let chapters = all_stages.map(|it| (it.number(), standing::page(lab, it)));
+    Ok(Course {
+        version: 1,
+        lab: options.lab.clone(),
+        stages,
+        seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
+        seed_key_file: key_file.and_then(|file| path::absolute(file).ok()),
+        chapters: chapters.collect(),
+        conditions: Conditions::of(workbook, options, roster.is_some())?,
+        shard: options.shard,
+        students: Vec::new(),
+        identities: BTreeMap::new(),
+        skipped: Vec::new(),
+        assignment: name.or_else(|| earlier?.assignment.as_ref()).cloned(),
+        title: title.cloned(),
+        roster,
+        is_group_work,
+        is_scaled: options.output.scale || lasting.is_some_and(|it| it.is_scaled),
+        kept: earlier.iter().flat_map(|it| it.students.clone()).collect(),
+        digests: earlier.map(|it| it.digests.clone()).unwrap_or_default(),
+        handed_in: earlier.map(|it| it.handed_in.clone()).unwrap_or_default(),
+    })
+}
+
+/// Whether the course file has lost the name of the stored assignment, so that this run's name may have replaced it.
+fn may_be_renamed(stored: &Course, options: &Grade) -> bool {
+    let name = stored.assignment.as_ref();
+    options.assignment.is_some() && name.is_some_and(|it| !options.syllabus.has(it))
+}
+
+/// Names the results of the same stages beside a new folder, because the new results give their students 0 points.
+fn look_for_others(stages: Option<&StageSet>, options: &Grade) -> Result<(), Error> {
+    let out = &options.output.folder;
+    let parent = Path::new(".").join(out.parent().unwrap_or(out));
+    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
+        let folder = out.with_file_name(entry.file_name());
+        // Another program's `course.json` is no reason to stop.
+        let Ok(Some(other)) = Course::earlier(&folder) else {
+            continue;
+        };
+        let fits = other.refuse_another(&folder, None, &options.lab, stages);
+        if fits.is_err() || other.shard != Shard::WHOLE || other.students.is_empty() {
+            continue;
+        }
+        let (old, new) = (folder.display(), out.display());
+        if may_be_renamed(&other, options) && !options.output.is_folder_named {
+            return Err(Error::Usage(format!(
+                "{old} has results of the same stages, under a name that the course file lacks. If you have renamed the assignment, rename that folder to {new}. To begin new results, add `--out {new}`"
+            )));
+        }
+        style::put(&format!(
+            "note: {old} has results of the same stages, which do not count in this run\n"
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if the run would drop the seed key, or grade only a part of the class with another one.
+pub fn check_key(
+    earlier: Option<&Course>,
+    course: &Course,
+    class: &[Student],
+    options: &Grade,
+) -> Result<(), Error> {
+    let out = &options.output.folder;
+    let Some(earlier) = earlier.filter(|it| it.seed_key_id != course.seed_key_id) else {
+        return Ok(());
+    };
+    let mut stored = earlier.records(out, BTreeMap::new());
+    if options.seed_key.is_some() {
+        for student in class.iter().filter(|it| !it.uploads.is_empty()) {
+            stored.retain(|record| record.student != student.name);
+        }
+    }
+    if options.new_key || !stored.iter().any(Record::has_work) {
+        return Ok(());
+    }
+    let advice = match &earlier.seed_key_file {
+        _ if earlier.seed_key_id == "public" => "no seed key. Leave out --seed-key".into(),
+        Some(file) => format!(
+            "another seed key, which was then in {}. Give that key with --seed-key",
+            file.display()
+        ),
+        None => "another seed key. Give that key with --seed-key".into(),
+    };
+    Err(Error::Usage(format!(
+        "the students in {} were graded with {advice}, so that all get the same tests. Or add --new-key, and grade all hand-ins again",
+        out.display()
+    )))
+}

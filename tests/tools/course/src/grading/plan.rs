@@ -1,0 +1,109 @@
+//! Decides whether a row keeps its stored result. A run and a dry run both ask here, so they agree.
+
+use crate::options::Grade;
+use crate::results::record::Record;
+use crate::results::store::{Arrival, REASSIGNED, Store};
+use crate::results::{Course, sources};
+use crate::submissions::Student;
+use crate::submissions::selection::{self, Outcome, Selection};
+use crate::submissions::skeleton::Skeleton;
+use lab_core::workbook::checksums;
+use lab_core::workbook::stage_set::StageSet;
+
+pub struct Plan<'a> {
+    pub options: &'a Grade,
+    pub skeleton: &'a Skeleton,
+    pub stages: StageSet,
+}
+
+pub enum Step {
+    /// The stored result was given for the same uploads.
+    Reuse(Record),
+    /// The stored result stays, for this reason.
+    Keep(Record, &'static str),
+    /// The selection replaces the stored result, unless that has the same [`Plan::inputs`].
+    Write(Selection, Arrival, Option<Record>),
+}
+
+impl Plan<'_> {
+    pub fn step(&self, course: &Course, store: &Store, student: &Student) -> Step {
+        let stored = match Record::read(&self.options.output.folder, &student.name) {
+            Ok(old) if self.has_same_uploads(course, student, &old) => return Step::Reuse(old),
+            stored => stored,
+        };
+        let mut selection = selection::select(student, self.skeleton, self.options.tries);
+        let latest = student.uploads.iter().map(|it| it.sequence).max();
+        let arrival = Arrival {
+            uploads: student.uploads.iter().map(|it| it.label.clone()).collect(),
+            sequence: latest.unwrap_or_default(),
+            is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
+        };
+        match stored {
+            _ if self.options.replace => {}
+            Ok(ref old) if store.is_reassigned(old, &arrival) => {
+                selection.doubt = Some(REASSIGNED.into())
+            }
+            Ok(old) if let Some(why) = store.reason_to_keep(&old, &arrival) => {
+                return Step::Keep(old, why);
+            }
+            Err(ref why) if latest.is_none() && course.handed_in.contains(&student.name) => {
+                selection.doubt = Some(format!(
+                    "an earlier run had a hand-in of this student ({why}): grade it again"
+                ));
+            }
+            _ => {}
+        }
+        Step::Write(selection, arrival, stored.ok())
+    }
+
+    /// Whether the stored result is complete, and was given for exactly these uploads under this run's conditions.
+    fn has_same_uploads(&self, course: &Course, student: &Student, stored: &Record) -> bool {
+        let sources = sources::folder(&self.options.output.folder, &student.name);
+        stored.stamp.is_some()
+            && stored.stamp == self.stamp(course, student)
+            && self.may_reuse(stored)
+            && (stored.code.is_none() || sources.exists())
+    }
+
+    /// The [`Record::stamp`] of a student who has uploads, all of which can be read.
+    pub fn stamp(&self, course: &Course, student: &Student) -> Option<String> {
+        let conditions = course.conditions.id(&course.seed_key_id)?;
+        let (stages, in_handout) = (&self.stages, self.options.in_handout);
+        let mut all = format!("{conditions} {stages} {in_handout} {:?}", student.doubt);
+        for upload in &student.uploads {
+            let name = (&upload.file_name, upload.sequence, upload.is_late);
+            all += &format!("\n{name:?} {}", upload.digest.as_ref()?);
+        }
+        (!student.uploads.is_empty()).then(|| checksums::hash_of(all.as_bytes()))
+    }
+
+    pub fn may_reuse(&self, stored: &Record) -> bool {
+        self.options.students.is_empty() && stored.is_settled(self.options.time_limit)
+    }
+
+    /// A hash of everything that decides a student's result.
+    pub fn inputs(&self, course: &Course, student: &Student, selection: &Selection) -> String {
+        let tests = course.conditions.id_of_tests(&course.seed_key_id);
+        let grader = format!("{tests:?} {} {}", self.stages, self.options.in_handout);
+        let uploads: Vec<&String> = student.uploads.iter().map(|it| &it.label).collect();
+        let about = (
+            uploads,
+            &selection.copies,
+            &selection.notes,
+            &selection.doubt,
+        );
+        let mut all = format!("{grader} {about:?}").into_bytes();
+        if let Outcome::Grade(copies) = &selection.outcome {
+            for (name, work) in copies {
+                all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
+                for (path, bytes) in &work.files {
+                    all.extend(
+                        format!("\n{} {}\n", lab::portable::slashed(path), bytes.len()).bytes(),
+                    );
+                    all.extend(bytes);
+                }
+            }
+        }
+        checksums::hash_of(&all)
+    }
+}
