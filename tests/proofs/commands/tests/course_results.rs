@@ -353,7 +353,9 @@ fn a_late_hand_in_is_graded_as_the_class_was() {
     let class = class("results_key");
     class.copy.write("key", "last week's key");
     arrive(&class, &["ann_1_20_11.pdf"], "--seed-key key --tries best").has("begins new results");
-    arrive(&class, &["bo_2_21_12.pdf"], "").has("key, --tries best");
+    arrive(&class, &["bo_2_21_12.pdf"], "")
+        .has("run: --seed-key")
+        .has("run: --tries best");
     class.copy.write("key", "this week's key");
     for options in ["", "--seed-key key", "--dry-run"] {
         class.grade(options).ends_with(2).has("another seed key");

@@ -54,11 +54,8 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
     let mut course = earlier::continued(workbook, earlier.as_ref(), some_stages, options)?;
     course.announce(earlier.as_ref(), out);
-    if !remembered.is_empty() {
-        style::put(&format!(
-            "  as in the last run: {}\n",
-            remembered.join(", ")
-        ));
+    for option in remembered {
+        style::put(&format!("  as in the last run: {option}\n"));
     }
     let skeleton = Skeleton::of(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;

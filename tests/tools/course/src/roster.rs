@@ -81,7 +81,8 @@ pub fn is_excuse(cell: &str) -> bool {
     ["ex", "excused"].contains(&&*cell.to_lowercase())
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+/// Those before `Section` tell who a student is.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 enum Column {
     Name,
     FirstName,
@@ -293,24 +294,9 @@ impl Table {
         };
         table.recognise_translated_canvas();
         table.worksheet = worksheet::recognise(&mut table);
-        let tells_who = |column: &Column| {
-            ![
-                Column::Section,
-                Column::Group,
-                Column::Grade,
-                Column::GradedAt,
-                Column::Maximum,
-                Column::Status,
-                Column::SubmittedAt,
-            ]
-            .contains(column)
-        };
-        table
-            .columns
-            .iter()
-            .flatten()
-            .any(tells_who)
-            .then_some(table)
+        let mut known = table.columns.iter().flatten();
+        let tells_who = known.any(|it| *it < Column::Section);
+        tells_who.then_some(table)
     }
 
     /// Canvas's gradebook begins with the name, `ID` and one or two ids of the SIS, whatever the other words of the titles are.
