@@ -7,7 +7,7 @@ use lab_core::workbook::verdict::Verdict;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-const TESTS_PER_STAGE: usize = 3;
+const TESTS_PER_STAGE: usize = 5;
 
 pub fn summary(course: &Course, records: &[Record]) -> String {
     let graded = records.iter().filter(|it| it.status == Status::Graded);
