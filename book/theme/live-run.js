@@ -6,7 +6,7 @@
 'use strict';
 (() => {
   const folder = new URL('../assets/live/', /** @type {HTMLScriptElement} */ (document.currentScript).src);
-  /** @type {Promise<Record<string, {server?: string, module?: string} | undefined>>} */
+  /** @type {Promise<Record<string, {server?: string, module?: string, yours?: string} | undefined>>} */
   const engines =
     location.protocol.startsWith('http') && document.querySelector('live-run') && !document.getElementById('whole-book')
       ? fetch(new URL('engines.json', folder))
@@ -20,6 +20,8 @@
   class LiveRun extends HTMLElement {
     /** @type {Promise<{open(link: string): Promise<void>} | undefined> | undefined} */
     picture = undefined;
+    /** @type {{choose(side: string): Promise<void>} | undefined} */
+    sides = undefined;
 
     get name() {
       return this.getAttribute('puzzle') ?? this.getAttribute('lab');
@@ -33,7 +35,7 @@
 
     async engine() {
       const entry = (await engines)[this.getAttribute('lab') ?? ''];
-      return entry?.server || typeof WebAssembly === 'object' ? entry : undefined;
+      return entry?.server || (entry?.module && typeof WebAssembly === 'object') ? entry : undefined;
     }
 
     async connectedCallback() {
@@ -42,8 +44,10 @@
       // The recorded run is not drawn while it is unknown whether the reader will see it.
       this.say('loading', 'The simulator is loading…');
       const engine = await this.engine();
-      if (!engine)
-        return this.say('recorded', `This is ${this.fallback}, because this copy of the book has no simulator for it.`);
+      if (!engine) {
+        this.say('recorded', `This is ${this.fallback}, because this copy of the book has no simulator for it.`);
+        return this.offerYours();
+      }
       // The server may compile for a minute, and the reader has the recorded run in the meantime.
       if (engine.server)
         this.say(
@@ -65,6 +69,17 @@
       return (this.picture ??= this.load());
     }
 
+    /**
+     * A puzzle needs one of our bugs, and a picture with `ours-only` needs our own types.
+     * @param {object} [picture]
+     */
+    async offerYours(picture) {
+      const entry = (await engines)[this.getAttribute('lab') ?? ''];
+      if (!entry?.yours || this.matches('[puzzle], [ours-only]')) return;
+      const { Sides } = await import(new URL('sides.js', folder).href);
+      this.sides = await Sides.offer(this, entry, picture);
+    }
+
     async load() {
       const engine = await this.engine();
       if (!engine) return undefined;
@@ -76,6 +91,7 @@
           (/** @type {string} */ link) => new URL(`#run/${this.name}/${link}`, location.href).href,
         );
         this.say('live', '');
+        await this.offerYours(picture);
         return picture;
       } catch (error) {
         return this.say('recorded', `This is ${this.fallback}. ${/** @type {Error} */ (error).message}`);
@@ -91,6 +107,7 @@
     if (link === undefined || !host) return;
     host.scrollIntoView();
     const picture = await host.start();
+    await host.sides?.choose('ours');
     if (picture) await picture.open(link);
     else
       host.say(

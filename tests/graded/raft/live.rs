@@ -58,10 +58,26 @@ fn scene(name: &str, scenario: Scenario<Raft>, checker: impl Checker<Raft>) -> S
         .firing(|timer| matches!(timer, Timer::Election))
 }
 
+/// Needs only the tasks of stage 1. No server restarts, because without a disk it would forget its vote.
+fn elections() -> AnyScene {
+    let of_servers = ["crash", "pause", "resume", "fire"];
+    let of_network = ["isolate", "rejoin", "cut", "heal", "drop", "hold", "release", "copy"];
+    let scenario = servers(1, &FIVE, "Five servers elect a leader");
+    Scene::new("elections", ms(40), scenario, <(ElectionSafety, Monotonic)>::default())
+        .watching_from(WORDING, &[SAFETY[0], SAFETY[5]])
+        .with_facts(
+            serde_json::json!({ "without_logs": true, "bugs": ["G7", "G16a", "G16b", "G16c"] }),
+        )
+        .allowing([Fault::Hold, Fault::Copy])
+        .firing(|timer| matches!(timer, Timer::Election))
+        .only(&[&of_servers[..], &of_network].concat())
+        .erased()
+}
+
 /// The first scene is the picture of the lab's first page.
 pub fn scenes() -> Vec<AnyScene> {
     let five = writing(servers(3, &FIVE, "Five Raft servers and a client that writes"), &FIVE);
-    [scene("five", five, Safety::default()).erased()]
+    [scene("five", five, Safety::default()).erased(), elections()]
         .into_iter()
         .chain(puzzle_scenes::scenes())
         .collect()

@@ -12,6 +12,7 @@ use std::process::ExitCode;
 
 const USAGE: &str = "\
 cargo lab live LAB                     answer each line of standard input: see tests/live/src/protocol.rs
+cargo lab live LAB yours               the same, with the code in labs/LAB
 cargo lab live LAB play SCENE …        print the events of a run
 cargo lab live LAB frame SCENE …       print its last frame as JSON
 cargo lab live LAB search SCENE …      find few further moves that break an invariant

@@ -28,6 +28,7 @@ mod moves;
 pub mod protocol;
 mod scene;
 mod session;
+pub mod yours;
 
 pub use engine::{Engine, Lab};
 pub use figure::Figure;

@@ -19,6 +19,8 @@
 //! it, and list the labs that can run. For any other lab, the page shows the recorded run.
 //!
 //! - `{"lock":{"server":"/.lab/live/lock"}}`: POST the question there. The first answer waits for the compiler.
+//! - `{"lock":{"yours":"/.lab/yours/lock"}}`: the same for the learner's code. An answer also has `printed`, the end of the code's
+//!   output, and a failure of the code is a [`Problem`] of the kind `yours`. A GET gives a text that changes with each save.
 //! - `{"lock":{"module":"modules/lock.wasm"}}`, relative to this file: WebAssembly. It imports nothing. Write the question's UTF-8
 //!   bytes to `allocate(length)`, call `ask()`, and read `length()` bytes at `answer()`. If `ask()` traps, the answer is still
 //!   there: it is the [`Problem`] of a panic. Then make a new instance, and ask for a time before [`Problem::at`].

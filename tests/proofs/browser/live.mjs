@@ -18,7 +18,7 @@ const { values: given } = parseArgs({ options: { site: { type: 'string' }, url: 
 const withoutRecordings = (page) => String(page).replace(/<trace-player[\s\S]*?<\/trace-player>/g, '');
 const site = await serve(given.site, { '.html': withoutRecordings }), runs = liveRuns(given.site).filter((run) => !given.only || run.lab === given.only);
 const toys = runs.filter((run) => run.lab === 'toys'), ofLabs = runs.filter((run) => run.lab !== 'toys');
-const pictures = ofLabs.filter((run) => !run.puzzle && !run.figure), puzzles = ofLabs.filter((run) => run.puzzle);
+const pictures = ofLabs.filter((run) => !run.puzzle && !run.figure && !run.scene), puzzles = ofLabs.filter((run) => run.puzzle);
 const figures = ofLabs.filter((run) => run.figure);
 
 await check(`the book has ${pictures.length} pictures, ${figures.length} figures, ${puzzles.length} puzzles and ${toys.length} toys`, () => {

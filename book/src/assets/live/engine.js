@@ -10,7 +10,7 @@ const PATIENCE = 15_000;
  * @property {number} interval Milliseconds between two questions while a run plays.
  */
 
-/** @typedef {{server?: string, module?: string}} Entry What `engines.json` says about a lab. */
+/** @typedef {{server?: string, module?: string, yours?: string}} Entry What `engines.json` says about a lab. */
 
 /** @type {Map<string, Engine>} */
 const engines = new Map();
@@ -30,11 +30,11 @@ export const engineOf = (lab, entry) => {
 /** @type {(kind: string, message: string) => Answer} */
 const failure = (kind, message) => ({ error: { kind, message } });
 
-/** @type {(path: string) => Engine} */
-const server = (path) => ({
+/** @type {(path: string, signal?: AbortSignal) => Engine} */
+export const server = (path, signal) => ({
   interval: 66,
   ask: (question) =>
-    fetch(path, { method: 'POST', body: JSON.stringify(question) })
+    fetch(path, { method: 'POST', body: JSON.stringify(question), signal })
       .then((response) => response.json())
       .catch(() => failure('unavailable', 'The server does not answer. Start it again with “cargo lab”.')),
 });

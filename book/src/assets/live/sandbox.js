@@ -47,7 +47,9 @@ export const sandbox = (about, scene) => ({
   attach(picture) {
     const { playback } = picture,
       below = picture.part('below');
-    const bugOptions = about.bugs.map(({ id, name, title }) => html`<option value="${id}">${name}: ${title}</option>`);
+    // A scene of one stage lists the bugs that can act in it.
+    const bugs = about.bugs.filter(({ id }) => scene.facts?.bugs?.includes(id) ?? true);
+    const bugOptions = bugs.map(({ id, name, title }) => html`<option value="${id}">${name}: ${title}</option>`);
     patch(
       picture.part('above'),
       html`<div class="lv-help"><p>Click a node, a message or a link to disturb it.</p>

@@ -8,6 +8,15 @@ import { Picture } from './picture.js';
 import { PuzzleSetting } from './puzzle.js';
 import { sandbox } from './sandbox.js';
 
+/**
+ * A picture or a figure on the page.
+ * @typedef {object} View
+ * @property {HTMLElement} root
+ * @property {(link: string) => Promise<void>} open Shows a shared run.
+ * @property {(engine: Engine, whose: {ours: boolean}) => Promise<void>} use Shows the same with other code.
+ * @property {(now: boolean) => unknown} [hold] Stops its time, or lets it go on.
+ */
+
 /** @type {(host: Element, about: About) => Promise<Setting>} */
 const settingOf = async (host, about) => {
   const id = host.getAttribute('puzzle'),
@@ -50,15 +59,29 @@ const openLink = async (picture, link) => {
 };
 
 /**
- * Appends the picture to `host`. Rejects with a sentence for the reader if the lab cannot run.
- * @param {HTMLElement} host
- * @param {Entry} entry
- * @param {(link: string) => string} address Makes the address of a shared run.
+ * Repeats the reader's moves with other code, up to the same time.
+ * @type {(picture: Picture, engine: Engine) => Promise<void>}
  */
-export const start = async (host, entry, address) => {
-  const lab = host.getAttribute('lab') ?? '',
-    engine = engineOf(lab, entry);
-  if (host.hasAttribute('figure')) return (await import('./figures/figure.js')).startFigure(host, engine);
+const replay = async (picture, engine) => {
+  const { playback, cluster, setting } = picture;
+  const { about } = await demand(engine, { ask: 'about' });
+  const { frame, problem, playing } = playback;
+  cluster.options.facts = about?.scenes.find(({ name }) => name === setting.scene.name)?.facts;
+  playback.engine = engine;
+  picture.note(html``);
+  await playback.load({ ...frame.run, bug: null }, problem?.at || frame.now);
+  // Without a moment before the failure, the frame is still that of the earlier code.
+  if (playback.problem && !playback.problem.at) throw new Error(playback.problem.message);
+  // A run that the earlier code has stopped goes on.
+  playback.play(playing || (Boolean(problem) && likesMotion()));
+  if (!picture.part('diagram').hidden) await picture.view(true);
+};
+
+const likesMotion = () => !matchMedia('(prefers-reduced-motion: reduce)').matches;
+
+/** @type {(host: HTMLElement, engine: Engine, address: (link: string) => string) => Promise<View>} */
+const startPicture = async (host, engine, address) => {
+  const lab = host.getAttribute('lab') ?? '';
   const [{ about }] = await Promise.all([demand(engine, { ask: 'about' }), styleSheet('picture.css')]);
   const setting = await settingOf(host, /** @type {About} */ (about));
   const { moves, at } = setting.opening ?? { moves: setting.run.moves, at: setting.start };
@@ -71,8 +94,34 @@ export const start = async (host, entry, address) => {
   const wait = (/** @type {string} */ reason, /** @type {boolean} */ now) =>
     now ? playback.hold(reason) : playback.release(reason);
   new IntersectionObserver((seen) => wait('out of sight', !seen.at(-1)?.isIntersecting)).observe(host);
-  playback.play(
-    !host.hasAttribute('puzzle') && !setting.opening && !matchMedia('(prefers-reduced-motion: reduce)').matches,
-  );
-  return { open: (/** @type {string} */ link) => openLink(picture, link) };
+  playback.play(!host.hasAttribute('puzzle') && !setting.opening && likesMotion());
+  return {
+    root: picture.root,
+    open: (link) => openLink(picture, link),
+    use: (other) => replay(picture, other),
+    hold: (now) => wait('other code', now),
+  };
+};
+
+/**
+ * Appends the picture to `host`. Rejects with a sentence for the reader if the lab cannot run.
+ * @param {HTMLElement} host
+ * @param {Entry} entry
+ * @param {(link: string) => string} address Makes the address of a shared run.
+ */
+export const start = async (host, entry, address) => {
+  const engine = engineOf(host.getAttribute('lab') ?? '', entry);
+  if (host.hasAttribute('figure')) return (await import('./figures/figure.js')).startFigure(host, engine);
+  return startPicture(host, engine, address);
+};
+
+/**
+ * The same for the learner's code, where ours does not run. Its runs have no addresses.
+ * @type {(host: HTMLElement, engine: Engine) => Promise<View>}
+ */
+export const startYours = async (host, engine) => {
+  if (!host.hasAttribute('figure')) return startPicture(host, engine, () => '');
+  const figure = await (await import('./figures/figure.js')).Figure.of(host);
+  host.append(figure.root);
+  return figure;
 };

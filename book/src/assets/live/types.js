@@ -38,7 +38,7 @@
 /** @typedef {{kind: string, message: string, at?: number | null}} Problem */
 /**
  * @typedef {{about?: About, frame?: Frame, diagram?: {trace: object, figure: string}, figure?: object,
- *   error?: Problem}} Answer
+ *   printed?: string, error?: Problem}} Answer
  */
 
 /**

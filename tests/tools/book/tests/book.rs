@@ -358,10 +358,8 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
     }
     let served = Served::start(&fixture, 0);
     let list = served.ask("GET /assets/live/engines.json HTTP/1.1\r\nHost: localhost");
-    assert!(
-        list.ends_with(r#"{"lock":{"server":"/.lab/live/lock"}}"#),
-        "{list}"
-    );
+    let wanted = r#"{"lock":{"server":"/.lab/live/lock","yours":"/.lab/yours/lock"},"raft":{"yours":"/.lab/yours/raft"}}"#;
+    assert!(list.ends_with(wanted), "{list}");
     fs::create_dir_all(fixture.0.path().join("tests/exercises/toys")).expect("a folder");
     let own = "Host: localhost\r\nOrigin: http://localhost";
     for (lab, headers, wanted) in [

@@ -2,13 +2,14 @@
 //!
 //! Both build the same program for each lab: the reference with all its bugs, its scenes and its puzzles. `workspace.rs`
 //! writes the sources, and `programs.rs` compiles them. The documentation of the package `live` says what the program does.
-//! One more program, `toys`, has the small systems that belong to no lab.
+//! One more program, `toys`, has the small systems that belong to no lab. `yours.rs` runs the learner's code instead.
 
 mod about;
 mod folder;
 mod programs;
 mod site;
 mod workspace;
+mod yours;
 
 use lab::command_line::CommandLine;
 use lab::error::{Error, GOOD, code};
@@ -44,6 +45,10 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
 
 /// Builds the lab's native program, and runs it with these words.
 fn live(workbook: &Workbook, lab: &str, words: Vec<String>) -> Result<u8, Error> {
+    if words == ["yours"] {
+        yours::serve(workbook, names::find(workbook, lab)?.whole_lab())?;
+        return Ok(GOOD);
+    }
     let program = match Program::toys(workbook).filter(|toys| toys.name() == lab) {
         Some(toys) => toys,
         None => Program::Reference(names::find(workbook, lab)?.whole_lab()),

@@ -29,19 +29,30 @@ pub fn write(workbook: &Workbook, programs: &[Program], folder: &Path) -> Result
             Program::Toys => write_toys(workbook, &folder)?,
         }
     }
+    let members: Vec<String> = programs
+        .iter()
+        .map(|program| format!("{}/program", program.name()))
+        .collect();
+    write_root(workbook, members, Table::new(), folder)
+}
+
+/// Writes the manifest and the lock file of a workspace. `profiles` has the compiler's settings for single packages.
+pub fn write_root(
+    workbook: &Workbook,
+    members: Vec<String>,
+    mut profiles: Table,
+    folder: &Path,
+) -> Result<(), Error> {
     let mut root = read_table(&workbook.root.join("Cargo.toml"))?;
     let mut workspace = take_table(&mut root, "workspace");
     let mut dependencies = take_table(&mut workspace, "dependencies");
     make_paths_absolute(&mut dependencies, &workbook.root);
     let package = take_table(&mut workspace, "package");
-    let members: Vec<String> = programs
-        .iter()
-        .map(|program| format!("{}/program", program.name()))
-        .collect();
     let mut runner = take_table(&mut take_table(&mut root, "profile"), PROFILE);
     // With the runner's settings for the simulator's crates, the native programs can reuse what was compiled for the book.
     let mut of_simulator = take_table(&mut runner, "package");
     of_simulator.retain(|name, settings| name != "*" && settings.get("debug").is_none());
+    profiles.extend(of_simulator);
     // A run must be the same on both platforms, so both check for overflows, and neither has debug assertions.
     let manifest = toml! {
         [workspace]
@@ -60,7 +71,7 @@ pub fn write(workbook: &Workbook, programs: &[Program], folder: &Path) -> Result
 
         [profile.runner]
         inherits = "dev"
-        package = of_simulator
+        package = profiles
     };
     write_if_new(&folder.join("Cargo.toml"), &manifest.to_string())?;
     // The same versions as everywhere. Cargo removes from the copy what these labs do not need.
@@ -72,27 +83,14 @@ pub fn write(workbook: &Workbook, programs: &[Program], folder: &Path) -> Result
 fn write_lab(workbook: &Workbook, lab: &Lab, folder: &Path) -> Result<(), Error> {
     let (woven, about) = about::read(workbook, lab)?;
     let solution = workbook.solution_folder(&lab.name);
-    let mut manifest = read_table(&solution.join("Cargo.toml"))?;
-    let library = take_table(&mut manifest, "lib").remove("name");
-    let library = library
-        .as_ref()
-        .and_then(Value::as_str)
-        .unwrap_or(&lab.name);
-    let mut dependencies = take_table(&mut manifest, "dependencies");
-    dependencies.retain(|_, dependency| dependency.get("optional").is_none());
-    make_paths_absolute(&mut dependencies, &solution);
+    let (library, mut dependencies) = library_of(lab, &solution)?;
     let name = format!("{}-woven", lab.name);
-    let mut reference = package(&name, library, dependencies.clone());
+    let mut reference = package(&name, &library, dependencies.clone());
     // A bug may leave a variable unused.
     reference.extend(toml! { lints.rust.warnings = "allow" });
     write_package(&folder.join("woven"), &reference, &woven)?;
 
-    let live = workbook.root.join("tests/live").display().to_string();
-    dependencies.extend(toml! {
-        live = { path = live }
-        serde_json = { workspace = true }
-        sim = { workspace = true }
-    });
+    dependencies.extend(scene_dependencies(workbook));
     dependencies.insert(name, toml! { path = "../woven" }.into());
     let scenes = workbook.graded_folder(&lab.name).join("live.rs");
     let plant = format!("{library}::planted::set");
@@ -104,6 +102,30 @@ fn write_lab(workbook: &Workbook, lab: &Lab, folder: &Path) -> Result<(), Error>
         &plant,
         folder,
     )
+}
+
+/// The name of the library of the package in `folder`, and the dependencies that it always has.
+pub fn library_of(lab: &Lab, folder: &Path) -> Result<(String, Table), Error> {
+    let mut manifest = read_table(&folder.join("Cargo.toml"))?;
+    let library = take_table(&mut manifest, "lib").remove("name");
+    let library = library
+        .as_ref()
+        .and_then(Value::as_str)
+        .unwrap_or(&lab.name);
+    let mut dependencies = take_table(&mut manifest, "dependencies");
+    dependencies.retain(|_, dependency| dependency.get("optional").is_none());
+    make_paths_absolute(&mut dependencies, folder);
+    Ok((library.to_owned(), dependencies))
+}
+
+/// What scenes and figures can use besides the lab's own dependencies.
+pub fn scene_dependencies(workbook: &Workbook) -> Table {
+    let live = workbook.root.join("tests/live").display().to_string();
+    toml! {
+        live = { path = live }
+        serde_json = { workspace = true }
+        sim = { workspace = true }
+    }
 }
 
 fn write_toys(workbook: &Workbook, folder: &Path) -> Result<(), Error> {
@@ -143,7 +165,7 @@ fn write_program(
     write_package(&folder.join("program"), &program, &sources)
 }
 
-fn package(name: &str, library: &str, dependencies: Table) -> Table {
+pub fn package(name: &str, library: &str, dependencies: Table) -> Table {
     toml! {
         package = { name = name, version = "0.0.0", edition = { workspace = true } }
         lib = { name = library }
@@ -151,12 +173,12 @@ fn package(name: &str, library: &str, dependencies: Table) -> Table {
     }
 }
 
-fn write_package(folder: &Path, manifest: &Table, sources: &Sources) -> Result<(), Error> {
+pub fn write_package(folder: &Path, manifest: &Table, sources: &Sources) -> Result<(), Error> {
     skeleton::lay(folder, sources)?;
     write_if_new(&folder.join("Cargo.toml"), &manifest.to_string())
 }
 
-fn take_table(table: &mut Table, name: &str) -> Table {
+pub fn take_table(table: &mut Table, name: &str) -> Table {
     match table.remove(name) {
         Some(Value::Table(inner)) => inner,
         _ => Table::new(),

@@ -31,9 +31,15 @@ const log = (node, frame) => {
   });
 };
 
+/** @type {typeof log} */
+const ballot = (node, frame) => {
+  const chosen = frame.nodes.find((one) => one.id === raftOf(node).voted_for);
+  return nothing(chosen ? `voted for ${chosen.name}` : 'has not voted');
+};
+
 /** @type {Drawing} */
 export default {
-  node(node, frame) {
+  node(node, frame, facts) {
     const { role, current_term: term, voted_for: vote, leader_id: leader } = raftOf(node),
       leads = role === 'Leader',
       { store } = node.view;
@@ -48,7 +54,7 @@ export default {
       status: ROLES[role],
       ring: leads ? undefined : timer(node, /election/),
       note: chosen ? `voted ${chosen.name}` : undefined,
-      body: html`${log(node, frame)}${
+      body: html`${facts?.without_logs ? ballot(node, frame) : log(node, frame)}${
         store &&
         nothing(
           Object.entries(store)
@@ -58,7 +64,10 @@ export default {
       }`,
     };
   },
-  legend: (frame) => html`${logLegend(start(frame), LEGEND)}${newestCall(frame)}`,
+  legend: (frame, facts) =>
+    facts?.without_logs
+      ? html`<p class="cl-key">${LEGEND.more}</p>`
+      : html`${logLegend(start(frame), LEGEND)}${newestCall(frame)}`,
   cargo({ text }) {
     const term = text.match(/^AppendEntries .*?\(term (\d+)\).* after /)?.[1];
     return term ? { text: term, hue: Number(term) } : undefined;

@@ -4,6 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::env;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
 use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
@@ -16,11 +17,13 @@ use super::Site;
 use super::answer::{JSON, is_name};
 use super::http::{Request, Response};
 
-const ROUTE: &str = "/.lab/live/";
+const OURS: &str = "/.lab/live/";
+const YOURS: &str = "/.lab/yours/";
 /// The program of the toy systems, which needs no reference.
 const TOYS: &str = "toys";
 
-/// The programs that have been started, by their labs. A lab's first question waits for the compiler, and other labs go on.
+/// The programs that have been started, by their words after `cargo lab live`. A lab's first question waits for the compiler,
+/// and other programs go on.
 #[derive(Default)]
 pub struct Engines(Mutex<BTreeMap<String, Arc<Mutex<Option<Engine>>>>>);
 
@@ -36,22 +39,34 @@ struct Engine {
 pub fn answer(request: &Request, site: &Site) -> Option<Response> {
     let answer = match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/assets/live/engines.json") => list(&site.root).to_string(),
+        ("GET" | "HEAD", path) => version(&site.root, lab_after(YOURS, path)?).to_string(),
         ("POST", path) => {
-            let lab = path.strip_prefix(ROUTE).filter(|lab| is_name(lab))?;
+            let lab = lab_after(OURS, path).or(lab_after(YOURS, path))?;
             if !request.is_own_post() {
                 let why = "a live run is played from a page of this book, not from another site";
                 return Some(Response::text(403, why));
             }
             match serde_json::from_slice(&request.body) {
-                Ok(question) => {
-                    ask(site, lab, &question).unwrap_or_else(|why| problem("unavailable", &why))
-                }
+                Ok(question) => program(&site.root, lab, path.starts_with(YOURS))
+                    .and_then(|words| ask(site, &words, &question))
+                    .unwrap_or_else(|why| problem("unavailable", &why)),
                 Err(why) => problem("question", &format!("The question is malformed: {why}.")),
             }
         }
         _ => return None,
     };
     Some(Response::new(200, JSON, answer))
+}
+
+fn lab_after<'p>(route: &str, path: &'p str) -> Option<&'p str> {
+    path.strip_prefix(route).filter(|lab| is_name(lab))
+}
+
+/// A text that changes whenever the learner saves a source of this lab.
+fn version(root: &Path, lab: &str) -> Value {
+    let mut hasher = DefaultHasher::new();
+    lab_replay::stamp::below(vec![root.join("labs").join(lab).join("src")]).hash(&mut hasher);
+    hasher.finish().to_string().into()
 }
 
 fn problem(kind: &str, message: &str) -> String {
@@ -73,47 +88,54 @@ fn has_reference(root: &Path, lab: &str) -> bool {
         .is_file()
 }
 
-/// Why this program cannot run here.
-fn obstacle(root: &Path, lab: &str) -> Option<String> {
-    if lab == TOYS && root.join("tests/exercises").join(TOYS).is_dir() {
-        return None;
+/// The words after `cargo lab live` that start this program, or why it cannot run here.
+fn program(root: &Path, lab: &str, is_yours: bool) -> Result<String, String> {
+    if lab == TOYS && !is_yours && root.join("tests/exercises").join(TOYS).is_dir() {
+        return Ok(lab.to_owned());
     }
     if !has_scenes(root, lab) {
-        return Some(format!("This workbook has no live scenes of {lab}."));
+        return Err(format!("This workbook has no live scenes of {lab}."));
     }
-    let why = || format!("This workbook has no reference solution of {lab}, so it cannot run one.");
-    (!has_reference(root, lab)).then(why)
+    match is_yours {
+        true => Ok(format!("{lab} yours")),
+        false if has_reference(root, lab) => Ok(lab.to_owned()),
+        false => Err(format!(
+            "This workbook has no reference solution of {lab}, so it cannot run one."
+        )),
+    }
 }
 
-/// The labs that can run here, each with the address for its questions.
+/// The labs that can run here, each with the addresses for its questions.
 fn list(root: &Path) -> Value {
     let folders = std::fs::read_dir(root.join("tests/graded"))
         .into_iter()
         .flatten()
         .flatten();
     let labs = folders.filter_map(|folder| folder.file_name().into_string().ok());
-    labs.chain([TOYS.to_owned()])
-        .filter(|lab| obstacle(root, lab).is_none())
-        .map(|lab| (lab.clone(), json!({ "server": format!("{ROUTE}{lab}") })))
-        .collect()
+    let mut list = json!({});
+    for lab in labs.chain([TOYS.to_owned()]) {
+        for (key, route) in [("server", OURS), ("yours", YOURS)] {
+            if program(root, &lab, route == YOURS).is_ok() {
+                list[&lab][key] = format!("{route}{lab}").into();
+            }
+        }
+    }
+    list
 }
 
-fn ask(site: &Site, lab: &str, question: &Value) -> Result<String, String> {
-    if let Some(why) = obstacle(&site.root, lab) {
-        return Err(why);
-    }
+fn ask(site: &Site, words: &str, question: &Value) -> Result<String, String> {
     let mut all = site
         .engines
         .0
         .lock()
         .unwrap_or_else(PoisonError::into_inner);
-    let slot = Arc::clone(all.entry(lab.to_owned()).or_default());
+    let slot = Arc::clone(all.entry(words.to_owned()).or_default());
     drop(all);
     let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
     let mut engine = match slot.take() {
         Some(engine) => engine,
-        None => Engine::start(&site.root, lab)
-            .map_err(|why| format!("`cargo lab live {lab}` did not start: {why}."))?,
+        None => Engine::start(&site.root, words)
+            .map_err(|why| format!("`cargo lab live {words}` did not start: {why}."))?,
     };
     match engine.ask(question) {
         Some(answer) => {
@@ -121,14 +143,14 @@ fn ask(site: &Site, lab: &str, question: &Value) -> Result<String, String> {
             Ok(answer)
         }
         None => Err(format!(
-            "`cargo lab live {lab}` has ended: {}",
+            "`cargo lab live {words}` has ended: {}",
             engine.last_words()
         )),
     }
 }
 
 impl Engine {
-    fn start(root: &Path, lab: &str) -> io::Result<Engine> {
+    fn start(root: &Path, words: &str) -> io::Result<Engine> {
         // A script that has built the program of `cargo lab live` names it.
         let (program, first) = match env::var_os("LAB_SITE") {
             Some(program) => (program, None),
@@ -138,7 +160,8 @@ impl Engine {
             ),
         };
         let mut command = Command::new(program);
-        command.args(first).args(["live", lab]).current_dir(root);
+        command.args(first).arg("live").args(words.split(' '));
+        command.current_dir(root);
         command
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())

@@ -1,0 +1,59 @@
+//! Makes each function in a copy of the learner's code say when it runs, so that a picture can name one that never returns.
+
+use lab::rust_text::{next_body, words};
+use lab::skeleton;
+use lab_core::source::function_path;
+use lab_core::workbook::manifest::line_of;
+use std::fmt;
+
+/// A function, as a message names it.
+pub struct Function {
+    /// `Ring::insert (task 1.2)`
+    pub name: String,
+    /// `labs/hash-ring/src/ring.rs:82`
+    place: String,
+}
+
+impl fmt::Display for Function {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}, at {}", self.name, self.place)
+    }
+}
+
+/// Returns `text` with a `live::yours::calls::Call` at the start of each function, and appends these functions to `all`. Every line
+/// keeps its number.
+pub fn mark(file: &str, text: &str, all: &mut Vec<Function>) -> String {
+    // If the learner has moved the tasks' comments, the functions still have their names and lines.
+    let tasks = skeleton::tasks(text).unwrap_or_default();
+    let mut marked = String::new();
+    let mut copied = 0;
+    let mut previous_end = 0;
+    for (mut name, range) in function_path::all(text) {
+        let before = &text[previous_end..range.start];
+        previous_end = range.end;
+        let Some((open, _)) = next_body(text, range.start) else {
+            continue;
+        };
+        if !can_mark(before, &text[range.start..open], &text[open + 1..range.end]) {
+            continue;
+        }
+        if let Some(task) = tasks.iter().find(|task| task.body.0 == open) {
+            name += &format!(" (task {})", task.label);
+        }
+        let place = format!("{file}:{}", line_of(text, range.start));
+        all.push(Function { name, place });
+        marked += &text[copied..=open];
+        marked += &format!("let __call = ::lab_calls::Call::begin({});", all.len());
+        copied = open + 1;
+    }
+    marked + &text[copied..]
+}
+
+/// Whether the code still compiles with a call at the start of this body.
+fn can_mark(before: &str, signature: &str, body: &str) -> bool {
+    let is_const = words(before).last() == Some(&"const");
+    let is_pointer_type = words(signature).get(1) == Some(&"(");
+    let has_inner_attribute =
+        words(body).starts_with(&["#", "!"]) || body.contains("//!") || body.contains("/*!");
+    !is_const && !is_pointer_type && !has_inner_attribute
+}

@@ -1,0 +1,157 @@
+//! Builds a lab's scenes or figures against a copy of the learner's code.
+
+use super::functions::{self, Function};
+use crate::workspace;
+use lab::error::Error;
+use lab::skeleton::Sources;
+use lab_core::build::cargo::{self, Package};
+use lab_core::run::testing::{self, Side};
+use lab_core::source::scratch::{read_table, write_if_new};
+use lab_core::workbook::Workbook;
+use lab_core::workbook::manifest::Lab;
+use serde_json::{Value, json};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::atomic::AtomicBool;
+use toml::{Table, toml};
+
+/// The program is a test target of the copy, so it is built like the graded tests, with their limits and their messages.
+const TARGET: &str = "yours";
+
+/// Figures have a program of their own, because scenes take longer to compile, and may need the reference's own types.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Content {
+    Scenes,
+    Figures,
+}
+
+impl Content {
+    /// The name of its root file among the graded tests.
+    fn stem(self) -> &'static str {
+        match self {
+            Content::Scenes => "live",
+            Content::Figures => "figures",
+        }
+    }
+}
+
+pub struct Program {
+    pub file: PathBuf,
+    functions: Vec<Function>,
+}
+
+impl Program {
+    /// The function whose number the program has reported.
+    pub fn function(&self, number: &Value) -> Option<&Function> {
+        self.functions
+            .get(number.as_u64()?.checked_sub(1)? as usize)
+    }
+}
+
+/// The program, or the compiler's first error.
+pub fn build(
+    workbook: &Workbook,
+    lab: &Lab,
+    content: Content,
+    sources: &Sources,
+) -> Result<Result<Program, String>, Error> {
+    let mut functions = Vec::new();
+    let mut copy = sources.clone();
+    for (path, text) in &mut copy {
+        if path.extension().is_some_and(|ending| ending == "rs") {
+            let file = format!("labs/{}/{}", lab.name, path.display()).replace('\\', "/");
+            *text = functions::mark(&file, text, &mut functions);
+        }
+    }
+    // The window's tests are built in another folder, so they never wait for this lock.
+    let target = cargo::book_folder(&workbook.root);
+    let folder = target.join("yours").join(&lab.name).join(content.stem());
+    let package = Package {
+        name: write(workbook, lab, content, &copy, &folder)?,
+        workspace: folder.join("Cargo.toml"),
+        target: Some(target),
+        // A changed file of the copy is always new, so cargo misses no change.
+        parts: Vec::new(),
+        independent: Vec::new(),
+        quiet: true,
+        ..testing::package(workbook, lab, Side::Learner)
+    };
+    let mut built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
+    Ok(match built.programs.remove(TARGET) {
+        Some(file) => Ok(Program { file, functions }),
+        None => Err(built.first_error()),
+    })
+}
+
+/// Writes the workspace, and returns the name of the copy's package.
+fn write(
+    workbook: &Workbook,
+    lab: &Lab,
+    content: Content,
+    copy: &Sources,
+    folder: &Path,
+) -> Result<String, Error> {
+    let graded = workbook.graded_folder(&lab.name);
+    let name = format!("{}-your_{}", lab.name, content.stem());
+    let scenes_name = format!("{name}-scenes");
+    // The compiler's messages and the panics then name the learner's own files.
+    let member = format!("labs/{}", lab.name);
+    let (library, mut dependencies) = workspace::library_of(lab, &graded)?;
+    let of_scenes = workspace::scene_dependencies(workbook);
+
+    let calls = workbook.root.join("tests/live/src/yours/calls.rs");
+    write_library(&folder.join("calls"), "lab_calls", &calls, Table::new())?;
+    let mut of_copy = dependencies.clone();
+    of_copy.extend(toml! { lab_calls.path = "../../calls" });
+    let mut manifest = workspace::package(&name, &library, of_copy);
+    let lints = workspace::take_table(&mut read_table(&graded.join("Cargo.toml"))?, "lints");
+    manifest.extend(toml! {
+        lints = lints
+        test = [{ name = TARGET, path = "main.rs", harness = false }]
+        dev-dependencies.live = (of_scenes["live"].clone())
+        dev-dependencies.scenes = { package = (scenes_name.as_str()), path = "../../scenes" }
+    });
+    workspace::write_package(&folder.join(&member), &manifest, copy)?;
+
+    let root = graded.join(content.stem()).with_extension("rs");
+    dependencies.extend(of_scenes);
+    dependencies.insert(
+        name.clone(),
+        toml! { path = (format!("../{member}")) }.into(),
+    );
+    write_library(&folder.join("scenes"), &scenes_name, &root, dependencies)?;
+
+    let about = json!({ "lab": lab.name, "bugs": [], "puzzles": [] }).to_string();
+    let fields = match content {
+        Content::Scenes => "scenes: scenes::scenes, figures: Vec::new",
+        Content::Figures => "scenes: Vec::new, figures: scenes::all",
+    };
+    let main = format!(
+        "fn main() -> std::io::Result<()> {{\n    \
+         let lab = live::Lab {{ about: {about:?}, plant: drop, {fields} }};\n    \
+         live::yours::main(lab, lab_calls::running, lab_calls::watch)\n}}\n"
+    );
+    write_if_new(&folder.join(&member).join("main.rs"), &main)?;
+
+    // Both are compiled after each save, and a `debug_assert!` must fail as it does in the tests.
+    let settings = toml! {
+        incremental = true
+        debug-assertions = true
+    };
+    let profiles = [name.clone(), scenes_name].map(|package| (package, settings.clone().into()));
+    workspace::write_root(
+        workbook,
+        vec![member],
+        profiles.into_iter().collect(),
+        folder,
+    )?;
+    Ok(name)
+}
+
+/// Writes a package whose root file is elsewhere.
+fn write_library(folder: &Path, name: &str, root: &Path, dependencies: Table) -> Result<(), Error> {
+    let mut manifest = workspace::package(name, name, dependencies);
+    manifest.extend(toml! { lib.path = (root.display().to_string()) });
+    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+    write_if_new(&folder.join("Cargo.toml"), &manifest.to_string())
+}
