@@ -42,7 +42,8 @@ impl Shop {
     /// format, and they earn points too. A post can be `Refused` for a moment, because the buyer's account is new.
     ///
     /// - An order earns at most one point, however often it is in the log.
-    /// - `SETTLE` after the last record and the last fault, each order in the log has its point.
+    /// - `SETTLE` after the last record and the last fault, each order in the log has its point, unless the ledger keeps
+    ///   refusing it.
     /// - Once the shop has settled, it calls the ledger no more for these records, not even after a restart.
     pub(crate) async fn award_points(&self) {
         // lab: starter // Remove this wait when you begin. It lets the first test of task 4.1 end before the `todo!`.
