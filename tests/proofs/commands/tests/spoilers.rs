@@ -33,11 +33,11 @@ fn no_comment_of_a_task_is_given_away_and_no_hunt_has_a_label() {
         for hunt in hunt::of_lab(&workbook, lab).unwrap() {
             let code = sources::with_bug(&workbook, &hunt).unwrap();
             found.extend(leaks(&reference, &code));
-            assert!(
-                !code.values().any(|it| it.contains("**Task")),
-                "{}",
-                hunt.name
-            );
+            for label in ["**Task", "See task", ": see task", "look at task"] {
+                let mut lines = code.values().flat_map(|text| text.lines());
+                let labelled = lines.find(|line| line.contains(label));
+                found.extend(labelled.map(|line| format!("{}: {line}", hunt.name)));
+            }
         }
     }
     assert!(found.is_empty(), "{found:#?}");

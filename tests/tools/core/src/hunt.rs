@@ -7,6 +7,7 @@
 pub mod folder;
 mod manifests;
 pub mod sources;
+mod task_labels;
 
 use crate::source::bugs::{self, Bug};
 use crate::workbook::manifest::{self, Catalogue, Lab};

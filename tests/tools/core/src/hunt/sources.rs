@@ -1,6 +1,6 @@
 //! The code of a hunt. Every file is treated alike, so that the changed lines do not stand out.
 
-use super::Hunt;
+use super::{Hunt, task_labels};
 use crate::source::later_stages;
 use crate::workbook::Workbook;
 use lab::error::Error;
@@ -37,7 +37,7 @@ fn cut(workbook: &Workbook, hunt: &Hunt, whole: &Sources) -> Result<Sources, Err
     for text in rust_files(&mut sources) {
         // A patch changes the line ends of its file.
         *text = without_remarks(&markers::strip(&text.replace("\r\n", "\n")));
-        *text = text.split_inclusive('\n').map(without_label).collect();
+        *text = task_labels::remove(text);
     }
     Ok(sources)
 }
@@ -54,22 +54,6 @@ fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
     let is_rust = |path: &Path| path.extension().is_some_and(|ending| ending == "rs");
     let files = sources.iter_mut();
     files.filter_map(move |(path, text)| is_rust(path).then_some(text))
-}
-
-/// Turns `/// **Task 3.2** (title): returns …` into `/// Returns …`. The labels of the failing stage would lead straight to the bug.
-fn without_label(line: &str) -> String {
-    let Some((indent, labelled)) = line.split_once("/// **Task ") else {
-        return line.to_string();
-    };
-    let mut rest = labelled.split_once("**").map_or(labelled, |(_, rest)| rest);
-    if rest.starts_with(" (") {
-        rest = rest.split_once("):").map_or(rest, |(_, rest)| rest);
-    }
-    let mut contract = rest.trim_start_matches([':', ' ']).to_string();
-    if let Some(first_letter) = contract.get_mut(..1) {
-        first_letter.make_ascii_uppercase();
-    }
-    format!("{indent}/// {contract}")
 }
 
 /// Removes plain comments and debug assertions, because they can describe a line that the bug has changed. Doc comments stay,

@@ -1,0 +1,75 @@
+//! Removes the tasks' numbers from a hunt's code, where they would lead straight to the bug.
+
+use lab::rust_text::tokens;
+
+pub fn remove(source: &str) -> String {
+    let mut source: String = source.split_inclusive('\n').map(without_label).collect();
+    for token in tokens(&source).into_iter().rev() {
+        if source[token.clone()].starts_with('"') {
+            let message = without_advice(&source[token.clone()]);
+            source.replace_range(token, &message);
+        }
+    }
+    source
+}
+
+/// Turns `/// **Task 3.2** (title): returns …` into `/// Returns …`.
+fn without_label(line: &str) -> String {
+    let Some((indent, labelled)) = line.split_once("/// **Task ") else {
+        return line.to_string();
+    };
+    let mut rest = labelled.split_once("**").map_or(labelled, |(_, rest)| rest);
+    if rest.starts_with(" (") {
+        rest = rest.split_once("):").map_or(rest, |(_, rest)| rest);
+    }
+    let mut contract = rest.trim_start_matches([':', ' ']).to_string();
+    if let Some(first_letter) = contract.get_mut(..1) {
+        first_letter.make_ascii_uppercase();
+    }
+    format!("{indent}/// {contract}")
+}
+
+/// Keeps the symptom in a panic's string literal. It loses "(task 3.2)", or else its end from the clause that names a task.
+fn without_advice(literal: &str) -> String {
+    let Some(task) = first_task(literal) else {
+        return literal.to_string();
+    };
+    let (before, after) = literal.split_at(task);
+    if let (Some(before), Some((_, after))) = (before.strip_suffix(" ("), after.split_once(')')) {
+        return without_advice(&format!("{before}{after}"));
+    }
+    let clause_ends = [". ", ": ", "; "].map(|end| before.rfind(end));
+    match clause_ends.into_iter().flatten().max() {
+        Some(end) => format!("{}\"", &before[..end]),
+        // The `todo!` of a later stage.
+        None => literal.to_string(),
+    }
+}
+
+/// Where "task" or "tasks" stands before a number. The literal may continue on the next line between the two.
+fn first_task(literal: &str) -> Option<usize> {
+    let lower = literal.to_ascii_lowercase();
+    let mut starts = lower.match_indices("task").map(|(at, _)| at);
+    starts.find(|at| {
+        let rest = lower[at + "task".len()..].trim_start_matches(['s', ' ', '\\', '\n']);
+        rest.starts_with(|letter: char| letter.is_ascii_digit())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::remove;
+
+    #[test]
+    fn a_panic_keeps_its_symptom_and_names_no_task() {
+        for (given, left) in [
+            ("it ends at {}: see tasks 3.1 and 3.2", "it ends at {}"),
+            ("a: b. See task \\\n    2.6: `arrived` must know", "a: b"),
+            ("`a` (tasks 1.1 to 1.3) or `b` (task 2.1)", "`a` or `b`"),
+            ("a task has ended", "a task has ended"),
+        ] {
+            let panic = |message| format!("panic!(\"{message}\");");
+            assert_eq!(remove(&panic(given)), panic(left));
+        }
+    }
+}
