@@ -10,7 +10,7 @@ pub enum ShellError {
     Open(PathBuf, String),
     /// Another process has the data folder.
     InUse(PathBuf),
-    /// The disk is full; the file is named.
+    /// The disk is full; the file is named. On a thin volume, this is a failed fsync.
     DiskFull(PathBuf),
     /// A write or an fsync failed; what was written since the last sync may be lost.
     Disk(PathBuf, String),
@@ -35,7 +35,8 @@ impl fmt::Display for ShellError {
             ),
             ShellError::DiskFull(path) => write!(
                 f,
-                "the disk is full while writing {}: the node has stopped; free some room and start it again",
+                "the disk is full while writing {}: the node has stopped; free some room, and reboot the machine \
+                 before you start the node again, or it may read data that is only in the page cache",
                 path.display()
             ),
             ShellError::Disk(path, why) => write!(
