@@ -36,7 +36,7 @@ export class Figure {
     const name = host.getAttribute('figure') ?? '';
     const [file] = await Promise.all([
       import(`./${name}.js`),
-      ...['picture.css', 'figures/figures.css'].map(styleSheet),
+      ...['../picture.css', 'figures.css'].map((sheet) => styleSheet(new URL(sheet, import.meta.url).href)),
     ]);
     return new Figure(name, file.default);
   }
