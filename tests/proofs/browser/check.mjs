@@ -94,17 +94,25 @@ async function player() {
     must((await page.locator('.tp-list li.tp-now').first().textContent()).includes('52.000 ms'), 'the list does not show it');
   });
   await check('player: play, pause and speed', async () => {
-    await page.locator('[data-do=first]').first().click();
-    await page.locator('.tp-controls select').first().selectOption('4');
-    await page.locator('[data-do=play]').first().click();
-    await page.waitForFunction(() => parseInt(document.querySelector('.tp-when').textContent.match(/\d+/)[0], 10) > 8);
-    await page.locator('[data-do=play]').first().click();
-    const here = await at(page);
-    await page.waitForTimeout(250);
-    must((await at(page)) === here, 'pause does not hold');
-    await press(stage, ' ');
-    await page.waitForFunction((from) => parseInt(document.querySelector('.tp-when').textContent.match(/\d+/)[0], 10) > from, here);
-    await press(stage, ' ');
+    // With the real clock, a busy machine can reach the run's end before the click on Pause.
+    const timed = await open(figures);
+    await timed.clock.install({ time: 0 });
+    await timed.clock.pauseAt(3_600_000);
+    const secondAfter = async (action) => {
+      await action;
+      await timed.clock.runFor(1000);
+      return at(timed);
+    };
+    const click = (name) => timed.locator(`[data-do=${name}]`).first().click();
+    await click('first');
+    const slow = await secondAfter(click('play'));
+    await click('first');
+    await timed.locator('.tp-controls select').first().selectOption('4');
+    const fast = await secondAfter(click('play'));
+    must(fast > slow, `event ${slow} at normal speed, and ${fast} at four times that`);
+    must((await secondAfter(click('play'))) === fast, 'pause does not hold');
+    must((await secondAfter(timed.locator('.tp-scroll').first().press(' '))) > fast, 'Space does not play');
+    await done(timed);
   });
   await check('player: a click in the diagram goes to that moment', async () => {
     const box = await stage.boundingBox();
