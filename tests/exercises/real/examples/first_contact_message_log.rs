@@ -2,6 +2,12 @@
 //!
 //! Start a broker with `cargo run -p real -- message-log start-kafka`, then
 //! `cargo run -p real --example first_contact_message_log`; another address than `127.0.0.1:9092` goes behind `--`.
+//! In a crate of your own, it needs:
+//! ```toml
+//! [dependencies]
+//! rskafka = { version = "0.6", default-features = false }
+//! tokio = { version = "1", features = ["full"] }
+//! ```
 
 use rskafka::chrono::DateTime;
 use rskafka::client::ClientBuilder;
