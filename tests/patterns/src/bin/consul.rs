@@ -152,9 +152,10 @@ async fn main() -> Result<()> {
         http: reqwest::Client::builder().no_proxy().build()?,
         url: env::var("CONSUL").unwrap_or("http://127.0.0.1:8500".into()),
     };
-    match (env::args().nth(1).as_deref(), env::args().nth(2)) {
-        (Some("serve"), Some(name)) => serve(consul, &name).await,
-        (Some("route"), None) => route(consul).await,
+    let args: Vec<String> = env::args().skip(1).collect();
+    match args.as_slice() {
+        [command, name] if command == "serve" => serve(consul, name).await,
+        [command] if command == "route" => route(consul).await,
         _ => bail!("usage: serve NAME | route"),
     }
 }

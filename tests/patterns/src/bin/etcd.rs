@@ -28,6 +28,7 @@ enum Swap {
 }
 
 /// One client for each member, because `etcd-client` keeps sending calls to a dead one.
+#[derive(Clone)]
 struct Etcd {
     members: Vec<Client>,
 }
@@ -75,7 +76,7 @@ impl Etcd {
         })
     }
 
-    /// Stores the value if the key is still as in `old`.
+    /// Stores the value if the key is still as in `old`. If cancelled, the outcome is unknown.
     async fn swap(&mut self, key: &str, old: &Setting, value: &str) -> Swap {
         let txn = Txn::new()
             .when([Compare::mod_revision(key, CompareOp::Equal, old.changed_at)])
@@ -147,7 +148,8 @@ async fn main() -> Result<()> {
     let local = "127.0.0.1:2379,127.0.0.1:22379,127.0.0.1:32379";
     let mut etcd = Etcd::connect(&env::var("ETCD").unwrap_or(local.into())).await?;
     let key = "six-patterns/limit";
-    match env::args().nth(1).as_deref() {
+    let command = env::args().nth(1);
+    match command.as_deref() {
         Some("raise") => raise(&mut etcd, key).await,
         Some("watch") => etcd.watch(key, |value| println!("limit {value:?}")).await,
         _ => bail!("usage: raise | watch"),

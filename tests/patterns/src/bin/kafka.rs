@@ -26,13 +26,18 @@ async fn create_topic(config: &ClientConfig) -> Result<()> {
     Ok(())
 }
 
-/// Records with the same key go to one partition, and so keep their order.
-async fn produce(mut config: ClientConfig, key: &str, orders: &[String]) -> Result<()> {
-    let producer: FutureProducer = config
+/// A producer has its own threads and connections, so create one, and clone it for each task.
+fn producer(mut config: ClientConfig) -> Result<FutureProducer, KafkaError> {
+    config
         .set("enable.idempotence", "true")
         .set("partitioner", "murmur2_random") // as in Java
         .set("message.timeout.ms", CALL_TIMEOUT.as_millis().to_string())
-        .create()?;
+        .create()
+}
+
+/// Records with the same key go to one partition, and so keep their order.
+/// A cancellation does not take back the record that is being sent.
+async fn produce(producer: &FutureProducer, key: &str, orders: &[String]) -> Result<()> {
     for order in orders {
         let record = FutureRecord::to(TOPIC).key(key).payload(order);
         match producer.send(record, CALL_TIMEOUT).await {
@@ -45,6 +50,7 @@ async fn produce(mut config: ClientConfig, key: &str, orders: &[String]) -> Resu
 }
 
 /// Calls `work` for each record. If that fails or is cancelled, the group gets the record again.
+/// `work` needs its own deadline. At the end, the thread blocks until the consumer has closed.
 async fn consume<F>(mut config: ClientConfig, mut work: impl FnMut(OwnedMessage) -> F) -> Result<()>
 where
     F: Future<Output = Result<()>>,
@@ -87,11 +93,16 @@ async fn main() -> Result<()> {
     let brokers = env::var("KAFKA").unwrap_or("127.0.0.1:9092".into());
     let mut config = ClientConfig::new();
     config.set("bootstrap.servers", brokers);
-    create_topic(&config).await.context("cannot use Kafka")?;
-    let orders: Vec<String> = env::args().skip(2).collect();
-    match env::args().nth(1).as_deref() {
-        Some("produce") if !orders.is_empty() => produce(config, "customer-7", &orders).await,
-        Some("consume") => consume(config, bill).await,
+    let args: Vec<String> = env::args().skip(1).collect();
+    match args.as_slice() {
+        [command, orders @ ..] if command == "produce" && !orders.is_empty() => {
+            create_topic(&config).await.context("cannot use Kafka")?;
+            produce(&producer(config)?, "customer-7", orders).await
+        }
+        [command] if command == "consume" => {
+            create_topic(&config).await.context("cannot use Kafka")?;
+            consume(config, bill).await
+        }
         _ => bail!("usage: produce ORDER... | consume"),
     }
 }

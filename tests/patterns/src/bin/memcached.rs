@@ -3,7 +3,8 @@
 use anyhow::{Context, Result, bail};
 use memcache::exp::{AsyncMetaClient, Ttl};
 use std::{env, io, time::Duration};
-use tokio::{fs, task::spawn_blocking, time::sleep};
+use tokio::time::{sleep, timeout};
+use tokio::{fs, task::spawn_blocking};
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 /// Must be longer than a load. Here that includes your wait before Enter.
@@ -11,9 +12,19 @@ const LEASE_SECONDS: u32 = 60;
 const VALUE_SECONDS: u32 = 300;
 const DATABASE: &str = "six-patterns-price.txt";
 
+#[derive(Clone)]
 struct Cache(AsyncMetaClient);
 
 impl Cache {
+    async fn connect(address: &str) -> Result<Self> {
+        let client = AsyncMetaClient::builder()
+            .connect_timeout(Some(CALL_TIMEOUT))
+            .io_timeout(Some(CALL_TIMEOUT));
+        // This only looks up the name, which the two timeouts above do not cover.
+        let client = timeout(CALL_TIMEOUT, client.connect_async(address)).await??;
+        Ok(Self(client))
+    }
+
     /// Returns the cached value, or else calls `load`, which needs its own deadline.
     async fn get(&self, key: &str, load: impl AsyncFnOnce() -> Result<Vec<u8>>) -> Result<Vec<u8>> {
         for _ in 0..10 {
@@ -73,18 +84,17 @@ async fn load_price() -> Result<Vec<u8>> {
 #[tokio::main]
 async fn main() -> Result<()> {
     let address = env::var("MEMCACHED").unwrap_or("127.0.0.1:11211".into());
-    let client = AsyncMetaClient::builder()
-        .connect_timeout(Some(CALL_TIMEOUT))
-        .io_timeout(Some(CALL_TIMEOUT));
-    let cache = Cache(client.connect_async(address).await?);
+    let cache = Cache::connect(&address).await;
+    let cache = cache.context("cannot use memcached")?;
     let key = "six-patterns:price";
-    match (env::args().nth(1).as_deref(), env::args().nth(2)) {
-        (Some("get"), None) => {
+    let args: Vec<String> = env::args().skip(1).collect();
+    match args.as_slice() {
+        [command] if command == "get" => {
             let price = cache.get(key, load_price).await?;
             println!("the price is {}", String::from_utf8_lossy(&price));
             Ok(())
         }
-        (Some("set"), Some(price)) => {
+        [command, price] if command == "set" => {
             fs::write(DATABASE, price).await?;
             cache.invalidate(key).await
         }

@@ -27,7 +27,8 @@ impl Database {
     /// PostgreSQL then rolls back what is neither prepared nor committed.
     async fn call<T>(&self, work: impl AsyncFnOnce(Client) -> Result<T>) -> Result<T> {
         let mut config: tokio_postgres::Config = self.url.parse()?;
-        config.options(OPTIONS);
+        let given = config.get_options().unwrap_or_default();
+        config.options(format!("{OPTIONS} {given}"));
         let session = async {
             let connected = config.connect(NoTls).await;
             let (client, connection) = connected.context("cannot use PostgreSQL")?;
@@ -89,9 +90,9 @@ impl Database {
     }
 }
 
-/// Returns whether the changes are committed. After an error, the outcome is unknown.
-async fn transfer(log: &Database, changes: &[(&Database, i64)]) -> Result<bool> {
-    let id = Uuid::new_v4();
+/// Returns whether the changes are committed. Each call needs a new `id`, also for a retry.
+/// After an error or a cancellation the outcome is unknown, and `decide` with `false` settles it.
+async fn transfer(log: &Database, id: Uuid, changes: &[(&Database, i64)]) -> Result<bool> {
     let mut commit = true;
     for (database, change) in changes {
         if let Err(error) = database.prepare(id, *change).await {
@@ -128,14 +129,17 @@ async fn main() -> Result<()> {
         prefix: "six-patterns-b:",
     };
     let log = &a; // stores all decisions
-    match env::args().nth(1).as_deref() {
+    let command = env::args().nth(1);
+    match command.as_deref() {
         Some("setup") => {
             let create = async |client: Client| Ok(client.batch_execute(TABLES).await?);
             a.call(create).await?;
             b.call(create).await?;
         }
         Some("transfer") => {
-            let committed = transfer(log, &[(&a, -10), (&b, 10)]).await?;
+            let id = Uuid::new_v4();
+            println!("transfer {id}");
+            let committed = transfer(log, id, &[(&a, -10), (&b, 10)]).await?;
             ensure!(committed, "the transfer is aborted");
         }
         Some("recover") => {
