@@ -1,16 +1,32 @@
 // node faults.mjs SYSTEM: starts the system as its page says, and causes the page's fault. `right` runs the page's program, and
 // `wrong` the same without its guarding line.
 import assert from 'node:assert/strict';
+import { execSync } from 'node:child_process';
 import fs from 'node:fs';
-import { block, build, checkQuotes, freePorts, guard, moved, name } from './page.mjs';
+import { block, blocks, build, checkExcerpt, checkQuotes, checkSpawn, compile, excerpt, freePorts, guard, moved, name, read } from './page.mjs';
 import { folder, shell, succeeds, Terminal, until } from './terminal.mjs';
 
 const start = moved(block('sh').trim());
+const example = (topic) => moved(read(`tests/exercises/real/examples/first_contact_${topic}.rs`));
 const listens = (port) => until(() => succeeds(moved(`(: </dev/tcp/127.0.0.1/${port})`)));
+
+/** Starts the server of ours that the page offers. Without optimization, it compiles sooner. */
+async function ourServer(port) {
+  const command = moved(blocks('sh')[1]).replace('--release', '--locked --quiet --config profile.dev.opt-level=0');
+  execSync(command.split(' -- ')[0].replace('cargo run', 'cargo build'), { stdio: 'inherit' });
+  const server = new Terminal(command, { cwd: process.cwd() });
+  await listens(port);
+  return server;
+}
 
 async function memcached(right, wrong) {
   const server = new Terminal(start);
   await listens(11211);
+  await lateFill(server, right, wrong);
+  await lateFill(await ourServer(11211), right, wrong);
+}
+
+async function lateFill(server, right, wrong) {
   for (const [run, price] of [[wrong, 10], [right, 20]]) {
     await run('set 10').ends();
     const slow = run('get');
@@ -54,7 +70,8 @@ async function postgres(right, wrong) {
   server.lastSignal = 'SIGQUIT'; // also ends its children, and frees their shared memory
   await server.sees('ready to accept connections');
   await shell(moved(block('console').replace(/^cargo.*/gm, '')));
-  const sql = (text) => shell(moved(`psql -XAt -h 127.0.0.1 -p 5544 -U bank bank_a -c "${text}"`));
+  const psql = moved('psql -XAt -h 127.0.0.1 -p 5544 -U bank -d bank_a');
+  const sql = (text) => shell(`${psql} -c "${text}"`);
   await sql("BEGIN; PREPARE TRANSACTION 'foreign'");
   await right('setup').ends();
 
@@ -66,13 +83,17 @@ async function postgres(right, wrong) {
 
   for (const [run, steps, balances] of [[right, 0, '100, 100'], [right, 1, '90, 110'], [right, 2, '80, 120'], [wrong, 2, '70, 120']]) {
     const killed = run('transfer');
+    const id = await killed.sees(/[\da-f-]{36}/);
     for (let step = 0; step < steps; step += 1) await killed.enter();
     await killed.sees('Enter');
     await killed.kill();
     assert.equal((await run('recover').ends()).split('\n').at(-1), `balances (${balances})`);
+    assert.equal(await sql(`SELECT commit FROM six_patterns.decisions WHERE id = '${id}'`), run === right && steps > 0 ? 't' : 'f');
   }
   await right('transfer').ends();
   assert.equal(await right('setup').ends(), 'balances (60, 130)');
+  await shell(`${psql} -v ON_ERROR_STOP=1 -c 'SET search_path = six_patterns' -f - <<<"${excerpt(lab, 'sql')}"`);
+  assert.equal(await right('setup').ends(), 'balances (50, 130)');
   assert.equal(await sql('SELECT gid FROM pg_prepared_xacts'), 'foreign');
   await server.kill();
 }
@@ -91,7 +112,8 @@ async function consul(right, wrong) {
   assert.equal(await wrong('route').sees(/.*\n/), `${during} \n`);
   right('serve b');
   await router.sees(before);
-  await server.kill();
+  await server.sees(/health\/service\S*index=[1-9]/);
+  server.signal('SIGINT');
   await router.sees('keeping the last ring');
   await router.sees(before);
 }
@@ -122,19 +144,37 @@ async function etcd(right, wrong) {
   await shell(`${ctl([22379])} compact 5`);
   compacted.signal('SIGCONT');
   assert.equal(await compacted.sees(/limit .*\n/), 'limit "30"\n');
+
+  // A client that chooses a member by chance would pass a single run.
+  const firstContact = compile(example('raft'));
+  for (let run = 0; run < 20; run += 1) assert.match(await firstContact().ends(), /read Some\(Ok\("200"\)\)$/);
+  await shell('kill -9 $(cat target/etcd/c.pid)');
+  assert.match(await watch.ends(1), /cannot use etcd/, 'the watch does not stay with a member that has no leader');
 }
 
+const java = (words) => shell(moved(`java -cp 'target/kafka/jars/*' ${words}`));
+
 async function kafka(right, wrong) {
+  const source = example('message_log');
+  const firstContact = compile(source, source.match(/```toml([^`]*)/)[1].replaceAll('//!', ''));
+  assert.match(await firstContact().ends(1), /Kafka at .* has not answered/);
+
   fs.symlinkSync(`${process.cwd()}/tests`, `${folder}/tests`);
   process.env.JAVA_TOOL_OPTIONS = `${process.env.JAVA_TOOL_OPTIONS ?? ''} -XX:TieredStopAtLevel=1`; // saves processor time
-  await new Terminal(start).sees('Kafka Server started');
-  const java = (words) => shell(moved(`java -cp 'target/kafka/jars/*' ${words}`));
+  const server = new Terminal(start);
+  await server.sees('Kafka Server started');
+  await killedConsumer(right, wrong);
+  const segments = '$(ls target/kafka/data/six-patterns-orders-?/*.log | paste -sd,)';
+  assert.match(await java(`kafka.tools.DumpLogSegments --files ${segments}`), /lastSequence: 2 producerId: \d/, 'idempotence is on');
+  await server.kill();
+  await ourServer(9092);
+  await killedConsumer(right, wrong);
+}
+
+async function killedConsumer(right, wrong) {
   const group = 'org.apache.kafka.tools.consumer.group.ConsumerGroupCommand --bootstrap-server 127.0.0.1:9092 --describe --all-groups';
   const commits = (offset) => until(async () => (await java(group)).match(`six-patterns-orders +\\d +${offset} `));
   await right('produce order-1 order-2 order-3').ends();
-  const segments = '$(ls target/kafka/data/six-patterns-orders-?/*.log | paste -sd,)';
-  assert.match(await java(`kafka.tools.DumpLogSegments --files ${segments}`), /lastSequence: 2 producerId: \d/, 'idempotence is on');
-
   const first = right('consume');
   await first.enter();
   await first.sees('billed order-1\nreceived order-2');
@@ -145,18 +185,22 @@ async function kafka(right, wrong) {
   assert.equal(await second.sees(/order-\d/), 'order-2');
   await commits(2);
   await second.kill();
-  assert.equal(await right('consume').sees(/order-\d/), 'order-3');
+  const third = right('consume');
+  assert.equal(await third.sees(/order-\d/), 'order-3');
+  await third.kill();
 }
 
-const [fault, command] = {
-  consul: [consul, 'route'],
-  etcd: [etcd, 'raise'],
-  kafka: [kafka, 'consume'],
-  memcached: [memcached, 'set 10'],
-  postgres: [postgres, 'setup'],
-  redis: [redis, ''],
+const [fault, command, lab] = {
+  consul: [consul, 'route', 'hash-ring'],
+  etcd: [etcd, 'raise', 'raft'],
+  kafka: [kafka, 'consume', 'message-log'],
+  memcached: [memcached, 'set 10', 'cache'],
+  postgres: [postgres, 'setup', 'two-phase-commit'],
+  redis: [redis, '', 'lock'],
 }[name];
 checkQuotes();
+if (name !== 'postgres') checkExcerpt(lab); // that one is SQL, which runs above
+checkSpawn();
 const right = build();
 const wrong = build(guard);
 assert.match(await right(command).ends(1), RegExp(`cannot use ${name}`, 'i'), 'with a silent server');

@@ -8,11 +8,30 @@ import { folder, Terminal } from './terminal.mjs';
 
 const ENTITIES = { lt: '<', gt: '>', amp: '&', quot: '"', '#39': "'", '#x27': "'" };
 const textOf = (html) => html.replace(/<[^>]*>/g, '').replace(/&(#?\w+);/g, (_, name) => ENTITIES[name]);
-const read = (file) => fs.readFileSync(file, 'utf8');
+export const read = (file) => fs.readFileSync(file, 'utf8');
 
 export const name = process.argv[2];
 const html = read(`${process.env.BOOK}/patterns/${name}.html`);
-export const block = (language) => textOf(html.match(`<code class="language-${language}\\b[^>]*>([^]*?)</code>`)[1]);
+export const blocks = (language, page = html) =>
+  [...page.matchAll(`<code class="language-${language}\\b[^>]*>([^]*?)</code>`)].map((match) => textOf(match[1]));
+export const block = (language) => blocks(language)[0];
+
+/** The listing on the lab's first page, in the section that links to the program. */
+export function excerpt(lab, language) {
+  const sections = read(`${process.env.BOOK}/${lab}/index.html`).split('</main>')[0].split('<h2').slice(1);
+  const linking = sections.filter((section) => section.includes(`patterns/${name}.html`));
+  return blocks(language, linking.join(''))[0] ?? assert.fail(`the first page of ${lab} shows no lines beside a link to ${name}`);
+}
+
+/** The excerpt's lines are in the program, in the same order. Its comments are its own. */
+export function checkExcerpt(lab) {
+  const code = (text) => text.split('\n').map((line) => line.trim()).filter((line) => line && !line.startsWith('//'));
+  let next = 0;
+  for (const line of code(excerpt(lab, 'rust'))) {
+    next = code(block('rust')).indexOf(line, next) + 1;
+    assert(next > 0, `the first page of ${lab} shows a line that the program lacks there: ${line}`);
+  }
+}
 
 // Each port of the pages is replaced by a free one. Until `freePorts`, it accepts connections and never answers.
 const silent = new Map();
@@ -36,16 +55,27 @@ export function checkQuotes() {
 /** The line that the page tells the reader to remove. */
 export const guard = textOf(html.match(/Without\s+the\s+line[^<]*<code>(.*?)<\/code>/)[1]);
 
-/** Builds the program, without the one line that contains `removed`. Returns a function that runs it. */
+/** Builds the program, without the one line that contains `removed`. */
 export function build(removed) {
   const lines = moved(block('rust')).split('\n');
   const kept = lines.filter((line) => !removed || !line.includes(removed));
   assert.equal(lines.length - kept.length, removed ? 1 : 0, `lines with ${removed}`);
+  return compile(kept.join('\n'));
+}
+
+/** The program also compiles as a spawned task. Clippy's `future_not_send` does not see what a generic function needs for that. */
+export function checkSpawn() {
+  const task = block('rust').replace('#[tokio::main]\nasync fn main', 'async fn task');
+  compile(`${task}\nfn main() { tokio::spawn(task()); }`);
+}
+
+/** Builds a new crate, and returns a function that runs it. */
+export function compile(source, dependencies = block('toml')) {
   const crate = fs.mkdtempSync(`${folder}/crate-`);
   execFileSync('cargo', ['init', '--quiet', '--vcs', 'none', '--name', 'pattern'], { cwd: crate });
-  fs.writeFileSync(`${crate}/Cargo.toml`, read(`${crate}/Cargo.toml`).replace('[dependencies]', block('toml')));
-  fs.writeFileSync(`${crate}/src/main.rs`, kept.join('\n'));
-  execFileSync('cargo', ['build', '--quiet'], { cwd: crate, stdio: 'pipe' });
+  fs.writeFileSync(`${crate}/Cargo.toml`, read(`${crate}/Cargo.toml`).replace('[dependencies]', dependencies));
+  fs.writeFileSync(`${crate}/src/main.rs`, source);
+  execFileSync('cargo', ['build', '--quiet'], { cwd: crate, stdio: 'pipe', encoding: 'utf8' });
   fs.copyFileSync(`${process.env.CARGO_TARGET_DIR}/debug/pattern`, `${crate}/pattern`);
   // A variable of the developer's must not lead the program to another server.
   return (words = '') => new Terminal(`exec '${crate}/pattern' ${words}`, { env: { PATH: process.env.PATH } });
