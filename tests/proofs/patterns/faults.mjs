@@ -113,6 +113,11 @@ async function consul(right, wrong) {
   right('serve b');
   await router.sees(before);
   await server.sees(/health\/service\S*index=[1-9]/);
+  // Other programs often register without an address.
+  const service = moved('http://127.0.0.1:8500/v1/agent/service');
+  const { ID, Service: Name, Port } = await (await fetch(`${service}/six-patterns-web-a`)).json();
+  assert.ok((await fetch(`${service}/register`, { method: 'PUT', body: JSON.stringify({ ID, Name, Port }) })).ok);
+  await right('route').sees(before);
   server.signal('SIGINT');
   await router.sees('keeping the last ring');
   await router.sees(before);

@@ -15,7 +15,14 @@ const CALL_TIMEOUT: Duration = Duration::from_secs(3);
 #[derive(Deserialize)]
 #[serde(rename_all = "PascalCase")]
 struct Entry {
+    node: Node,
     service: Backend,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Node {
+    address: String,
 }
 
 #[derive(Clone, Deserialize)]
@@ -31,9 +38,13 @@ struct Backend {
 struct Ring(BTreeMap<u64, Backend>);
 
 impl Ring {
-    fn new(entries: &[Entry]) -> Self {
+    fn new(entries: Vec<Entry>) -> Self {
         let mut points = BTreeMap::new();
-        for Entry { service } in entries {
+        for Entry { node, mut service } in entries {
+            // A backend that has registered no address has that of its machine.
+            if service.address.is_empty() {
+                service.address = node.address;
+            }
             for point in 0..200 {
                 let label = format!("{}#{point}", service.id);
                 points.insert(xxh3_64(label.as_bytes()), service.clone());
@@ -86,7 +97,7 @@ impl Consul {
         let next: u64 = header.context("Consul sent no index")?.to_str()?.parse()?;
         // An index can go back, for example after a restore. Then we start again.
         let next = if next < index { 0 } else { next.max(1) };
-        Ok((Ring::new(&answer.json::<Vec<_>>().await?), next))
+        Ok((Ring::new(answer.json().await?), next))
     }
 
     /// Keeps a ring up to date in the background, as long as it has a receiver.
