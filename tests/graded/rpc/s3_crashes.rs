@@ -49,8 +49,7 @@ fn a_late_copy_after_a_crash_is_not_executed() {
 #[test]
 fn the_server_crashes_between_any_two_effects() {
     grade(AT_MOST_ONCE, |t| {
-        // The book plays the last run: the crash after one write and its sync.
-        for effects in [0, 1, 3, 4, 5, 6, 7, 2] {
+        for effects in 0..8 {
             play(t, &one_client(config()), |w| {
                 w.crash_at_effect(SERVER, effects);
                 let call = add(w, A, 1);

@@ -11,6 +11,7 @@ use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::source::bugs::Bug;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Figure, Lab, Stage};
+use lab_debugger::TraceFile;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
@@ -64,14 +65,42 @@ impl<'a> Traces<'a> {
             Some(name) => format!("“{name}”"),
             None => bug.id.clone(),
         };
-        let (package, built) = mutant;
-        let with = self.play(package, built, stage, test, Some(&in_title))?;
+        let titled = Settings {
+            bug: Some(in_title),
+            ..Settings::default()
+        };
+        let with = self.play(mutant, stage, test, titled)?;
         self.keep(&format!("{name}-bug"), with)?;
         if !self.is_included(&name)? {
             return Ok(());
         }
-        let without = self.play(&self.package, &self.reference, stage, test, None)?;
+        // A test may play several scripts. The mutant stops at the first that fails, but the reference goes on to the last.
+        let same_script = Settings {
+            part: self.failing_part(mutant, stage, test)?,
+            ..Settings::default()
+        };
+        let without = self.play((&self.package, &self.reference), stage, test, same_script)?;
         self.keep(&name, without)
+    }
+
+    /// The number of the script at which `test` stops. Only a trace for the debugger has this number.
+    fn failing_part(
+        &self,
+        mutant: (&Package, &Built),
+        stage: &Stage,
+        test: &str,
+    ) -> Result<Option<usize>, Error> {
+        let failures = PrivateFolder::new()?;
+        let for_debugger = Settings {
+            failures: Some(failures.join("")),
+            ..Settings::default()
+        };
+        let Some(json) = self.play(mutant, stage, test, for_debugger)? else {
+            return Ok(None);
+        };
+        let file = TraceFile::from_json(&String::from_utf8_lossy(&json))
+            .map_err(|why| Error::Environment(format!("the trace of {test}: {why}")))?;
+        Ok(Some(file.trace.part))
     }
 
     /// Whether a page of the book, or of a bug, includes the trace `name`.
@@ -89,8 +118,9 @@ impl<'a> Traces<'a> {
                 let mut tests = stage.tests().iter();
                 tests.any(|other| other.name == *test)
             });
+            let reference = (&self.package, &self.reference);
             let trace = match stage {
-                Some(stage) => self.play(&self.package, &self.reference, stage, test, None)?,
+                Some(stage) => self.play(reference, stage, test, Settings::default())?,
                 None => None,
             };
             self.keep(name, trace)?;
@@ -119,19 +149,17 @@ impl<'a> Traces<'a> {
 
     fn play(
         &self,
-        package: &Package,
-        built: &Built,
+        (package, built): (&Package, &Built),
         stage: &Stage,
         test: &str,
-        bug: Option<&str>,
+        settings: Settings,
     ) -> Result<Option<Vec<u8>>, Error> {
         let place = PrivateFolder::new()?;
         let file = place.join("trace.json");
         let settings = Settings {
             trace: Some(file.clone()),
-            bug: bug.map(str::to_string),
             filter: Filter::Named(test.to_string()),
-            ..Settings::default()
+            ..settings
         };
         testing::run_built(
             package,
