@@ -197,6 +197,10 @@ async function handout() {
       await learner.close();
     });
   }
+  await check('no picture has locked or used the folder in which the tests are built', () => {
+    const all = path.join(given.copy, 'target/lab');
+    assert.deepEqual(fs.readdirSync(all).map((key) => fs.readdirSync(path.join(all, key)).sort()), [['book', 'workbook']]);
+  });
 }
 
 for (const checks of given.part === 'handout' ? [handout] : [ring, raft]) await checks();

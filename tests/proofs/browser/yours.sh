@@ -25,5 +25,5 @@ build_lab_book
 cargo --quiet lab course handout "$work/handout" rpc lock cache hash-ring message-log two-phase-commit raft --yes
 rm -rf "$book_target/yours"
 check clone "$clone"
-export CARGO_TARGET_DIR=$work/target CARGO_BUILD_BUILD_DIR=$work/target
+unset CARGO_TARGET_DIR CARGO_BUILD_BUILD_DIR
 check handout "$work/handout"

@@ -19,6 +19,12 @@ pub fn of(root: &Path) -> PathBuf {
     chosen(root).join("lab").join(key(root))
 }
 
+/// The folder for all that the book and its pictures need. Cargo locks the folder that it builds in, so a learner's tests would
+/// wait if it were theirs.
+pub fn of_book(root: &Path) -> PathBuf {
+    of(root).join("book")
+}
+
 /// The folders in `folder` that cargo has made for a `build.target` of the user's settings. Each is named after its platform.
 pub fn platforms(folder: &Path) -> Vec<PathBuf> {
     // The runner's own subfolders have names of one word, or no profile's folder.
@@ -60,7 +66,8 @@ fn chosen(root: &Path) -> PathBuf {
             .take(3)
             .find(|folder| folder.join(lock).is_file())
     };
-    let behind_the_door = above(TURN).and_then(|folder| folder.parent()?.parent());
+    let behind_the_door =
+        above(TURN).and_then(|folder| folder.ancestors().find(|it| it.ends_with("lab"))?.parent());
     let target = behind_the_door.or_else(|| above(".cargo-lock")?.parent());
     match (named, target) {
         (Some(named), _) if named.is_absolute() => named,

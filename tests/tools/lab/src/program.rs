@@ -30,7 +30,11 @@ impl Build {
             program,
             workspace: workspace.to_path_buf(),
             root: root.to_path_buf(),
-            folder: build_folder::of(root),
+            folder: match program {
+                // A page of the book starts this build, at any moment.
+                Program::Site => build_folder::of_book(root),
+                _ => build_folder::of(root),
+            },
         }
     }
 
@@ -52,7 +56,7 @@ impl Build {
         if let Some(file) = self.finished() {
             return Ok(file);
         }
-        build_folder::begin(&self.folder, &self.root);
+        build_folder::begin(&build_folder::of(&self.root), &self.root);
         let (times, mut parts) = (self.times(), self.parts());
         if self.program == Program::Learn {
             parts.push(Part::kit(&self.workspace));

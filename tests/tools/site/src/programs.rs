@@ -3,7 +3,7 @@
 use crate::workspace;
 use lab::error::Error;
 use lab::{build_folder, cargo};
-use lab_core::build::cargo::{allowing_warnings, book_folder, executables};
+use lab_core::build::cargo::{allowing_warnings, executables};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use std::collections::BTreeMap;
@@ -81,7 +81,7 @@ pub fn build(
     programs: &[Program],
     platform: Platform,
 ) -> Result<Vec<PathBuf>, Error> {
-    let folder = book_folder(&workbook.root);
+    let folder = build_folder::of_book(&workbook.root);
     let _lock = build_folder::lock(&folder, &AtomicBool::new(false))?;
     let sources = folder.join("live");
     workspace::write(workbook, programs, &sources)?;

@@ -279,19 +279,13 @@ fn build(
     Ok(built)
 }
 
-/// The folder in which the book's program and the live programs are built. Cargo locks the folder that it builds in, so a learner's
-/// tests would wait if it were theirs.
-pub fn book_folder(root: &Path) -> PathBuf {
-    build_folder::of(root).join("book")
-}
-
 /// The command that builds the book's program.
 pub fn build_book(root: &Path) -> Command {
     // The settings of the profile `book` under the name of the runner's profile, so that the live programs can use its crates.
     const SETTINGS: &str = "profile.runner.inherits='book'";
     let mut command = cargo();
     command.args(["build", "--package", "lab-book", "--config", SETTINGS]);
-    build_in(&mut command, &book_folder(root));
+    build_in(&mut command, &build_folder::of_book(root));
     command
 }
 

@@ -2,6 +2,7 @@
 
 use super::functions::{self, Function};
 use crate::workspace;
+use lab::build_folder;
 use lab::error::Error;
 use lab::skeleton::Sources;
 use lab_core::build::cargo::{self, Package};
@@ -64,7 +65,7 @@ pub fn build(
         }
     }
     // The window's tests are built in another folder, so they never wait for this lock.
-    let target = cargo::book_folder(&workbook.root);
+    let target = build_folder::of_book(&workbook.root);
     let folder = target.join("yours").join(&lab.name).join(content.stem());
     let package = Package {
         name: write(workbook, lab, content, &copy, &folder)?,
