@@ -94,7 +94,9 @@
         await this.offerYours(picture);
         return picture;
       } catch (error) {
-        return this.say('recorded', `This is ${this.fallback}. ${/** @type {Error} */ (error).message}`);
+        this.say('recorded', `This is ${this.fallback}. ${/** @type {Error} */ (error).message}`);
+        await this.offerYours();
+        return undefined;
       }
     }
   }

@@ -18,6 +18,19 @@ const ELECTION = 'raft/src/election.rs', VOTE = 'self.votes.insert(from);';
 const reference = (file) => new URL(`../../../solutions/${file}`, import.meta.url);
 const solve = (file) => fs.cpSync(reference(file), path.join(given.copy, 'labs', file), { recursive: true });
 
+// For each lab, a right solution that differs from the reference where the pictures use it.
+const VARIANTS = {
+  cache: 'numbered.md', 'hash-ring': 'sorted.md', lock: 'eager.md', 'message-log': 'distrustful.md',
+  raft: 'eager.md', rpc: 'journal', 'two-phase-commit': 'careful.md',
+};
+
+function solveDifferently(lab) {
+  const variant = new URL(`../labs/${lab}/variants/${VARIANTS[lab]}`, import.meta.url);
+  solve(`${lab}/src`);
+  if (fs.statSync(variant).isDirectory()) fs.cpSync(variant, path.join(given.copy, 'labs', lab, 'src'), { recursive: true });
+  else execFileSync('git', ['apply', '-p2', '--directory=labs'], { cwd: given.copy, input: fs.readFileSync(variant) });
+}
+
 // Saves the reference's file with one change, and returns the place of that change.
 function save(file, old, changed) {
   const text = fs.readFileSync(reference(file), 'utf8');
@@ -172,6 +185,16 @@ async function raft() {
     const line = await learner.follows(() => save(ELECTION, VOTE, 'self.leader_id.unwrap();'));
     assert.match(await learner.problem(), new RegExp(`panicked in Raft::on_vote .* at ${line}: .*None`));
   });
+  await check('the run plays on after the fix, and after a save that does not compile at first', async () => {
+    await learner.page.emulateMedia({ reducedMotion: 'no-preference' });
+    await learner.follows(() => solve(ELECTION));
+    await learner.passes(await learner.now());
+    await learner.follows(() => save(ELECTION, VOTE, 'if {'));
+    assert.match(await learner.problem(), /does not compile: .*labs\/raft\/src\/election.rs:\d+/);
+    await learner.follows(() => solve(ELECTION));
+    await learner.passes(await learner.now());
+    assert.equal(await learner.problem(), '');
+  });
   await learner.close();
 }
 
@@ -179,7 +202,7 @@ async function handout() {
   const switchable = runs.filter((run) => run.lab !== 'toys' && !run.puzzle && (run.lab !== 'rpc' || run.figure));
   await check('the handout has the figures, the first pictures and the elections', () => assert.ok(switchable.length >= 15));
   for (const run of switchable) {
-    await check(`handout, ${run.page}: names an open task, and runs the finished lab`, async () => {
+    await check(`handout, ${run.page}: names an open task, and runs another right solution than ours`, async () => {
       const sources = path.join(given.copy, 'labs', run.lab, 'src');
       fs.rmSync(sources, { recursive: true });
       fs.cpSync(new URL(`../../../labs/${run.lab}/src`, import.meta.url), sources, { recursive: true });
@@ -188,8 +211,10 @@ async function handout() {
       if (!run.figure && !(await learner.problem())) await learner.key('End');
       assert.match(await learner.problem(), /still to do, in .* at labs\//);
       await learner.switchTo('Ours');
-      assert.ok(await learner.host.locator('.live-says').isVisible() && !(await learner.root.isVisible()));
-      solve(`${run.lab}/src`);
+      // The handout keeps these two references, because other labs are compiled with them.
+      const hasOurs = ['hash-ring', 'raft'].includes(run.lab);
+      assert.deepEqual([await learner.root.isVisible(), await learner.host.locator('.live-says').isVisible()], [hasOurs, !hasOurs]);
+      solveDifferently(run.lab);
       await learner.switchTo('Yours');
       if (!run.figure) await learner.key('End');
       assert.equal(await learner.problem(), '');

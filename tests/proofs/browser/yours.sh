@@ -4,7 +4,7 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 cd "$here/../../.."
-. "$here/address.sh"
+. tests/proofs/browser/address.sh
 . tests/proofs/scripts/clone.sh
 work=$(mktemp -d)
 servers=()
