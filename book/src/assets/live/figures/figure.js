@@ -30,6 +30,8 @@ export class Figure {
   asked = undefined;
   /** Whether something has changed since that question. */
   isOutdated = false;
+  /** Whether our code has bugs to switch on. A reference in a handout has none. */
+  hasBugs = false;
 
   /** The figure that a `<live-run>` names. It is empty until it gets an engine. @param {Element} host */
   static async of(host) {
@@ -62,7 +64,7 @@ export class Figure {
   /** Draws the same settings with this engine. Only ours has bugs to switch on. @param {Engine} engine */
   use(engine, { ours = true } = {}) {
     this.engine = engine;
-    this.controls.offerBugs(ours);
+    this.controls.offerBugs(ours && this.hasBugs);
     return this.refresh();
   }
 
@@ -115,7 +117,9 @@ export class Figure {
  * @type {(host: Element, engine: Engine) => Promise<Figure>}
  */
 export const startFigure = async (host, engine) => {
-  const figure = await Figure.of(host);
+  const [figure, { about, error }] = await Promise.all([Figure.of(host), engine.ask({ ask: 'about' })]);
+  if (error) throw new Error(error.message);
+  figure.hasBugs = Boolean(about?.bugs.length);
   await figure.use(engine);
   if (figure.problem) throw new Error(figure.problem);
   host.append(figure.root);
