@@ -349,6 +349,21 @@ fn points_are_scaled_to_the_gradebooks_maximum_only_when_asked() {
 }
 
 #[test]
+fn a_maximum_that_is_no_number_is_not_passed_over() {
+    for roster in [
+        "Student,ID,Section,toy (5)\nPoints Possible,,,ten\nAnn,1,A,\n",
+        "Student,ID,Section,toy (5),toy (6)\nPoints Possible,,,30,9\nAnn,1,A,,\n",
+        "Identifier,Name,Grade,Scale\nParticipant 7,Ann,,\"1\n2\"\n",
+    ] {
+        let class = class("results_no_number");
+        class.copy.write("roster", roster);
+        let dry = class.grade("--roster roster --dry-run");
+        dry.has("no single number as the maximum");
+        class.grade("--roster roster --scale").ends_with(2);
+    }
+}
+
+#[test]
 fn a_late_hand_in_is_graded_as_the_class_was() {
     let class = class("results_key");
     class.copy.write("key", "last week's key");
@@ -360,5 +375,13 @@ fn a_late_hand_in_is_graded_as_the_class_was() {
     for options in ["", "--seed-key key", "--dry-run"] {
         class.grade(options).ends_with(2).has("another seed key");
     }
+    arrive(&class, &[], "").ends_with(0);
+    assert_eq!(grades(&class), "1=11 2=12");
+    // Release 0.3.1 did not store the key's file.
+    let stored = class.copy.read("results/course.json");
+    let stored = stored.replace("seed_key_file", "unknown");
+    class.copy.write("results/course.json", &stored);
+    class.copy.write("seed.key", "last week's key");
+    arrive(&class, &["cy_3_22_13.pdf"], "").has("run: --seed-key seed.key");
     arrive(&class, &[], "--seed-key key --new-key").has("differ in the id of the seed key");
 }

@@ -254,7 +254,7 @@ fn a_student_who_has_submitted_gets_no_zero() {
 fn a_github_name_is_remembered_and_is_no_login() {
     let class = Class::new("roster_github");
     class.hand_in("Wizz-87/lib.rs", &class.skeleton());
-    for roster in ["GitHub,Login\n@wizz-87,ann", "Login\nann"] {
+    for roster in ["Username (GitHub),Login\n@wizz-87,ann", "Login\nann"] {
         class.copy.write("roster", roster);
         let said = class.grade("--no-sandbox --roster roster --report canvas");
         said.ends_with(0).has("1 student: ");

@@ -53,10 +53,6 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let mut stages = stages.within(lab)?;
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
     let mut course = earlier::continued(workbook, earlier.as_ref(), some_stages, options)?;
-    course.announce(earlier.as_ref(), out);
-    for option in remembered {
-        style::put(&format!("  as in the last run: {option}\n"));
-    }
     let skeleton = Skeleton::of(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
@@ -95,10 +91,14 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let chosen = chosen(&course, &class, options)?;
     class.retain(|it| chosen.contains(&it.name));
     absent.retain(|it| chosen.contains(&it.name));
+    earlier::keep_key(earlier.as_ref(), &mut course, &class, options)?;
+    course.announce(earlier.as_ref(), out);
+    for option in remembered {
+        style::put(&format!("  as in the last run: {option}\n"));
+    }
     course.skipped.clone_from(&inventory.skipped);
     print_skipped(&course.skipped);
     let hidden = hidden::Hidden::read(workbook, lab)?.of_stages(&stages);
-    earlier::check_key(earlier.as_ref(), &course, &class, options)?;
     let points = grader::stage_points(lab, &stages, &hidden, options.in_handout);
     if let Some(note) = gradebook::compare_maxima(&course, points.iter().map(|it| it.max).sum())? {
         style::put(&format!("note: {note}\n"));

@@ -30,9 +30,9 @@ pub struct Roster {
     pub assignments: Vec<String>,
     /// `None` unless the file is Moodle's grading worksheet.
     pub worksheet: Option<Worksheet>,
-    /// The points that the gradebook allows, by the title of the column.
+    /// The points that the gradebook allows, by the title of the column. A cell need not be a number.
     #[serde(default)]
-    pub maxima: BTreeMap<String, f64>,
+    pub maxima: BTreeMap<String, String>,
 }
 
 impl Roster {
@@ -130,7 +130,7 @@ const TITLES: [(Column, &str); 16] = [
     ),
     (
         Column::Alias,
-        "github githubusername githubuser githubname githublogin githubhandle githubaccount githubid gitlab gitlabusername",
+        "github githuburl githubprofile githubbenutzername githublogin githubaccount githubid gitlab gitlabusername",
     ),
     (
         Column::Email,
@@ -143,7 +143,7 @@ const TITLES: [(Column, &str); 16] = [
     ),
     (Column::Grade, "grade bewertung calificacion"),
     (Column::GradedAt, "lastmodifiedgrade"),
-    (Column::Maximum, "maximumgrade"),
+    (Column::Maximum, "maximumgrade scale"),
     (Column::Status, "status"),
     (Column::SubmittedAt, "lastmodifiedsubmission"),
 ];
@@ -239,6 +239,11 @@ fn columns(row: &Row) -> Vec<Option<Column>> {
         // An assignment may have any title, such as `Group (551)`.
         if without_assignment_id(cell).is_some() {
             return None;
+        }
+        // A form has titles such as `Your GitHub user name?`.
+        let aliases = ["githubuser", "githubname", "githubhandle", "namegithub"];
+        if aliases.iter().any(|it| matching::folded(cell).contains(it)) {
+            return Some(Column::Alias);
         }
         // A unit or a remark may follow the title, as in `Name (official)`.
         let bare = cell.split('(').next().unwrap_or_default();
@@ -344,10 +349,11 @@ impl Table {
     }
 
     /// Moodle repeats the maximum in each row. Canvas has a row of maxima, in any language, that is no student's.
-    fn maxima(&self) -> BTreeMap<String, f64> {
+    fn maxima(&self) -> BTreeMap<String, String> {
         let mut cells = self.rows.iter().map(|row| self.cell(row, Column::Maximum));
-        if let Some(maximum) = cells.find_map(number) {
-            return [(self.worksheet.clone().unwrap_or_default().grade, maximum)].into();
+        if let Some(maximum) = cells.find(|cell| !cell.is_empty()) {
+            let words = self.worksheet.clone().unwrap_or_default();
+            return [(words.grade, maximum.to_string())].into();
         }
         let above = self
             .rows
@@ -355,8 +361,7 @@ impl Table {
             .take_while(|row| self.is_canvas && self.cell(row, Column::Id).is_empty());
         let unnamed = above.filter(|row| self.student(row) == Ok(None));
         let rows = unnamed.chain(self.rows.iter().filter(|row| row.has_maxima()));
-        rows.flat_map(|row| self.grades(row))
-            .filter_map(|(title, cell)| Some((title, number(&cell)?)))
+        rows.flat_map(|row| self.titles.iter().cloned().zip(row.cells.clone()))
             .collect()
     }
 

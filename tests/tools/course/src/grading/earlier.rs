@@ -26,10 +26,11 @@ pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<Str
     if options.roster.is_none() && earlier.roster.is_some() {
         words.push("the roster".into());
     }
+    // Releases up to 0.3.1 did not store the file's name, but their manual calls it `seed.key`.
+    let file = earlier.seed_key_file.clone().unwrap_or("seed.key".into());
     if options.seed_key.is_none()
         && !options.new_key
-        && let Some(file) = &earlier.seed_key_file
-        && SeedKey::read(file).is_ok_and(|key| key.id() == earlier.seed_key_id)
+        && SeedKey::read(&file).is_ok_and(|key| key.id() == earlier.seed_key_id)
     {
         options.seed_key = Some(file.clone());
         words.push(format!("--seed-key {}", file.display()));
@@ -148,9 +149,10 @@ fn look_for_others(stages: Option<&StageSet>, options: &Grade) -> Result<(), Err
 }
 
 /// Fails if the run would drop the seed key, or grade only a part of the class with another one.
-pub fn check_key(
+/// A run without hand-ins only writes the tables again, and needs no key.
+pub fn keep_key(
     earlier: Option<&Course>,
-    course: &Course,
+    course: &mut Course,
     class: &[Student],
     options: &Grade,
 ) -> Result<(), Error> {
@@ -158,13 +160,24 @@ pub fn check_key(
     let Some(earlier) = earlier.filter(|it| it.seed_key_id != course.seed_key_id) else {
         return Ok(());
     };
+    if options.new_key {
+        return Ok(());
+    }
+    if options.seed_key.is_none() && class.iter().all(|it| it.uploads.is_empty()) {
+        course.seed_key_id.clone_from(&earlier.seed_key_id);
+        course.seed_key_file.clone_from(&earlier.seed_key_file);
+        return Ok(());
+    }
     let mut stored = earlier.records(out, BTreeMap::new());
     if options.seed_key.is_some() {
+        if options.replace && options.students.is_empty() {
+            return Ok(());
+        }
         for student in class.iter().filter(|it| !it.uploads.is_empty()) {
             stored.retain(|record| record.student != student.name);
         }
     }
-    if options.new_key || !stored.iter().any(Record::has_work) {
+    if !stored.iter().any(Record::has_work) {
         return Ok(());
     }
     let advice = match &earlier.seed_key_file {

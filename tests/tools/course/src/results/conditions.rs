@@ -87,7 +87,7 @@ impl Conditions {
         self.0.get(name).filter(|value| *value != "none")
     }
 
-    /// Each condition that differs, with both values. If the release differs, most others do too, so it is named alone.
+    /// Each condition that differs, with both values. If the release differs, most others do too, so only options are named beside it.
     pub fn differences(&self, other: &Conditions) -> Vec<String> {
         let differs = |name: &str| {
             let unknown = if name == RELEASE { "0.1.0" } else { "unknown" };
@@ -96,7 +96,16 @@ impl Conditions {
             (one != two).then(|| format!("{name} ({a} and {b})"))
         };
         match differs(RELEASE) {
-            Some(release) => vec![release],
+            Some(release) => {
+                let is_option =
+                    |name: &&String| name.starts_with("--") && other.0.contains_key(*name);
+                let options = self
+                    .0
+                    .keys()
+                    .filter(is_option)
+                    .filter_map(|name| differs(name));
+                [release].into_iter().chain(options).collect()
+            }
             None => self.0.keys().filter_map(|name| differs(name)).collect(),
         }
     }

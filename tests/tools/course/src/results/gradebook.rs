@@ -96,12 +96,15 @@ fn maximum(course: &Course) -> Option<f64> {
         _ => None,
     };
     let in_moodle = roster.maxima.get(&roster.words().grade);
-    in_moodle.or(in_canvas).copied()
+    roster::number(in_moodle.or(in_canvas)?)
 }
 
 /// What the instructor must know if the assignment has `max` points. Fails if there is nothing to scale to.
 pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
     let title = course.column_title();
+    let is_export = course.roster.as_ref().is_some_and(|it| {
+        it.worksheet.is_some() || !it.assignments.is_empty() || !it.maxima.is_empty()
+    });
     Ok(match maximum(course) {
         None | Some(..=0.0) if course.is_scaled => {
             return Err(Error::Usage(format!(
@@ -110,6 +113,9 @@ pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Er
         }
         None if Column::find(course, title).is_missing => Some(format!(
             "the roster has no assignment `{title}`, so its excuses and its maximum are not known. If Canvas has the assignment, give its title with --assignment"
+        )),
+        None if is_export => Some(format!(
+            "the roster gives no single number as the maximum of `{title}`. Check that the gradebook's maximum is {max} points, or give a fresh export as --roster"
         )),
         None => None,
         Some(theirs) if (theirs - score(max)).abs() < 0.005 => None,
