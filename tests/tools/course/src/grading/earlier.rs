@@ -23,8 +23,11 @@ pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<Str
     let Some(earlier) = earlier else {
         return Ok(words);
     };
-    if options.roster.is_none() && earlier.roster.is_some() {
-        words.push("the roster".into());
+    if let (None, Some(roster)) = (&options.roster, &earlier.roster) {
+        words.push(match roster.maxima.is_empty() {
+            true => "the roster, stored without the gradebook's maximum".into(),
+            false => "the roster".into(),
+        });
     }
     // Releases up to 0.3.1 did not store the file's name, but their manual calls it `seed.key`.
     let file = earlier.seed_key_file.clone().unwrap_or("seed.key".into());

@@ -102,9 +102,8 @@ fn maximum(course: &Course) -> Option<f64> {
 /// What the instructor must know if the assignment has `max` points. Fails if there is nothing to scale to.
 pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
     let title = course.column_title();
-    let is_export = course.roster.as_ref().is_some_and(|it| {
-        it.worksheet.is_some() || !it.assignments.is_empty() || !it.maxima.is_empty()
-    });
+    let roster = course.roster.as_ref();
+    let is_export = roster.is_some_and(|it| it.worksheet.is_some() || !it.maxima.is_empty());
     Ok(match maximum(course) {
         None | Some(..=0.0) if course.is_scaled => {
             return Err(Error::Usage(format!(
