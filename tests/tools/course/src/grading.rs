@@ -77,20 +77,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         uploads.insert(upload.label.clone());
         course.digests.extend(upload.digest.clone());
     }
-    let mut absent = earlier.as_ref().map_or(Vec::new(), |it| {
-        rows::join(it, &mut class, course.roster.as_ref())
-    });
-    class.retain(|it| options.shard.has(&it.name) || course.kept.contains(&it.name));
-    course.set_rows(class.iter().chain(&absent));
-    course.handed_in.extend(
-        class
-            .iter()
-            .filter(|it| !it.uploads.is_empty())
-            .map(|it| it.name.clone()),
-    );
-    let chosen = chosen(&course, &class, options)?;
-    class.retain(|it| chosen.contains(&it.name));
-    absent.retain(|it| chosen.contains(&it.name));
+    let absent = assign_rows(&mut course, earlier.as_ref(), &mut class, options)?;
     earlier::keep_key(earlier.as_ref(), &mut course, &class, options)?;
     course.announce(earlier.as_ref(), out);
     for option in remembered {
@@ -122,6 +109,30 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         grader.prepare()?;
     }
     Run::new(&grader, &plan, course, store).grade(class, &absent)
+}
+
+/// Gives the course its rows, and limits `class` to the [`chosen`] ones. Returns the chosen earlier rows that `class` lacks.
+fn assign_rows(
+    course: &mut Course,
+    earlier: Option<&Course>,
+    class: &mut Vec<Student>,
+    options: &Grade,
+) -> Result<Vec<Student>, Error> {
+    let mut absent = earlier.map_or(Vec::new(), |it| {
+        rows::join(it, class, course.roster.as_ref())
+    });
+    class.retain(|it| options.shard.has(&it.name) || course.kept.contains(&it.name));
+    course.set_rows(class.iter().chain(&absent));
+    course.handed_in.extend(
+        class
+            .iter()
+            .filter(|it| !it.uploads.is_empty())
+            .map(|it| it.name.clone()),
+    );
+    let chosen = chosen(course, class, options)?;
+    class.retain(|it| chosen.contains(&it.name));
+    absent.retain(|it| chosen.contains(&it.name));
+    Ok(absent)
 }
 
 /// The rows that this run decides: those of its shard, or those that `--student` names and that share an upload with them.
