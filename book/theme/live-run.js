@@ -45,7 +45,7 @@
       this.say('loading', 'The simulator is loading…');
       const engine = await this.engine();
       if (!engine) {
-        this.say('recorded', `This is ${this.fallback}, because this copy of the book has no simulator for it.`);
+        this.say('recorded', `This is ${this.fallback}, because this copy of the book cannot run our code.`);
         return this.offerYours();
       }
       // The server may compile for a minute, and the reader has the recorded run in the meantime.

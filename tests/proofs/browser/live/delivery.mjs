@@ -46,11 +46,11 @@ export async function fallbacks(folder, run) {
   const whole = await serve(folder), stock = await serve(folder, { 'assets/live/engines.json': () => '{}' });
   const damaged = await serve(folder, { [`assets/live/modules/${run.lab}.wasm`]: (bytes) => bytes.subarray(0, 1000) });
   const cases = [
-    ['without an engine', stock.url(run.page), 'has no simulator'],
+    ['without an engine', stock.url(run.page), 'cannot run our code'],
     ['without an engine, at a link', `${stock.url(run.page)}#run/${run.lab}/1~`, 'The link cannot be opened'],
-    ['from a file', pathToFileURL(path.resolve(folder, run.page)).href, 'has no simulator'],
+    ['from a file', pathToFileURL(path.resolve(folder, run.page)).href, 'cannot run our code'],
     ['with a damaged module', damaged.url(run.page), 'could not be loaded'],
-    ['without WebAssembly', whole.url(run.page), 'has no simulator', () => delete window.WebAssembly],
+    ['without WebAssembly', whole.url(run.page), 'cannot run our code', () => delete window.WebAssembly],
   ];
   for (const [name, url, words, prepare] of cases) {
     await check(`${name}: the recorded run stands there, and the page says why`, async () => {
