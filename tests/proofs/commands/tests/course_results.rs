@@ -384,4 +384,11 @@ fn a_late_hand_in_is_graded_as_the_class_was() {
     class.copy.write("seed.key", "last week's key");
     arrive(&class, &["cy_3_22_13.pdf"], "").has("run: --seed-key seed.key");
     arrive(&class, &[], "--seed-key key --new-key").has("differ in the id of the seed key");
+    arrive(&class, &["ann_1_23_14.pdf"], "--seed-key seed.key").ends_with(2);
+    arrive(
+        &class,
+        &["ann_1_23_14.pdf"],
+        "--seed-key seed.key --replace",
+    )
+    .has("differ in the id of the seed key");
 }

@@ -129,3 +129,25 @@ fn hash(root: &Path, files: Vec<PathBuf>) -> Result<String, Error> {
         false => checksums::hash_of(lines.concat().as_bytes())[..12].to_string(),
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{Conditions, RELEASE};
+
+    fn conditions(release: &str, tries: &str) -> Conditions {
+        let all = [
+            (RELEASE, release),
+            ("the tests", release),
+            ("--tries", tries),
+        ];
+        Conditions(all.map(|(name, value)| (name.into(), value.into())).into())
+    }
+
+    #[test]
+    fn another_release_does_not_hide_a_changed_option() {
+        assert_eq!(
+            conditions("1", "best").differences(&conditions("2", "last")),
+            ["the release (1 and 2)", "--tries (best and last)"]
+        );
+    }
+}
