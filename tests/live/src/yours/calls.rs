@@ -1,6 +1,6 @@
 //! Keeps track of the learner's running function, because an endless loop can report nothing itself.
 //!
-//! A call is one number: its depth times [`LEVEL`], plus the number of its function. So a caller is less than what it calls.
+//! A call is one number: its depth times `LEVEL`, plus the number of its function. So a caller is less than what it calls.
 //!
 //! The learner's code gets this file as a crate of its own. With all of `live`, the `impl`s of `serde_json` would change how its
 //! types are inferred.
