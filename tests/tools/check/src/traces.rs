@@ -11,7 +11,6 @@ use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::source::bugs::Bug;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Figure, Lab, Stage};
-use lab_debugger::TraceFile;
 use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
@@ -98,9 +97,9 @@ impl<'a> Traces<'a> {
         let Some(json) = self.play(mutant, stage, test, for_debugger)? else {
             return Ok(None);
         };
-        let file = TraceFile::from_json(&String::from_utf8_lossy(&json))
+        let trace: serde_json::Value = serde_json::from_slice(&json)
             .map_err(|why| Error::Environment(format!("the trace of {test}: {why}")))?;
-        Ok(Some(file.trace.part))
+        Ok(trace["part"].as_u64().map(|part| part as usize))
     }
 
     /// Whether a page of the book, or of a bug, includes the trace `name`.
