@@ -23,7 +23,11 @@ enter_clone() {
 # In the clone: builds the book's program `$lab_book`, with the folder and the settings of `cargo lab` (tests/tools/core/src/build/cargo.rs).
 build_lab_book() {
   cargo --quiet lab list >/dev/null # creates the runner's build folder
-  book_target=$(echo "$clone_target"/lab/*)/book
+  # A handout that the clone's programs have worked on has a build folder here too.
+  local owner
+  for owner in "$clone_target"/lab/*/workbook; do
+    if [ "$(cat "$owner")" -ef "$clone" ]; then book_target=$(dirname "$owner")/book; fi
+  done
   lab_book=$book_target/runner/lab-book
   CARGO_BUILD_BUILD_DIR=$book_target cargo build --locked --quiet --package lab-book --target-dir "$book_target" \
     --profile runner --config "profile.runner.inherits='book'"
