@@ -83,6 +83,7 @@ pub fn build(
 ) -> Result<Vec<PathBuf>, Error> {
     let folder = build_folder::of_book(&workbook.root);
     let _lock = build_folder::lock(&folder, &AtomicBool::new(false))?;
+    build_folder::begin(&build_folder::of(&workbook.root), &workbook.root);
     let sources = folder.join("live");
     workspace::write(workbook, programs, &sources)?;
     let mut command = allowing_warnings();
