@@ -20,7 +20,7 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let start = clean_commit(root)?;
     check_can_release(workbook, &version)?;
     if !check_earlier_releases(workbook, false)? || !jobs_pass(root)? {
-        style::put("no release was made: each quick and each full job must pass first\n");
+        style::put("no release was made: each job of a release must pass first\n");
         return Ok(false);
     }
     if clean_commit(root)? != start {
