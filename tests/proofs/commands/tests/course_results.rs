@@ -392,3 +392,22 @@ fn a_late_hand_in_is_graded_as_the_class_was() {
     )
     .has("differ in the id of the seed key");
 }
+
+#[test]
+fn a_merge_takes_another_key_for_a_part_of_the_class_only_when_asked() {
+    for (late, option, is_taken) in [
+        ("bo_2_21_12.pdf", "", false),
+        ("bo_2_21_12.pdf", "--new-key", true),
+        ("ann_1_21_12.pdf", "", true),
+    ] {
+        let class = class("results_merged_key");
+        class.copy.write("key", "last week's key");
+        arrive(&class, &["ann_1_20_11.pdf"], "--seed-key key");
+        arrive(&class, &[late], "--out late");
+        let said = class.copy.lab(&format!("course merge late {option}"));
+        match is_taken {
+            true => said.has("differ in the id of the seed key"),
+            false => said.ends_with(2).has("another seed key"),
+        };
+    }
+}

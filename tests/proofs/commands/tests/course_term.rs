@@ -152,6 +152,16 @@ fn a_merge_adds_to_the_results_of_its_assignment() {
     copy.lab("course merge part-late")
         .ends_with(2)
         .has("with --roster too");
+
+    copy.write("course.toml", &COURSE.replace("week-1", "renamed"));
+    copy.lab("course grade in renamed --no-sandbox --roster roster --out new");
+    copy.lab("course merge new --out elsewhere")
+        .has("results-week-1 has results of the same stages");
+    copy.lab("course merge new --out results-week-1")
+        .ends_with(2);
+    fs::rename(copy.path("results-week-1"), copy.path("results-renamed")).unwrap();
+    copy.lab("course merge new")
+        .has("the assignment's name (week-1 and renamed)");
 }
 
 #[test]

@@ -64,6 +64,7 @@ Puts the results of several shards together, and names the shards and students t
   --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
+  --new-key           accept another seed key than the stored results have, or none
   --scale             scale the points for Canvas or Moodle to the roster's maximum
 
 exit     0 done   1 something is missing or needs a look   2 usage   3 environment
@@ -165,6 +166,7 @@ pub struct Grade {
 
 pub struct Merge {
     pub parts: Vec<PathBuf>,
+    pub new_key: bool,
     pub output: Output,
 }
 
@@ -433,6 +435,7 @@ impl Line {
         }
         Ok(Merge {
             parts: self.words.iter().map(PathBuf::from).collect(),
+            new_key: self.take("new-key").is_some(),
             output: self.output()?,
         })
     }

@@ -16,6 +16,7 @@ mod groups;
 pub mod merge;
 pub mod record;
 pub mod rows;
+pub mod siblings;
 pub mod sources;
 pub mod store;
 mod table;

@@ -1,21 +1,19 @@
 //! What a run takes from the stored results, and when it refuses to continue them or to begin new ones.
 
-use crate::options::{Grade, Shard};
-use crate::results::Course;
+use crate::options::Grade;
 use crate::results::conditions::Conditions;
 use crate::results::record::Record;
+use crate::results::{Course, siblings};
 use crate::roster;
 use crate::submissions::Student;
 use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
 use lab::error::Error;
-use lab::style;
 use lab_core::report::seed_key::SeedKey;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
 use std::collections::BTreeMap;
-use std::fs;
-use std::path::{self, Path};
+use std::path;
 
 /// Adds the earlier run's options that the command line leaves out, and returns them as words.
 pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<String>, Error> {
@@ -124,29 +122,17 @@ fn may_be_renamed(stored: &Course, options: &Grade) -> bool {
     options.assignment.is_some() && name.is_some_and(|it| !options.syllabus.has(it))
 }
 
-/// Names the results of the same stages beside a new folder, because the new results give their students 0 points.
+/// Names the [`siblings`] of a new folder. Fails if one seems to be this assignment under an old name.
 fn look_for_others(stages: Option<&StageSet>, options: &Grade) -> Result<(), Error> {
     let out = &options.output.folder;
-    let parent = Path::new(".").join(out.parent().unwrap_or(out));
-    for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
-        let folder = out.with_file_name(entry.file_name());
-        // Another program's `course.json` is no reason to stop.
-        let Ok(Some(other)) = Course::earlier(&folder) else {
-            continue;
-        };
-        let fits = other.refuse_another(&folder, None, &options.lab, stages);
-        if fits.is_err() || other.shard != Shard::WHOLE || other.students.is_empty() {
-            continue;
-        }
+    for (folder, other) in siblings::find(out, &options.lab, stages) {
         let (old, new) = (folder.display(), out.display());
         if may_be_renamed(&other, options) && !options.output.is_folder_named {
             return Err(Error::Usage(format!(
                 "{old} has results of the same stages, under a name that the course file lacks. If you have renamed the assignment, rename that folder to {new}. To begin new results, add `--out {new}`"
             )));
         }
-        style::put(&format!(
-            "note: {old} has results of the same stages, which do not count in this run\n"
-        ));
+        siblings::note(&folder);
     }
     Ok(())
 }

@@ -2,7 +2,7 @@
 
 use super::record::{self, Record, Status};
 use super::store::{Arrival, Store, copy, is_same_folder};
-use super::{Course, rows, sources};
+use super::{Course, rows, siblings, sources};
 use crate::options::{Merge, Output, Shard};
 use lab::error::Error;
 use lab::style;
@@ -25,12 +25,7 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         .collect();
     refuse_unlike_parts(&shards)?;
     let earlier = Course::earlier(out)?;
-    let mut whole = joined(&courses);
-    whole.title = options.output.assignment.clone().or(whole.title);
-    if let Some(earlier) = &earlier {
-        continue_from(earlier, &mut whole, out)?;
-    }
-    whole.is_scaled |= options.output.scale;
+    let mut whole = merged_course(&courses, &shards, earlier.as_ref(), &options)?;
     whole.announce(earlier.as_ref(), out);
     let records = shards
         .iter()
@@ -83,11 +78,42 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     Ok(missing.is_empty() && is_decided)
 }
 
+/// The course of this run, from the parts, the stored results and the options.
+fn merged_course(
+    courses: &[Course],
+    shards: &[Part],
+    earlier: Option<&Course>,
+    options: &Merge,
+) -> Result<Course, Error> {
+    let out = &options.output.folder;
+    let mut whole = joined(courses);
+    whole.title = options.output.assignment.clone().or(whole.title);
+    if let Some(earlier) = earlier {
+        continue_from(earlier, &mut whole, out)?;
+        if earlier.seed_key_id != whole.seed_key_id && !options.new_key {
+            refuse_two_keys(earlier, shards, out)?;
+        }
+    } else {
+        for (folder, _) in siblings::find(out, &whole.lab, whole.stages.as_ref()) {
+            if !shards
+                .iter()
+                .any(|part| is_same_folder(part.folder, &folder))
+            {
+                siblings::note(&folder);
+            }
+        }
+    }
+    whole.is_scaled |= options.output.scale;
+    Ok(whole)
+}
+
 /// Adds to `whole` what only the stored results know. Fails if the parts cannot be added to them.
 fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(), Error> {
+    // An instructor who renames an assignment renames its folder too.
+    let has_own_folder = out.ends_with(Output::usual_folder(whole.assignment.as_deref()));
     earlier.refuse_another(
         out,
-        whole.assignment.as_ref(),
+        whole.assignment.as_ref().filter(|_| !has_own_folder),
         &whole.lab,
         whole.stages.as_ref(),
     )?;
@@ -107,6 +133,26 @@ fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(),
     whole.digests.extend(earlier.digests.iter().cloned());
     whole.handed_in.extend(earlier.handed_in.iter().cloned());
     Ok(())
+}
+
+/// Fails unless the parts, which have another seed key, grade every student with stored work again.
+fn refuse_two_keys(earlier: &Course, shards: &[Part], out: &Path) -> Result<(), Error> {
+    let is_graded_again = |stored: &Record| {
+        let mut new = shards.iter().filter_map(|it| it.record(&stored.student));
+        new.any(|record| !record.uploads.is_empty())
+    };
+    let stored = earlier.records(out, BTreeMap::new());
+    if stored
+        .iter()
+        .filter(|it| it.has_work())
+        .all(is_graded_again)
+    {
+        return Ok(());
+    }
+    Err(Error::Usage(format!(
+        "the parts have another seed key than the students in {}. Grade the parts with the same --seed-key, so that all get the same tests, or add --new-key",
+        out.display()
+    )))
 }
 
 fn refuse_unlike_parts(shards: &[Part]) -> Result<(), Error> {
