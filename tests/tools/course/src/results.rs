@@ -306,6 +306,13 @@ impl Course {
             .collect()
     }
 
+    /// Whether a student's stored work stays as it was graded, in a run that grades only some students again.
+    pub fn keeps_work(&self, results: &Path, is_graded_again: impl Fn(&str) -> bool) -> bool {
+        self.records(results, BTreeMap::new())
+            .iter()
+            .any(|record| record.has_work() && !is_graded_again(&record.student))
+    }
+
     /// A student's record, or why there is none. A run that was stopped leaves records of the run before, which may not count.
     fn record(&self, results: &Path, student: &str) -> Result<Record, String> {
         let record = Record::read(results, student)?;

@@ -2,7 +2,6 @@
 
 use crate::options::Grade;
 use crate::results::conditions::Conditions;
-use crate::results::record::Record;
 use crate::results::{Course, siblings};
 use crate::roster;
 use crate::submissions::Student;
@@ -157,16 +156,12 @@ pub fn keep_key(
         course.seed_key_file.clone_from(&earlier.seed_key_file);
         return Ok(());
     }
-    let mut stored = earlier.records(out, BTreeMap::new());
-    if options.seed_key.is_some() {
-        if options.replace && options.students.is_empty() {
-            return Ok(());
-        }
-        for student in class.iter().filter(|it| !it.uploads.is_empty()) {
-            stored.retain(|record| record.student != student.name);
-        }
-    }
-    if !stored.iter().any(Record::has_work) {
+    let replaces_all = options.replace && options.students.is_empty();
+    let is_graded_with_key = |name: &str| {
+        let mut with_work = class.iter().filter(|it| !it.uploads.is_empty());
+        options.seed_key.is_some() && (replaces_all || with_work.any(|it| it.name == name))
+    };
+    if !earlier.keeps_work(out, is_graded_with_key) {
         return Ok(());
     }
     let advice = match &earlier.seed_key_file {

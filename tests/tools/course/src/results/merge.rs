@@ -25,7 +25,7 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         .collect();
     refuse_unlike_parts(&shards)?;
     let earlier = Course::earlier(out)?;
-    let mut whole = merged_course(&courses, &shards, earlier.as_ref(), &options)?;
+    let mut whole = merged_course(&shards, earlier.as_ref(), &options)?;
     whole.announce(earlier.as_ref(), out);
     let records = shards
         .iter()
@@ -80,13 +80,12 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
 
 /// The course of this run, from the parts, the stored results and the options.
 fn merged_course(
-    courses: &[Course],
     shards: &[Part],
     earlier: Option<&Course>,
     options: &Merge,
 ) -> Result<Course, Error> {
     let out = &options.output.folder;
-    let mut whole = joined(courses);
+    let mut whole = joined(shards);
     whole.title = options.output.assignment.clone().or(whole.title);
     if let Some(earlier) = earlier {
         continue_from(earlier, &mut whole, out)?;
@@ -137,16 +136,11 @@ fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(),
 
 /// Fails unless the parts, which have another seed key, grade every student with stored work again.
 fn refuse_two_keys(earlier: &Course, shards: &[Part], out: &Path) -> Result<(), Error> {
-    let is_graded_again = |stored: &Record| {
-        let mut new = shards.iter().filter_map(|it| it.record(&stored.student));
+    let is_graded_again = |name: &str| {
+        let mut new = shards.iter().filter_map(|it| it.record(name));
         new.any(|record| !record.uploads.is_empty())
     };
-    let stored = earlier.records(out, BTreeMap::new());
-    if stored
-        .iter()
-        .filter(|it| it.has_work())
-        .all(is_graded_again)
-    {
+    if !earlier.keeps_work(out, is_graded_again) {
         return Ok(());
     }
     Err(Error::Usage(format!(
@@ -172,8 +166,9 @@ fn missing_parts(courses: &[Course]) -> Vec<String> {
         .collect()
 }
 
-/// The class of which `parts` are the shards.
-fn joined(parts: &[Course]) -> Course {
+/// The class of which these are the shards.
+fn joined(shards: &[Part]) -> Course {
+    let parts: Vec<&Course> = shards.iter().map(|part| part.course).collect();
     let skipped: BTreeSet<_> = parts.iter().flat_map(|it| it.skipped.clone()).collect();
     let mut whole = Course {
         shard: Shard::WHOLE,
@@ -182,7 +177,7 @@ fn joined(parts: &[Course]) -> Course {
         handed_in: parts.iter().flat_map(|it| it.handed_in.clone()).collect(),
         ..parts[0].clone()
     };
-    let rows: Vec<_> = parts.iter().flat_map(Course::rows).collect();
+    let rows: Vec<_> = parts.iter().flat_map(|it| it.rows()).collect();
     whole.set_rows(rows.iter());
     whole
 }
