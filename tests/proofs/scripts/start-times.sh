@@ -6,7 +6,7 @@
 #   screen    `cargo lab` until its first screen         install   `cargo install --git URL lab`
 #   result    … until the first result of the first lab  test      `cargo test`
 #   book      … until the book is served                 tests     `cargo test`, and `cargo proofs` where it exists
-#   save      a save until its verdict: median of five   site      `cargo lab site`, after the tests
+#   save      a save until its verdict: median of 21     site      `cargo lab site`, after the tests
 #   capstone  the first result of its stage 1            shop      `cargo lab shop --solution` until it serves, after that
 #
 # Each figure is in seconds on the clock, and in processor seconds of all processes until then. Only the second kind means something on
@@ -20,6 +20,10 @@ for figure in $figures; do
   [[ " $all " == *" $figure "* ]] || { echo "there is no figure $figure" >&2; exit 2; }
 done
 [ $# -gt 0 ] || set -- HEAD
+commits=()
+for name in "$@"; do
+  commits+=("$(git rev-parse --short "$name^{commit}")")
+done
 unset CARGO_TARGET_DIR CARGO_BUILD_BUILD_DIR CARGO_INCREMENTAL
 export LC_ALL=C.UTF-8
 place=$(mktemp -d) session=
@@ -67,10 +71,11 @@ report() { # FIGURE CLOCK PROCESSOR
   awk -v row="$commit $* ${first[$1]}" 'BEGIN { split(row, f); printf "%-10s %-8s %8.1f %10.1f %6.2f\n", f[1], f[2], f[3], f[4], f[3] / f[5] }'
 }
 
-fresh_clone() {
-  cd "$place" && rm -rf clone
-  git clone --quiet --no-checkout "$repository" clone
-  cd clone && git checkout --quiet -B measured "$commit"
+fresh_clone() { # [FOLDER]
+  local folder=${1:-clone}
+  cd "$place" && rm -rf "$folder"
+  git clone --quiet --no-checkout "$repository" "$folder"
+  cd "$folder" && git checkout --quiet -B measured "$commit"
   cargo fetch --quiet
 }
 
@@ -93,20 +98,36 @@ first_start() {
   stop
 }
 
-# shellcheck disable=SC2046
-save() {
-  cp -r solutions/lock/src labs/lock/
-  cargo --quiet lab goto lock 1 >/dev/null 2>&1
+one_save() { # NUMBER: prints its seconds
   start cargo lab watch --plain
   await 'lock 1 is done'
-  for number in 1 2 3 4 5; do
-    used=$(processor_seconds) began=$EPOCHREALTIME
-    echo "fn saved_$number() {}" >>labs/lock/src/table.rs
-    await 'lock 1 is done'
-    elapsed
-  done >"$place/saves"
-  report save $(sort -n "$place/saves" | sed -n 3p)
+  used=$(processor_seconds) began=$EPOCHREALTIME
+  echo "fn saved_$1() {}" >>labs/lock/src/table.rs
+  await 'lock 1 is done'
+  elapsed
   stop
+}
+
+# The commits take turns, because the machine's speed can change more within minutes than two commits differ.
+# shellcheck disable=SC2046
+saves() {
+  local side number
+  for side in "${!commits[@]}"; do
+    commit=${commits[side]}
+    fresh_clone "saving-$side"
+    cp -r solutions/lock/src labs/lock/
+    cargo --quiet lab goto lock 1 >/dev/null 2>&1
+  done
+  for number in {1..21}; do
+    for side in "${!commits[@]}"; do
+      cd "$place/saving-$side"
+      one_save "$number" >>"$place/saves-$side"
+    done
+  done
+  for side in "${!commits[@]}"; do
+    commit=${commits[side]}
+    report save $(sort -n "$place/saves-$side" | sed -n 11p)
+  done
 }
 
 # shellcheck disable=SC2046,SC2016
@@ -140,10 +161,8 @@ capstone() {
 }
 
 printf '%-10s %-8s %8s %10s %6s\n' commit figure clock processor ratio
-for name in "$@"; do
-  commit=$(git -C "$repository" rev-parse --short "$name^{commit}")
-  if wants screen result book; then first_start; elif wants save; then fresh_clone; fi
-  if wants save; then save; fi
+for commit in "${commits[@]}"; do
+  if wants screen result book; then first_start; fi
   if wants install; then
     fresh_clone && cd "$place"
     whole install cargo install --force --root "$place/installed" --git "file://$place/clone" lab
@@ -151,3 +170,4 @@ for name in "$@"; do
   if wants test tests site; then tests; fi
   if wants capstone shop; then capstone; fi
 done
+if wants save; then saves; fi
