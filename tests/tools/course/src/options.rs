@@ -164,6 +164,13 @@ pub struct Grade {
     pub groups: bool,
 }
 
+impl Grade {
+    /// Whether `--replace` applies to the whole class, and not only to named students.
+    pub fn replaces_all(&self) -> bool {
+        self.replace && self.students.is_empty()
+    }
+}
+
 pub struct Merge {
     pub parts: Vec<PathBuf>,
     pub new_key: bool,

@@ -61,8 +61,7 @@ pub fn continued(
     } else {
         look_for_others(stages.as_ref(), options)?;
     }
-    let replaces_all = options.replace && options.students.is_empty();
-    let lasting = earlier.filter(|_| !replaces_all);
+    let lasting = earlier.filter(|_| !options.replaces_all());
     let is_group_work = options.groups || lasting.is_some_and(|it| it.is_group_work);
     let mut roster = match &options.roster {
         Some(path) => Some(roster::read(path)?),
@@ -156,10 +155,10 @@ pub fn keep_key(
         course.seed_key_file.clone_from(&earlier.seed_key_file);
         return Ok(());
     }
-    let replaces_all = options.replace && options.students.is_empty();
     let is_graded_with_key = |name: &str| {
         let mut with_work = class.iter().filter(|it| !it.uploads.is_empty());
-        options.seed_key.is_some() && (replaces_all || with_work.any(|it| it.name == name))
+        options.seed_key.is_some()
+            && (options.replaces_all() || with_work.any(|it| it.name == name))
     };
     if !earlier.keeps_work(out, is_graded_with_key) {
         return Ok(());
