@@ -95,7 +95,7 @@ impl Engine {
             Question::Step(moment) => self.step(moment)?,
             Question::Back(moment) => self.back(moment)?,
             Question::Act { moment, action } => self.act(moment, &action)?,
-            Question::Open { link } => self.open(&link)?,
+            Question::Open { link } => return self.open(&link),
         };
         let frame = self.frame(moment, FRAME_EVENTS)?;
         Ok(Answer::Frame(Box::new(frame)))
@@ -148,21 +148,25 @@ impl Engine {
         Ok(Moment { run, at })
     }
 
-    fn open(&mut self, link: &str) -> Result<Moment, Problem> {
+    /// Plays a link's moves on today's code. A move that is no longer possible is skipped.
+    fn open(&mut self, link: &str) -> Result<Answer, Problem> {
         let problem = |message| Problem {
             kind: "link",
             message,
             at: None,
         };
-        let (moment, hash) = link::read(&self.about.lab, link).map_err(problem)?;
-        let session = self.session(&moment.run, moment.at);
-        match session.is_ok_and(|it| it.history().hash as u32 == hash && it.now() == moment.at) {
-            true => Ok(moment),
-            false => Err(problem(
-                "This link no longer gives the run that was shared. The lab has changed since then, or the link is incomplete."
-                    .to_owned(),
-            )),
+        let (moment, shared_hash) = link::read(&self.about.lab, link).map_err(problem)?;
+        let shared_at = moment.at;
+        let session = self
+            .session(&moment.run, moment.at)
+            .map_err(|why| problem(format!("The lab has changed. {}", why.message)))?;
+        let hash = session.history().hash as u32;
+        if link::is_cut_off(shared_hash, hash) {
+            return Err(problem(link::DAMAGED.to_owned()));
         }
+        let mut frame = self.frame(moment, FRAME_EVENTS)?;
+        frame.changed = hash != shared_hash || frame.now != shared_at;
+        Ok(Answer::Frame(Box::new(frame)))
     }
 
     fn diagram(&mut self, moment: &Moment) -> Result<Answer, Problem> {

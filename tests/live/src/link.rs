@@ -2,12 +2,15 @@
 //!
 //! The parts are the version, the lab, the scene, the seed, the bug, the moves, the time, and a hash of all events up to this
 //! time. A move is the time since the move before, the letter of its verb, and its arguments. Times are microseconds in base 36.
-//! When a later release gives other events for the same moves, the hash differs, and the link is refused.
+//! When a later release gives other events for the same moves, the hash differs, and the page says that the lab has changed.
 
 use crate::moves::{Action, Move, Verb};
 use crate::protocol::{Moment, Run};
 
 const VERSION: &str = "1";
+
+/// What a reader is told about a link that is malformed or incomplete.
+pub const DAMAGED: &str = "This link is damaged. Check that all of it was copied.";
 
 /// The link to the end of `moves`, or to a later time.
 pub fn write(lab: &str, run: &Run, moves: &[Move], now: u64, hash: u32) -> String {
@@ -36,9 +39,13 @@ pub fn read(lab: &str, link: &str) -> Result<(Moment, u32), String> {
         [VERSION, other, _, ..] if other != lab => {
             Err(format!("This link belongs to the lab {other}."))
         }
-        _ => parse(&parts)
-            .ok_or_else(|| "This link is damaged. Check that all of it was copied.".to_owned()),
+        _ => parse(&parts).ok_or_else(|| DAMAGED.to_owned()),
     }
+}
+
+/// Whether a link's hash is only the beginning of its run's hash. Then the link has lost its end, and the lab has not changed.
+pub fn is_cut_off(shared_hash: u32, hash: u32) -> bool {
+    shared_hash != hash && base36(hash.into()).starts_with(&base36(shared_hash.into()))
 }
 
 fn parse(parts: &[&str]) -> Option<(Moment, u32)> {

@@ -132,8 +132,8 @@ pub enum Answer {
 /// Why a question has no other answer.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
-    /// `question`: it is malformed, or its action is not possible now. `link`: the link is damaged, or no longer gives the
-    /// run that was shared. `panic`: a node has panicked. Only from the server, `unavailable`: this workbook has no
+    /// `question`: it is malformed, or its action is not possible now. `link`: the link is damaged, or this lab cannot play
+    /// its run. `panic`: a node has panicked. Only from the server, `unavailable`: this workbook has no
     /// reference of the lab, or cannot build it.
     pub kind: &'static str,
     /// A sentence for the reader.
@@ -254,6 +254,8 @@ pub struct Frame {
     pub events: Vec<Happened>,
     /// The moves up to now that were not possible at their time, as can happen without the bug.
     pub skipped: Vec<String>,
+    /// True only in the answer to [`Question::Open`], if the link's moves gave another run when it was shared.
+    pub changed: bool,
 }
 
 /// Something that the reader can do now.

@@ -277,13 +277,26 @@ fn a_link_opens_its_frame_or_says_why_it_cannot() {
             "{link}: {error}"
         );
     };
-    refused(engine_of(scenes::<21>), link, "no longer");
-    refused(engine(), &link.replace("count", "gone"), "no longer");
+    refused(engine(), &link.replace("count", "gone"), "no scene `gone`");
     refused(engine(), &link.replacen('1', "2", 1), "version 2");
     refused(engine(), &link.replace("toy", "raft"), "the lab raft");
     for length in 0..link.len() {
         refused(engine(), &link[..length], "This link");
     }
+}
+
+#[test]
+fn a_link_of_a_changed_lab_plays_the_moves_that_are_still_possible() {
+    let shared = frame(&["110 drop 1 2", "300 crash 2"], 500);
+    assert_eq!(shared["changed"], false);
+    assert_eq!(shared["skipped"], json!([]));
+    // Now the message has arrived before the reader can drop it.
+    let question = json!({ "ask": "open", "link": shared["link"] });
+    let opened = ask(&mut engine_of(scenes::<5>), question)["frame"].take();
+    assert_eq!(opened["changed"], true);
+    assert_eq!(opened["skipped"], json!(["110 drop 1 2"]));
+    assert_eq!(opened["now"], shared["now"]);
+    assert_eq!(opened["nodes"][1]["state"], "down");
 }
 
 #[test]

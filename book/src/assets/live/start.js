@@ -36,6 +36,14 @@ const demand = async (engine, question) => {
   return answer;
 };
 
+/** @param {Frame} frame The answer to a link. */
+const sharedNote = ({ changed, skipped }) => {
+  if (!changed) return html`<p>This is a shared run. Rewind it to see how it began, or continue it.</p>`;
+  const leftOut = skipped.length === 1 ? 'One move is' : `${skipped.length} moves are`;
+  return html`<p class="lv-warning"><b>The lab has changed since this run was shared.</b> You see the same moves on
+today’s code, so the run can end differently. ${skipped.length > 0 && `${leftOut} no longer possible.`}</p>`;
+};
+
 /**
  * Shows the run of a shared link, or says why it cannot.
  * @type {(picture: Picture, link: string) => Promise<void>}
@@ -53,7 +61,7 @@ const openLink = async (picture, link) => {
   const reason = error?.message ?? 'It belongs to another picture.';
   picture.note(
     fits
-      ? html`<p>This is a shared run. Rewind it to see how it began, or continue it.</p>`
+      ? sharedNote(frame)
       : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${reason}</p>`,
   );
 };

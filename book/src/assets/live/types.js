@@ -26,7 +26,7 @@
  */
 /**
  * @typedef {Omit<Snapshot, 'broken'> & {run: Run, link: string, end: number, invariants: Invariant[],
- *   broken: Broken | null, events: Happened[], skipped: string[]}} Frame
+ *   broken: Broken | null, events: Happened[], skipped: string[], changed: boolean}} Frame
  */
 /** @typedef {{name: string, title: string, seed: number, pace: number, facts: any, only: string[]}} Scene */
 /**

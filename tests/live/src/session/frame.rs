@@ -46,6 +46,7 @@ impl<N: Node> Session<N> {
             broken,
             events: tell(self.history.events.len().saturating_sub(newest_events)),
             skipped: self.skipped.iter().map(Move::to_string).collect(),
+            changed: false,
         }
     }
 

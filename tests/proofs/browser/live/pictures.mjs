@@ -108,8 +108,14 @@ export async function links(url, run) {
     await other.root.getByText('This is a shared run').waitFor();
     must(link.length < 300 && (await other.seen()) === seen, `another run from ${link}`);
   });
-  const changed = { version: link.replace(/\/1~/, '/99~'), damaged: link.slice(0, -12), 'no longer': link.replace(/~\w+$/, '~1') };
-  for (const [words, address] of Object.entries(changed)) {
+  await check('link: one from before a change of the lab plays its moves, and says so', async () => {
+    await other.seek(0);
+    await other.page.evaluate((to) => location.assign(to), link.replace(/~\w+$/, '~0'));
+    await other.find('.lv-warning').getByText('The lab has changed').waitFor();
+    must((await other.seen()) === seen, 'the moves are not played');
+  });
+  const broken = { version: link.replace(/\/1~/, '/99~'), damaged: link.slice(0, -12) };
+  for (const [words, address] of Object.entries(broken)) {
     await check(`link: one that cannot be opened says “${words}”`, async () => {
       await other.page.evaluate((to) => location.assign(to), address);
       await other.find('.lv-warning').getByText(words).waitFor();
