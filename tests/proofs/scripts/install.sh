@@ -4,7 +4,8 @@
 # Install: the program from the package and from the repository, then `lab new` in an empty folder.
 # Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file of the old
 # release is left, and the points stay. A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
-# learner of the first release that had the lab. The updated labs are kept for `updated-labs.sh`, which grades them.
+# learner of the first release that had the lab. The updated labs, and the last release's without an update, are kept for
+# `updated-labs.sh`, which grades them.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 repository=$PWD
@@ -186,6 +187,15 @@ for commit in "${releases[@]}"; do
   rm -r "$place/clone-$commit/.github"
   begin "$place/clone-$commit"
   finish_and_update "clone-${commit:0:8}" "$commit" "$lab" update
+done
+
+# A hand-in is not updated: it has the given code of its release, and meets today's tests.
+handed_in=$place/updated/finished/handed-in-${releases[-1]:0:8}
+cp -r "$place/updated/finished/workbook-${releases[-1]:0:8}" "$handed_in"
+for stages in "$handed_in"/*.stages; do
+  name=$(basename "$stages" .stages)
+  rm -r "$handed_in/$name/src"
+  cp -r "$place/${releases[-1]}/solutions/$name/src" "$handed_in/$name/"
 done
 
 # Each old runner that knows handouts writes one. The cache lab brings the reference of another lab with it.
