@@ -6,8 +6,8 @@ use crate::view::ServerView;
 use hash_ring::Numbers;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 
-/// A cache server. A crash loses everything except the number of its starts, so that it never gives
-/// out a token twice.
+/// A cache server. A crash loses all its copies. Its [`Numbers`] keep it from giving out a token
+/// twice, even if it loses its disk too.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct CacheServer {
     leases: Leases,
