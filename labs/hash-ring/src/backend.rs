@@ -7,6 +7,10 @@ use crate::view::BackendView;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::time::Duration;
 
+/// Heartbeats between two registrations. A heartbeat names only the id. So if a registration is
+/// lost, or an old one arrives late, heartbeats alone would keep an old address passing forever.
+const BEATS_PER_REGISTRATION: u32 = 20;
+
 /// The configuration of a [`Backend`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BackendConfig {
@@ -28,6 +32,8 @@ pub struct Backend {
     done: u64,
     /// The number of its last request to the registry.
     next: u64,
+    /// The heartbeats since its last registration.
+    beats: u32,
 }
 
 impl Backend {
@@ -47,12 +53,14 @@ impl Backend {
                 by,
             },
         );
+        self.beats = 0;
         self.beat(cx);
     }
 
     fn beat(&mut self, cx: &mut Ctx<'_, Self>) {
         let (id, report) = (cx.cfg().instance.id.clone(), Report::Pass);
         self.ask(cx, Request::Update { id, report });
+        self.beats += 1;
         cx.set_timer(Timer::Beat, cx.cfg().beat_every);
     }
 }
@@ -71,6 +79,7 @@ impl Node for Backend {
             registered: true,
             done: 0,
             next: 0,
+            beats: 0,
         };
         backend.register(cx);
         backend
@@ -93,8 +102,13 @@ impl Node for Backend {
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
-        if timer == Timer::Beat && self.registered {
+        if timer != Timer::Beat || !self.registered {
+            return;
+        }
+        if self.beats < BEATS_PER_REGISTRATION {
             self.beat(cx);
+        } else {
+            self.register(cx);
         }
     }
 

@@ -4,9 +4,9 @@
 use crate::Member;
 use crate::instance::{AgentName, By, CheckSpec, Incarnation, Instance};
 use crate::message::{Msg, OfAgent, Reply, Request, RequestId, Timer};
-use crate::numbers::Numbers;
+use crate::numbers::{Numbers, clock_number};
 use crate::view::AgentView;
-use node::{Addr, Ctx, LocalTime, Node, OpId, load, save};
+use node::{Addr, Ctx, LocalTime, Node, OpId, WallTime, load, save};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -40,7 +40,7 @@ pub struct Local {
 }
 
 /// The content of [`LOCAL_FILE`].
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 struct Wanted {
     last: Incarnation,
     services: BTreeMap<Member, Local>,
@@ -193,7 +193,7 @@ impl Agent {
             }
             Request::Update { id, report } => {
                 let local = self.wanted.services.get(&id);
-                if local.is_none_or(|local| local.leaving) {
+                if local.is_none_or(|local| local.leaving || local.check.is_none()) {
                     return Reply::Unknown;
                 }
                 self.ask(cx, Request::Update { id, report });
@@ -203,20 +203,24 @@ impl Agent {
         }
     }
 
-    /// Continues after the highest incarnation that the registry knows from this agent. An agent
-    /// that has lost its disk would otherwise start at 1, and the registry would treat all its
-    /// registrations as old messages.
-    fn count_on(&mut self, registered: &[OfAgent]) {
-        for known in registered {
-            self.wanted.last = self.wanted.last.max(known.incarnation);
+    /// The registry knows this incarnation of `id` from this agent. If it is higher than ours, it
+    /// dates from a disk that the agent has lost. Then we continue after it, or the registry would
+    /// treat our registration as an old message.
+    fn count_on(&mut self, wall: WallTime, id: &Member, known: Incarnation) {
+        if known > self.wanted.last {
+            // Leave a gap, because the lost disk may have counted further than `known`.
+            self.wanted.last = Incarnation(known.0 + u64::from(clock_number(wall)));
         }
-        for known in registered {
-            let local = self.wanted.services.get_mut(&known.instance.id);
-            if let Some(local) = local.filter(|local| local.incarnation < known.incarnation) {
-                self.wanted.last = Incarnation(self.wanted.last.0 + 1);
-                local.incarnation = self.wanted.last;
-            }
+        let local = self.wanted.services.get_mut(id);
+        if let Some(local) = local.filter(|local| local.incarnation < known) {
+            self.wanted.last = Incarnation(self.wanted.last.0 + 1);
+            local.incarnation = self.wanted.last;
         }
+    }
+
+    /// Whether the agent waits for the registry's list, or for its answer to a registration.
+    fn is_repairing(&self) -> bool {
+        self.asked.values().any(|asked| *asked != Asked::Updated)
     }
 
     /// Handles an answer of the registry.
@@ -224,7 +228,9 @@ impl Agent {
         match (self.asked.remove(&id), reply) {
             (Some(Asked::All), Reply::Registered(registered)) => {
                 let before = (self.wanted.services.len(), self.wanted.last);
-                self.count_on(&registered);
+                for known in &registered {
+                    self.count_on(cx.wall(), &known.instance.id, known.incarnation);
+                }
                 let services = &mut self.wanted.services;
                 let requests = reconcile(&cx.cfg().name, services, &registered);
                 if (self.wanted.services.len(), self.wanted.last) != before {
@@ -234,17 +240,19 @@ impl Agent {
                     self.ask(cx, request);
                 }
             }
-            // The registration was removed at the registry. The program learns it with its next report.
             (Some(Asked::Registered(id)), Reply::Gone(incarnation)) => {
+                // If this very registration was removed, the program learns it with its next
+                // report.
                 let local = self.wanted.services.get(&id);
-                if local.is_some_and(|local| local.incarnation <= incarnation) {
+                if local.is_some_and(|local| local.incarnation == incarnation) {
                     self.wanted.services.remove(&id);
                 }
-                self.wanted.last = self.wanted.last.max(incarnation);
+                self.count_on(cx.wall(), &id, incarnation);
                 self.write(cx);
             }
-            // The registry has lost the instance or has removed it.
-            (Some(Asked::Updated), Reply::Unknown) => self.compare(cx),
+            // The registry has lost the instance or has removed it. A comparison discards the
+            // answers to the one before, so with frequent reports none would ever finish.
+            (Some(Asked::Updated), Reply::Unknown) if !self.is_repairing() => self.compare(cx),
             _ => {}
         }
     }
@@ -259,8 +267,14 @@ impl Node for Agent {
     type View = AgentView;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        // An agent that counted from 1 on each new disk could take an old tombstone for the removal
+        // of a new registration.
+        let empty = Wanted {
+            last: Incarnation(clock_number(cx.wall()).into()),
+            services: BTreeMap::new(),
+        };
         let mut agent = Agent {
-            wanted: load(&cx.disk(), LOCAL_FILE).unwrap_or_default(),
+            wanted: load(&cx.disk(), LOCAL_FILE).unwrap_or(empty),
             numbers: Numbers::boot(cx),
             asked: BTreeMap::new(),
         };

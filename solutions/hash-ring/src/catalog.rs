@@ -182,7 +182,8 @@ impl Catalog {
         by: By,
     ) -> Reply {
         let (id, index) = (instance.id.clone(), self.next());
-        match self.entries.register(cx.now(), index, instance, check, by) {
+        let entries = &mut self.entries;
+        match entries.register_or_move(cx.now(), index, instance, check, by) {
             Registration::Gone(incarnation) => Reply::Gone(incarnation),
             Registration::Same => Reply::Done,
             Registration::Changed(services) => {
