@@ -55,11 +55,16 @@ impl<W> Flights<W> {
 
     /// The flight has ended. Returns all that wait for it, including the leader.
     pub fn land(&mut self, key: &Key, flight: FlightId) -> Vec<W> {
+        self.close(key, flight);
+        self.waiting.remove(&flight).unwrap_or_default()
+    }
+
+    /// This flight gets no new readers.
+    pub(crate) fn close(&mut self, key: &Key, flight: FlightId) {
         // After `forget`, there can be a newer flight.
         if self.open.get(key) == Some(&flight) {
             self.open.remove(key);
         }
-        self.waiting.remove(&flight).unwrap_or_default()
     }
 
     /// The value of `key` has changed, so a fetch in progress may return the old one. Readers that

@@ -21,7 +21,8 @@ pub struct FrontendConfig {
     pub database: Addr,
     /// How long to wait before asking the cache again for a row that another frontend fetches.
     pub ask_again: Duration,
-    /// How long to wait for an answer before sending the request again.
+    /// How long to wait for an answer before sending the request again. A reader shares only a
+    /// request that is younger than this.
     pub retry_after: Duration,
 }
 
@@ -70,6 +71,8 @@ struct Sent {
     to: Addr,
     msg: Msg,
     errand: Errand,
+    /// When it was first sent. An answer to any of its copies can be this old.
+    since: LocalTime,
 }
 
 /// A frontend: the node with which programs communicate.
@@ -116,20 +119,42 @@ impl Frontend {
 
     fn ask_cache(&mut self, cx: &mut Ctx<'_, Self>, request: CacheRequest, errand: Errand) {
         let id = RequestId(self.numbers.fresh());
-        let (to, msg) = (cx.cfg().cache, Msg::ToCache(id, request));
-        self.ask(cx, id, Sent { to, msg, errand });
+        let sent = Sent {
+            to: cx.cfg().cache,
+            msg: Msg::ToCache(id, request),
+            errand,
+            since: cx.now(),
+        };
+        self.ask(cx, id, sent);
     }
 
     fn ask_database(&mut self, cx: &mut Ctx<'_, Self>, request: RowRequest, errand: Errand) {
         let id = RequestId(self.numbers.fresh());
-        let (to, msg) = (cx.cfg().database, Msg::ToDatabase(id, request));
-        self.ask(cx, id, Sent { to, msg, errand });
+        let sent = Sent {
+            to: cx.cfg().database,
+            msg: Msg::ToDatabase(id, request),
+            errand,
+            since: cx.now(),
+        };
+        self.ask(cx, id, sent);
     }
 
     fn ask(&mut self, cx: &mut Ctx<'_, Self>, id: RequestId, sent: Sent) {
         cx.send(sent.to, sent.msg.clone());
         cx.set_timer(Timer::NoAnswer(id), cx.cfg().retry_after);
         self.sent.insert(id, sent);
+    }
+
+    /// Closes the flights whose answer is overdue. Such an answer can be of any age, so a new
+    /// reader could miss a write that another frontend made long ago.
+    fn close_overdue_flights(&mut self, cx: &Ctx<'_, Self>) {
+        for sent in self.sent.values() {
+            if let Errand::Look(key, flight) | Errand::Fetch(key, flight, _) = &sent.errand
+                && cx.now() >= sent.since + cx.cfg().retry_after
+            {
+                self.flights.close(key, *flight);
+            }
+        }
     }
 
     fn look(&mut self, cx: &mut Ctx<'_, Self>, key: Key, flight: FlightId) {
@@ -250,6 +275,7 @@ impl Node for Frontend {
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, op: OpId, asked: Op) {
         match asked {
             Op::Read { key, stale_ok } => {
+                self.close_overdue_flights(cx);
                 if let Some(flight) = self.flights.join(&key, Reader { op, stale_ok }) {
                     self.look(cx, key, flight);
                 }
