@@ -1,7 +1,7 @@
 //! The scenes of `cargo lab explore cache`, for stages 4 and 5, and the paths that were saved in them.
 
 mod invariants;
-mod support {
+pub(crate) mod support {
     pub mod cluster;
     mod common;
     use super::support;

@@ -1,7 +1,7 @@
 //! The scenes of `cargo lab explore hash-ring` for stages 4 to 6, and the paths that were saved in them.
 
 mod invariants;
-mod support {
+pub(crate) mod support {
     mod common;
     pub use common::*;
 }

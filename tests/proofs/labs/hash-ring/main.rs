@@ -1,4 +1,9 @@
 //! The tests of the lab that only its authors need.
 
+mod checkers;
+mod everything;
 #[path = "../../../graded/hash-ring/explore.rs"]
 mod explore;
+mod given;
+
+use explore::support;
