@@ -155,6 +155,19 @@ impl Frontend {
         self.sent.insert(id, sent);
     }
 
+    /// Sends a request again, unless all its readers have left. New readers do not share an overdue
+    /// request, so such requests would pile up during an outage.
+    fn repeat(&mut self, cx: &mut Ctx<'_, Self>, id: RequestId, sent: Sent) {
+        match &sent.errand {
+            Errand::Look(key, flight) | Errand::Fetch(key, flight, _)
+                if !self.flights.has_waiters(*flight) =>
+            {
+                self.flights.land(key, *flight);
+            }
+            _ => self.ask(cx, id, sent),
+        }
+    }
+
     /// Closes the flights whose answer is overdue. Such an answer can be of any age, so a new
     /// reader could miss a write that another frontend made long ago.
     fn close_overdue_flights(&mut self, cx: &Ctx<'_, Self>) {
@@ -275,7 +288,7 @@ impl Node for Frontend {
             Timer::AskAgain(key, flight) => self.look(cx, key, flight),
             Timer::NoAnswer(id) => {
                 if let Some(sent) = self.sent.remove(&id) {
-                    self.ask(cx, id, sent);
+                    self.repeat(cx, id, sent);
                 }
             }
             Timer::Ready(_) | Timer::Follow => {}

@@ -85,3 +85,24 @@ fn a_shared_request_hides_another_frontends_write_only_until_it_is_overdue() {
         });
     }
 }
+
+#[test]
+fn requests_that_no_reader_waits_for_do_not_pile_up_during_an_outage() {
+    for down in [CACHE, DATABASE] {
+        play(one_cache(&[A]), |w| {
+            w.crash(down);
+            for _ in 0..50 {
+                let impatient = w.op(A, read());
+                w.run_for(ms(60));
+                w.cancel(impatient);
+            }
+            w.run_for(ms(100));
+            let before = w.count_sent(A, down, |_| true);
+            w.run_for(ms(1_000));
+            let repeated = w.count_sent(A, down, |_| true) - before;
+            w.expect_eq(repeated, 0, "the requests in the second after the last reader has left");
+            w.restart(down);
+            reads(w, A, 0, "the outage has ended");
+        });
+    }
+}
