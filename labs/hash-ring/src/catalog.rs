@@ -3,6 +3,7 @@
 
 mod entries;
 mod queries;
+mod session_file;
 mod sessions;
 mod snapshot;
 
@@ -16,6 +17,7 @@ use crate::message::{Index, Msg, Reply, Request, RequestId, Timer};
 use crate::numbers::Numbers;
 use crate::view::{CatalogView, KnownView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
+use session_file::SavedSessions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -24,7 +26,8 @@ use std::time::Duration;
 pub struct CatalogConfig {
     /// Whether queries can wait (stage 5). If not, all services share one index.
     pub blocking: bool,
-    /// The time between two snapshots. `None`: a restart loses everything.
+    /// The time between two snapshots. Sessions and locks are saved at each change. `None`: nothing
+    /// is saved, so a restart loses everything, and frees locks that clients still rely on.
     pub snapshot_every: Option<Duration>,
     /// The time for which a tombstone is kept.
     pub forget_after: Duration,
@@ -49,7 +52,8 @@ pub enum Caller {
     Client(OpId),
 }
 
-/// The registry. It keeps its data in memory, and restarts from its last snapshot.
+/// The registry. It keeps its data in memory, and restarts from its last snapshot and its saved
+/// sessions.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Catalog {
     /// [`CatalogConfig::blocking`].
@@ -66,6 +70,8 @@ pub struct Catalog {
     pub(crate) next_held: u64,
     /// The sessions and their locks.
     pub(crate) sessions: Sessions,
+    /// The sessions as they are on disk.
+    saved_sessions: SavedSessions,
     numbers: Numbers,
     /// The operations that are notified when sessions end.
     listeners: BTreeSet<OpId>,
@@ -85,10 +91,13 @@ impl Catalog {
     /// Handles one request, as one step.
     fn serve(&mut self, cx: &mut Ctx<'_, Self>, caller: Caller, request: Request) {
         let now = cx.now();
-        if let Some(reply) = self.apply(cx, now, caller, request) {
+        let reply = self.apply(cx, now, caller, request);
+        // Before the answer, or a crash could undo a confirmed change of a lock.
+        self.settle_sessions(cx, now);
+        if let Some(reply) = reply {
             self.answer(cx, caller, reply);
         }
-        self.settle(cx, now);
+        self.plan_sweep(cx, now);
     }
 
     /// The index of the next change.
@@ -204,7 +213,7 @@ impl Catalog {
             Request::CreateSession(spec) => self.create_session(now, spec),
             Request::RenewSession(id) => sessions.renew(now, id),
             Request::DestroySession(id) => {
-                // `settle` ends it in this step, and notifies the listeners.
+                // `settle_sessions` ends it in this step, and notifies the listeners.
                 if let Some(session) = sessions.all.get_mut(&id) {
                     session.renewed = now;
                     session.spec.ttl = Some(Duration::ZERO);
@@ -252,23 +261,30 @@ impl Catalog {
         Reply::Services(self.entries.of.keys().map(tags).collect())
     }
 
-    /// Ends the sessions that are due, and sets the timer for the next deadline.
-    fn settle(&mut self, cx: &mut Ctx<'_, Self>, now: LocalTime) {
-        if !self.sessions.all.is_empty() {
-            let entries = &self.entries;
-            let ended = self.sessions.end_those_due(now, |id| entries.is_well(id));
-            if !ended.is_empty() {
-                let gone = |id: &SessionId| !self.sessions.all.contains_key(id);
-                debug_assert!(
-                    ended.iter().all(gone) && !self.sessions.locks.values().any(gone),
-                    "a session has ended, but is still stored or holds a lock: check `end_those_due` (task 4.5)"
-                );
-                self.last = self.next();
-                for id in &self.listeners {
-                    cx.ret_more(*id, Reply::SessionsEnded(ended.clone()));
-                }
-            }
+    /// Ends the sessions that are due, and saves the others.
+    fn settle_sessions(&mut self, cx: &mut Ctx<'_, Self>, now: LocalTime) {
+        if self.sessions.all.is_empty() {
+            return;
         }
+        let entries = &self.entries;
+        let ended = self.sessions.end_those_due(now, |id| entries.is_well(id));
+        if ended.is_empty() {
+            return self.write_sessions(cx);
+        }
+        let gone = |id: &SessionId| !self.sessions.all.contains_key(id);
+        debug_assert!(
+            ended.iter().all(gone) && !self.sessions.locks.values().any(gone),
+            "a session has ended, but is still stored or holds a lock: check `end_those_due` (task 4.5)"
+        );
+        self.last = self.next();
+        self.write_sessions(cx);
+        for id in &self.listeners {
+            cx.ret_more(*id, Reply::SessionsEnded(ended.clone()));
+        }
+    }
+
+    /// Sets the timer for the next deadline.
+    fn plan_sweep(&mut self, cx: &mut Ctx<'_, Self>, now: LocalTime) {
         let next = self.entries.deadline().into_iter();
         let Some(next) = next.chain(self.sessions.deadline()).min() else {
             return;
@@ -298,16 +314,18 @@ impl Node for Catalog {
             held: BTreeMap::new(),
             next_held: 0,
             sessions: Sessions::default(),
+            saved_sessions: SavedSessions::default(),
             numbers: Numbers::boot(cx),
             listeners: BTreeSet::new(),
             sweep_at: None,
         };
         if let Some(every) = cx.cfg().snapshot_every {
             catalog.read_snapshot(cx);
+            catalog.read_sessions(cx);
             cx.set_timer(Timer::Snapshot, every);
         }
         let now = cx.now();
-        catalog.settle(cx, now);
+        catalog.plan_sweep(cx, now);
         catalog
     }
 
@@ -325,7 +343,8 @@ impl Node for Catalog {
                 let services = self.entries.sweep(now, index);
                 self.changed(cx, services);
                 self.entries.forget(now, cx.cfg().forget_after);
-                self.settle(cx, now);
+                self.settle_sessions(cx, now);
+                self.plan_sweep(cx, now);
             }
             Timer::Hold(number) => self.waited(cx, number),
             Timer::Snapshot => {

@@ -5,7 +5,7 @@ use crate::Member;
 use crate::check::Check;
 use crate::instance::{AgentName, By, CheckSpec, Incarnation, Instance, Service, Status};
 use crate::message::Index;
-use node::{Ctx, load, save};
+use node::{Ctx, LocalTime, load, save};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -22,8 +22,9 @@ struct Snapshot {
     gone: BTreeMap<Member, (AgentName, Incarnation)>,
 }
 
-#[derive(Serialize, Deserialize)]
-struct Saved {
+/// An entry without the times and counts of its check.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
+pub(super) struct Saved {
     instance: Instance,
     check: Option<(CheckSpec, Status)>,
     by: By,
@@ -31,21 +32,42 @@ struct Saved {
     modified: Index,
 }
 
-impl Catalog {
-    /// Writes a snapshot.
-    pub(super) fn write_snapshot(&self, cx: &mut Ctx<'_, Self>) {
-        let saved = |entry: &Entry| Saved {
+impl Saved {
+    pub(super) fn of(entry: &Entry) -> Saved {
+        Saved {
             instance: entry.instance.clone(),
             check: entry.check.as_ref().map(|c| (c.spec.clone(), c.status)),
             by: entry.by.clone(),
             created: entry.created,
             modified: entry.modified,
-        };
+        }
+    }
+
+    /// The times of its check count from `now`.
+    pub(super) fn restore(self, now: LocalTime) -> Entry {
+        let check = self.check.map(|(spec, status)| {
+            let mut check = Check::new(spec, now);
+            check.set(now, status);
+            check
+        });
+        Entry {
+            instance: self.instance,
+            check,
+            by: self.by,
+            created: self.created,
+            modified: self.modified,
+        }
+    }
+}
+
+impl Catalog {
+    /// Writes a snapshot.
+    pub(super) fn write_snapshot(&self, cx: &mut Ctx<'_, Self>) {
         let gone = self.entries.gone.iter();
         let snapshot = Snapshot {
             last: self.last,
             indexes: self.indexes.clone(),
-            entries: self.entries.all.values().map(saved).collect(),
+            entries: self.entries.all.values().map(Saved::of).collect(),
             gone: gone
                 .map(|(id, t)| (id.clone(), (t.agent.clone(), t.incarnation)))
                 .collect(),
@@ -64,18 +86,7 @@ impl Catalog {
         self.indexes = snapshot.indexes;
         let mut entries = Entries::default();
         for saved in snapshot.entries {
-            let check = saved.check.map(|(spec, status)| {
-                let mut check = Check::new(spec, now);
-                check.set(now, status);
-                check
-            });
-            entries.put(Entry {
-                instance: saved.instance,
-                check,
-                by: saved.by,
-                created: saved.created,
-                modified: saved.modified,
-            });
+            entries.put(saved.restore(now));
         }
         let since = now;
         for (id, (agent, incarnation)) in snapshot.gone {

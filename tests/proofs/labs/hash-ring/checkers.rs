@@ -1,9 +1,10 @@
 //! What the users of the whole lab can rely on.
 
 use crate::everything::UNCHECKED;
-use crate::support::{passing, web};
+use crate::support::{TTL, passing, web};
 use hash_ring::*;
 use node::Addr;
+use sim::drift::shortest;
 use sim::{Checker, Event, SimTime, Step, Violation, ms};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -209,6 +210,54 @@ impl Checker<Cast> for TrueAnswers {
                     return broken(format!("{id} has no check, but its report was accepted"));
                 }
                 _ => {}
+            }
+        }
+        Ok(())
+    }
+}
+
+/// If the registry keeps its disk, no client gets the lock while another one may rely on it: for a
+/// TTL after that client asked for its session, or for a renewal that succeeded.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub struct OneHolder;
+
+impl Checker<Cast> for OneHolder {
+    fn after(&mut self, _step: &Step<'_, Cast>) -> Result<(), Violation> {
+        Ok(())
+    }
+
+    fn at_end(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
+        let scenario = step.scenario().expect("it is a random run");
+        let has_disk = scenario.places.iter().any(
+            |place| matches!(&*place.cfg, CastConfig::Catalog(cfg) if cfg.snapshot_every.is_some()),
+        );
+        if !has_disk || scenario.faults.amnesia > 0.0 {
+            return Ok(());
+        }
+        let mut relies_until = BTreeMap::new();
+        let mut grants = Vec::new();
+        for call in step.calls() {
+            match (&call.op, call.answer()) {
+                // A client cannot know how long a session with a check lasts.
+                (
+                    Op::Ask(Request::CreateSession(_) | Request::RenewSession(_)),
+                    Some(Ret::Told(Reply::Session(info))),
+                ) if info.spec.checks.is_empty() => {
+                    relies_until.insert(info.id, call.asked + shortest(TTL));
+                }
+                (Op::Ask(Request::Release(_, id) | Request::DestroySession(id)), _) => {
+                    relies_until.entry(*id).and_modify(|until| *until = call.asked.min(*until));
+                }
+                (Op::Ask(Request::Acquire(_, id)), Some(Ret::Told(Reply::Done))) => {
+                    grants.extend(call.answered().map(|at| (at, *id)));
+                }
+                _ => {}
+            }
+        }
+        grants.sort();
+        for (&(_, holder), &(at, next)) in grants.iter().zip(grants.iter().skip(1)) {
+            if holder != next && relies_until.get(&holder).is_some_and(|until| at < *until) {
+                return broken(format!("{next} got the lock at {at}, while {holder} held it"));
             }
         }
         Ok(())

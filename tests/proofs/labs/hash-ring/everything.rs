@@ -4,7 +4,7 @@
 //! After the faults, each program stays as it is. In the last half second, all lists must be right.
 //! Shrinking can leave out the heartbeats that this needs, so replay a failure without `LAB_KEEP`.
 
-use crate::checkers::{Handled, Lists, TrueAnswers};
+use crate::checkers::{Handled, Lists, OneHolder, TrueAnswers};
 use crate::support::*;
 use hash_ring::*;
 use lab_proofs::Mix;
@@ -27,7 +27,7 @@ const REPAIRS: Duration = ms(4_000);
 #[test]
 fn everything_at_once() {
     grade("B-I6 RegistryTruth", |t| {
-        let checkers = (Lists::default(), Handled::default(), TrueAnswers);
+        let checkers = (Lists::default(), Handled::default(), TrueAnswers, OneHolder);
         t.judge(&lab_proofs::scenarios(everything), checkers, lab_proofs::RUNS);
     });
 }

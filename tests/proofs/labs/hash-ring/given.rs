@@ -53,6 +53,20 @@ fn no_earlier_agent_restores_the_address_of_an_instance_that_has_moved() {
 }
 
 #[test]
+fn an_instance_without_a_check_must_be_deregistered_at_each_of_its_agents() {
+    play(three_machines(), |w| {
+        starts(w, AGENT, 1, None);
+        starts(w, SECOND_AGENT, 2, Some(check()));
+        told(w, SECOND_AGENT, deregister(WEB1), Reply::Done, "web-1 leaves its second machine");
+        w.run_for(SYNC * 2);
+        is_at(w, 1);
+        told(w, AGENT, deregister(WEB1), Reply::Done, "the first agent still has web-1");
+        w.run_for(SYNC * 2);
+        is_gone(w, WEB1, "web-1 was deregistered at both agents");
+    });
+}
+
+#[test]
 fn a_late_registration_does_not_end_an_instance_without_a_check() {
     play(three_machines(), |w| {
         w.hold(AGENT, REGISTRY);
@@ -139,7 +153,7 @@ fn an_agent_accepts_no_report_without_a_check() {
 }
 
 #[test]
-fn a_session_ends_with_its_registry_and_no_later_one_has_its_id() {
+fn a_session_ends_with_the_registrys_disk_and_no_later_one_has_its_id() {
     play(alone(), |w| {
         let create = Op::Ask(Request::CreateSession(SessionSpec::default()));
         let Ret::Told(Reply::Session(old)) = ask(w, REGISTRY, create.clone()) else {
@@ -149,7 +163,7 @@ fn a_session_ends_with_its_registry_and_no_later_one_has_its_id() {
         loses_its_disk(w, REGISTRY);
         ask(w, REGISTRY, create);
         let renew = Op::Ask(Request::RenewSession(old.id));
-        told(w, REGISTRY, renew, Reply::Unknown, "the registry has restarted");
+        told(w, REGISTRY, renew, Reply::Unknown, "the registry has lost its disk");
     });
 }
 

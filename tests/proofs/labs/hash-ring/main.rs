@@ -5,5 +5,6 @@ mod everything;
 #[path = "../../../graded/hash-ring/explore.rs"]
 mod explore;
 mod given;
+mod sessions;
 
 use explore::support;
