@@ -221,6 +221,7 @@ impl Raft {
         } else if matches!(msg, Msg::RequestVote(_)) {
             return;
         }
+        let must_stand = self.blocks_election(cx, &msg);
         match msg {
             Msg::RequestVote(m) => self.on_request_vote(cx, from, m),
             Msg::Vote(m) => self.on_vote(cx, from, m),
@@ -242,6 +243,11 @@ impl Raft {
                 self.on_persisted(cx, term, index);
             }
             Msg::Persisted { .. } => {}
+        }
+        if must_stand && cx.cfg().pre_vote {
+            self.start_pre_vote(cx);
+        } else if must_stand {
+            self.start_election(cx, false);
         }
     }
 
@@ -348,7 +354,11 @@ impl Node for Raft {
             Op::Propose(command) => self.propose(cx, id, command),
             Op::Read => self.read(cx, id),
             Op::Compact { index, image } => {
-                if index > self.log.snapshot_index() && index <= self.last_applied {
+                // No entry names the first members, so a server that has joined later cannot label
+                // a snapshot that ends before the first change.
+                let knows_members = !self.membership_at(index).voters.is_empty();
+                let is_new = index > self.log.snapshot_index() && index <= self.last_applied;
+                if is_new && knows_members {
                     self.compact(cx, index, image);
                 }
                 cx.ret(id, Ret::Compacted);

@@ -3,6 +3,7 @@
 
 use crate::entry::{Command, Index, Membership, Term};
 use crate::log::Log;
+use crate::membership::History;
 use crate::message::{InstallSnapshot, Msg, SnapshotResult, SnapshotTaken};
 use crate::raft::Raft;
 use crate::storage::LOG_FILE;
@@ -145,14 +146,28 @@ impl Raft {
         self.snapshot = Some(snapshot);
     }
 
+    /// Completes the label of a snapshot without voters, which an earlier release may have stored.
+    /// Such a snapshot ends before the first change, so it has the first members. Given.
+    pub(crate) fn recover_first_members(&mut self, cx: &Ctx<'_, Self>) {
+        let lacks_voters = |s: &&mut Snapshot| s.membership.voters.is_empty();
+        if let Some(snapshot) = self.snapshot.as_mut().filter(lacks_voters) {
+            snapshot.membership = cx.cfg().initial.clone();
+            self.history = History::new(snapshot.membership.clone());
+        }
+    }
+
     /// A chunk has arrived from a leader of any term. It counts as a message of the leader, like a
     /// heartbeat, because the leader counts the answer for its lease. Given.
     pub(crate) fn take_install_snapshot(
         &mut self,
         cx: &mut Ctx<'_, Self>,
         from: Addr,
-        request: InstallSnapshot,
+        mut request: InstallSnapshot,
     ) {
+        // As in `recover_first_members`. With this label, we would never start an election again.
+        if request.membership.voters.is_empty() {
+            request.membership = cx.cfg().initial.clone();
+        }
         let (round, last_included_index) = (request.round, request.last_included_index);
         let result = if request.term < self.current_term {
             SnapshotResult::OldTerm

@@ -86,6 +86,7 @@ impl Raft {
     pub(crate) fn boot_from_disk(&mut self, cx: &mut Ctx<'_, Self>) {
         self.recover_vote(cx);
         self.recover_snapshot(cx);
+        self.recover_first_members(cx);
         let written = cx.disk().len(LOG_FILE).unwrap_or(0);
         let mut log = Raft::recover_log(cx);
         self.dropped_bytes = written.saturating_sub(cx.disk().len(LOG_FILE).unwrap_or(0));

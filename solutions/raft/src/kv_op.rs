@@ -106,7 +106,7 @@ pub enum KvRet {
     },
     /// The members are changed.
     Changed,
-    /// Another server leads now.
+    /// This server has stepped down. The target usually leads next, but it can lose the election.
     Transferred,
     /// The change or the transfer was refused.
     Refused(Refusal),

@@ -23,7 +23,8 @@ pub enum Op {
     Read,
     /// Gives Raft an image of the state, which contains everything up to `index`, so that the log
     /// before it can be deleted. The answer [`Ret::Compacted`] comes at once. If `index` is not
-    /// applied yet, or is already in the snapshot, nothing changes.
+    /// applied yet, or is already in the snapshot, nothing changes. The same holds on a server that
+    /// has joined later and does not know the members as of `index`.
     Compact {
         /// The last index that is in the image.
         index: Index,
@@ -112,7 +113,8 @@ pub enum Ret {
         /// The members now.
         membership: Membership,
     },
-    /// To [`Op::Transfer`]: a later term has begun, and another server leads it or will lead it.
+    /// To [`Op::Transfer`]: a later term has begun, and this server has stepped down. The target
+    /// usually wins that term, but it can fail first. [`Ret::Role`] reports the winner.
     Transferred,
     /// To [`Op::Change`] and [`Op::Transfer`]: nothing was changed, for this reason.
     Refused(Refusal),
