@@ -90,7 +90,10 @@ impl Turn<'_, '_> {
                 Told::TimeToLive(self.time_to_live(*id))
             }
             (_, raft::Ret::ReadAt { index }) => Told::ReadAt(index.0),
-            (_, raft::Ret::Changed { .. } | raft::Ret::Transferred) => Told::Done,
+            (_, raft::Ret::Changed { .. }) => Told::Done,
+            // The target can still lose its election. The asker repeats its question to the next
+            // leader, which confirms the move if it is the target.
+            (_, raft::Ret::Transferred) => Told::NotNow,
             (query, raft::Ret::Refused(why)) => refused(query, why),
             _ => Told::NotNow,
         };

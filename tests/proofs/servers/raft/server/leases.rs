@@ -11,7 +11,7 @@ use sim::{Script, grade, ms};
 const LEASE: i64 = 7;
 
 /// Lets this member time out first, until it leads.
-fn elect(world: &mut Script<EtcdNode>, candidate: Addr) -> Addr {
+pub fn elect(world: &mut Script<EtcdNode>, candidate: Addr) -> Addr {
     let leads = |world: &Script<EtcdNode>| world.view(candidate).is_some_and(|it| it.raft.leads());
     world.fire(candidate, &Timer::Raft(dist_raft::Timer::Election));
     let elected = world.run_until(ms(20), leads);

@@ -2,6 +2,7 @@
 
 mod backup;
 mod checkers;
+mod elections;
 mod leases;
 mod store;
 mod swarm;
