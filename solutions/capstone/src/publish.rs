@@ -5,7 +5,11 @@ use crate::Shop;
 // lab: yours
 use services::shop::{Show, Ticket, accounts, is_id, to_json, try_from_json};
 use services::{Offset, Posted, Record, Result};
+// lab: yours
+use std::collections::BTreeMap;
 use std::time::Duration;
+// lab: yours
+use tokio::time::Instant;
 use tokio::time::sleep;
 
 // lab: yours begin
@@ -13,8 +17,24 @@ use tokio::time::sleep;
 const ROUND: Duration = Duration::from_millis(300);
 /// The store has the offset of the first record whose point may be missing.
 const OFFSET_KEY: &str = "points/offset";
-/// The number of rounds for which a point waits for the buyer's account.
-const ROUNDS_FOR_AN_ACCOUNT: u32 = 20;
+/// How long a refused point waits for the buyer's account. The last try is within `SETTLE`.
+const WAIT_FOR_AN_ACCOUNT: Duration = Duration::from_secs(4);
+
+/// How far this process has read the log. After a crash, it starts at the stored offset again.
+#[derive(Default)]
+struct Consumer {
+    /// The offset of the first record that it has not tried yet.
+    next: Offset,
+    /// The earlier records whose points were refused, by their offsets, each with its deadline.
+    refused: BTreeMap<Offset, (Record, Instant)>,
+}
+
+/// What one try has done with a record.
+#[derive(PartialEq)]
+enum Outcome {
+    Finished,
+    Refused,
+}
 // lab: yours end
 
 impl Shop {
@@ -50,9 +70,10 @@ impl Shop {
         // lab: starter tokio::time::sleep(services::shop::SETTLE).await;
         // lab: starter todo!("task 4.2")
         // lab: yours begin
+        let mut consumer = Consumer::default();
         loop {
-            // After an error, the next round starts at the stored offset again.
-            let awarded = self.award_next().await;
+            // After an error, the next round tries the same record again.
+            let awarded = self.award_next(&mut consumer).await;
             if self.services.or_warn("award the points", awarded) != Some(true) {
                 self.wait_a_round().await;
             }
@@ -84,45 +105,74 @@ impl Shop {
     }
 
     /// Awards the points of the next records, and returns whether there were any.
-    async fn award_next(&self) -> Result<bool> {
+    async fn award_next(&self, consumer: &mut Consumer) -> Result<bool> {
         let store = &self.services.store;
         let stored = store.get(OFFSET_KEY).await?;
         let from: Offset = self.decode(OFFSET_KEY, stored.as_deref())?;
-        let records = self.services.log.fetch(from).await?;
-        let Some(last) = records.last() else {
-            return Ok(false);
-        };
-        let next = to_json(&(last.offset + 1));
+        // Another process may have finished more records than we have.
+        consumer.next = consumer.next.max(from);
+        consumer.refused.retain(|offset, _| *offset >= from);
+        let records = self.services.log.fetch(consumer.next).await?;
         // If we stored the offset first, a crash here would skip these points forever.
         for record in &records {
-            self.award(record).await?;
+            if self.award(record).await? == Outcome::Refused {
+                // If we waited here, each buyer without an account would delay all later points.
+                let waiting = (record.clone(), Instant::now() + WAIT_FOR_AN_ACCOUNT);
+                consumer.refused.insert(record.offset, waiting);
+            }
+            consumer.next = record.offset + 1;
         }
-        // A swap, so that a slow process cannot move the offset back.
-        store.swap(OFFSET_KEY, stored.as_deref(), &next).await?;
-        Ok(true)
+        if records.is_empty() {
+            self.retry_refused(consumer).await?;
+        }
+        // The stored offset must not pass a refused record, because a crash loses our list.
+        let first_refused = consumer.refused.keys().next().copied();
+        let unfinished = first_refused.unwrap_or(consumer.next);
+        if unfinished > from {
+            // A swap, so that a slow process cannot move the offset back.
+            let to = to_json(&unfinished);
+            store.swap(OFFSET_KEY, stored.as_deref(), &to).await?;
+        }
+        Ok(!records.is_empty())
     }
 
-    async fn award(&self, record: &Record) -> Result<()> {
+    /// Tries each refused point once more, and gives up on those whose time has run out.
+    async fn retry_refused(&self, consumer: &mut Consumer) -> Result<()> {
+        for (offset, (record, deadline)) in consumer.refused.clone() {
+            // Before the call. Otherwise a pause would make an early refusal count as the last one.
+            let is_last_try = Instant::now() >= deadline;
+            if self.award(&record).await? == Outcome::Refused {
+                if !is_last_try {
+                    continue;
+                }
+                self.set_aside(&record, "the ledger refuses its point")
+                    .await?;
+            }
+            consumer.refused.remove(&offset);
+        }
+        Ok(())
+    }
+
+    /// Posts the record's point, unless the record is not a ticket.
+    async fn award(&self, record: &Record) -> Result<Outcome> {
         let is_valid = |ticket: &Ticket| is_id(&ticket.order) && is_id(&ticket.buyer);
         let Some(ticket) = try_from_json(&record.value).filter(is_valid) else {
-            return self.set_aside(record, "it is not a ticket").await;
+            self.set_aside(record, "it is not a ticket").await?;
+            return Ok(Outcome::Finished);
         };
         // Not the offset: a sale that was published twice has two offsets.
         let key = format!("point/{}", ticket.order);
         let point = accounts::one_point(&ticket.buyer);
         let ledger = &self.services.ledger;
-        for _ in 0..ROUNDS_FOR_AN_ACCOUNT {
-            match self.retry(|| ledger.post(&key, &point)).await? {
-                Posted::Now | Posted::Before => return Ok(()),
-                // A new account can take a moment to show.
-                Posted::Refused => self.wait_a_round().await,
-            }
+        match self.retry(|| ledger.post(&key, &point)).await? {
+            Posted::Now | Posted::Before => Ok(Outcome::Finished),
+            // A new account can take a moment to show.
+            Posted::Refused => Ok(Outcome::Refused),
         }
-        self.set_aside(record, "the ledger refuses its point").await
     }
 
-    /// Gives up on a record, which would otherwise hold up all later ones. The log keeps the record, and the store keeps the
-    /// reason, so the operator can award the point later.
+    /// Gives up on a record, which would otherwise hold the stored offset back forever. The log
+    /// keeps the record, and the store keeps the reason, so the operator can award the point later.
     async fn set_aside(&self, record: &Record, reason: &str) -> Result<()> {
         let key = format!("points/set-aside/{}", record.offset);
         self.services.store.put(&key, reason).await?;

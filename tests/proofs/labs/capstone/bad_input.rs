@@ -116,7 +116,7 @@ fn a_bad_record_of_the_log_is_set_aside() {
         script(|run| {
             run.call(Call::Publish { key: "bad".into(), value: value.clone() });
             expect(run, 1, buy("good", "hamlet", 0), &Answer::Done);
-            run.run_for(SETTLE * 3);
+            run.run_for(SETTLE);
             expect_balance(run, accounts::points("ann"), 1);
             let key = format!("points/set-aside/{}", run.history().log()[0].offset);
             let is_noted = run.history().value(&key).is_some();

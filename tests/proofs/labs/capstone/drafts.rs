@@ -3,15 +3,13 @@
 
 #[path = "../../../../book/src/capstone/draft.rs"]
 mod draft;
-#[path = "../../../graded/capstone/support.rs"]
-mod support;
 
+use crate::support::*;
 use services::Services;
 use services::shop::{ANSWER_WITHIN, Answer, Config, Features, SETTLE, Shop, Show, Start};
 use sim::{Violation, ms};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use support::*;
 use world::{Calls, Fault, Run, Service, shop};
 
 fn crash_after_the_payment(run: &mut Run, _: &Theater) {

@@ -2,4 +2,8 @@
 
 mod bad_input;
 mod drafts;
+mod everything;
+mod refused_points;
 mod simulated;
+#[path = "../../../graded/capstone/support.rs"]
+mod support;

@@ -39,7 +39,8 @@ impl Theater {
         ttls_are_as_stated(history)
     }
 
-    fn observed(&self, history: &History, settled: bool) -> Observed {
+    /// What the promises look at.
+    pub fn observed(&self, history: &History, settled: bool) -> Observed {
         let exchanges = history.requests.iter().map(|asked| Exchange {
             request: asked.request.clone(),
             asked: since_start(asked.at),
