@@ -1,7 +1,6 @@
 //! Stage 6: the members change, one server at a time (thesis ch. 4).
 
 use crate::entry::{Index, Membership, Payload};
-use crate::message::Msg;
 use crate::op::{Change, Refusal, Ret};
 use crate::progress::Progress;
 use crate::raft::Raft;
@@ -160,23 +159,6 @@ impl Raft {
         let votes = |membership: &Membership| membership.voters.contains(&me);
         let uncertain = self.history.latest_index() > self.commit_index;
         votes(self.membership()) || uncertain && self.history.previous().is_some_and(votes)
-    }
-
-    /// Whether this learner must refuse a candidate that counts it as a voter, while no leader is
-    /// working. Given.
-    ///
-    /// The candidate has a promotion that was never committed, and the learner has an entry of a
-    /// later leader. If that leader is gone, the candidate cannot win without this vote, and it
-    /// refuses every voter with a shorter log. So the learner starts an election itself. It does
-    /// not count its own vote, and steps down after its first commit, like a removed leader.
-    pub(crate) fn blocks_election(&self, cx: &Ctx<'_, Self>, msg: &Msg) -> bool {
-        let (Msg::RequestVote(request) | Msg::PreVote(request)) = msg else {
-            return false;
-        };
-        self.membership().learners.contains(&cx.me())
-            && request.term >= self.current_term
-            && !self.hears_leader(cx)
-            && !self.is_up_to_date(request)
     }
 
     /// An operator asks for a change. Given.

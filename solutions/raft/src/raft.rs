@@ -215,6 +215,23 @@ impl Raft {
         cx.cfg().check_quorum && self.hears_leader(cx)
     }
 
+    /// Whether this learner must refuse a candidate that counts it as a voter, while no leader is
+    /// working.
+    ///
+    /// The candidate has a promotion that was never committed, and the learner has an entry of a
+    /// later leader. If that leader is gone, the candidate cannot win without this vote, and it
+    /// refuses every voter with a shorter log. So the learner starts an election itself. It does
+    /// not count its own vote, and steps down after its first commit, like a removed leader.
+    fn blocks_election(&self, cx: &Ctx<'_, Self>, msg: &Msg) -> bool {
+        let (Msg::RequestVote(request) | Msg::PreVote(request)) = msg else {
+            return false;
+        };
+        self.membership().learners.contains(&cx.me())
+            && request.term >= self.current_term
+            && !self.hears_leader(cx)
+            && !self.is_up_to_date(request)
+    }
+
     fn take(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         if self.heeds_term(cx, &msg) {
             self.observe_term(cx, msg.term());

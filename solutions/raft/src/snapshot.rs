@@ -3,7 +3,6 @@
 
 use crate::entry::{Command, Index, Membership, Term};
 use crate::log::Log;
-use crate::membership::History;
 use crate::message::{InstallSnapshot, Msg, SnapshotResult, SnapshotTaken};
 use crate::raft::Raft;
 use crate::storage::LOG_FILE;
@@ -230,7 +229,7 @@ impl Raft {
         let lacks_voters = |s: &&mut Snapshot| s.membership.voters.is_empty();
         if let Some(snapshot) = self.snapshot.as_mut().filter(lacks_voters) {
             snapshot.membership = cx.cfg().initial.clone();
-            self.history = History::new(snapshot.membership.clone());
+            self.history = crate::History::new(snapshot.membership.clone());
         }
     }
 
