@@ -12,6 +12,8 @@ use sim::{Ask, Scenario, Turn, ms};
 /// the check of linearizability must try. After this number, a client only reads.
 const MOST_ABANDONED: usize = 4;
 
+type NextOp = Box<dyn Fn(&Turn<'_, Kv>) -> KvOp + Send + Sync>;
+
 /// What the operators may do.
 pub struct Operators {
     /// The servers that they may remove.
@@ -29,7 +31,7 @@ pub fn with_users(scene: Scenario<Kv>, mix: &mut Mix, operators: &Operators) -> 
         ..Retries::new(asks_for_retry).among(&servers)
     };
     let (client_pause, operator_pause) = (mix.one_of(&[30, 100]), mix.one_of(&[20, 150, 600]));
-    let user = |longest_pause, op: Box<dyn Fn(&Turn<'_, Kv>) -> KvOp + Send + Sync>| {
+    let user = |longest_pause, op: NextOp| {
         let servers = servers.clone();
         move |turn: &Turn<'_, Kv>| {
             // A user stays with the server that has answered, also when that one is deposed.

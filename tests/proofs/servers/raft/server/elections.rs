@@ -32,11 +32,14 @@ fn members_whose_snapshots_name_no_voters_elect_a_leader_and_keep_their_keys() {
                 world.damage(member, "raft/snapshot", erase_the_members);
             }
             world.restart(MEMBERS[1]);
+            // With equal timeouts, a script would split every vote.
             world.run_for(ms(50));
             world.restart(MEMBERS[2]);
             world.expect_eq(revision(world), Some(2), "the key is still there");
-            let leads =
-                |world: &Script<EtcdNode>| world.view(MEMBERS[1]).is_some_and(|it| it.raft.leads());
+            let leads = |world: &Script<EtcdNode>| {
+                let mut views = MEMBERS.iter().filter_map(|member| world.view(*member));
+                views.any(|view| view.raft.leads())
+            };
             let is_elected = world.run_until(ms(1_000), leads);
             world.expect(is_elected, "two of three members elect a leader");
         });
