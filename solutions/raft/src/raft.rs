@@ -215,12 +215,30 @@ impl Raft {
         cx.cfg().check_quorum && self.hears_leader(cx)
     }
 
+    /// Whether this learner must refuse a candidate that counts it as a voter, while no leader is
+    /// working.
+    ///
+    /// The candidate has a promotion that was never committed, and the learner has an entry of a
+    /// later leader. If that leader is gone, the candidate cannot win without this vote, and it
+    /// refuses every voter with a shorter log. So the learner starts an election itself. It does
+    /// not count its own vote, and steps down after its first commit, like a removed leader.
+    fn blocks_election(&self, cx: &Ctx<'_, Self>, msg: &Msg) -> bool {
+        let (Msg::RequestVote(request) | Msg::PreVote(request)) = msg else {
+            return false;
+        };
+        self.membership().learners.contains(&cx.me())
+            && request.term >= self.current_term
+            && !self.hears_leader(cx)
+            && !self.is_up_to_date(request)
+    }
+
     fn take(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         if self.heeds_term(cx, &msg) {
             self.observe_term(cx, msg.term());
         } else if matches!(msg, Msg::RequestVote(_)) {
             return;
         }
+        let must_stand = self.blocks_election(cx, &msg);
         match msg {
             Msg::RequestVote(m) => self.on_request_vote(cx, from, m),
             Msg::Vote(m) => self.on_vote(cx, from, m),
@@ -242,6 +260,11 @@ impl Raft {
                 self.on_persisted(cx, term, index);
             }
             Msg::Persisted { .. } => {}
+        }
+        if must_stand && cx.cfg().pre_vote {
+            self.start_pre_vote(cx);
+        } else if must_stand {
+            self.start_election(cx, false);
         }
     }
 
@@ -348,7 +371,11 @@ impl Node for Raft {
             Op::Propose(command) => self.propose(cx, id, command),
             Op::Read => self.read(cx, id),
             Op::Compact { index, image } => {
-                if index > self.log.snapshot_index() && index <= self.last_applied {
+                // No entry names the first members, so a server that has joined later cannot label
+                // a snapshot that ends before the first change.
+                let knows_members = !self.membership_at(index).voters.is_empty();
+                let is_new = index > self.log.snapshot_index() && index <= self.last_applied;
+                if is_new && knows_members {
                     self.compact(cx, index, image);
                 }
                 cx.ret(id, Ret::Compacted);
