@@ -238,3 +238,19 @@ fn the_window_names_the_way_out_after_the_third_hint_if_there_is_one() {
         .has("ask your instructor");
     student.lab("reset toy --task 1.1").ends_with(0);
 }
+
+#[test]
+fn a_taken_stage_is_not_asked_for_again_until_it_is_reset() {
+    let copy = Copy::of_the_workbook("forward_taken");
+    let offer = "or take ours: `cargo lab solution toy --stages 1 --write`";
+    copy.lab("test toy 2").has("Stage 1 is not done").has(offer);
+    copy.lab("solution toy --stages 1 --write --yes")
+        .ends_with(0);
+    let said = copy.lab("test toy 2").out + &copy.lab("list").out;
+    assert!(
+        !said.contains("Stage 1") && !said.contains("another computer"),
+        "{said}"
+    );
+    copy.lab("reset toy 1").ends_with(0);
+    copy.lab("test toy 2").has("Stage 1 is not done");
+}

@@ -115,6 +115,14 @@ fn a_fix_tells_the_story_and_leaves_the_learners_work_alone() {
     assert_eq!(copy.lab("hint odd-bill").out, "  H1  Which input?\n");
     copy.lab("hint odd-bill").has("H2  Which function?");
     copy.lab("solution odd-bill").ends_with(2).has("not solved");
+    copy.lab("diff odd-bill").ends_with(2).has("not solved");
+    copy.lab("diff odd-bill --yes")
+        .ends_with(0)
+        .has("-    let wrong");
+    for command in ["goto", "list", "grade", "explore", "real", "bench"] {
+        let said = copy.lab(&format!("{command} odd-bill"));
+        said.ends_with(2).has("is a hunt").has("such as `toy`");
+    }
     fix(&copy);
     copy.write(".lab/hunts/odd-bill/README.md", "My notes");
     copy.lab("reset odd-bill --task 1.1")

@@ -48,6 +48,7 @@ mod progress;
 mod release;
 mod screens;
 mod shared_work;
+mod short;
 #[cfg(unix)]
 mod site;
 mod spoilers;

@@ -23,6 +23,9 @@ pub enum Check {
     Tasks {
         words: Vec<String>,
     },
+    Short {
+        words: Vec<String>,
+    },
     Hunts {
         words: Vec<String>,
     },
@@ -60,6 +63,7 @@ impl Check {
         let check = match line.word(0).as_deref() {
             Some("stages") => return Ok(Check::Stages { words }),
             Some("tasks") => return Ok(Check::Tasks { words }),
+            Some("short") => return Ok(Check::Short { words }),
             Some("hunts") => return Ok(Check::Hunts { words }),
             Some("mutants") => return Ok(Check::Mutants { words }),
             Some("further") => {

@@ -15,6 +15,7 @@ mod links;
 mod mutants;
 mod release;
 mod scopes;
+mod short;
 mod spoilers;
 mod stages;
 mod tasks;
@@ -55,6 +56,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         | Check::Files { .. }
         | Check::Stages { .. }
         | Check::Tasks { .. }
+        | Check::Short { .. }
         | Check::Hunts { .. }
         | Check::Mutants { .. }
         | Check::Further { .. }
@@ -74,6 +76,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Release { write } => release::check(workbook, write),
         Check::Stages { words } => stages::check(workbook, &Chosen::of_stages(workbook, &words)?),
         Check::Tasks { words } => tasks::check(workbook, &Chosen::of_stages(workbook, &words)?),
+        Check::Short { words } => short::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Hunts { words } => hunts::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Mutants { words } => mutants::check(workbook, &Chosen::of(workbook, &words)?),
         Check::Further { words, seeds } => {

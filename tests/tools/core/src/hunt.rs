@@ -180,6 +180,7 @@ impl Hunt {
             catalogue: Catalogue::default(),
             labs: vec![lab],
             hunt: Some(self),
+            steps: Vec::new(),
         })
     }
 }

@@ -10,7 +10,8 @@
 //!
 //! **Where to look.** [`run::testing`] builds and runs a stage. [`workbook`] reads `lab.toml` and stores the progress,
 //! [`build`] starts cargo, [`run`] starts tests, [`source`] changes source text, and [`report`] shows the results.
-//! [`names`] finds the lab or stage that a user has typed. [`hunt`] makes a lab out of a bug.
+//! [`names`] finds the lab or stage that a user has typed. [`hunt`] makes a lab out of a bug, and [`short`]
+//! cuts the labs down to the short course.
 //!
 //! Architecture invariant: no async runtime, no syn, no dependency on a lab, because the first result waits for this crate.
 
@@ -24,5 +25,6 @@ pub mod names;
 pub mod program;
 pub mod report;
 pub mod run;
+pub mod short;
 pub mod source;
 pub mod workbook;

@@ -3,6 +3,7 @@
 //! Only command lines are read this way. The code behind them, and every file, uses the exact names of [`Workbook::lab`]. A typing
 //! mistake gets a suggestion and is never corrected, because commands such as `reset` change files.
 
+use crate::hunt;
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::stage_set::StageSet;
 use crate::workbook::{LAB_PLACES, Workbook, standing};
@@ -65,12 +66,21 @@ pub fn find<'w>(workbook: &'w Workbook, word: &str) -> Result<Named<'w>, Error> 
     }
     match found[..] {
         [named] => Ok(named),
-        [] => Err(Error::Usage(format!(
-            "{unknown}{}",
-            similar(workbook, word)
-        ))),
+        [] => Err(Error::Usage(match hunts_lab(workbook, word)? {
+            Some(lab) => format!(
+                "`{word}` is a hunt, and this command works only on a lab, such as `{lab}`. `cargo lab hunt {word}` opens the hunt"
+            ),
+            None => format!("{unknown}{}", similar(workbook, word)),
+        })),
         _ => Err(ambiguous(word, &found)),
     }
+}
+
+/// The lab of the hunt with this name, if there is such a hunt.
+fn hunts_lab(workbook: &Workbook, name: &str) -> Result<Option<String>, Error> {
+    // The pages of the bugs need all stages, which the short course does not have.
+    let mut hunts = hunt::all(&Workbook::at(workbook.root.clone())?)?.into_iter();
+    Ok(hunts.find(|hunt| hunt.name == name).map(|hunt| hunt.lab))
 }
 
 /// As [`find`], but the number of a stage or of a task belongs to the learner's current lab.
@@ -89,12 +99,13 @@ pub fn stage<'l>(lab: &'l Lab, word: &str) -> Result<&'l Stage, Error> {
         let slugs: Vec<&str> = lab.stages.iter().map(|stage| stage.slug.as_str()).collect();
         let is_task = number_in(word).is_some_and(|number| number.contains('.'));
         Error::Usage(format!(
-            "the lab `{}` has no {} `{word}`: its stages are {}, or {}{}",
+            "the lab `{}` has no {} `{word}`: its stages are {}, or {}{}{}",
             lab.name,
             if is_task { "task" } else { "stage" },
             StageSet::all(lab),
             slugs.join(", "),
-            suggestion(word, &slugs)
+            suggestion(word, &slugs),
+            lab.why_missing()
         ))
     })
 }

@@ -18,6 +18,7 @@ pub mod standing;
 pub mod verdict;
 
 use crate::hunt::Hunt;
+use crate::short::Step;
 use hint_rules::HintRules;
 use lab::error::Error;
 use lab::root;
@@ -60,6 +61,8 @@ pub struct Workbook {
     pub labs: Vec<Lab>,
     /// The hunt whose copy is the only lab, after [`Hunt::enter`].
     pub hunt: Option<Hunt>,
+    /// The steps of the short course, after [`crate::short::view`] and only while the learner is on it.
+    pub steps: Vec<Step>,
 }
 
 impl Workbook {
@@ -89,6 +92,7 @@ impl Workbook {
             catalogue,
             labs,
             hunt: None,
+            steps: Vec::new(),
         })
     }
 

@@ -180,6 +180,7 @@ impl Handout<'_> {
         if path.starts_with(PROOFS)
             || archive::is_hidden_test(path)
             || path == Path::new(checksums::LAST_RELEASE)
+            || path == Path::new(lab_core::short::FILE)
         {
             return false;
         }

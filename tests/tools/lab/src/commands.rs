@@ -111,6 +111,18 @@ pub static COMMANDS: &[Command] = &[
         options: &[],
     },
     Command {
+        name: "short",
+        words: "",
+        program: Program::Learn,
+        summary: "take the short course: all six patterns in 15 hours",
+        details: "You write the central functions of each pattern, and we lend you our code for the other tasks.\n\
+                  Lent code earns no points. On another computer, this command also gets your steps back.",
+        options: &[
+            ("leave", "open the lent tasks again, and keep your own code"),
+            YES,
+        ],
+    },
+    Command {
         name: "list",
         words: "[LAB]",
         program: Program::Learn,
@@ -203,7 +215,7 @@ pub static COMMANDS: &[Command] = &[
         program: Program::Learn,
         summary: "find the one bug in a copy of our solution",
         details: "Without a hunt, it lists the hunts. After you have started one, `test`, `watch`,\n\
-                  `replay`, `hint`, `reset` and `solution` take its name in the place of a lab.",
+                  `replay`, `hint`, `reset`, `diff` and `solution` take its name in the place of a lab.",
         options: &[YES, PORT, NO_OPEN],
     },
     Command {
@@ -389,6 +401,7 @@ pub static COMMANDS: &[Command] = &[
                   check release                   tests/release.sha256 lists the files as they are\n  \
                   check stages [LAB [N…]]         each stage passes without the tasks of later stages\n  \
                   check tasks [LAB [N…]]          task by task, tests turn green as the chapter says\n  \
+                  check short [LAB]               each step of the short course is red, breaks, and turns green\n  \
                   check hunts [LAB [NAME…]]       each hunt fails as given, and passes when fixed\n  \
                   check further [LAB [ID…]]       a test kills each further wrong solution\n  \
                   check foreign [LAB [ID…]]       the tests catch the mistakes in a solution that they have not seen\n  \

@@ -188,6 +188,21 @@ impl Hunt {
     }
 }
 
+pub struct Short {
+    pub leave: bool,
+    pub yes: bool,
+}
+
+impl Short {
+    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+        line.at_most(0)?;
+        Ok(Short {
+            leave: line.flag("leave"),
+            yes: line.flag("yes"),
+        })
+    }
+}
+
 /// What the terminal shows of a run.
 #[derive(Default)]
 pub struct Shown {

@@ -9,6 +9,7 @@ use lab::error::Error;
 use lab::portable::slashed;
 use lab::skeleton::{self, Sources, Task};
 use lab::style::{self, Color, paint};
+use lab_core::hunt::{Hunt, sources};
 use lab_core::report::readable::say;
 use lab_core::source::diff::unified;
 use lab_core::source::learner_sources;
@@ -24,7 +25,7 @@ pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     };
     let yours = learner_sources::all_texts(&workbook.lab_folder(&args.lab))?;
     let mut diff = String::new();
-    if view.part.task.is_some() {
+    if view.is_of_functions() {
         for ours in view.functions() {
             let own = functions::find(&yours, &ours, &view.ours).map_err(Error::Usage)?;
             let hunks = unified(own.lines(&yours), ours.lines(&view.ours));
@@ -33,10 +34,8 @@ pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     } else {
         let yours = view.visible(yours);
         let ours = view.visible(view.ours.clone());
-        for path in BTreeSet::from_iter(yours.keys().chain(ours.keys())) {
-            let here = yours.get(path).map_or("", String::as_str);
-            let there = ours.get(path).map_or("", String::as_str);
-            diff += &view.with_heading(path, path, &unified(here, there));
+        for (path, hunks) in differences(&yours, &ours) {
+            diff += &view.with_heading(path, path, &hunks);
         }
     }
     style::put(&diff);
@@ -47,6 +46,36 @@ pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     Ok(())
 }
 
+/// Compares the learner's copy in a hunt with our code without the bug.
+pub fn hunt(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
+    let folder = hunt.code_folder();
+    let yours = learner_sources::all_texts(&workbook.root.join(&folder))?;
+    let ours = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
+    let mut diff = String::new();
+    for (path, hunks) in differences(&yours, &ours) {
+        let path = slashed(path);
+        diff += &format!("--- {folder}/{path}\n+++ our {path}\n{}", painted(&hunks));
+    }
+    style::put(match diff.is_empty() {
+        true => "your fix and ours are the same\n",
+        false => &diff,
+    });
+    Ok(())
+}
+
+/// The hunks of each file that differs.
+fn differences<'s>(yours: &'s Sources, ours: &'s Sources) -> Vec<(&'s Path, String)> {
+    let mut files = Vec::new();
+    for path in BTreeSet::from_iter(yours.keys().chain(ours.keys())) {
+        let [here, there] = [yours, ours].map(|side| side.get(path).map_or("", String::as_str));
+        let hunks = unified(here, there);
+        if !hunks.is_empty() {
+            files.push((path.as_path(), hunks));
+        }
+    }
+    files
+}
+
 pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     let Some(view) = View::asked(workbook, args)? else {
         return Ok(());
@@ -55,7 +84,7 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         let title = paint(Color::Bold, &view.title(path));
         style::put(&format!("\n{title}\n\n{}\n", code.trim_end()));
     };
-    if view.part.task.is_some() {
+    if view.is_of_functions() {
         for function in view.functions() {
             show(&function.file, function.lines(&view.ours));
         }
@@ -131,7 +160,14 @@ impl<'w> View<'w> {
     }
 
     fn functions(&self) -> Vec<Function> {
-        functions::of_tasks(&self.ours, &self.part.tasks())
+        let mut tasks = self.part.tasks();
+        tasks.retain(|task| self.shown.iter().any(|stage| stage.tasks.contains(task)));
+        functions::of_tasks(&self.ours, &tasks)
+    }
+
+    /// Whether single functions are shown. On the short course, a whole file would be mostly lent code.
+    fn is_of_functions(&self) -> bool {
+        self.part.task.is_some() || !self.part.lab.lent.is_empty()
     }
 
     /// Whether one task is shown, whose solution has more than its functions.
@@ -180,7 +216,7 @@ impl<'w> View<'w> {
 
     /// The withheld files that the learner will miss.
     fn left_out(&self) -> Vec<String> {
-        let files = self.ours.keys().filter(|_| self.part.task.is_none());
+        let files = self.ours.keys().filter(|_| !self.is_of_functions());
         let missed = files.filter(|path| self.needs(path) && self.withholds(path));
         missed.map(|path| slashed(path)).collect()
     }

@@ -44,7 +44,8 @@ pub fn next_level(progress: &Progress, lab: &Lab, stage: &Stage) -> u8 {
 /// What `level` costs beyond what was paid, in words; none if it is free.
 pub fn cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<String> {
     let used = progress.stage(&lab.name, stage.number()).hints_used;
-    let is_free = rules().free || level < 2 || level <= used || progress.is_done(&lab.name, stage);
+    let has_nothing_to_lose = stage.has_lent_tasks || progress.is_done(&lab.name, stage);
+    let is_free = rules().free || level < 2 || level <= used || has_nothing_to_lose;
     (!is_free).then(|| {
         let lost = 100 - percent_after_hints(level);
         let points = stage.points() - stage.points().percent(percent_after_hints(level));

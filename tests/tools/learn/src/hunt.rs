@@ -5,7 +5,7 @@ pub mod texts;
 
 use crate::args::{self, BookOptions};
 use crate::test_command::{self, Selection};
-use crate::{replay, window};
+use crate::{compare, replay, window};
 use lab::command_line::CommandLine;
 use lab::error::{Error, GOOD, code};
 use lab::spelling::suggestion;
@@ -25,7 +25,9 @@ use std::{env, slice};
 pub const VARIABLE: &str = "LAB_HUNT";
 
 /// The commands that [`redirect`] runs.
-const COMMANDS: [&str; 7] = ["", "watch", "test", "replay", "hint", "reset", "solution"];
+const COMMANDS: [&str; 8] = [
+    "", "watch", "test", "replay", "hint", "reset", "diff", "solution",
+];
 
 /// `cargo lab hunt [LAB|HUNT]`
 pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
@@ -116,7 +118,7 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
     }
     let only_name = |line: &CommandLine| line.at_most(1);
     match line.command.name {
-        "reset" | "solution" if line.flag("task") || line.flag("stages") => {
+        "reset" | "diff" | "solution" if line.flag("task") || line.flag("stages") => {
             return Err(Error::Usage(format!(
                 "`{name}` is a hunt, which has one bug and no tasks: leave out --task and --stages"
             )));
@@ -136,11 +138,14 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
                 progress.labs.clear()
             })?);
         }
-        "solution" => {
+        command @ ("diff" | "solution") => {
             let yes = line.read(|line| only_name(line).map(|()| line.flag("yes")))?;
             let question = "You have not solved this hunt. See the bug anyway?";
-            if yes || hunt.is_solved(&workbook.root) || confirm(question, "solution", &hunt)? {
-                say(&texts::whole_story(workbook, &hunt));
+            if yes || hunt.is_solved(&workbook.root) || confirm(question, command, &hunt)? {
+                match command {
+                    "diff" => compare::hunt(workbook, &hunt)?,
+                    _ => say(&texts::whole_story(workbook, &hunt)),
+                }
             }
         }
         "hint" => {

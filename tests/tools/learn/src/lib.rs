@@ -21,6 +21,7 @@ mod real;
 mod replay;
 mod reset;
 mod shop;
+mod short;
 mod take;
 mod terminal;
 mod test_command;
@@ -42,10 +43,17 @@ use lab_core::workbook::Workbook;
 
 /// Runs a command, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
-    let workbook = &Workbook::open()?;
-    if let Some(hunt) = hunt::meant_by(workbook, line)? {
-        return hunt::redirect(workbook, hunt, line);
+    let whole = Workbook::open()?;
+    if let Some(hunt) = hunt::meant_by(&whole, line)? {
+        return hunt::redirect(&whole, hunt, line);
     }
+    // Points and hunts belong to the full course. All other commands see only the learner's tasks.
+    let workbook = &match line.command.name {
+        "grade" | "hunt" | "short" => whole,
+        "test" if line.flag("mine") => whole,
+        _ => lab_core::short::view(whole)?,
+    };
+    short::note_open_tasks(workbook);
     let line = &args::with_exact_names(workbook, line)?;
     let good = |()| GOOD;
     match line.command.name {
@@ -53,6 +61,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         "watch" => line
             .read(args::nothing)
             .and_then(|()| window::run(workbook, None)),
+        "short" => short::command(workbook, &line.read(args::Short::of)?).map(good),
         "list" => list::list(workbook, &line.read(args::List::of)?).map(good),
         "next" => line
             .read(args::nothing)

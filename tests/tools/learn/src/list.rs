@@ -2,6 +2,7 @@
 
 use crate::args;
 use crate::hunt::overview;
+use crate::short::texts;
 use crate::untested::Untested;
 use lab::error::Error;
 use lab::style::{self, Color, paint};
@@ -29,6 +30,11 @@ pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<()
     if let Some(due) = workbook.catalogue.assignments.due_in_words() {
         style::put(&format!("{due}\n"));
     }
+    let only = labs.first().filter(|_| labs.len() == 1);
+    let steps = texts::list(workbook, &progress, only);
+    style::put(&steps);
+    // The steps stand in the place of the labs.
+    let labs = if steps.is_empty() { labs } else { &[] };
     for found in labs {
         let name = paint(Color::Bold, &format!("{:<18}", found.name));
         if open.is_some_and(|open| open.name != found.name) {
@@ -116,6 +122,7 @@ fn line(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage, here
 pub fn next(workbook: &Workbook) -> Result<(), Error> {
     match advance(workbook)? {
         Some(line) => style::put(&format!("{line}\n")),
+        None if !workbook.steps.is_empty() => style::put(&texts::ways_onward()),
         None => {
             let totals = totals(workbook, &load(workbook)?);
             style::put(&format!("every stage is done: {totals}\n"));

@@ -12,7 +12,9 @@ use lab_core::names::{self, Named};
 use lab_core::report::readable::{fit, say};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::progress::Progress;
 use lab_core::workbook::stage_set::StageSet;
+use lab_core::workbook::standing;
 use reference::Reference;
 
 pub struct Part<'w> {
@@ -65,9 +67,10 @@ impl<'w> Part<'w> {
         let found = names::find_task(self.lab, word);
         let Some((stage, task)) = found.filter(|(stage, _)| self.has_stage(stage.number())) else {
             return Err(Error::Usage(format!(
-                "{} has no task `{word}`: its tasks are {}",
+                "{} has no task `{word}`: its tasks are {}{}",
                 self.title(),
-                self.tasks().join(", ")
+                self.tasks().join(", "),
+                self.lab.why_missing()
             )));
         };
         // As in a challenge, whose only task is a file.
@@ -107,6 +110,19 @@ impl<'w> Part<'w> {
                 .flat_map(|it| it.tasks.clone())
                 .collect(),
         }
+    }
+
+    /// Notes in the progress whether the part's stages have our solution now. One taken task is not a stage.
+    pub fn set_taken(&self, workbook: &Workbook, taken: bool) -> Result<(), Error> {
+        if self.task.is_some() && taken {
+            return Ok(());
+        }
+        standing::warn(Progress::update(workbook, |progress| {
+            for stage in self.stages() {
+                progress.set_taken(&self.lab.name, stage.number(), taken);
+            }
+        })?);
+        Ok(())
     }
 
     /// As a sentence names it: `lock`, `lock 2` or `task 2.3 of lock`.

@@ -1,9 +1,9 @@
 //! `cargo lab reset`: the skeleton back, derived from the reference and never from git: learners commit their work.
 
-use crate::args;
 use crate::part::change::Change;
 use crate::part::reference::Reference;
 use crate::part::{Part, confirm, finished};
+use crate::{args, short};
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::skeleton::{self, Sources};
@@ -37,9 +37,14 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     } else if !reset_part(workbook, &part, &skeletons, args.yes)? {
         return Ok(());
     }
+    part.set_taken(workbook, false)?;
+    let is_lent = !part.lab.lent.is_empty();
+    if is_lent {
+        short::lend(workbook, part.lab, &workbook.steps)?;
+    }
     let what = match part.task {
         Some(_) => format!("{} is open again", part.title()),
-        None if part.is_whole_lab() => format!("labs/{name}/src is the skeleton again"),
+        None if part.is_whole_lab() && !is_lent => format!("labs/{name}/src is the skeleton again"),
         None => format!("the tasks of {} are open again", part.title()),
     };
     let own_tests = match restore_own_tests(workbook, name)? {

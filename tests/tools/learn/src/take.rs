@@ -21,7 +21,7 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         return Ok(());
     };
     let reference = Reference::read(workbook, part.lab)?;
-    if part.is_whole_lab() {
+    if part.is_whole_lab() && part.lab.lent.is_empty() {
         return take_lab(workbook, &part, &reference, args.yes);
     }
     let title = part.title();
@@ -54,6 +54,7 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         return Ok(());
     }
     change.apply(&advice(&part))?;
+    part.set_taken(workbook, true)?;
     say(&format!("your lab has our solution of {title} now\n"));
     if args.yes {
         say(&format!("{list}{warnings}"));
@@ -90,6 +91,7 @@ fn take_lab(
     let files = learner_sources::files(&reference.solution(&stages));
     backup::replace(workbook, name, &files, true)?;
     merge_base::forget(&workbook.root, name)?;
+    part.set_taken(workbook, true)?;
     style::put(&format!("labs/{name}/src is the reference now\n"));
     Ok(())
 }

@@ -20,6 +20,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::results;
+use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::path::Path;
@@ -79,8 +80,9 @@ fn stage_of<'l>(lab: &'l Lab, test: &str) -> Result<&'l Stage, Error> {
         let tests = lab.stages.iter().flat_map(Stage::all_tests);
         let similar = suggestion(test, slugs.chain(tests.map(|one| &one.name)));
         Error::Usage(format!(
-            "the lab `{}` has no stage and no test `{test}`; `cargo lab list` shows the stages{similar}",
-            lab.name
+            "the lab `{}` has no stage and no test `{test}`; `cargo lab list` shows the stages{similar}{}",
+            lab.name,
+            lab.why_missing()
         ))
     })
 }
@@ -243,7 +245,7 @@ pub fn run(
     if !settings.is_partial() && !cancel.load(Ordering::Relaxed) {
         let progress = keep(workbook, selection, &results, code)?;
         if prints {
-            say(&earlier_stage(lab, &results, &progress));
+            say(&earlier_stage(workbook, lab, &results, &progress));
         }
     }
     Ok((results, built))
@@ -273,32 +275,46 @@ fn keep(
 }
 
 /// Recommends an earlier stage, if the failing stage builds on one that is not done.
-pub fn earlier_stage(lab: &Lab, results: &[StageResult], progress: &Progress) -> String {
-    let Some(earlier) = earlier_one(lab, results, progress) else {
+pub fn earlier_stage(
+    workbook: &Workbook,
+    lab: &Lab,
+    results: &[StageResult],
+    progress: &Progress,
+) -> String {
+    let missing = missing_stages(lab, results, progress);
+    let Some(first) = missing.first() else {
         return String::new();
     };
-    let state = match progress.is_done(&lab.name, earlier) {
+    let (name, number) = (&lab.name, first.number());
+    let state = match progress.is_done(name, first) {
         true => "was done, but did not pass in its last run",
         false => "is not done",
     };
-    let number = earlier.number();
-    format!(
-        "  Stage {number} {state}. Later stages use what it builds: begin with `cargo lab test {} {number}`.\n",
-        lab.name
-    )
+    let mut advice = format!("begin with `cargo lab test {name} {number}`");
+    // A learner who has never tested that stage has skipped it on purpose.
+    if workbook.has_reference(name) && !progress.knows(name, number) {
+        let numbers = missing.iter().map(|stage| stage.number());
+        let stages = numbers.fold(StageSet::only(number), StageSet::with);
+        advice += &format!(", or take ours: `cargo lab solution {name} --stages {stages} --write`");
+    }
+    format!("  Stage {number} {state}. Later stages use what it builds: {advice}.\n")
 }
 
-/// A stage before the first failing one whose tests do not all pass either.
-fn earlier_one<'l>(
+/// The stages before the first failing one whose tests do not all pass either, and which do not have our solution.
+fn missing_stages<'l>(
     lab: &'l Lab,
     results: &[StageResult],
     progress: &Progress,
-) -> Option<&'l Stage> {
+) -> Vec<&'l Stage> {
+    let red = results.iter().find(|result| !result.is_green());
     // A hunt begins with its bug's stage.
-    if lab.independent || lab.original.is_some() {
-        return None;
-    }
-    let red = results.iter().find(|result| !result.is_green())?;
-    let mut before = lab.stages.iter().filter(|one| one.number() < red.stage);
-    before.find(|stage| !progress.is_green(&lab.name, stage))
+    let Some(red) = red.filter(|_| !lab.independent && lab.original.is_none()) else {
+        return Vec::new();
+    };
+    let is_missing = |stage: &&Stage| {
+        let reached = progress.stage(&lab.name, stage.number());
+        let is_ours = reached.taken && reached.red.is_empty();
+        stage.number() < red.stage && !is_ours && !progress.is_green(&lab.name, stage)
+    };
+    lab.stages.iter().filter(is_missing).collect()
 }

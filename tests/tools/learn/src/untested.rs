@@ -7,10 +7,11 @@ use lab_core::workbook::progress::{Progress, StageId};
 use std::fs;
 use std::path::Path;
 
-const ADVICE: &str =
-    "  Is your code from another computer? `cargo lab grade` gets its points back.";
-
-pub struct Untested(Vec<StageId>);
+pub struct Untested {
+    stages: Vec<StageId>,
+    /// How the learner gets their progress back.
+    remedy: &'static str,
+}
 
 impl Untested {
     /// Reads the files of all labs, so the window calls it only once.
@@ -34,13 +35,20 @@ impl Untested {
                 }
             }
         }
-        Untested(found)
+        Untested {
+            stages: found,
+            remedy: match workbook.steps.is_empty() {
+                true => "`cargo lab grade` gets its points back",
+                false => "`cargo lab short` gets its steps back",
+            },
+        }
     }
 
     /// One line of advice, until each of the stages has run.
     pub fn advice(&self, progress: &Progress) -> Option<String> {
-        let have_run = self.0.iter().all(|it| progress.knows(&it.lab, it.stage));
-        (!have_run).then(|| format!("{ADVICE}\n"))
+        let has_run = |it: &StageId| progress.knows(&it.lab, it.stage);
+        let line = format!("  Is your code from another computer? {}.\n", self.remedy);
+        (!self.stages.iter().all(has_run)).then_some(line)
     }
 }
 
@@ -49,7 +57,7 @@ fn todo_of(stage: &Stage) -> String {
 }
 
 /// False if the files are missing, as in a lab from a release without this stage.
-fn has_no_todo(package: &Path, stage: &Stage) -> bool {
+pub fn has_no_todo(package: &Path, stage: &Stage) -> bool {
     let mut texts = texts(package, stage).peekable();
     texts.peek().is_some() && texts.all(|text| !text.contains(&todo_of(stage)))
 }

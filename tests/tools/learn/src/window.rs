@@ -11,6 +11,7 @@ mod layout;
 mod on_call;
 mod outcome;
 mod picture;
+mod short_course;
 
 pub use failure::failure_screen;
 
@@ -208,6 +209,7 @@ impl<'w> Window<'w> {
             self.again = true;
             return Ok(());
         }
+        self.follow_lending(std::slice::from_ref(self.lab))?;
         self.show_place()?;
         self.start_run(scope);
         Ok(())
@@ -315,6 +317,7 @@ impl<'w> Window<'w> {
             }
             b'l' => list::print(self.workbook, &self.workbook.labs, Some(self.lab)),
             b'n' => self.next(scope),
+            b's' if on_screen.is_some() && self.is_first_stage() => self.begin_short(scope),
             // The keys are shown already, and more lines would push the header away. An arrow key alone sends three bytes.
             _ if on_screen.is_some() => {
                 self.outcome_on_screen = on_screen;
@@ -332,7 +335,10 @@ impl<'w> Window<'w> {
         'w: 's,
     {
         let Some(line) = list::advance(self.workbook)? else {
-            style::put("  every stage is done\n");
+            say(&match self.workbook.steps.is_empty() {
+                true => "  every stage is done\n".into(),
+                false => crate::short::texts::ways_onward(),
+            });
             return Ok(());
         };
         say(&format!("  {line}\n"));
@@ -345,6 +351,9 @@ impl<'w> Window<'w> {
     where
         'w: 's,
     {
+        if self.follow_lending(&self.workbook.labs)? {
+            return self.go(scope, self.lab, self.stage);
+        }
         let progress = standing::load(self.workbook)?;
         let (lab, stage) = standing::current(self.workbook, &progress)?;
         let is_here = lab.name == self.lab.name && stage.number() == self.stage.number();

@@ -1,6 +1,7 @@
 //! Plans the update of one lab's files, when the release has another skeleton than the one that the learner began with.
 
 use crate::base;
+use crate::lent_code;
 use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
 use crate::plan::{self, Action, Plan, Step, is_same};
@@ -133,7 +134,8 @@ impl Lab<'_> {
             )),
         };
         let steps = match steps {
-            Ok(steps) => {
+            Ok(mut steps) => {
+                lent_code::refresh(self.release, self.lab, &yours, &mut steps)?;
                 self.plan.extend(base::drop_kept(self.root, self.lab)?);
                 steps
             }

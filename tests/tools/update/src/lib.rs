@@ -4,13 +4,14 @@
 //! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `originals` recognises the files
 //! that a release has brought, and `base` is the skeleton that the learner began with. `record` backs up each file before it
 //! changes, so that the update can be undone. `points` keeps the earned points.
-//! `starter_code` withholds new given code that does not fit the learner's types.
+//! `starter_code` withholds new given code that does not fit the learner's types, and `lent_code` refreshes the short course.
 //! `earlier_labs` keeps the labs of a course's earlier handouts, and joins their `manifests`.
 
 mod base;
 mod declarations;
 mod earlier_labs;
 mod lab_files;
+mod lent_code;
 mod manifests;
 mod merge;
 mod originals;

@@ -64,6 +64,7 @@ fn workbook(root: &Path) -> Result<Workbook, Error> {
         catalogue: Catalogue::default(),
         labs,
         hunt: None,
+        steps: Vec::new(),
     })
 }
 

@@ -58,7 +58,7 @@ fn rust_files(sources: &mut Sources) -> impl Iterator<Item = &mut String> {
 
 /// Removes plain comments and debug assertions, because they can describe a line that the bug has changed. Doc comments stay,
 /// unless they are inside of a function.
-fn without_remarks(text: &str) -> String {
+pub(crate) fn without_remarks(text: &str) -> String {
     let functions = functions(text);
     let remarks = comments(text).filter(|at| {
         let is_doc = matches!(

@@ -9,16 +9,17 @@ use crate::report::screen;
 use crate::report::seed_key::SeedKey;
 use crate::run::launcher::Enforced;
 use crate::run::testing::{self, Settings, Side};
+use crate::short;
 use crate::source::real_clocks;
 use crate::workbook::Workbook;
 use crate::workbook::checksums;
 use crate::workbook::checksums::baseline::{Baseline, Source};
 use crate::workbook::git;
-use crate::workbook::manifest::{Lab, Stage};
+use crate::workbook::manifest::{Lab, Stage, Test};
 use crate::workbook::points::Points;
 use crate::workbook::results;
 use crate::workbook::stage_set::StageSet;
-use crate::workbook::verdict::{LabResult, StageResult, percent_after_hints};
+use crate::workbook::verdict::{LabResult, StageResult, TestResult, Verdict, percent_after_hints};
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::style;
@@ -29,6 +30,10 @@ use std::sync::atomic::AtomicBool;
 
 /// Set by `cargo lab course`: the test target that holds all stages.
 pub const TOGETHER: &str = "LAB_TOGETHER";
+
+/// Why a stage is not graded.
+const LENT: &str =
+    "the short course has lent code to it, and `cargo lab short --leave` takes that back";
 
 /// The most changed files that the text report names.
 const SHOWN_CHANGES: usize = 10;
@@ -182,7 +187,10 @@ fn grade_lab(
     };
     let package = testing::package(workbook, lab, Side::Learner);
     let stages = lab.stages.iter();
-    let stages: Vec<&Stage> = stages.filter(|it| chosen.has(it.number())).collect();
+    let mut stages: Vec<&Stage> = stages.filter(|it| chosen.has(it.number())).collect();
+    let lent = short::lent(workbook, lab);
+    let has_lent = |stage: &mut &Stage| stage.tasks.iter().any(|task| lent.contains(task));
+    let ungraded = Vec::from_iter(stages.extract_if(.., has_lent).map(without_points));
     let never = AtomicBool::new(false);
     let shown = |result: &StageResult| {
         let outputs = result.tests.iter().map(screen::printed);
@@ -191,8 +199,11 @@ fn grade_lab(
             _ => eprint!("{}", outputs.collect::<String>()),
         }
     };
-    let (package, built) = build(package, &stages, &never)?;
-    let mut results = testing::run_built(&package, lab, &stages, &built, &settings, &never, shown)?;
+    let mut results = Vec::new();
+    if !stages.is_empty() {
+        let (package, built) = build(package, &stages, &never)?;
+        results = testing::run_built(&package, lab, &stages, &built, &settings, &never, shown)?;
+    }
     // Judging the learner's own tests takes minutes: Ctrl-C then takes nothing away.
     results::keep(workbook, lab, None, &results)?;
     learner_tests::grade(workbook, lab, &mut results)?;
@@ -202,6 +213,15 @@ fn grade_lab(
         result.hints_used = hints;
         result.points = result.points.percent(percent_after_hints(hints));
     }
+    if format == Format::Text && !ungraded.is_empty() {
+        let stages = style::count(ungraded.len(), "stage");
+        style::put(&fit(&format!(
+            "  {}   {stages} not graded: {LENT}\n",
+            lab.name
+        )));
+    }
+    results.extend(ungraded);
+    results.sort_by_key(|result| result.stage);
     Ok(LabResult {
         lab: lab.name.clone(),
         points: results.iter().map(|stage| stage.points).sum(),
@@ -209,6 +229,24 @@ fn grade_lab(
         stages: results,
         real_clocks: real_clocks::places(workbook, lab, &stages),
     })
+}
+
+/// The result of a stage that has lent code. Its tests do not run, so that no reader of a report counts them as passed.
+fn without_points(stage: &Stage) -> StageResult {
+    let to_do = |(test, max): (&Test, Points)| TestResult {
+        title: test.title.clone(),
+        ..TestResult::blank(&test.name, &test.invariant, max, Verdict::Todo, LENT.into())
+    };
+    let tests = stage.tests().iter().zip(stage.test_points());
+    StageResult {
+        stage: stage.number(),
+        title: stage.title.clone(),
+        points: Points::default(),
+        max: stage.points(),
+        hints_used: 0,
+        tests: tests.map(to_do).collect(),
+        stars: Vec::new(),
+    }
 }
 
 /// Builds the stages, and returns the package as it was built. Where one program can hold all of them, that is tried first. If it does

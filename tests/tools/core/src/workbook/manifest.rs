@@ -1,6 +1,7 @@
 //! Reads `tests/graded/<lab>/lab.toml` and `tests/graded/catalogue.toml`, and says file and line of what is wrong.
 
 mod for_hunt;
+mod for_short;
 mod validation;
 
 use crate::run::launcher::Limits;
@@ -12,7 +13,7 @@ use crate::workbook::points::Points;
 use crate::workbook::verdict::as_name;
 use lab::error::Error;
 use serde::Deserialize;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use toml::Spanned;
@@ -71,6 +72,9 @@ pub struct Lab {
     /// In a hunt, the name of the lab that was copied. The simulator knows only this name.
     #[serde(skip)]
     pub original: Option<String>,
+    /// On the short course, the tasks that have our code. The stages do not list them.
+    #[serde(skip)]
+    pub lent: BTreeSet<String>,
 }
 
 /// A program that the lab's exercise with the real system needs.
@@ -133,6 +137,9 @@ pub struct Stage {
     /// Further steps, which run when all tests pass. Each earns a star and no points.
     #[serde(default)]
     pub stars: Vec<Test>,
+    /// Whether some of its tasks are in [`Lab::lent`].
+    #[serde(skip)]
+    pub has_lent_tasks: bool,
 }
 
 #[derive(Debug, Deserialize)]

@@ -22,10 +22,15 @@ pub struct Progress {
     /// False in a file from a release that had the labs in another order: see `standing::current`.
     #[serde(default)]
     pub in_lab_order: bool,
-    /// Lab → stage → what was reached.
     #[serde(default)]
-    pub labs: BTreeMap<String, BTreeMap<u32, StageProgress>>,
+    pub labs: Reached,
+    /// What was reached with lent code. It stands apart, so that it never counts for points: see [`Progress::exchange`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    short: Reached,
 }
+
+/// Lab → stage → what was reached.
+type Reached = BTreeMap<String, BTreeMap<u32, StageProgress>>;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StageId {
@@ -51,6 +56,9 @@ pub struct StageProgress {
     /// The stage's points under an earlier release, before the cost of hints. New tests never lower them.
     #[serde(default, skip_serializing_if = "is_nothing")]
     kept: Points,
+    /// Whether the stage has our solution, from `solution --write`. Later stages can then build on it, although it has not run here.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub taken: bool,
 }
 
 fn is_nothing(points: &Points) -> bool {
@@ -82,18 +90,12 @@ impl Progress {
     pub fn load(workbook: &Workbook) -> Result<Loaded, Error> {
         let folder = workbook.own_folder();
         // The file is replaced whole, so a reader needs no lock, nor the right to write.
-        let progress = match (read(&file(&folder)), copy(&folder).exists()) {
+        let mut progress = match (read(&file(&folder)), copy(&folder).exists()) {
             (Read::Whole(progress), _) => progress,
             (Read::Missing, false) => Progress::fresh(),
-            _ => {
-                let _lock = durable::lock(&folder)?;
-                let loaded = load_locked(&folder)?;
-                if loaded.warning.is_some() {
-                    save_locked(&folder, &loaded.progress)?;
-                }
-                return Ok(loaded);
-            }
+            _ => return Progress::update(workbook, |_| ()),
         };
+        progress.exchange(workbook);
         Ok(Loaded {
             progress,
             warning: None,
@@ -108,12 +110,31 @@ impl Progress {
         let folder = workbook.own_folder();
         let _lock = durable::lock(&folder)?;
         let mut loaded = load_locked(&folder)?;
+        loaded.progress.exchange(workbook);
         let before = loaded.progress.clone();
         change(&mut loaded.progress);
         if loaded.progress != before || loaded.warning.is_some() {
-            save_locked(&folder, &loaded.progress)?;
+            let mut stored = loaded.progress.clone();
+            stored.exchange(workbook);
+            save_locked(&folder, &stored)?;
         }
         Ok(loaded)
+    }
+
+    /// Swaps the two records of each stage that has lent tasks. It is called after reading and before writing, so all other code
+    /// finds the record that applies in `labs`.
+    fn exchange(&mut self, workbook: &Workbook) {
+        for lab in &workbook.labs {
+            for stage in lab.stages.iter().filter(|stage| stage.has_lent_tasks) {
+                let take = |from: &mut Reached| from.get_mut(&lab.name)?.remove(&stage.number());
+                let (full, short) = (take(&mut self.labs), take(&mut self.short));
+                for (to, record) in [(&mut self.labs, short), (&mut self.short, full)] {
+                    let stages = to.entry(lab.name.clone()).or_default();
+                    stages.extend(record.map(|record| (stage.number(), record)));
+                    to.retain(|_, stages| !stages.is_empty());
+                }
+            }
+        }
     }
 
     pub fn stage(&self, lab: &str, stage: u32) -> StageProgress {
@@ -172,6 +193,14 @@ impl Progress {
         if is_done {
             let names = stage.tests().iter().map(|test| (test.name.clone(), true));
             reached.tests.extend(names);
+        }
+    }
+
+    /// Notes whether the stage has our solution.
+    pub fn set_taken(&mut self, lab: &str, stage: u32, taken: bool) {
+        if taken || self.knows(lab, stage) {
+            let stages = self.labs.entry(lab.to_string()).or_default();
+            stages.entry(stage).or_default().taken = taken;
         }
     }
 

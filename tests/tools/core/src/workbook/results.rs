@@ -24,6 +24,9 @@ struct Results {
     /// Whether the hints of all stages are free.
     #[serde(default)]
     free_hints: bool,
+    /// Whether the learner is on the short course.
+    #[serde(default)]
+    short: bool,
     points: Points,
     max: Points,
     labs: Vec<LabResult>,
@@ -114,6 +117,7 @@ pub fn publish(
         },
         done: done(workbook, progress),
         free_hints: rules().free,
+        short: !workbook.steps.is_empty(),
         points: labs.iter().map(|lab| lab.points).sum(),
         max: workbook.labs.iter().map(Lab::points).sum(),
         labs,
@@ -121,6 +125,20 @@ pub fn publish(
     let text = serde_json::to_string(&results)
         .map_err(|error| Error::Environment(format!("cannot write results: {error}")))?;
     durable::replace(&path, text.as_bytes())
+}
+
+/// Drops all results, because the learner has begun or left the short course, and they are about other code.
+pub fn start_again(
+    workbook: &Workbook,
+    lab: &Lab,
+    stage: &Stage,
+    progress: &Progress,
+) -> Result<(), Error> {
+    let path = workbook.own_folder().join("results.json");
+    if path.exists() {
+        fs::remove_file(&path).map_err(Error::file("remove", &path))?;
+    }
+    publish(workbook, lab, Some(stage), &[], progress)
 }
 
 fn done(workbook: &Workbook, progress: &Progress) -> Vec<Current> {
@@ -146,7 +164,8 @@ pub fn reached(own_folder: &Path) -> Option<Progress> {
         stage: results.current.stage,
     });
     for lab in &results.labs {
-        for stage in &lab.stages {
+        // A stage with lent tasks has no points, and must not get them from here.
+        for stage in lab.stages.iter().filter(|it| it.max > Points::default()) {
             progress.record(&lab.lab, stage);
             progress.take_hint(&lab.lab, stage.stage, stage.hints_used);
         }

@@ -46,9 +46,10 @@ impl StageSet {
     pub fn within(self, lab: &Lab) -> Result<StageSet, Error> {
         match self.0.iter().find(|number| lab.stage(**number).is_none()) {
             Some(number) => Err(Error::Usage(format!(
-                "the lab `{}` has no stage {number}: its stages are {}",
+                "the lab `{}` has no stage {number}: its stages are {}{}",
                 lab.name,
-                StageSet::all(lab)
+                StageSet::all(lab),
+                lab.why_missing()
             ))),
             None => Ok(self),
         }

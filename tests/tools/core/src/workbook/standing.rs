@@ -1,6 +1,7 @@
 //! Where the learner stands: the current stage, and the points so far.
 
 use crate::report::learner_tests;
+use crate::short;
 use crate::workbook::Workbook;
 use crate::workbook::manifest::{Lab, Stage};
 use crate::workbook::points::Points;
@@ -18,6 +19,9 @@ pub fn stage_points(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: 
 
 /// "3 of 44 stages done · 45/1000 points", over the labs that are there, and which of the done ones do not pass now.
 pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
+    if !workbook.steps.is_empty() {
+        return steps_so_far(workbook, progress);
+    }
     let stages = || {
         workbook
             .labs
@@ -48,6 +52,18 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     )
 }
 
+/// "short course, step 4 of 14". Away from the steps, and at the end, it counts those that are done.
+fn steps_so_far(workbook: &Workbook, progress: &Progress) -> String {
+    let (steps, all) = (short::path(workbook), workbook.steps.len());
+    let is_done = |(lab, stage): &&(&Lab, &Stage)| progress.is_done(&lab.name, stage);
+    let done = steps.iter().filter(is_done).count();
+    let here = current(workbook, progress).ok();
+    match here.and_then(|(lab, stage)| short::step(workbook, lab, stage)) {
+        Some((number, _)) if done < all => format!("short course, step {number} of {all}"),
+        _ => format!("short course, {done} of {all} steps done"),
+    }
+}
+
 /// The order of the labs before `lab.toml` stated it. A learner who began in this order, and never chose a stage, goes on in it.
 const EARLIER_ORDER: [&str; 6] = [
     "hash-ring",
@@ -72,7 +88,7 @@ pub fn current<'w>(
         let place = |lab: &&Lab| EARLIER_ORDER.iter().position(|name| *name == lab.name);
         labs.sort_by_key(|lab| place(lab).unwrap_or(usize::MAX));
     }
-    let path = path(&labs);
+    let path = path(workbook, &labs);
     let all = || path.iter().copied();
     chosen
         .or_else(|| all().find(|(lab, stage)| !progress.is_done(&lab.name, stage)))
@@ -83,7 +99,11 @@ pub fn current<'w>(
 }
 
 /// The stages of these labs in the recommended order. A stage with `before` waits for that lab, if it is one of the later labs.
-fn path<'w>(labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
+/// On the short course, they are its steps.
+fn path<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage)> {
+    if !workbook.steps.is_empty() {
+        return short::path(workbook);
+    }
     let place = |name: &String| labs.iter().position(|lab| lab.name == *name);
     let mut path = Vec::new();
     for lab in labs {
@@ -103,11 +123,15 @@ pub fn following<'w>(
     lab: &Lab,
     stage: &Stage,
 ) -> Option<(&'w Lab, &'w Stage)> {
-    let all = path(&Vec::from_iter(&workbook.labs));
+    let all = path(workbook, &Vec::from_iter(&workbook.labs));
     let is_open = |(lab, stage): &&(&Lab, &Stage)| !progress.is_done(&lab.name, stage);
     let here = all
         .iter()
-        .position(|(l, s)| l.name == lab.name && s.number() == stage.number())?;
+        .position(|(l, s)| l.name == lab.name && s.number() == stage.number());
+    let Some(here) = here else {
+        // The stage lies beside the short course.
+        return all.iter().find(is_open).copied();
+    };
     let end_of = |name: &String| {
         all.iter()
             .rposition(|(l, s)| l.name == *name && s.before.is_none())

@@ -2,6 +2,7 @@
 
 use super::Part;
 use super::functions::{self, Function};
+use crate::longer_search::{PROGRESS_INTERVAL, every_second};
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::rust_text::words;
@@ -32,6 +33,7 @@ pub struct Change<'p> {
     /// Whether a replaced file also has the work of a stage outside of the part.
     pub touches_other_stages: bool,
     may_break_build: bool,
+    has_whole_file: bool,
 }
 
 impl<'p> Change<'p> {
@@ -57,6 +59,7 @@ impl<'p> Change<'p> {
             list: String::new(),
             touches_other_stages: false,
             may_break_build: false,
+            has_whole_file: false,
         })
     }
 
@@ -107,7 +110,7 @@ impl<'p> Change<'p> {
         let text = self.texts.entry(path.to_path_buf()).or_default();
         *text = with_line_ends_of(text, new);
         self.changed.insert(path.to_path_buf());
-        self.may_break_build = true;
+        (self.may_break_build, self.has_whole_file) = (true, true);
         self.list += &format!("  all of {}", slashed(path));
         let mut others = self.part.lab.stages_of(path);
         others.retain(|stage| !self.part.has_stage(*stage));
@@ -172,15 +175,22 @@ impl<'p> Change<'p> {
         Ok(())
     }
 
-    /// Builds the tests of the part, which the learner's next run needs anyway.
+    /// Builds the library. After a whole file has changed, its types may no longer fit the tests, so it builds the part's tests too.
     fn compile_error(&self) -> Result<Option<String>, Error> {
         if let Err(missing) = self.workbook.require_lib(&self.part.lab.name) {
             return Ok(Some(missing.to_string()));
         }
         let mut package = testing::package(self.workbook, self.part.lab, Side::Learner);
         package.quiet = true;
-        let targets: Vec<String> = self.part.stages().iter().map(|it| it.target()).collect();
-        let built = cargo::build_tests(&package, &targets, &AtomicBool::new(false))?;
+        let mut targets: Vec<String> = self.part.stages().iter().map(|it| it.target()).collect();
+        targets.retain(|_| self.has_whole_file);
+        let tick = |seconds: u64| {
+            if seconds.is_multiple_of(PROGRESS_INTERVAL) {
+                eprintln!("  still compiling after {seconds} s");
+            }
+        };
+        let never = AtomicBool::new(false);
+        let built = every_second(tick, || cargo::build_tests(&package, &targets, &never))?;
         let has_programs = targets.iter().all(|it| built.program(it).is_some());
         // A lab of independent stages has its programs despite an error.
         let compiles = has_programs && built.left_out.is_empty() && built.errors().next().is_none();

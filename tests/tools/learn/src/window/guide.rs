@@ -9,8 +9,9 @@ use lab::skeleton::Sources;
 use lab::style::{self, Color, paint};
 use lab_core::report::learner_tests;
 use lab_core::report::readable::{self, say};
+use lab_core::short;
 use lab_core::source::learner_sources;
-use lab_core::workbook::manifest::{Stage, Test};
+use lab_core::workbook::manifest::{Lab, Stage, Test};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::standing;
@@ -34,11 +35,12 @@ impl Window<'_> {
         Ok(number.and_then(|number| self.chapter().task(number)))
     }
 
-    /// A line for a task that turns no test green, so that the learner does not look for a mistake. Otherwise it is empty.
+    /// A line for a task that turns no test green, so that the learner does not look for a mistake. On the short course, it asks
+    /// for the obvious version. Otherwise it is empty.
     pub(super) fn outlook(&self, task: &Task) -> String {
         match self.stage.next_green_task(&task.number) {
             Some(next) => format!("  This task turns no test green yet. Task {next} will.\n"),
-            None => String::new(),
+            None => self.obvious_version(task).unwrap_or_default(),
         }
     }
 
@@ -77,7 +79,12 @@ impl Window<'_> {
             let page = standing::page(self.lab, self.stage);
             say(&format!("  the tasks are in {page}\n"));
         }
-        tasks.iter().for_each(put_task);
+        for task in &tasks {
+            put_task(task);
+            say(&self
+                .obvious_version(task)
+                .map_or(String::new(), |line| format!("\n{line}")));
+        }
         self.show_keys();
         Ok(())
     }
@@ -101,6 +108,9 @@ impl Window<'_> {
     pub(super) fn next_steps(&self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         let (lab, stage) = (self.lab, self.stage);
+        if short::step(self.workbook, lab, stage).is_some() {
+            return Ok(format!("\n{}", self.after_step(&progress)));
+        }
         let mut text = String::new();
         // A stage is done without the learner's own tests, but not all of its points are earned.
         let own = learner_tests::names(self.workbook, lab, stage);
@@ -111,19 +121,26 @@ impl Window<'_> {
         }
         text += "\n";
         text += &self.offers(&progress);
-        text += &overview::offer(self.workbook, &progress, lab, stage)?;
+        if lab.lent.is_empty() {
+            text += &overview::offer(self.workbook, &progress, lab, stage)?;
+        }
+        text += &self.short_offer(&progress)?;
         if let Some((lab, stage)) = standing::following(self.workbook, &progress, lab, stage) {
-            let how = match self.keys {
-                Some(_) => "Press n to go there",
-                None => "`cargo lab next` goes there",
-            };
-            let (name, number, title) = (&lab.name, stage.number(), &stage.title);
-            text += &format!("  next      {name} {number}: {title}. {how}.\n");
+            text += &self.next_line(lab, stage);
             if lab.name != self.lab.name {
                 text.extend(self.stage_put_off(&progress));
             }
         }
         Ok(text)
+    }
+
+    pub(super) fn next_line(&self, lab: &Lab, stage: &Stage) -> String {
+        let how = match self.keys {
+            Some(_) => "Press n to go there",
+            None => "`cargo lab next` goes there",
+        };
+        let (name, number, title) = (&lab.name, stage.number(), &stage.title);
+        format!("  next      {name} {number}: {title}. {how}.\n")
     }
 
     /// Says why `next` passes over the following stage of this lab.
@@ -144,7 +161,7 @@ impl Window<'_> {
         }
         let is_done = |stage: &Stage| progress.is_done(name, stage);
         let mut due = lab.stages.iter().filter(|stage| stage.before.is_none());
-        if !due.all(is_done) {
+        if !due.all(is_done) || !lab.lent.is_empty() {
             return String::new();
         }
         let mut text = String::new();

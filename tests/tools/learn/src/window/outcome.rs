@@ -106,7 +106,12 @@ impl Window<'_> {
 
     fn summary(&self, Outcome { result, built }: &Outcome) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
-        let earlier = test_command::earlier_stage(self.lab, slice::from_ref(result), &progress);
+        let earlier = test_command::earlier_stage(
+            self.workbook,
+            self.lab,
+            slice::from_ref(result),
+            &progress,
+        );
         let is_warning = |line: &&str| line.starts_with("warning") && !line.contains(" generated ");
         let warnings = match built.said.lines().filter(is_warning).count() {
             0 => String::new(),

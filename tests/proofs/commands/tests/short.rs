@@ -1,0 +1,194 @@
+//! `cargo lab short`: the learner writes task 1.2 of the toy lab, and we lend the tasks 1.1 and 2.1.
+
+use crate::hunt::hand_out;
+use crate::support::Copy;
+
+const LIB: &str = "labs/toy/src/lib.rs";
+const OWN_TODO: &str = "todo!(\"task 1.2\")";
+const COURSE: &str = r#"
+[[step]]
+lab = "toy"
+stage = 1
+tasks = ["1.2"]
+obvious."1.2" = "return `left`"
+idea = "Only the two numbers matter."
+"#;
+
+fn with_course(copy: Copy) -> Copy {
+    copy.write("tests/graded/short-course.toml", COURSE);
+    copy
+}
+
+fn begun(name: &str) -> Copy {
+    let copy = with_course(Copy::of_the_workbook(name));
+    copy.lab("short --yes").ends_with(0).has("step 1 of 1");
+    copy
+}
+
+fn finished(name: &str) -> Copy {
+    let copy = begun(name);
+    copy.edit(LIB, OWN_TODO, "right + left");
+    copy.lab("test").ends_with(0);
+    copy
+}
+
+#[test]
+fn it_never_starts_unasked_and_a_handout_has_none() {
+    let copy = with_course(Copy::of_the_workbook("short_asks"));
+    let before = copy.read(LIB);
+    copy.lab("short")
+        .ends_with(2)
+        .has("`cargo lab short --yes`");
+    copy.lab("short --leave")
+        .ends_with(0)
+        .has("nothing was changed");
+    assert_eq!(copy.read(LIB), before);
+    let handout = hand_out(&copy, "short_handout", "toy");
+    handout
+        .lab("short --yes")
+        .ends_with(2)
+        .has("no short course");
+}
+
+#[test]
+fn the_commands_speak_only_of_the_learners_tasks() {
+    let copy = begun("short_commands");
+    let lent = copy.read(LIB);
+    copy.lab("test").ends_with(1).has("task 1.2");
+    assert!(
+        !copy
+            .lab("list")
+            .has("current  1  toy 1")
+            .out
+            .contains("points")
+    );
+    copy.lab("hint").has("Add them.");
+    copy.lab("hint").has("Only the two numbers matter.");
+    for missing in ["goto toy 2", "test toy 2", "reset toy --task 1.1"] {
+        copy.lab(missing).ends_with(2).has("short --leave");
+    }
+    for command in ["solution toy --yes", "diff toy --yes"] {
+        assert!(!copy.lab(command).has("left + right").out.contains("fold"));
+    }
+    copy.lab("solution toy --write --yes").ends_with(0);
+    assert_eq!(copy.read(LIB), lent.replace(OWN_TODO, "left + right"));
+    for command in ["reset toy 1", "reset toy"] {
+        copy.lab(command).ends_with(0);
+        assert_eq!(copy.read(LIB), lent, "{command}");
+    }
+}
+
+#[test]
+fn lent_code_earns_no_points_in_any_report() {
+    let copy = finished("short_points");
+    copy.lab("next").has("You have finished the short course");
+    copy.lab("grade toy").ends_with(1).has("0 of 30 points");
+    let json = copy.lab("grade toy --format json").out;
+    assert!(!json.contains("\"passed\""), "{json}");
+    copy.lab("grade toy --format junit")
+        .has("tests=\"7\" failures=\"0\" errors=\"0\" skipped=\"7\"");
+    copy.lab("short --leave").ends_with(0);
+    copy.lab("list").has("0 of 3 stages done · 0/45 points");
+}
+
+#[test]
+fn leaving_keeps_every_line_of_the_learners_and_their_earlier_points() {
+    let copy = with_course(Copy::of_the_workbook("short_leave"));
+    copy.edit(LIB, "todo!(\"task 2.1\")", "numbers.iter().max().copied()");
+    copy.lab("test toy 2").ends_with(0);
+    let (before, points) = (copy.read(LIB), copy.lab("list").out);
+    copy.lab("short --yes")
+        .has("your code stays in 1 further task");
+    copy.edit(LIB, OWN_TODO, "right + left");
+    copy.edit(LIB, "let _text", "let _mine = 1;\n    let _text");
+    copy.lab("test toy 1").ends_with(0);
+    copy.lab("short --leave")
+        .ends_with(0)
+        .has("you had changed our task 1.1");
+    let todo = "todo!(\"task 1.1\")";
+    let kept = before.replace(todo, &format!("// let _mine = 1;\n    {todo}"));
+    assert_eq!(copy.read(LIB), kept.replace(OWN_TODO, "right + left"));
+    assert_eq!(copy.lab("list").out, points);
+    copy.lab("short --yes").has("1 of 1 steps done");
+}
+
+#[test]
+fn a_second_computer_gets_the_steps_back() {
+    let second = with_course(Copy::of_the_workbook("short_second"));
+    second.write(LIB, &finished("short_first").read(LIB));
+    second
+        .lab("list")
+        .has("step 1 of 1")
+        .has("`cargo lab short` gets its steps back");
+    second.lab("short").ends_with(0).has("1 of 1 steps done");
+}
+
+#[test]
+fn an_interrupted_command_is_noticed_and_can_be_repeated() {
+    let copy = begun("short_interrupted");
+    let lent = copy.read(LIB);
+    let last_task = lent.find("/// **Task 2.1**").unwrap();
+    let open = "/// **Task 2.1**: the largest, if there is one.\n\
+                pub fn largest(numbers: &[i64]) -> Option<i64> {\n    todo!(\"task 2.1\")\n}\n";
+    copy.write(LIB, &format!("{}{open}", &lent[..last_task]));
+    copy.lab("list").has("only some tasks are lent");
+    copy.lab("short").ends_with(0);
+    assert_eq!(copy.read(LIB), lent);
+}
+
+#[test]
+fn an_update_refreshes_the_lent_code() {
+    let old = finished("short_update_old");
+    old.lab("check release --write").ends_with(0);
+    let new = with_course(Copy::of_the_workbook("short_update_new"));
+    new.edit(
+        "solutions/toy/src/lib.rs",
+        "add(total, *number)",
+        "add(*number, total)",
+    );
+    new.lab("update ../short_update_old")
+        .ends_with(0)
+        .has("our new lent code");
+    let updated = old.read(LIB);
+    assert!(updated.contains("add(*number, total)") && updated.contains("right + left"));
+    old.lab("list").has("1 of 1 steps done");
+    assert!(
+        !old.lab("short --leave")
+            .ends_with(0)
+            .out
+            .contains("you had changed")
+    );
+}
+
+#[cfg(unix)]
+mod window {
+    use super::*;
+    use crate::support::seat::{KEYS, Seat};
+
+    #[test]
+    fn the_first_stage_offers_it_by_one_key() {
+        let copy = with_course(Copy::of_the_workbook("short_offer"));
+        copy.lab("solution toy 1 --write --yes").ends_with(0);
+        let mut seat = Seat::of(copy.command("watch"));
+        seat.wait_for("Press s to begin");
+        seat.wait_for(KEYS);
+        assert!(copy.read(LIB).contains("todo!(\"task 2.1\")"));
+        seat.press(b's');
+        seat.wait_for("short course, 1 of 1 steps done");
+        seat.wait_for("`cargo lab shop`");
+    }
+
+    #[test]
+    fn an_open_window_follows_it_and_gives_no_points() {
+        let copy = with_course(Copy::of_the_workbook("short_follows"));
+        copy.write("book/src/toy/1-sum.md", "### Task 1.2: add\n");
+        let mut seat = Seat::of(copy.command("watch"));
+        seat.wait_for(KEYS);
+        copy.lab("short --yes").ends_with(0);
+        seat.wait_for("Try the obvious version first: return `left`");
+        copy.edit(LIB, OWN_TODO, "right + left");
+        seat.wait_for("You have finished the short course");
+        copy.lab("short --leave").ends_with(0);
+        seat.wait_for("0 of 3 stages done · 0/45 points");
+    }
+}

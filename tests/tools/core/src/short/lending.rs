@@ -1,0 +1,239 @@
+//! Puts our code into the open tasks of a learner's lab, and takes it back. No line of the learner's is lost on either way.
+//!
+//! A lent body begins with a mark such as `// Lent for the short course: task 1.1 (3fa9c1)`. The hash is that of our code, so it
+//! tells whether the learner has changed the body. Our comments are left out, so every other comment in the body is the learner's.
+
+use crate::hunt::sources::without_remarks;
+use lab::portable::slashed;
+use lab::rust_text::{code_only, comments, words};
+use lab::skeleton::{self, Sources, Task};
+use lab::{markers, sha256};
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+const MARK: &str = "// Lent for the short course: task ";
+const HASH_DIGITS: usize = 6;
+
+/// What a lab is lent from.
+pub struct Originals<'s> {
+    pub skeleton: &'s Sources,
+    /// With its markers.
+    pub reference: &'s Sources,
+}
+
+struct Mark<'t> {
+    /// Where it begins in its text.
+    at: usize,
+    task: &'t str,
+    hash: &'t str,
+}
+
+fn marks(text: &str) -> impl Iterator<Item = Mark<'_>> {
+    text.match_indices(MARK).filter_map(|(at, _)| {
+        let line = text[at + MARK.len()..].lines().next()?.trim_end();
+        let (task, hash) = line.split_once(' ').unwrap_or((line, ""));
+        let hash = hash.trim_matches(['(', ')']);
+        Some(Mark { at, task, hash })
+    })
+}
+
+/// The lent tasks in these files.
+pub fn tasks(yours: &Sources) -> BTreeSet<String> {
+    let marks = yours.values().flat_map(|text| marks(text));
+    marks.map(|mark| mark.task.to_string()).collect()
+}
+
+/// The tasks whose body is nothing but the skeleton's `todo!`.
+pub fn untouched(yours: &Sources) -> Vec<String> {
+    const TODO: &str = "todo!(\"task ";
+    let mut tasks = Vec::new();
+    for text in yours.values() {
+        tasks.extend(text.match_indices(TODO).filter_map(|(at, _)| {
+            let (task, after) = text[at + TODO.len()..].split_once("\")")?;
+            let is_alone =
+                text[..at].trim_end().ends_with('{') && after.trim_start().starts_with('}');
+            is_alone.then(|| task.to_string())
+        }));
+    }
+    tasks
+}
+
+/// The changed files, with today's code in each untouched task that is not among `own`. A lent body that the learner has changed stays.
+pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sources {
+    let mut changed = Sources::new();
+    for (path, text) in yours {
+        let (Some(skeleton), Some(reference)) =
+            (originals.skeleton.get(path), originals.reference.get(path))
+        else {
+            continue;
+        };
+        let (reference, mut new) = (markers::strip(reference), text.clone());
+        // From the end, so that the places of the earlier tasks stay valid.
+        for task in skeleton::tasks(text).unwrap_or_default().iter().rev() {
+            let (Some(open), Some(solved)) = (
+                same_body(skeleton, text, task),
+                same_body(&reference, text, task),
+            ) else {
+                continue;
+            };
+            let (place, ours) = (task.body.0..task.body.1, lent_code(solved));
+            let body = &text[place.clone()];
+            let is_due = match marks(body).next() {
+                Some(mark) => mark.hash == hash(body) && mark.hash != hash(&ours),
+                None => words(body) == words(open) && !own.contains(&task.label),
+            };
+            if is_due {
+                let mut lines = vec![format!("{MARK}{} ({})", task.label, hash(&ours))];
+                lines.extend(own_comments(body, open));
+                new.replace_range(place, &with_first_lines(&ours, &lines, text));
+            }
+        }
+        if new != *text {
+            changed.insert(path.clone(), new);
+        }
+    }
+    changed
+}
+
+/// What [`take_back`] has made of a lab.
+#[derive(Default)]
+pub struct TakenBack {
+    /// The changed files.
+    pub files: Sources,
+    /// The tasks whose lent code the learner had changed.
+    pub edited: BTreeSet<String>,
+}
+
+/// Gives each lent task its `todo!` again. The learner's lines in its body stay there, as comments.
+pub fn take_back(yours: &Sources, originals: &Originals<'_>) -> Result<TakenBack, String> {
+    let mut taken = TakenBack::default();
+    for (path, text) in yours.iter().filter(|(_, text)| text.contains(MARK)) {
+        let mut new = text.clone();
+        while let Some(mark) = marks(&new).last() {
+            let place = block_around(&new, mark.at).ok_or_else(|| {
+                let (path, task) = (slashed(path), mark.task);
+                format!("a brace in {path} has no partner, so the end of task {task} is unclear")
+            })?;
+            let body = &new[place.clone()];
+            let open = open_body(originals.skeleton, mark.task, body);
+            let lines = if mark.hash == hash(body) {
+                own_comments(body, &open)
+            } else {
+                taken.edited.insert(mark.task.to_string());
+                own_lines(body, originals.reference, mark.task)
+            };
+            new.replace_range(place, &with_first_lines(&open, &lines, text));
+        }
+        taken.files.insert(path.clone(), new);
+    }
+    Ok(taken)
+}
+
+/// The body in `other` of the function that is `task` in `text`. Our body needs our names of the parameters, so the signatures must
+/// be equal.
+fn same_body<'o>(other: &'o str, text: &str, task: &Task) -> Option<&'o str> {
+    fn signature<'t>(text: &'t str, task: &Task) -> Vec<&'t str> {
+        let before = &text[..task.body.0];
+        let mut words = words(&before[before.rfind("fn ").unwrap_or_default()..]);
+        words.retain(|word| *word != ",");
+        words
+    }
+    let tasks = skeleton::tasks(other).ok()?;
+    let twin = tasks
+        .iter()
+        .find(|it| it.label == task.label && signature(other, it) == signature(text, task))?;
+    Some(&other[twin.body.0..twin.body.1])
+}
+
+/// The bodies of a task's functions.
+fn bodies<'s>(sources: &'s Sources, task: &str) -> Vec<&'s str> {
+    let mut bodies = Vec::new();
+    for text in sources.values() {
+        let tasks = skeleton::tasks(text).unwrap_or_default().into_iter();
+        let chosen = tasks.filter(|it| it.label == task);
+        bodies.extend(chosen.map(|it| &text[it.body.0..it.body.1]));
+    }
+    bodies
+}
+
+/// A reference's body without its comments, which would explain the learner's own tasks.
+fn lent_code(body: &str) -> String {
+    const FUNCTION: &str = "fn lent() ";
+    let code = without_remarks(&format!("{FUNCTION}{}", body.replace("\r\n", "\n")));
+    code[FUNCTION.len()..].to_string()
+}
+
+/// Of the code alone. It ignores what rustfmt adds or removes, because an editor may format the file on each save.
+fn hash(body: &str) -> String {
+    let mut words = words(body);
+    words.retain(|word| !["{", "}", ","].contains(word));
+    sha256::hex(words.join(" ").as_bytes())[..HASH_DIGITS].to_string()
+}
+
+/// The innermost block around this place, with its braces.
+fn block_around(text: &str, at: usize) -> Option<Range<usize>> {
+    let mut open = Vec::new();
+    let mut found = None;
+    for (index, brace) in code_only(text).match_indices(['{', '}']) {
+        if brace == "{" {
+            open.push(index);
+            continue;
+        }
+        let block = open.pop()?..index + 1;
+        found = found.or(block.contains(&at).then_some(block));
+    }
+    found.filter(|_| open.is_empty())
+}
+
+/// The task's body in the skeleton, for the place of `body`.
+fn open_body(skeleton: &Sources, task: &str, body: &str) -> String {
+    let indent = indent_of(body);
+    let bare = format!("{{\n{indent}    todo!(\"task {task}\")\n{indent}}}");
+    let mut given = bodies(skeleton, task).into_iter();
+    let starter = given.find(|given| words(given) != words(&bare));
+    starter.map_or(bare, str::to_string)
+}
+
+/// The white space before a block's closing brace.
+fn indent_of(block: &str) -> &str {
+    let last_line = block.lines().last().unwrap_or_default();
+    &last_line[..last_line.len() - last_line.trim_start().len()]
+}
+
+/// The comments in `body` that are neither a mark nor the skeleton's.
+fn own_comments(body: &str, open: &str) -> Vec<String> {
+    let all = |text: &str| Vec::from_iter(comments(text).map(|at| text[at].trim_end().to_string()));
+    let (mut own, given) = (all(body), all(open));
+    own.retain(|comment| !comment.starts_with(MARK) && !given.contains(comment));
+    own
+}
+
+/// The lines of `body` that our code for the task does not have, as comments.
+fn own_lines(body: &str, reference: &Sources, task: &str) -> Vec<String> {
+    let ours = String::from_iter(bodies(reference, task).into_iter().map(lent_code));
+    let ours: BTreeSet<&str> = ours.lines().map(str::trim).collect();
+    let inside = body[1..body.len() - 1].lines().map(str::trim);
+    inside
+        .map(|line| line.split(MARK).next().unwrap_or_default())
+        .filter(|line| !line.is_empty() && !ours.contains(line))
+        .map(|line| format!("// {}", line.strip_prefix("// ").unwrap_or(line)))
+        .collect()
+}
+
+/// `block` with these lines after its opening brace, and with the line ends of `file`.
+fn with_first_lines(block: &str, lines: &[String], file: &str) -> String {
+    let indent = indent_of(block);
+    let mut text = String::from("{");
+    text.extend(lines.iter().map(|line| format!("\n{indent}    {line}")));
+    if !lines.is_empty() && !block[1..].starts_with(['\r', '\n']) {
+        text.push('\n');
+    }
+    let text = (text + &block[1..]).replace("\r\n", "\n");
+    match file.contains("\r\n") {
+        true => text.replace('\n', "\r\n"),
+        false => text,
+    }
+}
+
+#[cfg(test)]
+mod tests;

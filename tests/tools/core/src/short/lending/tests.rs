@@ -1,0 +1,144 @@
+use super::*;
+use crate::short;
+use crate::workbook::Workbook;
+use std::path::{Path, PathBuf};
+
+const REFERENCE: &str = "\
+/// **Task 1.1**: adds.
+fn add(left: u8, right: u8) -> u8 {
+    // Our reason.
+    let sum = left + right;
+    sum
+}
+
+/// **Task 1.2**: doubles.
+fn double(number: u8) -> u8 {
+    add(number, number)
+}
+";
+
+fn file(text: &str) -> Sources {
+    Sources::from([(PathBuf::from("src/lib.rs"), text.to_string())])
+}
+
+fn skeleton() -> String {
+    skeleton::derive_file(REFERENCE).unwrap().unwrap()
+}
+
+/// The learner's file after task 1.1 of `reference` is lent to it.
+fn lent_from(reference: &str, yours: &str) -> String {
+    let (skeleton, reference) = (&file(&skeleton()), &file(reference));
+    let originals = Originals {
+        skeleton,
+        reference,
+    };
+    let changed = lend(&file(yours), &originals, &["1.2".into()]);
+    changed.into_values().next().unwrap_or(yours.to_string())
+}
+
+fn lent() -> String {
+    lent_from(REFERENCE, &skeleton())
+}
+
+fn taken_back(yours: &str) -> Result<String, String> {
+    let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
+    let originals = Originals {
+        skeleton,
+        reference,
+    };
+    let taken = take_back(&file(yours), &originals)?;
+    Ok(taken.files.into_values().collect())
+}
+
+#[test]
+fn a_task_is_lent_without_its_comments_and_only_once() {
+    let lent = lent();
+    assert!(lent.contains("let sum = left + right;") && !lent.contains("Our reason"));
+    assert!(lent.contains("todo!(\"task 1.2\")"));
+    assert_eq!(tasks(&file(&lent)), BTreeSet::from(["1.1".to_string()]));
+    assert_eq!(lent_from(REFERENCE, &lent), lent);
+}
+
+#[test]
+fn a_task_that_the_learner_has_begun_is_not_lent() {
+    let begun = skeleton().replace("todo!(\"task 1.1\")", "let _ = left; todo!(\"task 1.1\")");
+    assert_eq!(lent_from(REFERENCE, &begun), begun);
+    let renamed = skeleton().replace("left: u8", "first: u8");
+    assert_eq!(lent_from(REFERENCE, &renamed), renamed);
+}
+
+#[test]
+fn a_changed_line_stays_as_a_comment_and_ours_go() {
+    let yours = lent().replace("left + right;", "left.wrapping_add(right); // Why?");
+    let kept = "// let sum = left.wrapping_add(right); // Why?\n    todo!(\"task 1.1\")";
+    let open = taken_back(&yours).unwrap();
+    assert_eq!(open, skeleton().replace("todo!(\"task 1.1\")", kept));
+    assert_eq!(taken_back(&lent_from(REFERENCE, &open)).unwrap(), open);
+}
+
+#[test]
+fn new_code_replaces_lent_code_unless_the_learner_has_changed_that() {
+    let fixed = REFERENCE.replace("left + right", "right + left");
+    let noted = lent().replace("    sum\n", "    // My note.\n        sum\n");
+    let refreshed = lent_from(&fixed, &noted);
+    assert!(refreshed.contains("right + left") && refreshed.contains("// My note."));
+    let edited = lent().replace("    sum\n", "    dbg!(sum)\n");
+    assert_eq!(lent_from(&fixed, &edited), edited);
+}
+
+#[test]
+fn line_ends_stay() {
+    let windows = skeleton().replace('\n', "\r\n");
+    let lent_there = lent_from(REFERENCE, &windows);
+    assert_eq!(lent_there, lent().replace('\n', "\r\n"));
+    assert_eq!(taken_back(&lent_there).unwrap(), windows);
+}
+
+#[test]
+fn a_brace_without_a_partner_stops_the_taking_back() {
+    let broken = lent().replace("    sum\n", "    if true { sum\n");
+    assert!(taken_back(&broken).unwrap_err().contains("task 1.1"));
+}
+
+#[test]
+fn each_lab_gets_all_other_tasks_and_then_its_exact_skeleton_again() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let (steps, workbook) = (short::steps(&root).unwrap(), Workbook::at(root).unwrap());
+    for lab in &workbook.labs {
+        let Some(own) = short::own_tasks(&steps, lab) else {
+            continue;
+        };
+        let folder = workbook.solution_folder(&lab.name);
+        let skeleton = &skeleton::derive(&folder).unwrap();
+        let reference = &skeleton::read_sources(&folder).unwrap();
+        let originals = Originals {
+            skeleton,
+            reference,
+        };
+        let mut yours = skeleton.clone();
+        yours.extend(lend(skeleton, &originals, &own));
+        let lent = tasks(&yours);
+        for task in lab.stages.iter().flat_map(|stage| &stage.tasks) {
+            assert_ne!(
+                own.contains(task),
+                lent.contains(task),
+                "{} {task}",
+                lab.name
+            );
+            let source = if lent.contains(task) {
+                reference
+            } else {
+                skeleton
+            };
+            let code = |sources| Vec::from_iter(bodies(sources, task).into_iter().map(lent_code));
+            assert_eq!(code(&yours), code(source), "{} {task}", lab.name);
+        }
+        let taken = take_back(&yours, &originals).unwrap();
+        yours.extend(taken.files);
+        assert!(
+            yours == *skeleton && taken.edited.is_empty(),
+            "{}",
+            lab.name
+        );
+    }
+}

@@ -1,0 +1,226 @@
+//! `cargo lab short` begins the short course, and `--leave` ends it. [`lab_core::short`] has the design.
+//!
+//! Each file is replaced in one step, and both commands do only what is still missing. So an interrupted one can be repeated.
+
+pub mod texts;
+
+use crate::test_command::{self, Selection};
+use crate::untested::{Untested, has_no_todo};
+use crate::{args, list, part};
+use lab::error::Error;
+use lab::portable::slashed;
+use lab::skeleton::{self, Sources};
+use lab::{notes, style};
+use lab_core::report::readable::say;
+use lab_core::report::screen;
+use lab_core::run::testing::Settings;
+use lab_core::short::lending::{self, Originals};
+use lab_core::short::{self, Step};
+use lab_core::source::{backup, learner_sources};
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, results, standing};
+use std::sync::atomic::AtomicBool;
+
+const QUESTION: &str = "On the short course, you write the central functions of all six patterns, in about 15 hours. We lend you \
+                        our code for the other tasks, so it earns no points. Code that you have written stays. Begin?";
+
+/// `workbook` has all stages and tasks.
+pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
+    if args.leave {
+        return leave(workbook);
+    }
+    let is_on = |lab| !short::lent(workbook, lab).is_empty();
+    let needs_no_answer = args.yes || workbook.labs.iter().any(is_on);
+    require_steps(workbook)?;
+    if !needs_no_answer && !part::confirm(QUESTION, "short")? {
+        return Ok(());
+    }
+    say(&begin(workbook)?);
+    let view = &short::view(Workbook::open()?)?;
+    test_written_steps(view)?;
+    let (lab, stage) = go_to_open_step(view)?;
+    let totals = standing::totals(view, &standing::load(view)?);
+    let (name, number, title) = (&lab.name, stage.number(), &stage.title);
+    say(&format!(
+        "{totals} · {name} {number}: {title}\n`cargo lab` shows your task. {} takes you to the full course.\n",
+        short::LEAVE
+    ));
+    Ok(())
+}
+
+fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
+    let steps = short::steps(&workbook.root)?;
+    match steps.is_empty() {
+        false => Ok(steps),
+        true => Err(Error::Usage(
+            "this workbook has no short course. That course lends you our solutions, and an instructor's handout does not have them"
+                .into(),
+        )),
+    }
+}
+
+/// Lends our code to all labs. Returns a line for each lab in which the learner has written a task that we would lend.
+pub fn begin(workbook: &Workbook) -> Result<String, Error> {
+    let steps = require_steps(workbook)?;
+    let (mut kept, mut has_lent) = (String::new(), false);
+    for lab in &workbook.labs {
+        let Some(own) = lend(workbook, lab, &steps)? else {
+            continue;
+        };
+        let lent = short::lent(workbook, lab);
+        let tasks = lab.stages.iter().flat_map(|stage| &stage.tasks);
+        let written = tasks.filter(|task| !own.contains(task) && !lent.contains(*task));
+        let written = written.count();
+        if written > 0 && !lent.is_empty() {
+            kept += &format!(
+                "{0}: your code stays in {1}. If ours does not fit it, `cargo lab reset {0}` starts again, after a backup.\n",
+                lab.name,
+                style::count(written, "further task")
+            );
+        }
+        has_lent |= !lent.is_empty();
+    }
+    match has_lent {
+        true => Ok(kept),
+        false => Err(Error::Usage(
+            "you have begun every task yourself, so the short course has nothing to lend".into(),
+        )),
+    }
+}
+
+/// Lends our code to the open tasks of one lab. Returns the learner's tasks, unless the course lends nothing in this lab.
+pub fn lend(workbook: &Workbook, lab: &Lab, steps: &[Step]) -> Result<Option<Vec<String>>, Error> {
+    let Some(own) = short::own_tasks(steps, lab) else {
+        return Ok(None);
+    };
+    let changed = with_sources(workbook, lab, |yours, ours| {
+        lending::lend(yours, ours, &own)
+    })?;
+    write(workbook, lab, &changed)?;
+    Ok(Some(own))
+}
+
+/// Prints a note if an interrupted command has left a task open that the short course would lend.
+pub fn note_open_tasks(view: &Workbook) {
+    for lab in &view.labs {
+        let Some(own) = short::own_tasks(&view.steps, lab) else {
+            continue;
+        };
+        let yours = learner_sources::texts(&view.lab_folder(&lab.name));
+        if lending::untouched(&yours)
+            .iter()
+            .any(|it| !own.contains(it))
+        {
+            return notes::say(&format!(
+                "only some tasks are lent: `cargo lab short` lends the rest, and {} takes all back",
+                short::LEAVE
+            ));
+        }
+    }
+}
+
+/// On a second computer, the code of the steps is there, but their progress is not.
+fn test_written_steps(view: &Workbook) -> Result<(), Error> {
+    let progress = standing::load(view)?;
+    if Untested::find(view, &progress).advice(&progress).is_none() {
+        return Ok(());
+    }
+    for (lab, stage) in short::path(view) {
+        if progress.is_done(&lab.name, stage) || !has_no_todo(&view.lab_folder(&lab.name), stage) {
+            continue;
+        }
+        let selection = Selection {
+            lab,
+            stages: vec![stage],
+            test: None,
+        };
+        let never = AtomicBool::new(false);
+        let (results, _) =
+            test_command::run(view, &selection, &Settings::default(), false, &never)?;
+        for result in &results {
+            say(&format!("{}\n", screen::heading(&lab.name, result)));
+        }
+    }
+    Ok(())
+}
+
+/// Stays at the current stage if it is an open step, and goes to the first open step otherwise.
+pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
+    let mut progress = standing::load(view)?;
+    let (lab, stage) = standing::current(view, &progress)?;
+    let is_open_step =
+        short::step(view, lab, stage).is_some() && !progress.is_done(&lab.name, stage);
+    progress.current = progress.current.filter(|_| is_open_step);
+    let (lab, stage) = standing::current(view, &progress)?;
+    list::go(view, lab, stage)?;
+    results::start_again(view, lab, stage, &progress)?;
+    Ok((lab, stage))
+}
+
+fn leave(workbook: &Workbook) -> Result<(), Error> {
+    let mut labs = Vec::new();
+    // Nothing is written before every lab has been read.
+    for lab in &workbook.labs {
+        let count = short::lent(workbook, lab).len();
+        if count > 0 {
+            let taken = with_sources(workbook, lab, lending::take_back)?
+                .map_err(|why| Error::Usage(format!("{}: {why}. Fix that first", lab.name)))?;
+            labs.push((lab, count, taken));
+        }
+    }
+    if labs.is_empty() {
+        say("you are not on the short course, so nothing was changed\n");
+        return Ok(());
+    }
+    for (lab, count, taken) in &labs {
+        if !taken.edited.is_empty() {
+            backup::keep_and_tell(workbook, &lab.name, &workbook.lab_folder(&lab.name))?;
+        }
+        write(workbook, lab, &taken.files)?;
+        let count = style::count(*count, "task");
+        say(&format!("{}: {count} to do again\n", lab.name));
+        for task in &taken.edited {
+            say(&format!(
+                "  you had changed our task {task}: your lines stand in its body, as comments\n"
+            ));
+        }
+    }
+    let progress = standing::warn(Progress::update(workbook, |it| it.current = None)?);
+    let (lab, stage) = standing::current(workbook, &progress)?;
+    results::start_again(workbook, lab, stage, &progress)?;
+    say(&format!(
+        "Your own functions stay. The full course is {}\n",
+        list::go(workbook, lab, stage)?
+    ));
+    Ok(())
+}
+
+/// Calls `change` with the learner's files and with ours.
+fn with_sources<T>(
+    workbook: &Workbook,
+    lab: &Lab,
+    change: impl FnOnce(&Sources, &Originals<'_>) -> T,
+) -> Result<T, Error> {
+    workbook.require_lib(&lab.name)?;
+    let solution = workbook.solution_folder(&lab.name);
+    let originals = Originals {
+        skeleton: &skeleton::derive(&solution)?,
+        reference: &skeleton::read_sources(&solution)?,
+    };
+    let yours = learner_sources::all_texts(&workbook.lab_folder(&lab.name))?;
+    Ok(change(&yours, &originals))
+}
+
+fn write(workbook: &Workbook, lab: &Lab, files: &Sources) -> Result<(), Error> {
+    let is_damaged = |text: &String| text.contains(char::REPLACEMENT_CHARACTER);
+    if let Some((path, _)) = files.iter().find(|(_, text)| is_damaged(text)) {
+        return Err(Error::Usage(format!(
+            "labs/{}/{} is no UTF-8 text. Save it as UTF-8, and repeat the command",
+            lab.name,
+            slashed(path)
+        )));
+    }
+    let folder = workbook.lab_folder(&lab.name);
+    learner_sources::put(&folder, &learner_sources::files(files), false)
+}

@@ -1,0 +1,47 @@
+//! What the window and `list` say about the short course.
+
+use lab::style::{Color, paint};
+use lab_core::short::{self, LEAVE};
+use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, standing};
+
+/// The line below the first ten minutes. `how` names the key or the command.
+pub fn offer(how: &str) -> String {
+    let name = paint(Color::Bold, "We recommend the short course");
+    format!("  short     {name}: the heart of all six patterns, in 15 hours. {how}.\n")
+}
+
+/// One line for each step, or for each step of one lab.
+pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> String {
+    let current = standing::current(workbook, progress).ok();
+    let mut text = String::new();
+    for (number, (lab, stage)) in (1..).zip(short::path(workbook)) {
+        if only.is_some_and(|only| only.name != lab.name) {
+            continue;
+        }
+        let is_here = |(here, at): (&Lab, &Stage)| here.name == lab.name && at.slug == stage.slug;
+        let state = match progress.is_done(&lab.name, stage) {
+            true if progress.is_green(&lab.name, stage) => paint(Color::Green, "done   "),
+            true => paint(Color::Red, "red now"),
+            false if current.is_some_and(is_here) => paint(Color::Bold, "current"),
+            false => " ".repeat(7),
+        };
+        let place = format!("{} {}", lab.name, stage.number());
+        let (title, tasks) = (&stage.title, stage.tasks.join(", "));
+        text += &format!("  {state} {number:>2}  {place:<19} {title:<26} {tasks}\n");
+    }
+    text
+}
+
+/// What a learner can do when every step is done.
+pub fn ways_onward() -> String {
+    let finished = paint(Color::Green, "You have finished the short course.");
+    format!(
+        "  {finished}
+  shop      Your functions sell tickets. Kill the Raft leader: `cargo lab shop`
+  onward    Design a whole system: `cargo lab goto head-count`
+            Write the tasks that we lent you: {LEAVE}
+"
+    )
+}

@@ -1,0 +1,100 @@
+//! The window on the short course: its offer, the way in and out, and what follows a step.
+
+use super::{Scope, Window};
+use crate::book::State;
+use crate::short::{self as command, texts};
+use crate::untested::Untested;
+use lab::chapter::Task;
+use lab::error::Error;
+use lab::notes;
+use lab_core::report::readable::say;
+use lab_core::short;
+use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::progress::Progress;
+use lab_core::workbook::{Workbook, standing};
+
+impl<'w> Window<'w> {
+    /// The offer at the end of the first step; empty elsewhere.
+    pub(super) fn short_offer(&self, progress: &Progress) -> Result<String, Error> {
+        let is_candidate = self.workbook.steps.is_empty()
+            && self.is_first_stage()
+            && progress.is_done(&self.lab.name, self.stage);
+        if !is_candidate || short::steps(&self.workbook.root)?.is_empty() {
+            return Ok(String::new());
+        }
+        Ok(texts::offer(match self.keys {
+            Some(_) => "Press s to begin",
+            None => "`cargo lab short` begins it",
+        }))
+    }
+
+    /// The key `s`, which works only where the offer stands.
+    pub(super) fn begin_short<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
+    where
+        'w: 's,
+    {
+        if self
+            .short_offer(&standing::load(self.workbook)?)?
+            .is_empty()
+        {
+            self.show_keys();
+            return Ok(());
+        }
+        match command::begin(self.workbook) {
+            Ok(said) => said.lines().for_each(notes::say),
+            Err(error) => {
+                say(&format!("  {error}\n"));
+                return Ok(());
+            }
+        }
+        self.open_again()?;
+        let (lab, stage) = command::go_to_open_step(self.workbook)?;
+        self.go(scope, lab, stage)
+    }
+
+    /// Follows a command that has lent or taken back tasks of these labs. Otherwise lent code would earn points here.
+    /// Returns whether there was such a command.
+    pub(super) fn follow_lending(&mut self, labs: &[Lab]) -> Result<bool, Error> {
+        let is_stale = |lab: &Lab| short::lent(self.workbook, lab) != lab.lent;
+        match self.workbook.hunt.is_none() && labs.iter().any(is_stale) {
+            true => self.open_again().map(|()| true),
+            false => Ok(false),
+        }
+    }
+
+    fn open_again(&mut self) -> Result<(), Error> {
+        // A run that is under way still borrows the old workbook. This happens a few times in a window's life.
+        self.workbook = Box::leak(Box::new(short::view(Workbook::open()?)?));
+        let progress = standing::load(self.workbook)?;
+        (self.lab, self.stage) = standing::current(self.workbook, &progress)?;
+        self.watched.set(self.workbook.lab_folder(&self.lab.name));
+        self.untested = Untested::find(self.workbook, &progress);
+        Ok(())
+    }
+
+    /// Asks for the tempting mistake, if the open task has one.
+    pub(super) fn obvious_version(&self, task: &Task) -> Option<String> {
+        let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
+        let mistake = step.obvious.get(&task.number)?;
+        Some(format!(
+            "  Try the obvious version first: {mistake}. Save, and see it break.\n"
+        ))
+    }
+
+    /// What follows a finished step.
+    pub(super) fn after_step(&self, progress: &Progress) -> String {
+        let step = short::step(self.workbook, self.lab, self.stage);
+        let mut text = String::new();
+        if let Some(picture) = step.and_then(|(_, step)| step.ending.as_ref()) {
+            let book = match &self.book {
+                Some(State::Serving(address)) => address,
+                _ => "the book's page ",
+            };
+            text += &format!("  see       Your code at work: {book}{picture}\n");
+        }
+        match standing::following(self.workbook, progress, self.lab, self.stage) {
+            Some((lab, stage)) => text + &self.next_line(lab, stage),
+            None => text + &texts::ways_onward(),
+        }
+    }
+}

@@ -1,0 +1,61 @@
+//! Gives a lab on the short course the new release's code in its lent tasks. The merge has kept them, like every solved task.
+
+use crate::plan::{Action, Plan, Step};
+use lab::archive::{File, Files};
+use lab::bundle::Release;
+use lab::error::Error;
+use lab::portable::slashed;
+use lab::skeleton::Sources;
+use lab_core::short;
+use lab_core::short::lending::{self, Originals};
+use lab_core::workbook::manifest::{self, Lab};
+use std::path::{Path, PathBuf};
+
+/// Adds the new lent code to `plan`. The paths of `plan` and `yours` begin with `src/`.
+pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> Result<(), Error> {
+    let mut merged = sources(yours, "");
+    if lending::tasks(&merged).is_empty() {
+        return Ok(());
+    }
+    let Some(own) = own_tasks(release, lab)? else {
+        return Ok(());
+    };
+    let planned = plan
+        .iter()
+        .filter_map(|(path, step)| Some((path.clone(), step.file.clone()?)));
+    merged.extend(sources(&planned.collect(), ""));
+    let originals = Originals {
+        skeleton: &sources(&release.files, &format!("labs/{lab}/")),
+        reference: &sources(&release.files, &format!("solutions/{lab}/")),
+    };
+    for (path, text) in lending::lend(&merged, &originals, &own) {
+        let file = File {
+            bytes: text.into_bytes(),
+            is_program: false,
+        };
+        let step =
+            Step::new(Action::Merged, Some(file)).because("your code, with our new lent code");
+        plan.insert(slashed(&path), step);
+    }
+    Ok(())
+}
+
+fn own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error> {
+    let text = |path: &str| Some(String::from_utf8_lossy(&release.files.get(path)?.bytes));
+    let file = format!("tests/graded/{lab}/lab.toml");
+    let (Some(course), Some(lab)) = (text(short::FILE), text(&file)) else {
+        return Ok(None);
+    };
+    let lab: Lab = manifest::parse(Path::new(&file), &lab)?;
+    Ok(short::own_tasks(&short::parse(&course)?, &lab))
+}
+
+/// The text files below `folder`, by their paths in it.
+fn sources(files: &Files, folder: &str) -> Sources {
+    let source = |(path, file): (&String, &File)| {
+        let text = String::from_utf8(file.bytes.clone()).ok()?;
+        Some((PathBuf::from(path.strip_prefix(folder)?), text))
+    };
+    let below = files.iter().filter(|(path, _)| path.starts_with(folder));
+    below.filter_map(source).collect()
+}
