@@ -11,6 +11,10 @@ use serde::de::DeserializeOwned;
 use std::any::type_name;
 
 /// Puts `value` in place of the content of `file`. It is durable after `disk.sync(file)`.
+///
+/// The file has no checksum, so [`load`] can return a wrong value from a damaged disk. If a node
+/// must notice that, write `disk.replace(file, record(value))`, read the file with
+/// [`read_records`], and stop the node unless `bad_len` is 0.
 #[track_caller]
 pub fn save<N: Node>(disk: &mut DiskRef<'_, N>, file: &str, value: &impl Serialize) {
     disk.replace(file, encode(value));
@@ -23,7 +27,8 @@ fn describe_last_write(env: &mut dyn Env, value: &impl Serialize) {
     }
 }
 
-/// The value that [`save`] put there; `None` if there is no such file.
+/// The value that [`save`] put there; `None` if there is no such file. Damage goes unnoticed if the
+/// bytes still decode.
 ///
 /// # Panics
 /// If the file does not decode, or has bytes behind the value. `replace` is atomic, so no crash
@@ -50,7 +55,8 @@ pub fn load<N: Node, T: DeserializeOwned>(disk: &DiskRef<'_, N>, file: &str) -> 
 pub struct Records<T> {
     /// The whole records, in order.
     pub records: Vec<T>,
-    /// Bytes up to the end of the last whole record; truncate the file to this before appending.
+    /// Bytes up to the end of the last whole record. Unless the file is `damaged`, truncate it to
+    /// this length before appending.
     pub good_len: u64,
     /// Bytes behind it: a torn last record, or a damaged one and all that followed it.
     pub bad_len: u64,
