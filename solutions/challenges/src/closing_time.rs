@@ -7,6 +7,8 @@
 
 use crate::given::closing_time::{Account, Change, Find, Lock, Row, Timestamp, Transfer, Version};
 use crate::given::closing_time::{Config, Msg, Op, Ret, Tag, Tags};
+// lab: yours
+use crate::given::closing_time::LOCK_TTL;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 // lab: yours begin
 use std::collections::BTreeMap;
@@ -15,6 +17,8 @@ use std::time::Duration;
 const RETRY: Duration = Duration::from_millis(30);
 /// The time between two reads of a locked row.
 const POLL: Duration = Duration::from_millis(10);
+/// A live attempt holds its locks for less than the time of this many writes.
+const WRITES_PER_LOCK: u32 = 8;
 // lab: yours end
 
 /// A teller's timers.
@@ -32,8 +36,10 @@ pub enum Timer {
 pub struct Teller {
     tags: Tags,
     // lab: starter // Add your state.
-    // lab: yours
+    // lab: yours begin
     jobs: BTreeMap<OpId, Job>,
+    patience: Patience,
+    // lab: yours end
 }
 
 impl Node for Teller {
@@ -47,8 +53,10 @@ impl Node for Teller {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Teller {
             tags: Tags::boot(cx),
-            // lab: yours
+            // lab: yours begin
             jobs: BTreeMap::new(),
+            patience: Patience::default(),
+            // lab: yours end
         }
     }
 
@@ -69,6 +77,8 @@ impl Node for Teller {
             return;
         };
         debug_assert_eq!(from, cx.cfg().receiver(&job.request));
+        let sent = job.sent.take().expect("only a sent request has a reply");
+        let msg = self.patience.review(msg, sent, cx.now());
         let tag = self.tags.fresh();
         match job.advance(msg, tag, cx.cfg().accounts) {
             Next::Send(step, request) => {
@@ -85,7 +95,7 @@ impl Node for Teller {
             }
             Next::Answer(ret) => {
                 cx.ret(id, ret);
-                self.on_cancel(cx, id);
+                self.end(cx, id);
             }
         }
         // lab: yours end
@@ -100,10 +110,12 @@ impl Node for Teller {
     }
     // lab: yours begin
 
-    /// A job may end at any step, as it does in a crash.
+    /// A job may end at any step, as it does in a crash. But a transfer that has begun to lock goes
+    /// on, because on slow disks, each try would end before its last write.
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        self.jobs.remove(&id);
-        cx.cancel_timer(Timer::Send(id));
+        if !self.jobs.get(&id).is_some_and(Job::may_hold_a_lock) {
+            self.end(cx, id);
+        }
     }
     // lab: yours end
 
@@ -112,10 +124,48 @@ impl Node for Teller {
 // lab: yours begin
 
 impl Teller {
-    fn send(&self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        let request = self.jobs[&id].request;
-        cx.send(cx.cfg().receiver(&request), request);
+    fn send(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
+        let job = self.jobs.get_mut(&id).expect("a job's timer ends with it");
+        job.sent.get_or_insert(cx.now());
+        cx.send(cx.cfg().receiver(&job.request), job.request);
         cx.set_timer(Timer::Send(id), RETRY);
+    }
+
+    fn end(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
+        self.jobs.remove(&id);
+        cx.cancel_timer(Timer::Send(id));
+    }
+}
+
+/// On slow disks, every lock expires before its commit, and tellers would undo each other forever.
+/// So the slower a teller's own writes are, the longer it respects an expired lock.
+#[derive(Clone, Default, PartialEq, Eq, Hash, Debug)]
+struct Patience {
+    write_time: Duration,
+    /// For each row, the last revision with an expired lock, and when this teller first saw that.
+    expired: BTreeMap<Account, (u64, LocalTime)>,
+}
+
+impl Patience {
+    /// Times a write, or hides the expiry of a lock that deserves more time.
+    fn review(&mut self, mut reply: Msg, sent: LocalTime, now: LocalTime) -> Msg {
+        match &mut reply {
+            Msg::Written(_) => {
+                // One write that a partition has held up says little about the disks.
+                let most = 2 * self.write_time.max(POLL);
+                self.write_time = now.since(sent).min(most);
+            }
+            Msg::Row(_, row) if row.expired => {
+                let first_seen = (row.revision, now);
+                let (revision, since) = self.expired.entry(row.account).or_insert(first_seen);
+                if *revision < row.revision {
+                    (*revision, *since) = first_seen;
+                }
+                row.expired = LOCK_TTL + now.since(*since) >= WRITES_PER_LOCK * self.write_time;
+            }
+            _ => {}
+        }
+        reply
     }
 }
 
@@ -125,6 +175,8 @@ struct Job {
     op: Op,
     step: Step,
     request: Msg,
+    /// When the request was first sent.
+    sent: Option<LocalTime>,
     /// The moment that an audit reads, or the name of a transfer's attempt.
     start: Timestamp,
     /// The rows that an audit has read, or that a transfer has locked.
@@ -159,9 +211,15 @@ impl Job {
             op,
             step: Step::Starting,
             request: Msg::Now(tag),
+            sent: None,
             start: 0,
             rows: Vec::new(),
         }
+    }
+
+    fn may_hold_a_lock(&self) -> bool {
+        let is_locking = matches!(self.step, Step::Locking(_));
+        matches!(self.op, Op::Pay(_)) && (is_locking || !self.rows.is_empty())
     }
 
     /// Takes the reply to the open request. `tag` is for the next request.

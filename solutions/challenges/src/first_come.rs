@@ -2,8 +2,11 @@
 // lab: yours begin
 //!
 //! This design runs Paxos once for each name. The registrar that a client asks is the proposer, and all registrars are acceptors.
+//! A lookup first asks for votes without a ballot, so that it disturbs no claim.
 // lab: yours end
 
+// lab: yours
+use crate::given::checked;
 use crate::given::first_come::{Config, Name, Op, Ret, User};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -12,8 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
-/// The time for one ballot. It is random, so that two proposers do not keep interrupting each other.
-const BALLOT_TIME: Range<Duration> = Duration::from_millis(25)..Duration::from_millis(80);
+const BOOTS: &str = "boots";
+/// The time until a proposer retries. It is random, and doubles with each lost ballot, so that two
+/// proposers do not keep interrupting each other.
+const RETRY: Range<Duration> = Duration::from_millis(25)..Duration::from_millis(80);
+const MOST_DOUBLINGS: u32 = 10;
 
 /// Ordered by the round first. It names its proposer, so two proposers never use the same ballot.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -36,6 +42,10 @@ pub enum Msg {
     // lab: starter /// Replace this with your messages.
     // lab: starter Hello,
     // lab: yours begin
+    /// Asks whether the receiver has ever voted, for the lookup with this number.
+    Query(Name, u64),
+    /// The answer for the lookup with this number.
+    HasVoted(u64, bool),
     /// Phase 1: asks for a promise.
     Prepare(Name, Ballot),
     /// The sender will accept no lower ballot, and reports its last vote.
@@ -56,18 +66,26 @@ pub enum Timer {
     // lab: starter Retry,
     // lab: yours
     /// The ballot for this name has not succeeded.
-    NewBallot(Name),
+    Retry(Name),
 }
 // lab: yours begin
 
 /// What an acceptor must not forget about one name. Each name has a file.
-#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+#[derive(Clone, Copy, PartialEq, Default, Serialize, Deserialize)]
 struct Acceptor {
     promised: Option<Ballot>,
     vote: Option<Vote>,
 }
 
-/// An operation that waits for its answer.
+/// A lookup that has found no vote so far.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Lookup {
+    id: OpId,
+    name: Name,
+    answered: BTreeSet<Addr>,
+}
+
+/// An operation that waits for a ballot.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Waiter {
     id: OpId,
@@ -85,6 +103,8 @@ struct Proposal {
     ballot: Option<Ballot>,
     /// The highest round of another proposer that this one has met.
     rival: u64,
+    /// The number of ballots before this one that a rival has beaten.
+    losses: u32,
     promises: BTreeMap<Addr, Option<Vote>>,
     /// The user that this ballot proposes, or `None` during phase 1.
     proposed: Option<User>,
@@ -100,6 +120,9 @@ pub struct Registrar {
     proposals: BTreeMap<Name, Proposal>,
     /// The owners that this registrar has seen chosen. After a restart, it learns them again.
     owners: BTreeMap<Name, User>,
+    lookups: BTreeMap<u64, Lookup>,
+    /// Its upper half counts the boots, so that an answer from before a restart matches no lookup.
+    last_lookup: u64,
     // lab: yours end
 }
 
@@ -111,30 +134,33 @@ impl Node for Registrar {
     type Ret = Ret;
     type View = ();
 
-    fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
-        // lab: starter Registrar {}
-        // lab: yours
+    // lab: starter fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
+    // lab: starter     Registrar {}
+    // lab: yours begin
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
+        let boots: u64 = checked::load(&cx.disk(), BOOTS).unwrap_or(0);
+        checked::save(&mut cx.disk(), BOOTS, &(boots + 1));
+        cx.disk().sync(BOOTS);
         Registrar {
             proposals: BTreeMap::new(),
             owners: BTreeMap::new(),
+            lookups: BTreeMap::new(),
+            last_lookup: boots << 32,
         }
+        // lab: yours end
     }
 
     /// **Task 6.1**: a client claims a name, or looks it up. Answer with `cx.ret(id, …)`, now or in a later handler.
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Op) {
         // lab: starter todo!("task 6.1")
         // lab: yours begin
-        let (name, user) = match op {
-            Op::Claim { name, user } => (name, Some(user)),
-            Op::Lookup { name } => (name, None),
-        };
+        let (Op::Claim { name, .. } | Op::Lookup { name }) = op;
         if let Some(owner) = self.owners.get(&name) {
             return cx.ret(id, Ret::Owner(*owner));
         }
-        let proposal = self.proposals.entry(name).or_default();
-        proposal.later.push(Waiter { id, user });
-        if proposal.ballot.is_none() {
-            self.begin_ballot(cx, name);
+        match op {
+            Op::Claim { user, .. } => self.join_ballot(cx, name, id, Some(user)),
+            Op::Lookup { .. } => self.look_up(cx, name, id),
         }
         // lab: yours end
     }
@@ -143,6 +169,11 @@ impl Node for Registrar {
         // lab: starter // A message of a registrar has arrived.
         // lab: yours
         match msg {
+            Msg::Query(name, number) => {
+                let has_voted = load(cx, name).vote.is_some();
+                cx.send(from, Msg::HasVoted(number, has_voted));
+            }
+            Msg::HasVoted(number, has_voted) => self.on_has_voted(cx, from, number, has_voted),
             Msg::Prepare(name, ballot) => promise(cx, from, name, ballot),
             Msg::Accept(name, ballot, user) => accept(cx, from, name, ballot, user),
             Msg::Promise(name, ballot, vote) => self.on_promise(cx, from, name, ballot, vote),
@@ -158,17 +189,23 @@ impl Node for Registrar {
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
         // lab: starter // One of your timers has fired.
         // lab: yours begin
-        let Timer::NewBallot(name) = timer;
-        self.begin_ballot(cx, name);
+        let Timer::Retry(name) = timer;
+        self.retry(cx, name);
         // lab: yours end
     }
+    // lab: yours begin
+
+    fn on_cancel(&mut self, _cx: &mut Ctx<'_, Self>, id: OpId) {
+        self.lookups.retain(|_, lookup| lookup.id != id);
+    }
+    // lab: yours end
 
     fn view(&self, _now: LocalTime) {}
 }
 // lab: yours begin
 
 fn load(cx: &mut Ctx<'_, Registrar>, name: Name) -> Acceptor {
-    node::load(&cx.disk(), &format!("name-{name}")).unwrap_or_default()
+    checked::load(&cx.disk(), &format!("name-{name}")).unwrap_or_default()
 }
 
 /// Later messages wait until the acceptor's state is on the disk.
@@ -177,8 +214,12 @@ fn store(cx: &mut Ctx<'_, Registrar>, name: Name, acceptor: Acceptor) {
         acceptor.vote.map(|vote| vote.ballot) <= acceptor.promised,
         "a vote is also a promise"
     );
+    // A slow disk would never catch up if each repeated request cost a sync.
+    if load(cx, name) == acceptor {
+        return;
+    }
     let file = format!("name-{name}");
-    node::save(&mut cx.disk(), &file, &acceptor);
+    checked::save(&mut cx.disk(), &file, &acceptor);
     cx.disk().sync(&file);
 }
 
@@ -222,13 +263,82 @@ fn accept(cx: &mut Ctx<'_, Registrar>, proposer: Addr, name: Name, ballot: Ballo
     cx.send(proposer, Msg::Accepted(name, ballot));
 }
 
+fn propose(cx: &mut Ctx<'_, Registrar>, name: Name, ballot: Ballot, user: User) {
+    cx.send_all(&cx.cfg().registrars, Msg::Accept(name, ballot, user));
+    accept(cx, cx.me(), name, ballot, user);
+}
+
+impl Proposal {
+    /// Sends the request of the present phase, for the first time or again.
+    fn ask(&self, cx: &mut Ctx<'_, Registrar>, name: Name, ballot: Ballot) {
+        if let Some(user) = self.proposed {
+            propose(cx, name, ballot, user);
+        } else {
+            // The own promise is on the disk before the ballot leaves, so a restart never uses
+            // this ballot again.
+            promise(cx, cx.me(), name, ballot);
+            cx.send_all(&cx.cfg().registrars, Msg::Prepare(name, ballot));
+        }
+        let factor = 1 << self.losses.min(MOST_DOUBLINGS);
+        cx.set_timer_within(Timer::Retry(name), RETRY.start * factor..RETRY.end * factor);
+    }
+}
+
 impl Registrar {
+    fn look_up(&mut self, cx: &mut Ctx<'_, Self>, name: Name, id: OpId) {
+        self.last_lookup += 1;
+        let answered = BTreeSet::new();
+        let lookup = Lookup { id, name, answered };
+        self.lookups.insert(self.last_lookup, lookup);
+        for registrar in &cx.cfg().registrars {
+            cx.send(*registrar, Msg::Query(name, self.last_lookup));
+        }
+    }
+
+    /// If a majority has never voted, no user was chosen when the lookup began.
+    fn on_has_voted(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, number: u64, has_voted: bool) {
+        let Some(mut lookup) = self.lookups.remove(&number) else {
+            return;
+        };
+        lookup.answered.insert(from);
+        if has_voted {
+            self.join_ballot(cx, lookup.name, lookup.id, None);
+        } else if is_majority(cx, lookup.answered.len()) {
+            cx.ret(lookup.id, Ret::Free);
+        } else {
+            self.lookups.insert(number, lookup);
+        }
+    }
+
+    fn join_ballot(&mut self, cx: &mut Ctx<'_, Self>, name: Name, id: OpId, user: Option<User>) {
+        let proposal = self.proposals.entry(name).or_default();
+        proposal.later.push(Waiter { id, user });
+        if proposal.ballot.is_none() {
+            self.begin_ballot(cx, name);
+        }
+    }
+
+    /// Only a rival ends a ballot. If a timeout did, no ballot would ever finish on slow disks.
+    fn retry(&mut self, cx: &mut Ctx<'_, Self>, name: Name) {
+        let Some(proposal) = self.proposals.get_mut(&name) else {
+            return;
+        };
+        match proposal.ballot {
+            Some(ballot) if ballot.round > proposal.rival => proposal.ask(cx, name, ballot),
+            _ => {
+                proposal.losses += 1;
+                self.begin_ballot(cx, name);
+            }
+        }
+    }
+
     /// Begins phase 1 for all operations that wait for this name.
     fn begin_ballot(&mut self, cx: &mut Ctx<'_, Self>, name: Name) {
         let Some(Proposal {
             mut waiting,
             later,
             rival,
+            losses,
             ..
         }) = self.proposals.remove(&name)
         else {
@@ -243,18 +353,14 @@ impl Registrar {
             round: own.max(rival) + 1,
             proposer: cx.me(),
         };
-        self.proposals.insert(
-            name,
-            Proposal {
-                waiting,
-                ballot: Some(ballot),
-                ..Proposal::default()
-            },
-        );
-        // The own promise is on the disk before the ballot leaves, so a restart never uses this ballot again.
-        promise(cx, cx.me(), name, ballot);
-        cx.send_all(&cx.cfg().registrars, Msg::Prepare(name, ballot));
-        cx.set_timer_within(Timer::NewBallot(name), BALLOT_TIME);
+        let proposal = Proposal {
+            waiting,
+            ballot: Some(ballot),
+            losses,
+            ..Proposal::default()
+        };
+        proposal.ask(cx, name, ballot);
+        self.proposals.insert(name, proposal);
     }
 
     fn on_promise(
@@ -282,8 +388,7 @@ impl Registrar {
             .map(|vote| vote.user);
         proposal.proposed = voted.or(proposal.waiting.iter().find_map(|waiter| waiter.user));
         if let Some(user) = proposal.proposed {
-            cx.send_all(&cx.cfg().registrars, Msg::Accept(name, ballot, user));
-            return accept(cx, cx.me(), name, ballot, user);
+            return propose(cx, name, ballot, user);
         }
         for Waiter { id, .. } in proposal.waiting.drain(..) {
             cx.ret(id, Ret::Free);

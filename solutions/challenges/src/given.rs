@@ -1,5 +1,6 @@
 //! For each challenge: the clients' operations and answers, the configuration of a node, and the nodes that you do not write.
 
+pub mod checked;
 pub mod closing_time;
 pub mod first_come;
 pub mod group_chat;

@@ -75,6 +75,7 @@ impl Node for Phone {
         // lab: starter Phone {}
         // lab: yours begin
         let found = node::read_records::<_, Post>(&cx.disk(), FILE);
+        assert!(!found.damaged, "broken disk: file {FILE:?} is damaged");
         cx.disk().truncate(FILE, found.good_len);
         let log = found.records;
         let mut have = vec![0; cx.cfg().phones.len()];

@@ -5,6 +5,8 @@
 //! numbers, and the receiver takes the maximum of each.
 // lab: yours end
 
+// lab: yours
+use crate::given::checked;
 use crate::given::head_count::{Config, Op, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -68,7 +70,7 @@ impl Node for Door {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         // lab: starter Door {}
         // lab: yours begin
-        let (last_seq, own): (u64, Tally) = node::load(&cx.disk(), FILE).unwrap_or_default();
+        let (last_seq, own): (u64, Tally) = checked::load(&cx.disk(), FILE).unwrap_or_default();
         cx.set_timer(Timer::Gossip, GOSSIP_EVERY);
         let tallies = BTreeMap::from([(cx.me(), own)]);
         Door { tallies, last_seq }
@@ -129,7 +131,7 @@ impl Door {
             own.left += 1;
         }
         // One file holds both, so that a crash cannot separate a passage from its number.
-        node::save(&mut cx.disk(), FILE, &(seq, *own));
+        checked::save(&mut cx.disk(), FILE, &(seq, *own));
         cx.disk().sync(FILE);
     }
 }

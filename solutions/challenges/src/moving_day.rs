@@ -6,6 +6,8 @@
 //! about this, because the operator retries.
 // lab: yours end
 
+// lab: yours
+use crate::given::checked;
 use crate::given::moving_day::{Config, Op, Ret};
 // lab: yours
 use crate::given::moving_day::{Key, RequestId, Resize};
@@ -122,7 +124,7 @@ impl Node for Server {
             frozen: BTreeMap::new(),
         };
         Server {
-            store: node::load(&cx.disk(), FILE).unwrap_or(first),
+            store: checked::load(&cx.disk(), FILE).unwrap_or(first),
             forwarded: BTreeMap::new(),
             moving: None,
         }
@@ -212,7 +214,7 @@ fn owner(shard: u32, members: &[Addr]) -> Addr {
 impl Server {
     /// Later messages and answers wait until the store is on the disk.
     fn save(&self, cx: &mut Ctx<'_, Self>) {
-        node::save(&mut cx.disk(), FILE, &self.store);
+        checked::save(&mut cx.disk(), FILE, &self.store);
         cx.disk().sync(FILE);
     }
 
@@ -275,12 +277,16 @@ impl Server {
         if !self.enter(cx, resize) {
             return;
         }
+        let before = self.store.shards.len();
         // A shard that has arrived stays until the next resize. So if it is here, this handover is a copy.
         for (number, shard) in shards {
             debug_assert_eq!(owner(number, &self.store.members), cx.me());
             self.store.shards.entry(number).or_insert(shard);
         }
-        self.save(cx);
+        // A slow disk would never catch up if each copy cost a sync.
+        if self.store.shards.len() > before {
+            self.save(cx);
+        }
         cx.send(from, Msg::Received(resize.number));
     }
 

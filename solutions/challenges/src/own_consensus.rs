@@ -17,6 +17,9 @@ use std::time::Duration;
 const FILE: &str = "votes";
 const HEARTBEAT: Duration = Duration::from_millis(50);
 const ELECTION: Range<Duration> = Duration::from_millis(150)..Duration::from_millis(300);
+/// An election timeout that has proved too short grows by this time.
+const SLACK_STEP: Duration = Duration::from_millis(100);
+const SLACK_LASTS: Duration = Duration::from_secs(60);
 
 /// A place in the log, from 0.
 type Slot = usize;
@@ -81,6 +84,8 @@ pub enum Timer {
     Election,
     /// The leader repeats what each server has not applied yet.
     Heartbeat,
+    /// The election timeout has not grown for a long time, and returns to its first length.
+    Calm,
     // lab: yours end
 }
 // lab: yours begin
@@ -118,7 +123,7 @@ struct Store {
 }
 
 impl Store {
-    /// Returns the answer, or `None` if the client has gone on. Each try of an operation can have a slot of its own.
+    /// Returns the answer, or `None` if the client has gone on. Two leaders can each give an operation a slot.
     fn apply(&mut self, op: Op) -> Option<String> {
         let (Op::Get { id, key } | Op::Append { id, key, .. }) = op;
         let Id(client, number) = id;
@@ -131,6 +136,14 @@ impl Store {
             *latest = number;
             answer.clone_from(value);
         }
+        self.answer(op)
+    }
+
+    /// The answer, if this is the last operation of its client that has been applied.
+    fn answer(&self, op: Op) -> Option<String> {
+        let (Op::Get { id, .. } | Op::Append { id, .. }) = op;
+        let Id(client, number) = id;
+        let (latest, answer) = self.sessions.get(&client)?;
         (number == *latest).then(|| answer.clone())
     }
 }
@@ -150,6 +163,10 @@ pub struct Server {
     store: Store,
     /// The operations for which a client waits here.
     waiting: BTreeMap<Op, OpId>,
+    /// What this server adds to its election timeout.
+    slack: Duration,
+    /// Whether a message of an outdated ballot has arrived since this server's last campaign.
+    has_seen_outdated: bool,
     // lab: yours end
 }
 
@@ -165,6 +182,7 @@ impl Node for Server {
         // lab: starter Server {}
         // lab: yours begin
         let found = node::read_records(&cx.disk(), FILE);
+        assert!(!found.damaged, "broken disk: file {FILE:?} is damaged");
         if found.bad_len > 0 {
             cx.disk().truncate(FILE, found.good_len);
         }
@@ -184,6 +202,8 @@ impl Node for Server {
             applied: 0,
             store: Store::default(),
             waiting: BTreeMap::new(),
+            slack: Duration::ZERO,
+            has_seen_outdated: false,
         }
         // lab: yours end
     }
@@ -192,11 +212,18 @@ impl Node for Server {
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Op) {
         // lab: starter todo!("task 7.1")
         // lab: yours begin
+        if let Some(value) = self.store.answer(op) {
+            return cx.ret(id, Ret::Value(value));
+        }
         if !matches!(self.role, Role::Leader { .. }) {
             return cx.ret(id, Ret::TryAgain);
         }
         self.waiting.insert(op, id);
-        self.propose(cx, self.votes.len(), vec![Some(op)]);
+        // If each retry cost a sync, the retries alone could keep a slow disk busy.
+        let mut open = self.votes.range(self.applied..);
+        if !open.any(|(_, vote)| vote.command == Some(op)) {
+            self.propose(cx, self.votes.len(), vec![Some(op)]);
+        }
         // lab: yours end
     }
 
@@ -233,7 +260,7 @@ impl Node for Server {
                 applied,
             } if ballot == self.promised => self.on_accepted(cx, from, first..end, applied),
             // The ballot is outdated. Its proposer will receive a message with a higher one.
-            _ => {}
+            _ => self.has_seen_outdated = true,
         }
     }
 
@@ -243,6 +270,7 @@ impl Node for Server {
         match timer {
             Timer::Election => self.campaign(cx),
             Timer::Heartbeat => self.heartbeat(cx),
+            Timer::Calm => self.slack = Duration::ZERO,
         }
     }
     // lab: yours begin
@@ -265,7 +293,8 @@ impl Server {
             self.role = Role::Follower;
             store(cx, &[Record::Promised(ballot)]);
         }
-        cx.set_timer_within(Timer::Election, ELECTION);
+        let timeout = ELECTION.start + self.slack..ELECTION.end + self.slack;
+        cx.set_timer_within(Timer::Election, timeout);
     }
 
     /// Votes in the promised ballot. A repeated vote is already on the disk, or on its way there.
@@ -307,6 +336,12 @@ impl Server {
 /// A proposer syncs its own promise or vote before it asks the others. So it can count itself when their answers arrive.
 impl Server {
     fn campaign(&mut self, cx: &mut Ctx<'_, Self>) {
+        // A ballot was given up while its servers were only slow. With a fixed timeout, slow disks
+        // would end every ballot in this way.
+        if std::mem::take(&mut self.has_seen_outdated) {
+            self.slack += SLACK_STEP;
+            cx.set_timer(Timer::Calm, SLACK_LASTS);
+        }
         let (round, proposer) = (self.promised.round + 1, cx.me());
         let ballot = Ballot { round, proposer };
         self.promise(cx, ballot);

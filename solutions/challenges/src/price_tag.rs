@@ -6,6 +6,8 @@
 //! confirmed the recall, or when every older lease has expired.
 // lab: yours end
 
+// lab: yours
+use crate::given::checked;
 use crate::given::price_tag::{Config, Op, Ret, Wire};
 // lab: yours
 use crate::given::price_tag::{DRIFT_PERCENT, Item, Tag};
@@ -108,8 +110,8 @@ impl Node for Front {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         // lab: starter Front {}
         // lab: yours begin
-        let boots: u64 = node::load(&cx.disk(), FILE).unwrap_or(0);
-        node::save(&mut cx.disk(), FILE, &(boots + 1));
+        let boots: u64 = checked::load(&cx.disk(), FILE).unwrap_or(0);
+        checked::save(&mut cx.disk(), FILE, &(boots + 1));
         cx.disk().sync(FILE);
         Front {
             entries: BTreeMap::new(),

@@ -58,6 +58,7 @@ impl Node for Desk {
         // lab: starter Desk {}
         // lab: yours begin
         let found = node::read_records::<_, (Trip, Step)>(&cx.disk(), FILE);
+        assert!(!found.damaged, "broken disk: file {FILE:?} is damaged");
         cx.disk().truncate(FILE, found.good_len);
         let mut steps = BTreeMap::new();
         steps.extend(found.records);

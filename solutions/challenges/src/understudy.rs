@@ -103,6 +103,8 @@ pub struct Server {
     view: View,
     role: Role,
     store: Store,
+    /// The last view whose snapshot this server has installed.
+    has_state_of: Option<u64>,
     // lab: yours end
 }
 
@@ -123,6 +125,7 @@ impl Node for Server {
             view: View::default(),
             role: Role::Waiting,
             store: Store::default(),
+            has_state_of: None,
         };
         server.tick(cx);
         server
@@ -138,8 +141,8 @@ impl Node for Server {
         };
         let index = self.store.applied;
         let ret = self.store.apply(op);
+        // Only an acknowledgement releases an answer, so a primary without a backup gives none.
         primary.held.push_back(Held { index, op, id, ret });
-        primary.release(cx);
         primary.send_operations(cx, self.view.number);
         // lab: yours end
     }
@@ -171,8 +174,7 @@ impl Node for Server {
 
 impl Server {
     fn tick(&self, cx: &mut Ctx<'_, Self>) {
-        let me = self.me;
-        let has_state_of = (self.role != Role::Waiting).then_some(self.view.number);
+        let (me, has_state_of) = (self.me, self.has_state_of);
         cx.send(cx.cfg().service, Wire::Ping { me, has_state_of });
         cx.set_timer(Timer::Tick, PING_EVERY);
         if let Role::Primary(primary) = &self.role {
@@ -210,6 +212,7 @@ impl Server {
         }
         if self.role == Role::Waiting {
             self.store = store;
+            self.has_state_of = Some(view.number);
             self.role = Role::Backup;
         }
         self.acknowledge(cx);

@@ -6,6 +6,8 @@
 //! customer.
 // lab: yours end
 
+// lab: yours
+use crate::given::checked;
 use crate::given::vouchers::{Config, Op, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -92,7 +94,7 @@ impl Node for Office {
         let Config { offices, vouchers } = cx.cfg();
         let is_mine = |voucher: &u32| offices[*voucher as usize % offices.len()] == cx.me();
         let stock = (0..*vouchers).filter(is_mine).collect();
-        let books = node::load(&cx.disk(), FILE);
+        let books = checked::load(&cx.disk(), FILE);
         cx.set_timer(Timer::Retry, RETRY);
         Office {
             books: books.unwrap_or(Books {
@@ -156,7 +158,7 @@ impl Node for Office {
 impl Office {
     /// Later messages and answers wait until the books are on the disk.
     fn store(&self, cx: &mut Ctx<'_, Self>) {
-        node::save(&mut cx.disk(), FILE, &self.books);
+        checked::save(&mut cx.disk(), FILE, &self.books);
         cx.disk().sync(FILE);
     }
 

@@ -5,6 +5,7 @@ mod words;
 
 pub use nodes::{Oracle, Rows, Store};
 
+use super::checked;
 use node::{Addr, Ctx, Node};
 use serde::{Deserialize, Serialize};
 use std::time::Duration;
@@ -160,8 +161,8 @@ pub struct Tags(Tag);
 impl Tags {
     /// Counts this start in a file, which is the only one that a teller may have. Call it once, in `boot`.
     pub fn boot<N: Node>(cx: &mut Ctx<'_, N>) -> Tags {
-        let starts = node::load(&cx.disk(), "starts").unwrap_or(0u32) + 1;
-        node::save(&mut cx.disk(), "starts", &starts);
+        let starts = checked::load(&cx.disk(), "starts").unwrap_or(0u32) + 1;
+        checked::save(&mut cx.disk(), "starts", &starts);
         cx.disk().sync("starts");
         Tags(Tag(starts, 0))
     }

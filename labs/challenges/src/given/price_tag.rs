@@ -1,5 +1,6 @@
 //! Price Tag: shop fronts cache the prices of a database, and none shows an old price after a change is confirmed.
 
+use super::checked;
 use node::{Addr, Ctx, Data, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -117,7 +118,7 @@ impl<M: Data, F: Node<Msg = Wire<M>>> Node for Database<F> {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Database {
-            rows: node::load(&cx.disk(), FILE).unwrap_or_default(),
+            rows: checked::load(&cx.disk(), FILE).unwrap_or_default(),
             front: PhantomData,
         }
     }
@@ -132,7 +133,7 @@ impl<M: Data, F: Node<Msg = Wire<M>>> Node for Database<F> {
         {
             tag = new;
             self.rows.insert(item, tag);
-            node::save(&mut cx.disk(), FILE, &self.rows);
+            checked::save(&mut cx.disk(), FILE, &self.rows);
             cx.disk().sync(FILE);
         }
         cx.send(from, Wire::Row { request, item, tag });

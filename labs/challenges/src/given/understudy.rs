@@ -1,5 +1,6 @@
 //! Understudy: a store of counters lives in the memory of three servers, which crash and return empty.
 
+use super::checked;
 use node::{Addr, Ctx, Data, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -9,7 +10,8 @@ use std::time::Duration;
 
 /// How often a server should send [`Wire::Ping`].
 pub const PING_EVERY: Duration = Duration::from_millis(40);
-/// The view service considers a server dead after this time without a ping.
+/// The view service considers a server dead after this time without a ping. It drops that server
+/// as soon as two confirmed members are alive.
 pub const DEAD_AFTER: Duration = Duration::from_millis(150);
 
 /// The name of a counter. Every counter starts at 0.
@@ -80,8 +82,8 @@ impl Member {
     /// Counts this start. Call it once, in `boot`. The count is all that a server may keep on its disk.
     pub fn boot<N: Node>(cx: &mut Ctx<'_, N>) -> Member {
         const FILE: &str = "incarnation";
-        let incarnation = node::load(&cx.disk(), FILE).unwrap_or(0u32) + 1;
-        node::save(&mut cx.disk(), FILE, &incarnation);
+        let incarnation = checked::load(&cx.disk(), FILE).unwrap_or(0u32) + 1;
+        checked::save(&mut cx.disk(), FILE, &incarnation);
         cx.disk().sync(FILE);
         let addr = cx.me();
         Member { addr, incarnation }
@@ -97,9 +99,9 @@ impl fmt::Debug for Member {
 /// The servers that keep the store. The default is view 0, which has no members.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct View {
-    /// Grows by 1 with each change of the members.
+    /// Grows by 1 with each change of the members or of their order.
     pub number: u64,
-    /// The primary, and then up to two backups.
+    /// The primary, and then up to two backups. Only view 1 has no backup.
     pub members: Vec<Member>,
 }
 
@@ -112,8 +114,9 @@ pub enum Wire<M> {
     Ping {
         /// The sender.
         me: Member,
-        /// The number of the view in which the sender has received the state, if any. If that is the current view, the sender is
-        /// *confirmed*, and stays so for as long as it is a member. Only a confirmed member becomes the primary.
+        /// The number of the view in which the sender has received the state, if any. If the sender
+        /// has been a member ever since, it is *confirmed*, and stays so for as long as it is a
+        /// member. Only a confirmed member becomes the primary.
         has_state_of: Option<u64>,
     },
     /// The view service's answer to a ping: the current view.
@@ -134,6 +137,8 @@ struct Roster {
     view: View,
     /// The members that have the state, in the order of their promotion.
     confirmed: Vec<Member>,
+    /// For each member, the view since which it has been one.
+    joined: BTreeMap<Member, u64>,
     /// The latest incarnation of each server.
     latest: BTreeMap<Addr, Member>,
 }
@@ -144,26 +149,47 @@ impl Roster {
     fn note_ping(&mut self, member: Member, has_state_of: Option<u64>) {
         self.latest.insert(member.addr, member);
         // The store begins empty, so the very first server has its state.
-        let has_state = self.view.number == 0
-            || (has_state_of == Some(self.view.number) && self.view.members.contains(&member));
-        if has_state && !self.confirmed.contains(&member) {
+        let is_first = self.view.number == 0;
+        // An earlier view counts too, because no later one has answered without this member.
+        let has_state = match (self.joined.get(&member), has_state_of) {
+            (Some(joined), Some(view)) => (*joined..=self.view.number).contains(&view),
+            _ => false,
+        };
+        if (is_first || has_state) && !self.confirmed.contains(&member) {
             self.confirmed.push(member);
         }
     }
 
     /// Makes a view of the `alive` servers, unless none of them has the state.
-    fn change_view(&mut self, mut alive: Vec<Member>) {
-        let members = &self.view.members;
-        let is_same = alive.len() == members.len() && alive.iter().all(|it| members.contains(it));
-        if is_same || !alive.iter().any(|it| self.confirmed.contains(it)) {
+    fn change_view(&mut self, alive: &[Member]) {
+        let mut members = self.confirmed.clone();
+        members.retain(|it| alive.contains(it));
+        let Some(&primary) = members.first() else {
             return;
-        }
-        self.confirmed.retain(|it| alive.contains(it));
-        alive.retain(|it| !self.confirmed.contains(it));
-        self.view = View {
-            number: self.view.number + 1,
-            members: [&self.confirmed[..], &alive].concat(),
         };
+        // A ping can outlive its sender, so one confirmed member may be a dead one. Until there
+        // are two, the silent members stay, and the primary must wait for them.
+        let may_drop = members.len() >= 2;
+        members.extend(alive.iter().filter(|it| !self.confirmed.contains(it)));
+        if !may_drop {
+            let servers = self.view.members.iter().map(|it| self.latest[&it.addr]);
+            members.extend(servers.filter(|it| !alive.contains(it)));
+        }
+        let old = &self.view.members;
+        let is_same = old.len() == members.len() && old.iter().all(|it| members.contains(it));
+        let is_in_order = old.is_sorted_by_key(|it| (*it != primary, !alive.contains(it)));
+        if !(is_same && is_in_order) {
+            self.begin_view(members);
+        }
+    }
+
+    fn begin_view(&mut self, members: Vec<Member>) {
+        let number = self.view.number + 1;
+        let joined = |it: &Member| (*it, self.joined.get(it).copied().unwrap_or(number));
+        self.joined = members.iter().map(joined).collect();
+        let confirmed = members.iter().filter(|it| self.confirmed.contains(it));
+        self.confirmed = confirmed.copied().collect();
+        self.view = View { number, members };
     }
 }
 
@@ -177,7 +203,7 @@ impl<M: Data, S: Node<Msg = Wire<M>>> Node for ViewService<S> {
     type View = Vec<Addr>;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let roster: Roster = node::load(&cx.disk(), ROSTER).unwrap_or_default();
+        let roster: Roster = checked::load(&cx.disk(), ROSTER).unwrap_or_default();
         ViewService {
             last_ping: roster.latest.keys().map(|it| (*it, cx.now())).collect(),
             roster,
@@ -197,9 +223,9 @@ impl<M: Data, S: Node<Msg = Wire<M>>> Node for ViewService<S> {
         self.roster.note_ping(me, has_state_of);
         let is_alive = |it: &Member| cx.now().since(self.last_ping[&it.addr]) < DEAD_AFTER;
         let alive = self.roster.latest.values().copied().filter(is_alive);
-        self.roster.change_view(alive.collect());
+        self.roster.change_view(&Vec::from_iter(alive));
         if self.roster != before {
-            node::save(&mut cx.disk(), ROSTER, &self.roster);
+            checked::save(&mut cx.disk(), ROSTER, &self.roster);
             cx.disk().sync(ROSTER);
         }
         cx.send(from, Wire::View(self.roster.view.clone()));

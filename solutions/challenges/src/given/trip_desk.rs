@@ -128,6 +128,7 @@ impl<D: Node> Node for Supplier<D> {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let found = node::read_records::<_, (Reference, Status)>(&cx.disk(), FILE);
+        assert!(!found.damaged, "broken disk: file {FILE:?} is damaged");
         cx.disk().truncate(FILE, found.good_len);
         let mut orders = BTreeMap::new();
         for (order, status) in found.records {

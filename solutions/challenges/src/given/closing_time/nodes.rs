@@ -2,6 +2,7 @@
 
 use super::{Account, Change, Config, Find, Lock, Msg, Op, Ret, Row, Timestamp, Version};
 use super::{LOCK_TTL, OPENING};
+use crate::given::checked;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -73,6 +74,7 @@ impl<T: Node> Node for Store<T> {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let found = node::read_records::<_, (Account, Change)>(&cx.disk(), CHANGES);
+        assert!(!found.damaged, "broken disk: file {CHANGES:?} is damaged");
         cx.disk().truncate(CHANGES, found.good_len);
         let mut store = Store {
             versions: BTreeMap::new(),
@@ -137,8 +139,9 @@ pub struct Oracle<T> {
 }
 
 const RESERVED: &str = "reserved";
-/// One sync reserves this many timestamps. A restart skips the rest of them.
-const BATCH: Timestamp = 20;
+/// One sync reserves this many timestamps. A restart skips the rest of them. Each copy of a request
+/// takes one, so with a small batch, the repeated requests alone could keep a slow disk busy.
+const BATCH: Timestamp = 200;
 
 impl<T: Node> Node for Oracle<T> {
     type Config = ();
@@ -150,7 +153,7 @@ impl<T: Node> Node for Oracle<T> {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Oracle {
-            last: node::load(&cx.disk(), RESERVED).unwrap_or(0),
+            last: checked::load(&cx.disk(), RESERVED).unwrap_or(0),
             teller: PhantomData,
         }
     }
@@ -160,7 +163,7 @@ impl<T: Node> Node for Oracle<T> {
             panic!("the oracle answers only Now, but has received {msg:?}");
         };
         if self.last.is_multiple_of(BATCH) {
-            node::save(&mut cx.disk(), RESERVED, &(self.last + BATCH));
+            checked::save(&mut cx.disk(), RESERVED, &(self.last + BATCH));
             cx.disk().sync(RESERVED);
         }
         self.last += 1;

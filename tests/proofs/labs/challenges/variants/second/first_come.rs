@@ -3,6 +3,7 @@
 //!
 //! Each operation has a proposal of its own. Acceptors append their state to one log.
 
+use crate::given::checked;
 use crate::given::first_come::{Config, Name, Op, Ret, User};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -80,10 +81,11 @@ impl Node for Registrar {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let log = node::read_records(&cx.disk(), LOG);
+        assert!(!log.damaged, "broken disk: file {LOG:?} is damaged");
         cx.disk().truncate(LOG, log.good_len);
         cx.disk().sync(LOG);
-        let boot = node::load(&cx.disk(), BOOTS).unwrap_or(0_u64) + 1;
-        node::save(&mut cx.disk(), BOOTS, &boot);
+        let boot = checked::load(&cx.disk(), BOOTS).unwrap_or(0_u64) + 1;
+        checked::save(&mut cx.disk(), BOOTS, &boot);
         cx.disk().sync(BOOTS);
         Registrar {
             acceptors: log.records.into_iter().collect(),

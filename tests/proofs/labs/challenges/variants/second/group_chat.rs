@@ -61,6 +61,7 @@ impl Node for Phone {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let found = node::read_records::<_, Post>(&cx.disk(), FILE);
+        assert!(!found.damaged, "broken disk: file {FILE:?} is damaged");
         cx.disk().truncate(FILE, found.good_len);
         let mut phone = Phone::default();
         for post in found.records {

@@ -3,6 +3,7 @@
 //! Additions commute, so the doors need no common order. No change is ever sent again after its acknowledgement, so the receiver
 //! must have it on its disk.
 
+use crate::given::checked;
 use crate::given::head_count::{Config, Op, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -50,7 +51,7 @@ impl Node for Door {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let mut door: Door = node::load(&cx.disk(), FILE).unwrap_or_default();
+        let mut door: Door = checked::load(&cx.disk(), FILE).unwrap_or_default();
         let me = cx.me();
         for &other in cx.cfg().doors.iter().filter(|it| **it != me) {
             door.links.entry(other).or_default();
@@ -112,7 +113,7 @@ impl Node for Door {
 
 impl Door {
     fn save(&self, cx: &mut Ctx<'_, Self>) {
-        node::save(&mut cx.disk(), FILE, self);
+        checked::save(&mut cx.disk(), FILE, self);
         cx.disk().sync(FILE);
     }
 }

@@ -3,6 +3,7 @@
 //! The old owner only stops serving. It keeps its copy until the next resize, so it needs no confirmation. No request is forwarded:
 //! a client that asks the wrong server is sent on with `TryAgain`.
 
+use crate::given::checked;
 use crate::given::moving_day::{Config, Key, Op, Resize, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -98,7 +99,7 @@ impl Node for Server {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let members = &cx.cfg().members;
-        let state = node::load(&cx.disk(), FILE).unwrap_or(State {
+        let state = checked::load(&cx.disk(), FILE).unwrap_or(State {
             resize: Resize { number: 0, from: members.clone(), to: members.clone() },
             counters: BTreeMap::new(),
             sources: BTreeMap::new(),
@@ -184,7 +185,7 @@ impl Node for Server {
 
 impl Server {
     fn save(&self, cx: &mut Ctx<'_, Self>) {
-        node::save(&mut cx.disk(), FILE, &self.state);
+        checked::save(&mut cx.disk(), FILE, &self.state);
         cx.disk().sync(FILE);
     }
 

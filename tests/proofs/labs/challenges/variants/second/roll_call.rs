@@ -1,5 +1,6 @@
 //! Roll Call with gossiped heartbeats. No message says that a server is dead: its heartbeat just stops growing.
 
+use crate::given::checked;
 use crate::given::roll_call::{Config, Op, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -35,8 +36,8 @@ impl Node for Server {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let start = node::load(&cx.disk(), FILE).unwrap_or(0u32) + 1;
-        node::save(&mut cx.disk(), FILE, &start);
+        let start = checked::load(&cx.disk(), FILE).unwrap_or(0u32) + 1;
+        checked::save(&mut cx.disk(), FILE, &start);
         cx.disk().sync(FILE);
         cx.set_timer_within((), Duration::ZERO..ROUND);
         let servers = &cx.cfg().servers;

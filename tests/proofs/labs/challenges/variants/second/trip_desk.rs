@@ -54,6 +54,7 @@ impl Node for Desk {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let found = node::read_records::<_, (Trip, Phase)>(&cx.disk(), FILE);
+        assert!(!found.damaged, "broken disk: file {FILE:?} is damaged");
         cx.disk().truncate(FILE, found.good_len);
         let mut phases = BTreeMap::new();
         phases.extend(found.records);

@@ -2,6 +2,7 @@
 //!
 //! An office proposes a customer for a voucher only when it knows the customers of all lower vouchers. So no customer gets two.
 
+use crate::given::checked;
 use crate::given::vouchers::{Config, Op, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
@@ -93,7 +94,7 @@ impl Node for Office {
     type View = ();
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let durable = node::load(&cx.disk(), FILE).unwrap_or_default();
+        let durable = checked::load(&cx.disk(), FILE).unwrap_or_default();
         Office { durable, waiting: Vec::new(), attempt: None }
     }
 
@@ -125,7 +126,7 @@ impl Node for Office {
 
 impl Office {
     fn store(&self, cx: &mut Ctx<'_, Self>) {
-        node::save(&mut cx.disk(), FILE, &self.durable);
+        checked::save(&mut cx.disk(), FILE, &self.durable);
         cx.disk().sync(FILE);
     }
 
