@@ -2,7 +2,7 @@
 
 #![allow(dead_code)] // a scene needs only the nodes and the promises of its challenge
 
-mod support {
+pub mod support {
     pub mod closing_time;
     mod common;
     pub mod first_come;
