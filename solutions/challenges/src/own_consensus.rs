@@ -123,7 +123,8 @@ struct Store {
 }
 
 impl Store {
-    /// Returns the answer, or `None` if the client has gone on. Two leaders can each give an operation a slot.
+    /// Returns the answer, or `None` if the client has gone on. Two leaders can each give an
+    /// operation a slot.
     fn apply(&mut self, op: Op) -> Option<String> {
         let (Op::Get { id, key } | Op::Append { id, key, .. }) = op;
         let Id(client, number) = id;
