@@ -2,7 +2,7 @@
 //! servers that agree by consensus, which is the subject of another lab.
 
 use crate::message::{Msg, Op, Ret, Timer};
-use crate::names::Name;
+use crate::names::{Name, RequestId};
 use crate::replica::{Record, RegisterReply, RegisterRequest, Version};
 use crate::view::{RecordView, RegisterView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
@@ -13,13 +13,13 @@ use std::collections::BTreeMap;
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Register {
     records: BTreeMap<Name, (Version, Option<Record>)>,
-    /// Who wrote each record. Two servers can try to write the same content over the same version,
-    /// and only one of them succeeds.
-    writers: BTreeMap<Name, Addr>,
+    /// The server and the request that wrote each record. The content does not identify a write,
+    /// because all renewals of a lease have the same content.
+    writers: BTreeMap<Name, (Addr, RequestId)>,
 }
 
 impl Register {
-    fn answer(&mut self, from: Addr, request: RegisterRequest) -> RegisterReply {
+    fn answer(&mut self, from: Addr, id: RequestId, request: RegisterRequest) -> RegisterReply {
         match request {
             RegisterRequest::ReadAll => {
                 let all = self.records.iter();
@@ -33,7 +33,7 @@ impl Register {
                 expect,
                 record,
             } => {
-                let wrote = self.writers.get(&name) == Some(&from);
+                let wrote = self.writers.get(&name) == Some(&(from, id));
                 let (version, stands) = self.records.entry(name.clone()).or_default();
                 // The same server repeats its write, because the answer was lost.
                 if wrote && *version == expect.next() && *stands == record {
@@ -47,7 +47,7 @@ impl Register {
                 }
                 *version = version.next();
                 *stands = record;
-                self.writers.insert(name, from);
+                self.writers.insert(name, (from, id));
                 RegisterReply::Written { version: *version }
             }
         }
@@ -71,7 +71,7 @@ impl Node for Register {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         if let Msg::ToRegister(id, request) = msg {
-            let reply = self.answer(from, request);
+            let reply = self.answer(from, id, request);
             cx.send(from, Msg::FromRegister(id, reply));
         }
     }

@@ -1,6 +1,8 @@
 //! Stage 3: the data that the lock protects. The storage cannot see the lock, only the token of a
 //! write.
 
+mod order;
+
 use crate::message::{Msg, Op, Ret, StorageReply, StorageRequest, Timer};
 use crate::names::{Name, Owner, RequestId, Token, Value};
 use crate::view::{CellView, StorageView};
@@ -129,7 +131,9 @@ impl Node for Storage {
         if timer == Timer::Device
             && let Some(queued) = self.queue.pop_front()
         {
-            self.take_effect(cx, queued);
+            if order::admit(cx, &queued) {
+                self.take_effect(cx, queued);
+            }
             if !self.queue.is_empty() {
                 cx.set_timer(Timer::Device, cx.cfg().write_time);
             }

@@ -12,7 +12,7 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClientConfig {
     /// The first part of every owner value that this client creates. It must not be the beginning
-    /// of another client's identity.
+    /// of another client's identity. See [`RequestId`] for a client that restarts.
     pub identity: String,
     /// The lock server.
     pub server: Addr,
@@ -163,6 +163,13 @@ impl Node for Client {
             Op::Act { .. } => cx.ret(id, Ret::NotHeld),
             Op::Write { .. } | Op::Lead => cx.ret(id, Ret::NotHere),
         }
+    }
+
+    fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
+        // No program will unlock this lock, so we must not keep it. Its lease expires.
+        let abandoned = Owner::new(format!("{}{}", cx.cfg().identity, id.number()));
+        self.calls.retain(|_, call| call.id != id);
+        self.held.retain(|_, owner| *owner != abandoned);
     }
 
     fn view(&self, _now: LocalTime) -> ClientView {

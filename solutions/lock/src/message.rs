@@ -186,12 +186,15 @@ pub enum StorageRequest {
     },
     /// Replaces the content of a cell. The device is slow: the write takes effect in a later
     /// handler.
+    ///
+    /// A session numbers its writes: their [`RequestId`]s have a growing `op`, and `seq` 1. The
+    /// storage ignores a copy of such a write, and one that the holder's next write has overtaken.
     Write {
         /// The name of the cell.
         name: Name,
         /// The writer's fencing token.
         token: Token,
-        /// The writer. Only traces and checkers use it.
+        /// The writer.
         owner: Owner,
         /// The new content.
         value: Value,
@@ -214,8 +217,10 @@ pub enum StorageReply {
 /// [`crate::Redlock`]).
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Op {
-    /// Take the lock. Answered with [`Ret::Locked`], [`Ret::Busy`] or [`Ret::Unknown`]; with
-    /// [`Ret::NotHeld`] if the program unlocks before it has the answer.
+    /// Take the lock. Answered with [`Ret::Locked`], [`Ret::Busy`] or [`Ret::Unknown`]; by a
+    /// session with [`Ret::NotHeld`] if the program unlocks before it has the answer.
+    ///
+    /// The client is the holder: it cannot tell apart two programs that use the same name.
     Lock {
         /// The name of the lock.
         name: Name,
@@ -256,12 +261,13 @@ pub enum Ret {
         /// The grant's fencing token; [`Token::NONE`] without fencing.
         token: Token,
     },
-    /// The lock was not granted: another client holds it, or this client does already, or the grant
-    /// arrived too late to be used.
+    /// The lock was not granted: another client holds it, or this client does already, or the queue
+    /// is full, or the grant did not arrive in time to be used.
     Busy,
     /// The program held the lock, or still waited for it, and has given it back.
     Unlocked,
-    /// The program does not hold the lock, or no longer. Nothing was done.
+    /// The program does not hold the lock, or no longer. An action or a write was not done. After
+    /// an unlock, the server had no such lease: it was lost, or a copy of the release had freed it.
     NotHeld,
     /// It was done while the program held the lock.
     Acted,
@@ -269,7 +275,7 @@ pub enum Ret {
     Written,
     /// A later holder of the lock has written to the cell. This write had no effect.
     Stale,
-    /// There was no answer in time. The request may have taken effect, or may still do so.
+    /// There was no clear answer in time. The request may have taken effect, or may still do so.
     Unknown,
     /// The server leads, or will lead as soon as it has read the register.
     Leading,

@@ -112,8 +112,11 @@ impl fmt::Display for Token {
 }
 
 /// Identifies a request of a client, and the reply to it. `op` is the number of the operation that
-/// the request belongs to, so it is never used again, not even after a restart. `seq` numbers the
-/// requests of that operation.
+/// the request belongs to, and `seq` numbers the requests of that operation.
+///
+/// The simulator never uses an operation's number again, not even after a restart. `node::shell`
+/// counts from 0 at each start. There, a client needs a new identity and new connections for each
+/// start, or it would take a grant of its earlier process for its own.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]

@@ -13,7 +13,7 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RedlockConfig {
     /// The first part of every owner value that this client creates. It must not be the beginning
-    /// of another client's identity.
+    /// of another client's identity. See [`RequestId`] for a client that restarts.
     pub identity: String,
     /// The lock servers, an odd number. They do not know each other.
     pub servers: Vec<Addr>,
@@ -199,6 +199,10 @@ impl Node for Redlock {
             }
             Op::Write { .. } | Op::Lead => cx.ret(id, Ret::NotHere),
         }
+    }
+
+    fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
+        self.give_up(cx, id.number(), Ret::Busy);
     }
 
     fn view(&self, now: LocalTime) -> ClientView {

@@ -18,7 +18,7 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SessionConfig {
     /// The first part of every owner value that this client creates. It must not be the beginning
-    /// of another client's identity.
+    /// of another client's identity. See [`RequestId`] for a client that restarts.
     pub identity: String,
     /// The lock servers. There are several only in stage 4: if one does not answer, the session
     /// asks the next.
@@ -82,6 +82,7 @@ pub struct Held {
     asking: RequestId,
     give_up_at: LocalTime,
     next_seq: u32,
+    is_release_repeated: bool,
 }
 
 impl Held {
@@ -130,6 +131,15 @@ struct Writing {
     value: Value,
 }
 
+/// The release of a lock for which the session has stopped waiting in the queue.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+struct Withdrawal {
+    id: RequestId,
+    release: Request,
+    /// The session expects no grant after this instant.
+    until: LocalTime,
+}
+
 /// A lock client that keeps its leases alive, and stops acting as the holder before a lease
 /// expires.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -140,6 +150,7 @@ pub struct Session {
     /// unanswered.
     server: usize,
     silent_since: Option<LocalTime>,
+    withdrawals: Vec<Withdrawal>,
 }
 
 impl Session {
@@ -234,12 +245,11 @@ impl Session {
     }
 
     /// **Task 2.5** (a renewal is answered): the server has answered the request `id` about `name`;
-    /// `renewed` says whether it has renewed the lease.
+    /// `renewed` says whether it has renewed the lease in time. A yes that arrives when the program
+    /// may no longer act can be about another lease, so the given code passes it on as a no.
     ///
     /// - After a yes, the program may act as long as this renewal proves that the lease is alive,
-    ///   and never for a shorter time than before. A yes also counts if it arrives after
-    ///   [`Held::valid_until`], as long as the session has not forgotten the lock
-    ///   ([`Session::renew`]).
+    ///   and never for a shorter time than before.
     /// - After a no, the lease is lost. The program may not act from now on, no renewal follows,
     ///   and the program must lock again. A no also counts if a later renewal was answered first.
     ///

@@ -1,6 +1,6 @@
 //! The session's handlers: they decide which message leads to which task. Given.
 
-use super::{Held, Phase, Session, SessionConfig, Writing};
+use super::{Held, Phase, Session, SessionConfig, Withdrawal, Writing};
 use crate::message::{Msg, Op, Proof, Reply, Request, Ret, StorageReply, StorageRequest, Timer};
 use crate::names::{Name, Owner, RequestId, Token, Value};
 use crate::view::{ClientView, HeldView};
@@ -34,8 +34,8 @@ impl Session {
 
     /// For a lock in [`Phase::Releasing`]: asks the server to free it, and repeats the request
     /// until there is an answer. The answer then goes to the operation of that phase:
-    /// [`Ret::Unlocked`], [`Ret::NotHeld`] if the lease had expired, or [`Ret::Unknown`] if none
-    /// arrives in time.
+    /// [`Ret::Unlocked`], [`Ret::NotHeld`] if the lease was gone, or [`Ret::Unknown`] if the
+    /// session cannot tell.
     pub(super) fn ask_release(&mut self, cx: &mut Ctx<'_, Self>, name: &Name) {
         let Some(lock) = self.locks.get_mut(name) else {
             return;
@@ -56,7 +56,23 @@ impl Session {
         let id = lock.next_id();
         let proof = Proof::Owner(lock.owner);
         let name = name.clone();
-        self.ask(cx, id, Request::Release { name, proof });
+        let release = Request::Release { name, proof };
+        self.ask(cx, id, release.clone());
+        if lock.wait.is_some() {
+            let until = lock.give_up_at;
+            self.withdrawals.retain(|it| cx.now() < it.until);
+            self.withdrawals.push(Withdrawal { id, release, until });
+        }
+    }
+
+    /// Frees a lock that was granted to the request `granted` after we had left the queue. Our
+    /// release can overtake a retry, which joins the queue again. Each such grant would block the
+    /// lock for a TTL, and let more programs give up.
+    fn withdraw_again(&mut self, cx: &mut Ctx<'_, Self>, granted: RequestId) {
+        let found = self.withdrawals.iter().find(|it| it.id.op == granted.op);
+        if let Some(Withdrawal { id, release, .. }) = found.cloned() {
+            self.ask(cx, id, release);
+        }
     }
 
     /// Sends the request whose answer the program waits for, or repeats it.
@@ -113,6 +129,7 @@ impl Session {
             asking: RequestId { op, seq: 0 },
             give_up_at: now + wait.unwrap_or_default() + cx.cfg().patience,
             next_seq: 0,
+            is_release_repeated: false,
         };
         self.locks.insert(name.clone(), held);
         self.ask_again(cx, &name);
@@ -189,6 +206,9 @@ impl Session {
     fn server_said(&mut self, cx: &mut Ctx<'_, Self>, id: RequestId, reply: Reply) {
         let mut all = self.locks.iter();
         let Some((name, lock)) = all.find(|(_, lock)| lock.asking.op == id.op) else {
+            if let Reply::Granted { .. } = reply {
+                self.withdraw_again(cx, id);
+            }
             return;
         };
         let (name, phase, waited) = (name.clone(), lock.phase, lock.wait.is_some());
@@ -204,16 +224,36 @@ impl Session {
                 cx.ret(op, Ret::Busy);
             }
             (Phase::Releasing(op), reply) if id == self.locks[&name].asking => {
-                self.locks.remove(&name);
-                let done = reply == Reply::Done;
-                cx.ret(op, if done { Ret::Unlocked } else { Ret::NotHeld });
+                self.released(cx, &name, op, reply == Reply::Done);
             }
             (Phase::Confirming(_), reply) => {
                 cx.cancel_timer(Timer::NoAnswer(id));
                 self.confirmed(cx, &name, id, reply == Reply::Done);
             }
-            (_, reply) => self.renewed(cx, &name, id, reply == Reply::Done),
+            (_, reply) => {
+                // After the deadline, a yes may be about a second lease, which a late copy of our
+                // `Acquire` has won. Another client may have held the lock between the two.
+                let is_unbroken = !self.lapsed(cx.now(), &name);
+                self.renewed(cx, &name, id, reply == Reply::Done && is_unbroken);
+            }
         }
+    }
+
+    /// The server has answered the release of `name`, for which the operation `op` waits.
+    fn released(&mut self, cx: &mut Ctx<'_, Self>, name: &Name, op: OpId, was_freed: bool) {
+        let Some(lock) = self.locks.remove(name) else {
+            return;
+        };
+        let ret = if was_freed {
+            Ret::Unlocked
+        } else if lock.is_release_repeated && cx.now() < lock.valid_until {
+            // The lease cannot have expired. Either our first release has freed it and its answer
+            // was lost, or the server has forgotten the lease.
+            Ret::Unknown
+        } else {
+            Ret::NotHeld
+        };
+        cx.ret(op, ret);
     }
 
     /// The lock was granted after a wait. There can be two such grants: a repeated request may have
@@ -236,12 +276,13 @@ impl Session {
             return cx.ret(writing.id, Ret::Unknown);
         }
         let now = cx.now();
-        let mut all = self.locks.iter();
+        let mut all = self.locks.iter_mut();
         let Some((name, lock)) = all.find(|(_, lock)| lock.asking.op == id.op) else {
             return;
         };
         let (name, phase) = (name.clone(), lock.phase);
         if now < lock.give_up_at {
+            lock.is_release_repeated = matches!(phase, Phase::Releasing(_));
             return self.ask_again(cx, &name);
         }
         match phase {
@@ -272,6 +313,7 @@ impl Node for Session {
             writes: BTreeMap::new(),
             server: 0,
             silent_since: None,
+            withdrawals: Vec::new(),
         }
     }
 
@@ -321,9 +363,13 @@ impl Node for Session {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        let waits = |phase| matches!(phase, Phase::Asking(op) | Phase::Confirming(op) if op == id);
+        // The lock may be held already, because the program can go away while our `Locked` is on
+        // its way. We would then renew a lock that no program unlocks.
+        let is_abandoned = |lock: &Held| {
+            lock.asking.op == id.number() && !matches!(lock.phase, Phase::Releasing(_))
+        };
         let mut all = self.locks.iter();
-        if let Some((name, _)) = all.find(|(_, lock)| waits(lock.phase)) {
+        if let Some((name, _)) = all.find(|(_, lock)| is_abandoned(lock)) {
             let name = name.clone();
             self.give_back(cx, &name);
         }
