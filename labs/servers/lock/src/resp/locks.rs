@@ -13,7 +13,8 @@ use super::strings::no_room;
 use super::turn::Turn;
 use crate::wire::{Command, integer};
 use dist_lock::{Name, Owner, Token};
-use dist_lock::{Proof, Reply, Request};
+use dist_lock::{Proof, Reply, Request, Timer};
+use node::Node;
 use std::time::Duration;
 
 /// The longest lease and the longest wait: beyond it microseconds would not fit 64 bits.
@@ -49,6 +50,12 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'
     let wait = Some(wait).filter(|wait| !wait.is_zero());
     if !client.may_wait && wait.is_some() {
         return Said::error("ERR LOCK.ACQUIRE with WAIT is not allowed from script or transaction");
+    }
+    let mut waiting = turn.server.waiting.values();
+    if wait.is_some() && waiting.any(|w| w.name == name && w.owner == owner) {
+        // The earlier call's turn may be due, with the timer still to fire. This call would then
+        // take its place and its answer in one step, and the earlier call would wait forever.
+        turn.lock(|lock, cx| lock.on_timer(cx, Timer::Queue(name.clone())));
     }
     let request = Request::Acquire {
         name: name.clone(),

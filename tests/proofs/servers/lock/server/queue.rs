@@ -193,3 +193,32 @@ fn a_waiter_that_asks_again_on_another_connection_keeps_its_place() {
         assert_eq!(again.reply().await, Some(int(2)));
     });
 }
+
+#[test]
+fn a_waiter_that_asks_again_when_its_turn_is_due_gets_both_answers() {
+    paused(async {
+        let server = server();
+        let (mut a, mut b, mut again) = (connect(&server), connect(&server), connect(&server));
+        assert_eq!(a.ask("LOCK.ACQUIRE l a PX 1000").await, int(1));
+        b.send("LOCK.ACQUIRE l b PX 60000 WAIT 50000").await;
+        pass(Duration::from_millis(1)).await;
+        // The server reads this command after the lease has expired, and before its timer fires.
+        again.send("LOCK.ACQUIRE l b PX 60000 WAIT 50000").await;
+        advance(Duration::from_millis(1000)).await;
+        assert_eq!(again.reply().await, Some(int(2)));
+        let earlier = timeout(Duration::from_secs(100), b.reply()).await;
+        assert_eq!(earlier, Ok(Some(int(2))));
+    });
+}
+
+#[test]
+fn a_second_lease_of_the_same_owner_does_not_renew_the_first() {
+    paused(async {
+        let server = server();
+        let mut client = connect(&server);
+        assert_eq!(client.ask("LOCK.ACQUIRE l a PX 1000").await, int(1));
+        advance(Duration::from_millis(1000)).await;
+        assert_eq!(client.ask("LOCK.ACQUIRE l a PX 1000").await, int(2));
+        assert_eq!(client.ask("LOCK.RENEW l 1 PX 1000").await, int(0));
+    });
+}
