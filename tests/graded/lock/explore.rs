@@ -1,7 +1,7 @@
 //! What `cargo lab explore lock` offers: the scenes of the stages, and the paths that were saved in them.
 
 mod invariants;
-mod support {
+pub(crate) mod support {
     mod common;
     pub use common::*;
 }

@@ -1,0 +1,190 @@
+//! Runs in which the given code keeps a promise. They are not graded, because a hand-in may have
+//! the given code of an earlier release.
+
+use crate::support::replicas::*;
+use crate::support::storage::*;
+use crate::support::waiting::{a_unlocks, stands_in_line};
+use crate::support::*;
+use dist_lock::{Cast, Msg, Op, RegisterRequest, Ret};
+use sim::{Script, SimTime, grade, ms};
+
+fn run_to(w: &mut Script<Cast>, millis: u64) {
+    w.run_for((SimTime(0) + ms(millis)).since(w.now()));
+}
+
+/// The grant is slow, so A retries. From then on, the link from A to the server holds its messages.
+fn a_holds_with_a_retry_under_way(w: &mut Script<Cast>) {
+    w.delay(SERVER, A, ms(59));
+    let first = w.op(A, lock());
+    run_to(w, 2);
+    w.delay(SERVER, A, ms(1));
+    w.hold(A, SERVER);
+    run_to(w, 500);
+    granted(w, first, FREE);
+}
+
+/// After B's turn, A's retry wins a second lease, and A's renewals get their yes from that lease.
+fn b_has_a_turn_before_the_retry_arrives(w: &mut Script<Cast>) {
+    let second = asks_for(w, B, ms(3));
+    granted(w, second, "A's lease has expired");
+    w.op(B, unlock());
+    w.run_for(ms(3));
+    w.release(A, SERVER);
+    w.run_for(ms(100));
+    let late = w.op(A, act());
+    told(w, late, Ret::NotHeld, "B has had the lock, and A has not locked again");
+}
+
+#[test]
+fn a_yes_from_a_second_lease_continues_no_hold() {
+    grade("NoLostUpdate", |t| {
+        t.script(&sessions(&[A, B]), (), |w| {
+            w.set_rate(SERVER, 10_000);
+            w.set_rate(A, -10_000);
+            a_holds_with_a_retry_under_way(w);
+            run_to(w, 993);
+            b_has_a_turn_before_the_retry_arrives(w);
+        });
+        // A pause delays A's second renewal, and with it the timer that forgets the lock.
+        t.script(&fenced(&[A, B]), (), |w| {
+            a_holds_with_a_retry_under_way(w);
+            run_to(w, 660);
+            w.pause(A);
+            run_to(w, 970);
+            w.resume(A);
+            run_to(w, 1_100);
+            b_has_a_turn_before_the_retry_arrives(w);
+        });
+    });
+}
+
+#[test]
+fn the_register_takes_no_equal_write_for_a_repetition() {
+    grade("D-I1 ServiceMutex", |t| {
+        t.script(&registered(&[A, B]), OneHolder, |w| {
+            a_holds_at_one(w);
+            // A copy of the renewal of 343 ms arrives at 594 ms, and the write for it is slow.
+            w.duplicate_next(A, ONE, ms(250));
+            run_to(w, 590);
+            w.hold(ONE, REGISTER);
+            run_to(w, 596);
+            // Server 1 restarts, leads again, and reads the register before its old write arrives.
+            w.crash(ONE);
+            w.restart(ONE);
+            w.op(ONE, Op::Lead);
+            w.deliver(ONE, REGISTER, |m| matches!(m, Msg::ToRegister(_, RegisterRequest::ReadAll)));
+            w.release(ONE, REGISTER);
+            run_to(w, 600);
+            // Server 2 counts a TTL from now. So the register must refuse the renewal of 677 ms,
+            // which server 1 writes over the old version.
+            leads(w, TWO);
+            run_to(w, 685);
+            w.partition(&[&[A, ONE], &[B, TWO, REGISTER]]);
+            run_to(w, 1_560);
+            let second = asks_for(w, B, ms(200));
+            granted(w, second, "A's lease has expired at server 2");
+        });
+    });
+}
+
+#[test]
+fn a_copy_of_a_write_undoes_no_later_one() {
+    grade("WritesLast", |t| {
+        for restarts in [false, true] {
+            t.script(&fenced(&[A]), (), |w| {
+                a_is_open(w);
+                w.duplicate_next(A, STORAGE, ms(100));
+                writes(w, A, "1");
+                writes(w, A, "2");
+                if restarts {
+                    w.crash(STORAGE);
+                    w.restart(STORAGE);
+                }
+                w.run_for(ms(100));
+                says(w, "2", "both writes were confirmed, and a copy of the first has arrived");
+            });
+        }
+    });
+}
+
+#[test]
+fn a_write_that_took_effect_is_not_called_stale() {
+    grade("WritesLast", |t| {
+        // With 20 later holders, the storage no longer remembers A.
+        for later_holders in [1, 20] {
+            let scene = patient(fenced(&[A, B]));
+            t.script(&scene, (), |w| {
+                a_is_open(w);
+                w.duplicate_next(A, STORAGE, TTL);
+                w.drop_next(STORAGE, A, 1);
+                let first = w.op(A, write("from A"));
+                w.run_for(ms(20));
+                says(w, "from A", "only the answer to A's write was lost");
+                unlocks(w, A);
+                for _ in 0..later_holders {
+                    takes(w, B, FREE);
+                    writes(w, B, "from B");
+                    unlocks(w, B);
+                }
+                w.run_for(TTL);
+                waits(w, first, "A's write has taken effect, and its copy has arrived");
+            });
+        }
+    });
+}
+
+#[test]
+fn a_release_that_freed_the_lock_is_not_called_too_late() {
+    grade("NoFalseLoss", |t| {
+        t.script(&sessions(&[A]), (), |w| {
+            takes(w, A, FREE);
+            w.drop_next(SERVER, A, 1);
+            let back = w.op(A, unlock());
+            w.run_for(ms(100));
+            told(
+                w,
+                back,
+                Ret::Unknown,
+                "A's retry finds that its first release has freed the lock",
+            );
+        });
+    });
+}
+
+#[test]
+fn a_client_keeps_no_lock_that_its_program_has_abandoned() {
+    grade("EveryProgramGetsATurn", |t| {
+        for scene in [sessions(&[A]), plain(&[A]), redlock(&[A], &THREE, ms(0))] {
+            // A paused client reads the grant first, and then learns that its program has left.
+            for paused_for in [ms(0), ms(10)] {
+                t.script(&scene, (), |w| {
+                    let abandoned = w.op(A, lock());
+                    w.pause(A);
+                    w.run_for(paused_for);
+                    w.cancel(abandoned);
+                    w.resume(A);
+                    w.run_for(ms(20));
+                    doubts(w, A, "A's program has stopped waiting for the lock");
+                    w.run_for(TTL);
+                    takes(w, A, "the abandoned lease has expired");
+                });
+            }
+        }
+    });
+}
+
+#[test]
+fn a_grant_after_leaving_the_queue_is_given_back() {
+    grade("EveryProgramGetsATurn", |t| {
+        t.script(&sessions(&[A, B, C]), (), |w| {
+            takes(w, A, FREE);
+            w.duplicate_next(B, SERVER, ms(20));
+            let abandoned = stands_in_line(w, B);
+            w.cancel(abandoned);
+            w.run_for(ms(20));
+            let next = stands_in_line(w, C);
+            a_unlocks(w);
+            granted(w, next, "only a copy of B's abandoned request was before C");
+        });
+    });
+}
