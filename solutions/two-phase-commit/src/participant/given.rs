@@ -3,12 +3,13 @@
 
 use super::{Caller, Participant, ParticipantConfig};
 use crate::account::{Refused, Row, Statement};
+use crate::begun::{BEGUN_FILE, Begun};
 use crate::locks::Waiting;
 use crate::message::{Msg, Reply, Request, Timer};
 use crate::names::{Account, Decision, Gid};
 use crate::view::{BranchView, ParticipantView};
 use crate::write_ahead_log::LOG_FILE;
-use node::{Addr, Ctx, LocalTime, Node, OpId};
+use node::{Addr, Ctx, LocalTime, Node, OpId, load, save};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -91,6 +92,12 @@ impl Participant {
         step: u32,
         statements: Vec<Statement>,
     ) {
+        // A late copy must not bring back a transaction that has ended here. A repeated commit would
+        // move its money again, and another bank that asks about it would be told to abort.
+        let begins = !self.branches.contains_key(&gid);
+        if begins && cx.cfg().recovers && !self.accounts.begun.insert(gid) {
+            return self.answer(cx, caller, gid, Reply::Refused(Refused::Lost));
+        }
         let branch = self.branches.entry(gid).or_default();
         if branch.prepared {
             return self.answer(cx, caller, gid, Reply::Refused(Refused::InUse));
@@ -198,7 +205,30 @@ impl Participant {
             }
         }
         if cx.disk().len(LOG_FILE).unwrap_or(0) > cx.cfg().log_limit {
+            if cx.cfg().recovers {
+                // A restart finds the latest commits in the log, which is about to be emptied.
+                self.store_begun(cx);
+            }
             self.checkpoint(cx);
+        }
+    }
+
+    fn store_begun(&self, cx: &mut Ctx<'_, Self>) {
+        save(&mut cx.disk(), BEGUN_FILE, &self.accounts.begun);
+        cx.disk().sync(BEGUN_FILE);
+    }
+
+    fn on_inquiry(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
+        if self.branches.get(&gid).is_some_and(|b| !b.prepared) {
+            // `from` may be told to abort now. Then no copy of the work may lead to a yes here, not
+            // even after a crash.
+            self.store_begun(cx);
+        }
+        self.on_question(cx, from, gid);
+        // The timer of a bank in doubt keeps running. If each inquiry restarted it, a bank that
+        // cannot reach the coordinator could keep us from ever asking.
+        if !self.branches.contains_key(&gid) {
+            self.settle(cx, gid);
         }
     }
 }
@@ -212,8 +242,10 @@ impl Node for Participant {
     type View = ParticipantView;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let bank = Participant::recover(cx);
+        let mut bank = Participant::recover(cx);
         if cx.cfg().recovers {
+            let stored: Option<Begun> = load(&cx.disk(), BEGUN_FILE);
+            bank.accounts.begun.merge(stored.unwrap_or_default());
             for gid in bank.branches.keys() {
                 cx.set_timer(Timer::Silence(*gid), cx.cfg().silence);
             }
@@ -224,10 +256,7 @@ impl Node for Participant {
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         match msg {
             Msg::Request(gid, request) => self.serve(cx, Caller::Peer(from), gid, request),
-            Msg::Inquiry(gid) if cx.cfg().recovers => {
-                self.on_question(cx, from, gid);
-                self.settle(cx, gid);
-            }
+            Msg::Inquiry(gid) if cx.cfg().recovers => self.on_inquiry(cx, from, gid),
             _ => {}
         }
     }
