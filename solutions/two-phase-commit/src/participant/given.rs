@@ -55,6 +55,7 @@ impl Participant {
             }
         }
         self.settle(cx, gid);
+        self.restart_silence(cx, gid);
     }
 
     /// Keeps a text with the transaction, also after a crash if it is prepared.
@@ -198,11 +199,8 @@ impl Participant {
         if cx.cfg().serializable && !self.waiting.is_empty() {
             self.wake(cx);
         }
-        if cx.cfg().recovers {
-            match self.branches.contains_key(&gid) {
-                true => cx.set_timer(Timer::Silence(gid), cx.cfg().silence),
-                false => cx.cancel_timer(Timer::Silence(gid)),
-            }
+        if cx.cfg().recovers && !self.branches.contains_key(&gid) {
+            cx.cancel_timer(Timer::Silence(gid));
         }
         if cx.disk().len(LOG_FILE).unwrap_or(0) > cx.cfg().log_limit {
             if cx.cfg().recovers {
@@ -225,10 +223,15 @@ impl Participant {
             self.store_begun(cx);
         }
         self.on_question(cx, from, gid);
-        // The timer of a bank in doubt keeps running. If each inquiry restarted it, a bank that
-        // cannot reach the coordinator could keep us from ever asking.
-        if !self.branches.contains_key(&gid) {
-            self.settle(cx, gid);
+        self.settle(cx, gid);
+    }
+
+    /// Only a request and the timer itself restart [`Timer::Silence`]. If inquiries did, another
+    /// bank could keep us from ever asking. If [`Timer::LockWait`] did, an abandoned transaction
+    /// would keep its locks for as long as it waits.
+    fn restart_silence(&self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        if cx.cfg().recovers && self.branches.contains_key(&gid) {
+            cx.set_timer(Timer::Silence(gid), cx.cfg().silence);
         }
     }
 }
@@ -266,7 +269,10 @@ impl Node for Participant {
             return;
         };
         match timer {
-            Timer::Silence(_) => self.on_silence(cx, gid),
+            Timer::Silence(_) => {
+                self.on_silence(cx, gid);
+                self.restart_silence(cx, gid);
+            }
             _ => self.on_lock_wait(cx, gid),
         }
         self.settle(cx, gid);
