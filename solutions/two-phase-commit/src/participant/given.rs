@@ -32,6 +32,11 @@ impl ParticipantConfig {
 impl Participant {
     /// Carries out a request, and answers it now or, if it waits for a lock, later.
     pub fn serve(&mut self, cx: &mut Ctx<'_, Self>, caller: Caller, gid: Gid, request: Request) {
+        let is_work = matches!(request, Request::Work { .. });
+        if !is_work && self.waiting.iter().any(|work| work.gid == gid) {
+            // Its work is only partly done, so it must get neither a yes nor a commit.
+            self.finish(cx, gid, Decision::Abort);
+        }
         match request {
             Request::Work { step, statements } => {
                 self.begin_work(cx, caller, gid, step, statements);
