@@ -1,8 +1,10 @@
 //! Accounts, and what a transaction does with them. Given.
 
+use crate::begun::Begun;
 use crate::names::{Account, Gid};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use std::fmt;
 
 /// What a statement does with one account.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -79,8 +81,9 @@ pub enum Refused {
     Deadlock,
     /// A transaction with this identifier is prepared here already (42710). That one has not ended.
     InUse,
-    /// An earlier part of the transaction's work is gone: the participant has restarted since, or has
-    /// given up on the transaction.
+    /// An earlier part of the transaction's work is gone: the participant has restarted since, or the
+    /// transaction has ended there. From stage 3 on, a bank also refuses to begin a transaction
+    /// after 1,000 newer ones of the same coordinator.
     Lost,
     /// A database refused it with this SQLSTATE (stage 5).
     Database(String),
@@ -100,46 +103,69 @@ pub struct Row {
 }
 
 /// Committed balances.
-#[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub struct Accounts(BTreeMap<Account, (i64, Option<Gid>)>);
+#[derive(Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Accounts {
+    balances: BTreeMap<Account, (i64, Option<Gid>)>,
+    /// Only for the given handlers. It is here because a recovery replays its log through
+    /// [`Accounts::commit`], and so remembers these commits, whatever the log's format is.
+    #[serde(skip)]
+    pub(crate) begun: Begun,
+}
+
+impl fmt::Debug for Accounts {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("Accounts").field(&self.balances).finish()
+    }
+}
 
 impl Accounts {
     /// Accounts as they are at a participant's first start.
     pub fn new(initial: &[(Account, i64)]) -> Self {
         let all = initial.iter().cloned();
-        Accounts(all.map(|(name, balance)| (name, (balance, None))).collect())
+        Accounts {
+            balances: all.map(|(name, balance)| (name, (balance, None))).collect(),
+            begun: Begun::default(),
+        }
     }
 
     /// The committed balance; `None` if there is no such account.
     pub fn balance(&self, account: &Account) -> Option<i64> {
-        self.0.get(account).map(|(balance, _)| *balance)
+        self.balances.get(account).map(|(balance, _)| *balance)
     }
 
     /// The committed transaction that changed the account last.
     pub fn writer(&self, account: &Account) -> Option<Gid> {
-        self.0.get(account).and_then(|(_, writer)| *writer)
+        self.balances.get(account).and_then(|(_, writer)| *writer)
     }
 
     /// Whether an account names `gid` as its last writer: then it was committed here. If none does, it
     /// may have been committed all the same, and others have changed its accounts since.
     pub fn has_writer(&self, gid: Gid) -> bool {
-        self.0.values().any(|(_, writer)| *writer == Some(gid))
+        self.balances
+            .values()
+            .any(|(_, writer)| *writer == Some(gid))
     }
 
     /// Sets the committed balance, as `writer` left it; `None` closes the account.
     pub fn commit(&mut self, account: &Account, balance: Option<i64>, writer: Gid) {
+        self.begun.insert(writer);
         match balance {
-            Some(balance) => self.0.insert(account.clone(), (balance, Some(writer))),
-            None => self.0.remove(account),
+            Some(balance) => self
+                .balances
+                .insert(account.clone(), (balance, Some(writer))),
+            None => self.balances.remove(account),
         };
     }
 
     /// All accounts, by name.
     pub fn rows(&self) -> impl Iterator<Item = Row> {
-        self.0.iter().map(|(account, (balance, writer))| Row {
-            account: account.clone(),
-            balance: Some(*balance),
-            writer: *writer,
-        })
+        self.balances
+            .iter()
+            .map(|(account, (balance, writer))| Row {
+                account: account.clone(),
+                balance: Some(*balance),
+                writer: *writer,
+            })
     }
 }

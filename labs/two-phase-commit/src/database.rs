@@ -85,6 +85,9 @@ struct Stored {
     accounts: BTreeMap<Account, i64>,
     /// By name: the database, and the transaction.
     prepared: BTreeMap<String, (String, Open)>,
+    /// The connections whose transaction the driver has begun and not ended. A real driver notices
+    /// by its socket that a connection has broken. Messages have no socket, so we remember it here.
+    connections: BTreeSet<Connection>,
 }
 
 /// A transaction.
@@ -119,8 +122,8 @@ impl Database {
         let database = cx.cfg().connections.get(&from).cloned().unwrap_or_default();
         let tag = |text: &str| SqlResult::Tag(text.into());
         match (query, session) {
-            (Query::Run(statement), Session::Of(gid)) => self.run((from, gid), &statement),
-            (Query::Prepare(name), Session::Of(gid)) => match self.open.remove(&(from, gid)) {
+            (Query::Run(statement), Session::Of(gid)) => self.run(cx, (from, gid), &statement),
+            (Query::Prepare(name), Session::Of(gid)) => match self.detach((from, gid)) {
                 // Without a transaction, and in a failed one, it is a rollback and no error.
                 None | Some(Open { failed: true, .. }) => tag("ROLLBACK"),
                 Some(_) if self.stored.prepared.contains_key(&name) => error(DUPLICATE_OBJECT),
@@ -131,7 +134,7 @@ impl Database {
                 }
             },
             (Query::Rollback, Session::Of(gid)) => {
-                self.open.remove(&(from, gid));
+                self.detach((from, gid));
                 tag("ROLLBACK")
             }
             (Query::CommitPrepared(name), _) => self.end(cx, &name, &database, true),
@@ -145,7 +148,25 @@ impl Database {
         }
     }
 
-    fn run(&mut self, connection: Connection, statement: &Statement) -> SqlResult {
+    /// Takes the transaction away from its connection.
+    fn detach(&mut self, connection: Connection) -> Option<Open> {
+        self.stored.connections.remove(&connection);
+        self.open.remove(&connection)
+    }
+
+    fn run(
+        &mut self,
+        cx: &mut Ctx<'_, Self>,
+        connection: Connection,
+        statement: &Statement,
+    ) -> SqlResult {
+        if self.stored.connections.insert(connection) {
+            self.store(cx);
+        } else if !self.open.contains_key(&connection) {
+            // A restart or a timeout has rolled back the earlier statements. If this one began a
+            // new transaction, half of the work could be committed.
+            return SqlResult::Lost;
+        }
         let locked = self.is_locked(connection, statement);
         let open = self.open.entry(connection).or_default();
         if open.failed {
@@ -250,6 +271,7 @@ impl Node for Database {
         let first = || Stored {
             accounts: cx.cfg().accounts.iter().cloned().collect(),
             prepared: BTreeMap::new(),
+            connections: BTreeSet::new(),
         };
         Database {
             stored: saved.unwrap_or_else(first),

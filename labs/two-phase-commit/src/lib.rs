@@ -18,6 +18,7 @@
 //! | `decision_log.rs` | 2, 3 | the coordinator's disk: decision records and end records |
 //! | `in_doubt.rs` | 3 | what a participant does when the coordinator is silent |
 //! | `recovery.rs` | 3 | what a coordinator says after a crash, and when it forgets |
+//! | `begun.rs` | | given: how a participant recognises a late copy of its work |
 //! | `audit.rs`, `locks.rs` | 4 | [`audit`]: a sum that is right; shared locks, waiting, deadlocks |
 //! | `driver.rs` | 5 | [`Driver`]: a database as a participant |
 //! | `database.rs` | | given: [`Database`], a simulated one with PostgreSQL's rules |
@@ -30,6 +31,7 @@
 
 mod account;
 mod audit;
+mod begun;
 mod cast;
 mod client;
 mod coordinator;

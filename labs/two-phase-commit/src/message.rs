@@ -33,15 +33,15 @@ impl Msg {
     }
 }
 
-/// What a participant is asked. Requests keep their order, as in a TCP connection: they can be lost or
-/// arrive twice, but none arrives after a later one.
+/// What a participant is asked. A request can be lost or arrive twice. From stage 3 on, it can also
+/// arrive after a later one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Request {
     /// Carries out these statements, in order, as a part of the transaction. Answered with
     /// [`Reply::Rows`] or [`Reply::Refused`].
     Work {
         /// Which request for work of this transaction it is at this participant, from 1. A copy is
-        /// ignored. A participant that lacks the step before refuses it.
+        /// ignored or refused. A participant that lacks the step before refuses it.
         step: u32,
         /// The statements.
         statements: Vec<Statement>,

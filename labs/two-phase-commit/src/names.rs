@@ -96,7 +96,8 @@ pub enum Outcome {
     Committed,
     /// It was aborted, or never began, or it was committed and had only read.
     Aborted,
-    /// It ended so long ago that the coordinator no longer knows how.
+    /// It ended so long ago that the coordinator no longer knows how, or it belongs to another
+    /// coordinator.
     Unknown,
 }
 

@@ -5,7 +5,7 @@ use super::{Coordinator, CoordinatorConfig, Undecided};
 use crate::account::{Refused, Row};
 use crate::decision_log::DECISION_FILE;
 use crate::message::{Job, Msg, Op, Reply, Request, Ret, Timer};
-use crate::names::{Decision, Gid, Past};
+use crate::names::{Decision, Gid, Outcome, Past};
 use crate::view::{CommittedView, CoordinatorView, UndecidedView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
@@ -160,7 +160,8 @@ impl Coordinator {
     /// there is no such transaction, or if another client waits for it.
     fn is_ended_by(&mut self, gid: Gid, id: OpId) -> bool {
         match self.undecided.get_mut(&gid) {
-            Some(transaction) if transaction.client.is_none() => {
+            // One with jobs is a cancelled `Op::Run`, which may have done only half of its work.
+            Some(transaction) if transaction.client.is_none() && transaction.jobs.is_empty() => {
                 transaction.client = Some(id);
                 true
             }
@@ -231,6 +232,8 @@ impl Node for Coordinator {
             Op::Abort(gid) if self.is_ended_by(gid, id) => self.decide(cx, gid, Decision::Abort),
             Op::Commit(gid, _) | Op::Abort(gid) | Op::Outcome(gid) => {
                 let outcome = match cx.cfg().recovers {
+                    // Our log says nothing about the commits of another coordinator.
+                    true if gid.coordinator != cx.me() => Outcome::Unknown,
                     true => self.outcome_for_client(gid),
                     false => self.outcome(gid),
                 };

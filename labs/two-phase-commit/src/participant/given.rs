@@ -3,12 +3,13 @@
 
 use super::{Caller, Participant, ParticipantConfig};
 use crate::account::{Refused, Row, Statement};
+use crate::begun::{BEGUN_FILE, Begun};
 use crate::locks::Waiting;
 use crate::message::{Msg, Reply, Request, Timer};
 use crate::names::{Account, Decision, Gid};
 use crate::view::{BranchView, ParticipantView};
 use crate::write_ahead_log::LOG_FILE;
-use node::{Addr, Ctx, LocalTime, Node, OpId};
+use node::{Addr, Ctx, LocalTime, Node, OpId, load, save};
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -31,6 +32,11 @@ impl ParticipantConfig {
 impl Participant {
     /// Carries out a request, and answers it now or, if it waits for a lock, later.
     pub fn serve(&mut self, cx: &mut Ctx<'_, Self>, caller: Caller, gid: Gid, request: Request) {
+        let is_work = matches!(request, Request::Work { .. });
+        if !is_work && self.waiting.iter().any(|work| work.gid == gid) {
+            // Its work is only partly done, so it must get neither a yes nor a commit.
+            self.finish(cx, gid, Decision::Abort);
+        }
         match request {
             Request::Work { step, statements } => {
                 self.begin_work(cx, caller, gid, step, statements);
@@ -54,6 +60,7 @@ impl Participant {
             }
         }
         self.settle(cx, gid);
+        self.restart_silence(cx, gid);
     }
 
     /// Keeps a text with the transaction, also after a crash if it is prepared.
@@ -91,6 +98,12 @@ impl Participant {
         step: u32,
         statements: Vec<Statement>,
     ) {
+        // A late copy must not bring back a transaction that has ended here. A repeated commit would
+        // move its money again, and another bank that asks about it would be told to abort.
+        let begins = !self.branches.contains_key(&gid);
+        if begins && cx.cfg().recovers && !self.accounts.begun.insert(gid) {
+            return self.answer(cx, caller, gid, Reply::Refused(Refused::Lost));
+        }
         let branch = self.branches.entry(gid).or_default();
         if branch.prepared {
             return self.answer(cx, caller, gid, Reply::Refused(Refused::InUse));
@@ -191,14 +204,39 @@ impl Participant {
         if cx.cfg().serializable && !self.waiting.is_empty() {
             self.wake(cx);
         }
-        if cx.cfg().recovers {
-            match self.branches.contains_key(&gid) {
-                true => cx.set_timer(Timer::Silence(gid), cx.cfg().silence),
-                false => cx.cancel_timer(Timer::Silence(gid)),
-            }
+        if cx.cfg().recovers && !self.branches.contains_key(&gid) {
+            cx.cancel_timer(Timer::Silence(gid));
         }
         if cx.disk().len(LOG_FILE).unwrap_or(0) > cx.cfg().log_limit {
+            if cx.cfg().recovers {
+                // A restart finds the latest commits in the log, which is about to be emptied.
+                self.store_begun(cx);
+            }
             self.checkpoint(cx);
+        }
+    }
+
+    fn store_begun(&self, cx: &mut Ctx<'_, Self>) {
+        save(&mut cx.disk(), BEGUN_FILE, &self.accounts.begun);
+        cx.disk().sync(BEGUN_FILE);
+    }
+
+    fn on_inquiry(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
+        if self.branches.get(&gid).is_some_and(|b| !b.prepared) {
+            // `from` may be told to abort now. Then no copy of the work may lead to a yes here, not
+            // even after a crash.
+            self.store_begun(cx);
+        }
+        self.on_question(cx, from, gid);
+        self.settle(cx, gid);
+    }
+
+    /// Only a request and the timer itself restart [`Timer::Silence`]. If inquiries did, another
+    /// bank could keep us from ever asking. If [`Timer::LockWait`] did, an abandoned transaction
+    /// would keep its locks for as long as it waits.
+    fn restart_silence(&self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        if cx.cfg().recovers && self.branches.contains_key(&gid) {
+            cx.set_timer(Timer::Silence(gid), cx.cfg().silence);
         }
     }
 }
@@ -212,8 +250,10 @@ impl Node for Participant {
     type View = ParticipantView;
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
-        let bank = Participant::recover(cx);
+        let mut bank = Participant::recover(cx);
         if cx.cfg().recovers {
+            let stored: Option<Begun> = load(&cx.disk(), BEGUN_FILE);
+            bank.accounts.begun.merge(stored.unwrap_or_default());
             for gid in bank.branches.keys() {
                 cx.set_timer(Timer::Silence(*gid), cx.cfg().silence);
             }
@@ -224,10 +264,7 @@ impl Node for Participant {
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         match msg {
             Msg::Request(gid, request) => self.serve(cx, Caller::Peer(from), gid, request),
-            Msg::Inquiry(gid) if cx.cfg().recovers => {
-                self.on_question(cx, from, gid);
-                self.settle(cx, gid);
-            }
+            Msg::Inquiry(gid) if cx.cfg().recovers => self.on_inquiry(cx, from, gid),
             _ => {}
         }
     }
@@ -237,7 +274,10 @@ impl Node for Participant {
             return;
         };
         match timer {
-            Timer::Silence(_) => self.on_silence(cx, gid),
+            Timer::Silence(_) => {
+                self.on_silence(cx, gid);
+                self.restart_silence(cx, gid);
+            }
             _ => self.on_lock_wait(cx, gid),
         }
         self.settle(cx, gid);

@@ -1,7 +1,11 @@
 //! The tests of the lab that only its authors need.
 
+mod answers;
+mod copies;
+mod everything;
 #[path = "../../../graded/two-phase-commit/explore.rs"]
 mod explore;
+mod lost_contact;
 mod replicated;
 mod scopes;
 

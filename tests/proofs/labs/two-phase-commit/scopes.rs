@@ -13,9 +13,10 @@ struct Everything {
     duplicates: u8,
 }
 
-/// The largest scopes that take about a minute together. None has both a duplicate and a timeout: work travels over a
-/// connection, and a bank that gives up closes it, so that no copy of this work can arrive later.
-const FULL: [Everything; 4] = [
+/// The largest scopes that take about a minute together. Any message or copy can also be late. No scope has a copy, a crash
+/// and a timeout, because Agreement takes work that a crash has lost for an abort, even if a copy does it again.
+const FULL: [Everything; 5] = [
+    Everything { transfers: 1, crashes: 0, timeouts: 2, duplicates: 1 },
     Everything { transfers: 1, crashes: 2, timeouts: 2, duplicates: 0 },
     Everything { transfers: 1, crashes: 2, timeouts: 0, duplicates: 1 },
     Everything { transfers: 2, crashes: 1, timeouts: 0, duplicates: 0 },

@@ -10,7 +10,7 @@
 //! coordinator with this copy, as after a crash: the coordinator sends out again what is committed, and a transaction
 //! without a decision is aborted as soon as one of its banks asks.
 
-use super::machine::{Clock, HostConfig, Machine, Wire};
+use super::machine::{Clock, HOSTS, HostConfig, Machine, Wire};
 use dist_commit::{Coordinator, CoordinatorView, Msg, Op, Request, Ret};
 use dist_raft::{Command, Index, Raft, Term};
 use node::driver::{self, DiskOp, Effect, Env, Files, Input, Moment, Output, TimerChange};
@@ -257,8 +257,8 @@ impl Host {
     }
 }
 
-/// A bank in doubt asks the coordinator that has begun the transaction, and the participants that it was told of. So it is
-/// told of the other hosts too: by then, the coordinator may run on one of them.
+/// A bank in doubt asks the host that the identifier names, and the participants that it was told of. So it is
+/// told of the other hosts too, because the coordinator may run on one of them.
 fn naming_all_hosts(cx: &Ctx<'_, Machine>, msg: Msg) -> Msg {
     match msg {
         Msg::Request(gid, Request::Prepare { mut participants }) => {
@@ -274,6 +274,7 @@ fn config<'c>(cx: &Ctx<'c, Machine>) -> &'c HostConfig {
     cx.cfg().host()
 }
 
+/// All hosts play the same coordinator, so its identifiers have one address.
 fn moment(cx: &Ctx<'_, Machine>) -> Moment {
-    Moment { me: cx.me(), now: cx.now(), wall: cx.wall() }
+    Moment { me: HOSTS[0], now: cx.now(), wall: cx.wall() }
 }

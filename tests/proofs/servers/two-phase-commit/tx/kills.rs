@@ -155,6 +155,43 @@ fn a_bank_that_crashes_keeps_its_promise() {
     }
 }
 
+/// The first database is killed between two statements of a transaction, and starts again.
+fn kill_between_statements(mut databases: Databases) {
+    let folder = folder();
+    let program = Program::start(&folder, &databases.places);
+    let mut client = program.client();
+    client.run("begin");
+    client.run("update bank_a.accounts set balance = balance - 10 where id = 'alice'");
+    client.run("update bank_b.accounts set balance = balance + 9 where id = 'bob'");
+    let id = client.value("select tx_id()");
+    databases.kill(0);
+    databases.start_again(0);
+    let refund = "update bank_a.accounts set balance = balance + 1 where id = 'alice'";
+    assert_eq!(client.refusal(refund).0, "08006");
+    client.ask("commit").expect_err("the session has ended");
+    let outcome = format!("select tx_outcome('{id}')");
+    until("the transaction is aborted", || {
+        program.client().value(&outcome) == "aborted"
+    });
+    assert_eq!(databases.balances(), [100, 100]);
+}
+
+#[test]
+fn a_bank_that_has_lost_work_commits_nothing() {
+    kill_between_statements(Databases::new(Kind::Banks));
+}
+
+#[test]
+#[cfg_attr(
+    not(target_os = "linux"),
+    ignore = "finds the processes of PostgreSQL in /proc"
+)]
+fn a_postgresql_that_has_lost_work_commits_nothing() {
+    let programs = PostgreSql::find().expect("this test needs PostgreSQL: install it");
+    let servers = [0, 1].map(|_| Arc::new(PostgreSql::start(&programs)));
+    kill_between_statements(Databases::on(servers));
+}
+
 #[test]
 #[cfg_attr(
     not(target_os = "linux"),
