@@ -41,7 +41,7 @@ fn a_late_copy_of_work_moves_no_money() {
 #[test]
 fn a_copy_of_work_does_not_undo_the_answer_to_an_inquiry() {
     grade("F-I1 Agreement", |t| {
-        for restart in [false, true] {
+        for crashes in 0..=2 {
             t.script(&manual(coordinated(3, &[A, B])), (), |w| {
                 // The original passes, and the copy is held back with all that follows it.
                 w.hold(COORDINATOR, A);
@@ -50,7 +50,7 @@ fn a_copy_of_work_does_not_undo_the_answer_to_an_inquiry() {
                 w.fire(B, &Timer::Silence(gid));
                 w.run_for(ms(5));
                 w.expect(is_free(w, B), "A has not voted, so it tells B to abort");
-                if restart {
+                for _ in 0..crashes {
                     restarts(w, A);
                 }
                 // A receives the copy, and then the request for its vote.
