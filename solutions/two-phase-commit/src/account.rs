@@ -81,8 +81,8 @@ pub enum Refused {
     Deadlock,
     /// A transaction with this identifier is prepared here already (42710). That one has not ended.
     InUse,
-    /// An earlier part of the transaction's work is gone: the participant has restarted since, or the
-    /// transaction has ended there. From stage 3 on, a bank also refuses to begin a transaction
+    /// An earlier part of the transaction's work is gone: the participant has restarted since, or
+    /// the transaction has ended there. From stage 3 on, a bank also refuses to begin a transaction
     /// after 1,000 newer ones of the same coordinator.
     Lost,
     /// A database refused it with this SQLSTATE (stage 5).

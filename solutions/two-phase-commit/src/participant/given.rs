@@ -98,8 +98,8 @@ impl Participant {
         step: u32,
         statements: Vec<Statement>,
     ) {
-        // A late copy must not bring back a transaction that has ended here. A repeated commit would
-        // move its money again, and another bank that asks about it would be told to abort.
+        // A late copy must not bring back a transaction that has ended here. A repeated commit
+        // would move its money again, and another bank that asks about it would be told to abort.
         let begins = !self.branches.contains_key(&gid);
         if begins && cx.cfg().recovers && !self.accounts.begun.insert(gid) {
             return self.answer(cx, caller, gid, Reply::Refused(Refused::Lost));
@@ -236,7 +236,7 @@ impl Participant {
         bank
     }
 
-    fn on_inquiry(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
+    fn serve_inquiry(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, gid: Gid) {
         if self.branches.get(&gid).is_some_and(|b| !b.prepared) {
             // `from` may be told to abort now. Then no copy of the work may lead to a yes here, not
             // even after a crash.
@@ -277,7 +277,7 @@ impl Node for Participant {
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         match msg {
             Msg::Request(gid, request) => self.serve(cx, Caller::Peer(from), gid, request),
-            Msg::Inquiry(gid) if cx.cfg().recovers => self.on_inquiry(cx, from, gid),
+            Msg::Inquiry(gid) if cx.cfg().recovers => self.serve_inquiry(cx, from, gid),
             _ => {}
         }
     }

@@ -1,4 +1,5 @@
-//! The test of the whole lab: two coordinators, banks and databases, every operation, and every fault of the lab's world.
+//! The test of the whole lab: two coordinators, banks and databases, every operation, and every
+//! fault of the lab's world.
 
 mod checkers;
 mod clients;
@@ -29,7 +30,8 @@ enum Setting {
     Banks,
     /// Banks that receive late copies, but none after a restart.
     LateCopies,
-    /// Beyond the lab's world: a copy can arrive after a restart. Plain transfers must still be atomic.
+    /// Beyond the lab's world: a copy can arrive after a restart. Plain transfers must still be
+    /// atomic.
     CopiesAfterRestarts,
     /// Drivers in front of these servers. Only the ordered links of a coordinator make copies.
     Databases([Addr; 2]),

@@ -13,8 +13,9 @@ struct Everything {
     duplicates: u8,
 }
 
-/// The largest scopes that take about a minute together. Any message or copy can also be late. No scope has a copy, a crash
-/// and a timeout, because Agreement takes work that a crash has lost for an abort, even if a copy does it again.
+/// The largest scopes that take about a minute together. Any message or copy can also be late. No
+/// scope has a copy, a crash and a timeout, because Agreement takes work that a crash has lost for
+/// an abort, even if a copy does it again.
 const FULL: [Everything; 5] = [
     Everything { transfers: 1, crashes: 0, timeouts: 2, duplicates: 1 },
     Everything { transfers: 1, crashes: 2, timeouts: 2, duplicates: 0 },

@@ -1,4 +1,5 @@
-//! What a user of the lab can rely on. The checkers look at the answers and at the balances in the end.
+//! What a user of the lab can rely on. The checkers look at the answers and at the balances in the
+//! end.
 
 use super::SETTLED;
 use super::clients::named_in;
@@ -24,7 +25,8 @@ fn held(step: &Step<'_, Cast>) -> Vec<(Addr, Gid, bool)> {
     all
 }
 
-/// A lock stays only where a bank has voted yes and never reaches the coordinator again. Without one, all accounts can be used.
+/// A lock stays only where a bank has voted yes and never reaches the coordinator again. Without
+/// one, all accounts can be used.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct FreeLocks;
 
@@ -54,7 +56,8 @@ impl Checker<Cast> for FreeLocks {
     }
 }
 
-/// Each transfer happens at both accounts or at none, and as its clients were told. Transactions that commit read one serial order.
+/// Each transfer happens at both accounts or at none, and as its clients were told. Transactions
+/// that commit read one serial order.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct TrueAnswers;
 
@@ -150,7 +153,8 @@ fn check_answers(step: &Step<'_, Cast>) -> Result<(), String> {
     Ok(())
 }
 
-/// Whether a copy can arrive after a restart. The lab promises nothing about the rows of such a run.
+/// Whether a copy can arrive after a restart. The lab promises nothing about the rows of such a
+/// run.
 fn can_repeat_work(scenario: &Scenario<Cast>) -> bool {
     let faults = &scenario.faults;
     !scenario.fifo && faults.duplicate > 0.0 && faults.down_for.start < faults.late_by.end

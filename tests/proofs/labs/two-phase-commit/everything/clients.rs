@@ -7,7 +7,8 @@ use dist_commit::{Action, Cast, Decision, Gid, Job, Msg, Op, Reply, Request, Ret
 use node::Addr;
 use sim::{Ask, Scenario, SimTime, Turn, ms};
 
-/// The clients that move money. They are the scenario's first ones, and share the transfers' numbers.
+/// The clients that move money. They are the scenario's first ones, and share the transfers'
+/// numbers.
 const MOVERS: u32 = 4;
 
 /// What the clients of a mix do.
@@ -81,7 +82,8 @@ fn run(turn: &Turn<'_, Cast>, habits: Habits) -> Option<Ask<Cast>> {
     Some(later(turn, Op::Run(jobs)))
 }
 
-/// Begins a transaction, sends its work to the banks, and ends it. Within one bank, it commits in one phase.
+/// Begins a transaction, sends its work to the banks, and ends it. Within one bank, it commits in
+/// one phase.
 fn session(turn: &Turn<'_, Cast>) -> Option<Ask<Cast>> {
     let begun = turn.past().filter(|call| call.op == Op::Begin).count() as u32;
     let transfer = own_transfer(turn, begun.saturating_sub(1))?;

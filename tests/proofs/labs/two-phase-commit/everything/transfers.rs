@@ -1,4 +1,5 @@
-//! The transfers of a run. Transfer `n` moves 2ⁿ, so a balance shows which transfers have changed it.
+//! The transfers of a run. Transfer `n` moves 2ⁿ, so a balance shows which transfers have changed
+//! it.
 
 use crate::support::*;
 use dist_commit::{Account, Action, Job};

@@ -257,8 +257,8 @@ impl Host {
     }
 }
 
-/// A bank in doubt asks the host that the identifier names, and the participants that it was told of. So it is
-/// told of the other hosts too, because the coordinator may run on one of them.
+/// A bank in doubt asks the host that the identifier names, and the participants that it was told
+/// of. So it is told of the other hosts too, because the coordinator may run on one of them.
 fn naming_all_hosts(cx: &Ctx<'_, Machine>, msg: Msg) -> Msg {
     match msg {
         Msg::Request(gid, Request::Prepare { mut participants }) => {

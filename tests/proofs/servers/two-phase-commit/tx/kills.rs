@@ -167,7 +167,9 @@ fn kill_between_statements(mut databases: Databases) {
     databases.kill(0);
     databases.start_again(0);
     let refund = "update bank_a.accounts set balance = balance + 1 where id = 'alice'";
-    assert_eq!(client.refusal(refund).0, "08006");
+    // PostgreSQL may still have sent 57P01 before its connection broke.
+    let (code, message) = client.refusal(refund);
+    assert!(code == "08006" || code == "57P01", "{code}: {message}");
     client.ask("commit").expect_err("the session has ended");
     let outcome = format!("select tx_outcome('{id}')");
     until("the transaction is aborted", || {
