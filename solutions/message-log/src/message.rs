@@ -41,7 +41,7 @@ pub enum Msg {
     AlterPartition(AlterPartition),
     /// From the controller to a broker: the answer to [`Msg::Register`].
     Registered {
-        /// The `life` of the request.
+        /// The `life` of the request, or a larger one that the controller knows already.
         life: u64,
         /// The present state.
         partition: Partition,
