@@ -9,7 +9,7 @@ use crate::partition::Partition;
 use crate::progress::Progress;
 use crate::register::{is_clean, next_life};
 use crate::request::{EpochRequest, Fetch};
-use crate::serve::Waiting;
+use crate::serve::{Gap, Waiting};
 use crate::view::ReplicaView;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
@@ -235,8 +235,12 @@ impl Node for Replica {
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        if let Msg::Request(id, request) = msg {
-            return self.serve(cx, Caller::Peer(from, id), request);
+        let gap = match msg {
+            Msg::Resume(..) => Gap::Accept,
+            _ => Gap::Refuse,
+        };
+        if let Msg::Request(id, request) | Msg::Resume(id, request) = msg {
+            return self.serve(cx, Caller::Peer(from, id), request, gap);
         }
         if matches!(self.duty, Duty::Nothing(_)) {
             return;
@@ -280,7 +284,7 @@ impl Node for Replica {
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Op) {
         let works = !matches!(self.duty, Duty::Nothing(_));
         match op {
-            Op::Ask(request) => self.serve(cx, Caller::Client(id), request),
+            Op::Ask(request) => self.serve(cx, Caller::Client(id), request, Gap::IfForgotten),
             Op::Stop => {
                 if works {
                     self.stop(cx);

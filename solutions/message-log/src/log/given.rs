@@ -188,7 +188,7 @@ impl Log {
         if cfg.producers
             && let Some(stamp) = batch.stamp()
         {
-            self.producers.record(stamp, batch.record_count(), base);
+            self.producers.note(stamp, batch.record_count(), base);
         }
         if cfg.shown {
             Arc::make_mut(&mut self.shown).push(batch.clone());
@@ -295,7 +295,7 @@ impl Log {
                 next = last.next_offset();
                 for batch in batches {
                     if let Some(stamp) = batch.stamp() {
-                        producers.record(stamp, batch.record_count(), batch.base_offset());
+                        producers.note(stamp, batch.record_count(), batch.base_offset());
                     }
                 }
             }
