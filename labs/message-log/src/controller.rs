@@ -66,9 +66,10 @@ impl Node for Controller {
         match msg {
             Msg::Register { life, clean } => self.register(cx, from, life, clean),
             Msg::Heartbeat { partition_epoch } if self.lives.contains_key(&from) => {
-                if self.hear(cx, from) {
-                    self.change(cx, Partition::back);
-                }
+                self.hear(cx, from);
+                // A repeated registration or our own restart can have marked this broker as
+                // alive already, without an election.
+                self.change(cx, Partition::back);
                 if partition_epoch < self.partition.partition_epoch {
                     cx.send(from, Msg::Changed(self.partition.clone()));
                 }
@@ -119,14 +120,23 @@ impl Controller {
     /// A broker has started, or repeats that it has.
     fn register(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, life: u64, clean: bool) {
         let known = self.lives.get(&from).copied();
-        if known.is_some_and(|known| life < known) {
-            return;
+        if let Some(life) = known.filter(|known| life < *known) {
+            // The request is late, or the broker has lost its disk and needs a larger number.
+            let partition = self.partition.clone();
+            return cx.send(from, Msg::Registered { life, partition });
         }
         self.hear(cx, from);
         if known != Some(life) {
             self.lives.insert(from, life);
             let clean = clean || known.is_none();
+            let other_leader = self.partition.leader.filter(|leader| *leader != from);
             self.partition.started(from, clean, &self.alive);
+            if let Some(leader) = other_leader.filter(|_| known.is_some()) {
+                // In a new leader epoch, nothing counts that the broker has said or asked before
+                // its restart. An old fetch could vouch for records that it has lost, and an old
+                // answer could make it truncate too much.
+                self.partition.appoint(leader, &self.alive);
+            }
             self.save(cx);
             let others = cx.cfg().replicas.iter().filter(|replica| **replica != from);
             cx.send_all(others, Msg::Changed(self.partition.clone()));
@@ -135,10 +145,10 @@ impl Controller {
         cx.send(from, Msg::Registered { life, partition });
     }
 
-    /// A broker is alive for another session. Returns whether it was lost before.
-    fn hear(&mut self, cx: &mut Ctx<'_, Self>, broker: Addr) -> bool {
+    /// A broker is alive for another session.
+    fn hear(&mut self, cx: &mut Ctx<'_, Self>, broker: Addr) {
         cx.set_timer(Timer::Session(broker), cx.cfg().session);
-        self.alive.insert(broker)
+        self.alive.insert(broker);
     }
 
     /// Changes the state, and sends it to all replicas once it is stored. Returns whether it has changed.

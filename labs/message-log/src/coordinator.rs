@@ -2,23 +2,47 @@
 
 use crate::group::{Answers, Group, GroupReply, GroupRequest};
 use crate::message::{Caller, Msg, Op, Ret, Timer};
-use crate::names::{MemberId, Offset, TopicPartition};
+use crate::names::{Generation, MemberId, Offset, RequestId, TopicPartition};
 use crate::view::GroupView;
 use node::{Addr, Ctx, LocalTime, Node, OpId, append_record, read_records};
+use std::collections::BTreeMap;
 
 /// The file with the committed offsets: a record a commit.
 const OFFSETS_FILE: &str = "offsets";
 
+/// The file with the present generation.
+const GENERATION_FILE: &str = "generation";
+
 /// The coordinator of one consumer group. It confirms a commit when the offsets are on its disk. After a
-/// restart it knows the offsets and no members: they join again.
+/// restart it knows the offsets and the generation, and no members: they join again.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Coordinator {
     group: Group,
     /// How many members have had an id.
     named: u64,
+    /// The generation that is on the disk.
+    saved: Generation,
+    /// Each member's newest request to join, to get its assignment, or to commit.
+    newest: BTreeMap<MemberId, RequestId>,
 }
 
 impl Coordinator {
+    /// Whether the member has sent a later request, and so waits for this one no longer. A late
+    /// commit would move an offset back, and a late join would take partitions from a busy member.
+    fn is_overtaken(&mut self, id: RequestId, request: &GroupRequest) -> bool {
+        let member = match request {
+            GroupRequest::Join(join) => join.member.as_ref(),
+            GroupRequest::Sync { member, .. } | GroupRequest::Commit { member, .. } => Some(member),
+            _ => None,
+        };
+        let Some(member) = member else { return false };
+        let members = &self.group.members;
+        self.newest.retain(|known, _| members.contains_key(known));
+        let newest = self.newest.entry(member.clone()).or_insert(id);
+        *newest = id.max(*newest);
+        id < *newest
+    }
+
     fn serve(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, caller: Caller, asked: GroupRequest) {
         let now = cx.now();
         let answers = match asked {
@@ -65,7 +89,13 @@ impl Coordinator {
         self.answer(cx, answers);
     }
 
-    fn answer(&self, cx: &mut Ctx<'_, Self>, answers: Answers) {
+    fn answer(&mut self, cx: &mut Ctx<'_, Self>, answers: Answers) {
+        if self.saved != self.group.generation {
+            // If a restart used this number again, it would no longer fence the old owners.
+            self.saved = self.group.generation;
+            node::save(&mut cx.disk(), GENERATION_FILE, &self.saved);
+            cx.disk().sync(GENERATION_FILE);
+        }
         for (caller, reply) in answers {
             if let Caller::Peer(member, id) = caller {
                 cx.send(member, Msg::GroupReply(id, reply));
@@ -94,11 +124,19 @@ impl Node for Coordinator {
             cx.disk().sync(OFFSETS_FILE);
         }
         group.offsets.extend(found.records.into_iter().flatten());
-        Coordinator { group, named: 0 }
+        group.generation = node::load(&cx.disk(), GENERATION_FILE).unwrap_or_default();
+        Coordinator {
+            saved: group.generation,
+            group,
+            named: 0,
+            newest: BTreeMap::new(),
+        }
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        if let Msg::Group(id, request) = msg {
+        if let Msg::Group(id, request) = msg
+            && !self.is_overtaken(id, &request)
+        {
             self.serve(cx, from, Caller::Peer(from, id), request);
         }
     }

@@ -23,7 +23,7 @@
 //! | `progress.rs` | 3, 4 | [`Progress`]: what a leader knows of its followers, and what is committed |
 //! | `follower.rs` | 3, 4 | a follower copies the leader's log |
 //! | `epochs.rs` | 4 | [`Epochs`]: which leader wrote which part of a log |
-//! | `replica.rs`, `leader.rs`, `serve.rs`, `controller.rs` | | given: [`Replica`] and [`Controller`], the nodes |
+//! | `replica.rs`, `register.rs`, `leader.rs`, `serve.rs`, `controller.rs` | | given: [`Replica`] and [`Controller`], the nodes |
 //! | `sequence.rs` | 5 | how a producer numbers its records |
 //! | `producers.rs` | 5 | [`Producers`]: how a broker recognises a batch that comes twice |
 //! | `assign.rs` | 6 | [`assign`]: which member of a group owns which partitions |
@@ -56,6 +56,7 @@ mod progress;
 mod queue;
 mod rebalance;
 mod record;
+mod register;
 mod replica;
 mod request;
 mod segment;

@@ -23,7 +23,7 @@ pub struct MemberConfig {
     pub coordinator: Addr,
     /// The topic that the group consumes.
     pub topic: String,
-    /// The leader of each partition of the topic.
+    /// For each partition of the topic, a broker that leads it or can name its leader.
     pub brokers: Vec<Addr>,
     /// See [`crate::Join::session`].
     pub session: Duration,
@@ -71,11 +71,15 @@ pub struct Member {
     committing: Option<(RequestId, Vec<(TopicPartition, Offset)>)>,
     /// The open requests to brokers.
     fetching: BTreeMap<RequestId, TopicPartition>,
+    /// The leaders that brokers have named, by partition.
+    leaders: BTreeMap<u32, Addr>,
     /// The last heartbeat, if it is not answered.
     beat: Option<RequestId>,
     /// The program's open [`Op::Poll`] and [`Op::Commit`].
     poll: Option<OpId>,
     commit: Option<OpId>,
+    /// The last [`Op::Poll`] that was answered with records.
+    handed_to: Option<OpId>,
     next_id: u64,
     /// Whether [`Timer::Repeat`] is pending.
     repeats: bool,
@@ -204,6 +208,11 @@ impl Member {
                 offset: position.fetched,
                 max_bytes: FETCH_BYTES,
             };
+            // The named leader can fail, so the configured broker must keep us up to date.
+            let leader = self.leaders.get(&partition.partition);
+            if let Some(leader) = leader.filter(|leader| *leader != broker) {
+                cx.send(*leader, Msg::Request(id, request.clone()));
+            }
             self.send(cx, *broker, Msg::Request(id, request));
         }
     }
@@ -234,11 +243,22 @@ impl Member {
                     position.fetched = position.fetched.max(batch.next_offset());
                 }
             }
+            // Retention has deleted the next records.
+            Reply::Refused(Refusal::OffsetOutOfRange { start }) if start > position.fetched => {
+                position.fetched = start;
+            }
+            // The broker has lost records.
             Reply::Refused(Refusal::OffsetOutOfRange { start }) => {
                 *position = Position::at(start);
             }
             // Timer::Repeat asks again.
-            _ => {
+            other => {
+                if let Reply::Refused(Refusal::NotLeader {
+                    leader: Some(leader),
+                }) = other
+                {
+                    self.leaders.insert(partition.partition, leader);
+                }
                 self.fetching.insert(id, partition);
                 return;
             }
@@ -265,7 +285,19 @@ impl Member {
             }
         }
         cx.cancel_timer(Timer::Poll);
+        self.handed_to = Some(op);
         cx.ret(op, Ret::Polled(records));
+    }
+
+    /// The program gave up its poll, and has not received the answer. Its next poll would count
+    /// these records as processed, so they must be fetched and handed over again.
+    fn take_back(&mut self) {
+        for position in self.work.positions.values_mut() {
+            position.handed = position.handed_before;
+            position.fetched = position.handed_before;
+        }
+        self.buffers.clear();
+        self.fetching.clear();
     }
 
     /// The program has processed all records that it received.
@@ -294,9 +326,11 @@ impl Node for Member {
             entering: None,
             committing: None,
             fetching: BTreeMap::new(),
+            leaders: BTreeMap::new(),
             beat: None,
             poll: None,
             commit: None,
+            handed_to: None,
             // Answers to requests from before a restart can still arrive.
             next_id: cx.wall().as_unix_micros().unsigned_abs(),
             repeats: false,
@@ -376,6 +410,9 @@ impl Node for Member {
     fn on_cancel(&mut self, _: &mut Ctx<'_, Self>, id: OpId) {
         self.poll.take_if(|op| *op == id);
         self.commit.take_if(|op| *op == id);
+        if self.handed_to == Some(id) {
+            self.take_back();
+        }
     }
 
     fn view(&self, _: LocalTime) -> MemberView {

@@ -41,7 +41,7 @@ pub enum Msg {
     AlterPartition(AlterPartition),
     /// From the controller to a broker: the answer to [`Msg::Register`].
     Registered {
-        /// The `life` of the request.
+        /// The `life` of the request, or a larger one that the controller knows already.
         life: u64,
         /// The present state.
         partition: Partition,
@@ -52,6 +52,9 @@ pub enum Msg {
     Group(RequestId, GroupRequest),
     /// From a coordinator to a member, with the id of the request (stage 6).
     GroupReply(RequestId, GroupReply),
+    /// From an idempotent producer to a broker: a [`Request::Produce`] whose earlier batches are
+    /// all answered. The broker does not wait for them, even if it has lost or deleted them.
+    Resume(RequestId, Request),
 }
 
 /// The timers of all roles.

@@ -27,7 +27,7 @@ pub struct ProducerConfig {
     pub batching: Batching,
     /// A request that is not answered for this long has failed. A failed one is repeated after this long.
     pub retry_after: Duration,
-    /// The id of an idempotent producer (stage 5).
+    /// The id of an idempotent producer (stage 5). A producer that has lost its disk needs a new one.
     pub idempotent: Option<ProducerId>,
 }
 
@@ -44,6 +44,8 @@ pub struct Producer {
     turn: u32,
     /// Partitions in which nothing leaves until [`Timer::Pause`]: a batch has failed.
     paused: BTreeSet<u32>,
+    /// Requests that leave as [`Msg::Resume`].
+    resumed: BTreeSet<RequestId>,
     /// The producer id and the number of this run; `None` if it is not idempotent.
     identity: Option<(ProducerId, ProducerEpoch)>,
 }
@@ -79,6 +81,7 @@ impl Node for Producer {
             held: VecDeque::new(),
             turn: 0,
             paused: BTreeSet::new(),
+            resumed: BTreeSet::new(),
             identity,
         }
     }
@@ -97,6 +100,13 @@ impl Node for Producer {
             _ => None,
         };
         let queue = self.queues.entry(partition).or_default();
+        let mut unanswered = queue.waiting.iter().chain(&queue.in_flight);
+        let is_oldest = unanswered.all(|other| other.number > batch.number);
+        if is_oldest && refusal == Some(Refusal::OutOfOrderSequence) {
+            // The broker may wait for a batch that it has lost or deleted, and that we will never
+            // send again. If that batch was only late, resuming changes nothing.
+            self.resumed.insert(request);
+        }
         let settled = match (self.identity, reply) {
             (Some(_), reply) => queue.settle(batch, reply),
             (None, Reply::Produced { base_offset }) => Settled::Stored(batch, base_offset),
@@ -220,7 +230,11 @@ impl Producer {
                 acks: cfg.acks,
                 batch: content,
             };
-            cx.send(broker, Msg::Request(request, produce));
+            if self.resumed.contains(&request) {
+                cx.send(broker, Msg::Resume(request, produce));
+            } else {
+                cx.send(broker, Msg::Request(request, produce));
+            }
             cx.set_timer(Timer::NoAnswer(request), cfg.retry_after);
             queue.left(batch);
         }
@@ -242,6 +256,7 @@ impl Producer {
 
     /// Answers the operations of a batch; `answer` gets the place of the record in the batch.
     fn answer(&mut self, cx: &mut Ctx<'_, Self>, batch: Outgoing, answer: impl Fn(u64) -> Ret) {
+        self.resumed.remove(&request_of(&batch));
         self.partitioner.unacknowledged -= batch.records.len() as u64;
         for ((id, _), n) in batch.records.into_iter().zip(0..) {
             cx.ret(id, answer(n));

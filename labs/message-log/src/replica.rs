@@ -1,20 +1,18 @@
 //! [`Replica`]: one partition on one broker. Its state, and what it does by its duty. Given.
 
 use crate::batch::Batch;
-use crate::config::{Flush, ReplicaConfig};
+use crate::config::ReplicaConfig;
 use crate::log::{Log, segment_files};
 use crate::message::{Caller, Msg, Op, Ret, Timer};
 use crate::names::{LeaderEpoch, Offset};
 use crate::partition::Partition;
 use crate::progress::Progress;
+use crate::register::{is_clean, next_life};
 use crate::request::{EpochRequest, Fetch};
-use crate::serve::Waiting;
+use crate::serve::{Gap, Waiting};
 use crate::view::ReplicaView;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
-
-/// The file with the number of the last start.
-const LIFE_FILE: &str = "life";
 
 /// What a replica does: its role.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
@@ -123,6 +121,10 @@ impl Replica {
     pub(crate) fn truncate_to(&mut self, cx: &mut Ctx<'_, Self>, end: Offset) {
         let cfg = cx.cfg();
         self.log.truncate_to(cx, &cfg.log, end);
+        if end < self.log.start() {
+            // The leader's batches need not begin where this empty log does.
+            self.log.restart_at(cx, end);
+        }
     }
     /// Keeps fetching the records after this log, which must be the beginning of the leader's.
     pub(crate) fn fetch(&mut self, cx: &mut Ctx<'_, Self>) {
@@ -169,7 +171,11 @@ impl Replica {
     }
 
     fn stop(&mut self, cx: &mut Ctx<'_, Self>) {
-        self.log.close(cx);
+        // After `close`, the next start counts as clean. That would erase a loss of records
+        // which has not reached the controller yet.
+        if self.register != Some(false) {
+            self.log.close(cx);
+        }
         self.duty = Duty::Nothing("it was stopped".into());
         self.refuse_waiting(cx);
         for timer in [Timer::Isr, Timer::Replicate, Timer::Heartbeat] {
@@ -189,7 +195,7 @@ impl Node for Replica {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let cfg = cx.cfg();
         let life = next_life(cx);
-        let clean = Log::was_closed(cx) || cfg.log.flush == Flush::Synced || cfg.intact;
+        let clean = is_clean(cx);
         let is_new = segment_files(cx).is_empty();
         let (log, duty) = match Log::open(cx, &cfg.log) {
             Ok(log) => (log, Duty::Wait),
@@ -208,7 +214,7 @@ impl Node for Replica {
             },
             waiting: Vec::new(),
             life,
-            register: Some(clean),
+            register: cfg.controller.map(|_| clean),
         };
         if replica.duty != Duty::Wait {
             return replica;
@@ -229,8 +235,12 @@ impl Node for Replica {
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        if let Msg::Request(id, request) = msg {
-            return self.serve(cx, Caller::Peer(from, id), request);
+        let gap = match msg {
+            Msg::Resume(..) => Gap::Accept,
+            _ => Gap::Refuse,
+        };
+        if let Msg::Request(id, request) | Msg::Resume(id, request) = msg {
+            return self.serve(cx, Caller::Peer(from, id), request, gap);
         }
         if matches!(self.duty, Duty::Nothing(_)) {
             return;
@@ -241,10 +251,7 @@ impl Node for Replica {
             Msg::OffsetForLeaderEpoch(asked) => self.on_epoch_request(cx, from, asked),
             Msg::Fetched(fetched) if from_leader => self.take_fetched(cx, fetched),
             Msg::EpochEndOffset(answer) if from_leader => self.take_epoch_end(cx, &answer),
-            Msg::Registered { life, partition } if life == self.life => {
-                self.register = None;
-                self.take(cx, partition);
-            }
+            Msg::Registered { life, partition } => self.on_registered(cx, life, partition),
             // Before the answer to its registration, the news can be from before the restart.
             Msg::Changed(partition) if self.register.is_none() => self.take(cx, partition),
             _ => {}
@@ -277,7 +284,7 @@ impl Node for Replica {
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Op) {
         let works = !matches!(self.duty, Duty::Nothing(_));
         match op {
-            Op::Ask(request) => self.serve(cx, Caller::Client(id), request),
+            Op::Ask(request) => self.serve(cx, Caller::Client(id), request, Gap::IfForgotten),
             Op::Stop => {
                 if works {
                     self.stop(cx);
@@ -317,14 +324,4 @@ impl Node for Replica {
             },
         }
     }
-}
-
-/// The number of this start: larger than that of every earlier one, also if the disk was replaced.
-fn next_life(cx: &mut Ctx<'_, Replica>) -> u64 {
-    let last: Option<u64> = node::load(&cx.disk(), LIFE_FILE);
-    let date = || u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
-    let life = last.map_or_else(date, |last| last + 1);
-    node::save(&mut cx.disk(), LIFE_FILE, &life);
-    cx.disk().sync(LIFE_FILE);
-    life
 }

@@ -77,7 +77,7 @@ pub enum Refusal {
     },
     /// Fewer replicas are in sync than `acks=all` demands. Nothing was appended.
     NotEnoughReplicas,
-    /// A new leader does not know yet how far the log is committed.
+    /// The leader does not know yet how far the log is committed.
     OffsetNotAvailable,
     /// The log has no record at the requested offset: it was deleted, or the log ends before it.
     OffsetOutOfRange {

@@ -3,8 +3,8 @@
 use crate::batch::{Batch, Stamp};
 use crate::config::LogConfig;
 use crate::message::{Caller, Msg, Ret};
-use crate::names::{Offset, Sequence};
-use crate::producers::{ProducerState, Verdict, WINDOW};
+use crate::names::Offset;
+use crate::producers::{ProducerState, Verdict};
 use crate::replica::{Duty, Replica};
 use crate::request::{Acks, Refusal, Reply, Request};
 use node::Ctx;
@@ -28,12 +28,29 @@ pub(crate) enum Wants {
     Records { offset: Offset, max_bytes: u32 },
 }
 
+/// What to do with a batch whose predecessor the table of producers does not have.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Gap {
+    /// The predecessor may still arrive, and would then look like a copy.
+    Refuse,
+    /// The producer waits for no earlier batch: see [`Msg::Resume`].
+    Accept,
+    /// Accept it if the producer may be forgotten. This is for Kafka's clients, which cannot resume.
+    IfForgotten,
+}
+
 impl Replica {
     /// Carries out a request, or lets the client wait.
-    pub(crate) fn serve(&mut self, cx: &mut Ctx<'_, Self>, caller: Caller, request: Request) {
+    pub(crate) fn serve(
+        &mut self,
+        cx: &mut Ctx<'_, Self>,
+        caller: Caller,
+        request: Request,
+        gap: Gap,
+    ) {
         let wants = match request {
             _ if self.duty != Duty::Lead => Err(Reply::Refused(self.refusal())),
-            Request::Produce { acks, batch } => self.produce(cx, acks, &batch),
+            Request::Produce { acks, batch } => self.produce(cx, acks, &batch, gap),
             Request::Fetch { offset, max_bytes } => self.wait_at(caller, offset, max_bytes),
             Request::Latest => Err(self.latest(cx.cfg().log.epochs)),
         };
@@ -60,12 +77,13 @@ impl Replica {
         cx: &mut Ctx<'_, Self>,
         acks: Acks,
         batch: &Batch,
+        gap: Gap,
     ) -> Result<Wants, Reply> {
         let partition = &self.partition;
         if acks == Acks::All && partition.isr.len() < partition.min_insync {
             return Err(Reply::Refused(Refusal::NotEnoughReplicas));
         }
-        let (below, base_offset) = match self.check(&cx.cfg().log, batch) {
+        let (below, base_offset) = match self.check(&cx.cfg().log, batch, gap) {
             Verdict::New => {
                 let base = self.log.end();
                 self.append(cx, batch.placed(base, self.partition.leader_epoch));
@@ -83,26 +101,26 @@ impl Replica {
     }
 
     /// Whether the batch is the next one of its producer (stage 5).
-    fn check(&self, cfg: &LogConfig, batch: &Batch) -> Verdict {
+    fn check(&self, cfg: &LogConfig, batch: &Batch, gap: Gap) -> Verdict {
         let Some(stamp) = batch.stamp().filter(|_| cfg.producers) else {
             return Verdict::New;
         };
         let producers = self.log.producers();
         let state = producers.table.get(&stamp.id);
         let forgets = self.log.start() > Offset(0) || self.log.forgotten >= Some(stamp.id);
-        if forgets && state.is_none() {
-            // Its last batches can be old, or deleted with the beginning of the log.
+        if gap == Gap::IfForgotten && forgets && state.is_none() {
             return Verdict::New;
         }
         let records = batch.record_count();
-        match producers.check(stamp, records) {
-            // To acknowledge other records as a duplicate would lose them.
-            Verdict::Duplicate(_)
-                if !state.is_some_and(|state| can_be_copy(state, stamp, records)) =>
-            {
+        let is_listed = state.is_some_and(|state| is_listed(state, stamp, records));
+        match (producers.check(stamp, records), gap) {
+            (Verdict::OutOfOrder, Gap::Accept) => Verdict::New,
+            // An older number proves no copy: a client may have used it again for other records,
+            // or its batch may have fallen into the gap of a forgotten producer.
+            (Verdict::Duplicate(_), Gap::Refuse | Gap::IfForgotten) if !is_listed => {
                 Verdict::OutOfOrder
             }
-            verdict => verdict,
+            (verdict, _) => verdict,
         }
     }
 
@@ -113,6 +131,11 @@ impl Replica {
                 |other: &Waiting| matches!(other.caller, Caller::Peer(c, _) if c == consumer);
             let reads = |other: &Waiting| matches!(other.wants, Wants::Records { .. });
             self.waiting.retain(|w| !(same(w) && reads(w)));
+            if offset > self.log.end() && self.partition.replicas.len() > 1 {
+                // A newer leader may have these records. "Out of range" would send the consumer
+                // back to the start of the log.
+                return Err(Reply::Refused(Refusal::OffsetNotAvailable));
+            }
         }
         let start = self.log.start();
         if offset < start || offset > self.log.end() {
@@ -169,18 +192,10 @@ impl Replica {
     }
 }
 
-/// Whether a batch with a used sequence number can be a copy: it has the numbers of a batch in the table, or it ends before
-/// all batches of a full table. Some producers give up on a batch, and use its numbers for other records.
-fn can_be_copy(state: &ProducerState, stamp: Stamp, records: u32) -> bool {
+/// Whether the table has a batch with these numbers.
+fn is_listed(state: &ProducerState, stamp: Stamp, records: u32) -> bool {
     let mut known = state.batches.iter();
-    if known.any(|batch| batch.sequence == stamp.sequence && batch.records == records) {
-        return true;
-    }
-    let before_the_table = state.batches.front().is_some_and(|oldest| {
-        let distance = oldest.sequence.0.wrapping_sub(stamp.sequence.0) & Sequence::MAX.0;
-        (records..=Sequence::MAX.0 / 2).contains(&distance)
-    });
-    before_the_table && state.batches.len() >= WINDOW
+    known.any(|batch| batch.sequence == stamp.sequence && batch.records == records)
 }
 
 /// Sends an answer.

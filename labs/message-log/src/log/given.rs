@@ -188,7 +188,7 @@ impl Log {
         if cfg.producers
             && let Some(stamp) = batch.stamp()
         {
-            self.producers.record(stamp, batch.record_count(), base);
+            self.producers.note(stamp, batch.record_count(), base);
         }
         if cfg.shown {
             Arc::make_mut(&mut self.shown).push(batch.clone());
@@ -257,11 +257,7 @@ impl Log {
             return;
         }
         let segments = self.segments.len();
-        while self.segments.len() > 1 && self.last().base_offset >= end {
-            delete(cx, self.last());
-            self.segments.pop();
-        }
-        self.cut_last(cx, end);
+        self.cut(cx, end);
         let end = self.end();
         self.high_watermark = self.high_watermark.min(end);
         self.epochs.truncate(end);
@@ -299,7 +295,7 @@ impl Log {
                 next = last.next_offset();
                 for batch in batches {
                     if let Some(stamp) = batch.stamp() {
-                        producers.record(stamp, batch.record_count(), batch.base_offset());
+                        producers.note(stamp, batch.record_count(), batch.base_offset());
                     }
                 }
             }
@@ -307,13 +303,26 @@ impl Log {
         producers
     }
     /// Removes everything. The log is empty and begins at `start`.
+    ///
+    /// If a batch of the log ends at `start`, no crash in between leaves a log that ends earlier.
+    /// Any other log lacks a committed record, so its replica is not in sync.
     pub fn restart_at<N: Node>(&mut self, cx: &mut Ctx<'_, N>, start: Offset) {
-        for segment in &self.segments {
-            delete(cx, segment);
+        if start < self.end() {
+            self.cut(cx, start);
+        }
+        if start == self.end() {
+            self.seal(cx);
+            self.commit_to(start);
+            self.delete_before(cx, start);
+        } else {
+            // The new file must come last, because a gap between two files counts as damage.
+            for segment in self.segments.iter().rev() {
+                delete(cx, segment);
+            }
+            create(cx, &Segment::empty(start));
         }
         *self = Log::new(start);
         self.commit_to(start);
-        create(cx, self.last());
     }
     /// Ends the last segment, so that it can be deleted. An empty segment follows it.
     pub(crate) fn seal<N: Node>(&mut self, cx: &mut Ctx<'_, N>) {
@@ -328,6 +337,10 @@ impl Log {
     pub fn delete_before<N: Node>(&mut self, cx: &mut Ctx<'_, N>, offset: Offset) {
         let offset = offset.min(self.high_watermark);
         while self.segments.len() > 1 && self.segments[0].end <= offset {
+            if self.segments.len() == 2 {
+                // Otherwise a crash could leave no file, and the offsets would begin at 0 again.
+                cx.disk().sync(&self.last().file());
+            }
             delete(cx, &self.segments.remove(0));
         }
         let start = self.start();
@@ -349,8 +362,12 @@ impl Log {
         self.segments.last().expect("a log has a segment")
     }
 
-    /// Cuts the last segment before the batch that contains the record at `end`.
-    fn cut_last<N: Node>(&mut self, cx: &mut Ctx<'_, N>, end: Offset) {
+    /// Cuts the segments before the batch that contains the record at `end`.
+    fn cut<N: Node>(&mut self, cx: &mut Ctx<'_, N>, end: Offset) {
+        while self.segments.len() > 1 && self.last().base_offset >= end {
+            delete(cx, self.last());
+            self.segments.pop();
+        }
         let segment = self.segments.last_mut().expect("a log has a segment");
         let file = segment.file();
         let mut position = segment.index.locate(end);

@@ -1,0 +1,66 @@
+//! How a [`Replica`] tells the controller that it has started, and whether it has lost records. Given.
+
+use crate::config::Flush;
+use crate::log::Log;
+use crate::message::Msg;
+use crate::partition::Partition;
+use crate::replica::Replica;
+use node::Ctx;
+
+/// The file with the number of the last start.
+const LIFE_FILE: &str = "life";
+
+/// The file that says that no crash loses a record: the replica syncs each append, and the
+/// controller knows of all earlier losses. A new disk does not have it.
+const SYNCED_FILE: &str = "synced";
+
+/// Whether the log has every record that the controller expects in it. Ask before [`Log::open`].
+pub(crate) fn is_clean(cx: &mut Ctx<'_, Replica>) -> bool {
+    Log::was_closed(cx) || cx.cfg().intact || cx.disk().len(SYNCED_FILE).is_some()
+}
+
+/// The number of this start. On a new disk, the date stands in for the last number.
+pub(crate) fn next_life(cx: &mut Ctx<'_, Replica>) -> u64 {
+    let last: Option<u64> = node::load(&cx.disk(), LIFE_FILE);
+    let date = || u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
+    let life = last.map_or_else(date, |last| last + 1);
+    save_life(cx, life);
+    life
+}
+
+fn save_life(cx: &mut Ctx<'_, Replica>, life: u64) {
+    node::save(&mut cx.disk(), LIFE_FILE, &life);
+    cx.disk().sync(LIFE_FILE);
+}
+
+impl Replica {
+    /// The controller has answered [`Msg::Register`] with the last `life` that it knows.
+    pub(crate) fn on_registered(&mut self, cx: &mut Ctx<'_, Self>, life: u64, news: Partition) {
+        if life == self.life {
+            if self.register.take().is_some() {
+                note_flush(cx);
+            }
+            self.take(cx, news);
+        } else if life > self.life
+            && let Some(clean) = self.register
+        {
+            // The disk is new, and the date has stepped back. A start on another lost disk may
+            // have received the same answer, so `life + 1` could be taken.
+            self.life = life + 1 + u64::from(cx.choose(u32::MAX));
+            let life = self.life;
+            save_life(cx, life);
+            cx.send_all(&cx.cfg().controller, Msg::Register { life, clean });
+        }
+    }
+}
+
+/// Notes for the next start whether this run syncs each append. It has appended nothing yet.
+fn note_flush(cx: &mut Ctx<'_, Replica>) {
+    let is_noted = cx.disk().len(SYNCED_FILE).is_some();
+    match cx.cfg().log.flush {
+        Flush::Synced if !is_noted => cx.disk().replace(SYNCED_FILE, "1"),
+        Flush::Written if is_noted => cx.disk().remove(SYNCED_FILE),
+        _ => return,
+    }
+    cx.disk().sync(SYNCED_FILE);
+}
