@@ -1,7 +1,11 @@
 //! The tests of the lab that only its authors need.
 
+mod everything;
 #[path = "../../../graded/message-log/explore.rs"]
 mod explore;
+mod groups;
+mod restarts;
+mod retention;
 mod scopes;
 mod search;
 

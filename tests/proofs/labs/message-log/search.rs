@@ -43,9 +43,9 @@ pub use compare::misses_nothing;
 pub struct Budget {
     /// A leader appends a record.
     pub records: u8,
-    /// Another leader epoch begins: by an election, or because the leader crashes.
+    /// The controller chooses a leader: by an election, or because the leader crashes.
     pub elections: u8,
-    /// A broker crashes, and starts again.
+    /// A broker crashes, and starts again. That begins a leader epoch, also if the leader stays.
     pub crashes: u8,
 }
 

@@ -1,0 +1,158 @@
+//! A consumer group with unordered links, a coordinator that restarts, and changing leaders.
+
+use crate::support::brokers::*;
+use crate::support::members::*;
+use crate::support::*;
+use dist_message_log::{Cast, CastConfig, GroupRequest, Msg, Offset, Op, Ret};
+use sim::{Scenario, Script, grade, ms};
+
+/// One partition, and members that commit only when their program says so.
+fn by_hand() -> Scenario<Cast> {
+    let scene = Scenario { fifo: false, ..consuming(&[A, B], 1) };
+    scene.configured(|_, cfg| {
+        if let CastConfig::Member(cfg) = cfg {
+            cfg.auto_commit = None;
+        }
+    })
+}
+
+#[track_caller]
+fn a_commits(w: &mut Script<Cast>) {
+    let id = w.op(A, Op::Commit);
+    w.run_for(ms(5));
+    w.expect_eq(w.answer(id).cloned(), Some(Ret::Committed), "A owns the partition");
+}
+
+#[test]
+fn a_late_copy_of_a_commit_moves_no_offset_back() {
+    grade("E-I6 GroupFence", |t| {
+        t.script(&by_hand(), OneOwner::default(), |w| {
+            fill(w, S1, 10);
+            consume(w, &[A], 5);
+            w.duplicate_next(A, COORDINATOR, ms(30));
+            a_commits(w);
+            consume(w, &[A], 5);
+            a_commits(w);
+            w.run_for(ms(50));
+            w.expect_eq(committed(w, 0), 10, "the committed offset");
+        });
+    });
+}
+
+#[test]
+fn a_late_copy_of_a_join_takes_no_partition_from_a_busy_member() {
+    grade("E-I13 NoNeedlessRepeat", |t| {
+        let is_join = |m: &Msg| matches!(m, Msg::Group(_, GroupRequest::Join(_)));
+        let scene = Scenario { fifo: false, ..consuming(&[A, B, C], 1) };
+        t.script(&scene, NoRepeat::default(), |w| {
+            w.op(A, Op::Poll);
+            w.run_for(ms(20));
+            // A joins again because of B, and repeats the request. One copy is late.
+            w.hold(A, COORDINATOR);
+            w.op(B, Op::Poll);
+            for _ in 0..6 {
+                let_pass(w, A, COORDINATOR, is_join);
+            }
+            w.deliver(A, COORDINATOR, is_join);
+            let_pass(w, A, COORDINATOR, is_join);
+            let late = w.waiting().into_iter().map(|(.., m)| m.clone()).find(is_join);
+            w.expect(late.is_some(), "A has repeated its request to join");
+            let is_late = |m: &Msg| Some(m) == late.as_ref();
+            // A joins once more because of C, and then works on a record.
+            w.op(C, Op::Poll);
+            fill(w, S1, 1);
+            for _ in 0..6 {
+                let_pass(w, A, COORDINATOR, is_late);
+            }
+            w.op(A, Op::Poll);
+            let_pass(w, A, COORDINATOR, is_late);
+            w.release(A, COORDINATOR);
+            w.run_for(ms(200));
+            w.op(A, Op::Poll);
+            w.run_for(ms(200));
+            w.expect_eq(committed(w, 0), 1, "A has finished its record. The committed offset");
+        });
+    });
+}
+
+#[test]
+fn a_restarted_coordinator_uses_no_generation_again() {
+    grade("E-I6 GroupFence", |t| {
+        t.script(&by_hand(), OneOwner::default(), |w| {
+            fill(w, S1, 1);
+            consume(w, &[A], 1);
+            w.pause(A);
+            w.crash(COORDINATOR);
+            w.restart(COORDINATOR);
+            let got = consume(w, &[B], 1);
+            w.expect_eq(got, vec![(B, 0, 0)], "B replaces A");
+        });
+    });
+}
+
+#[test]
+fn a_poll_that_is_given_up_skips_no_record() {
+    grade("E-I7 ProcessedBeforeCommit", |t| {
+        t.script(&by_hand(), ProcessedFirst::default(), |w| {
+            let poll = w.op(A, Op::Poll);
+            w.run_for(ms(20));
+            // The member handles the records first, and then learns that its program has left.
+            w.pause(A);
+            fill(w, S1, 1);
+            w.cancel(poll);
+            w.resume(A);
+            let got = consume(w, &[A], 1);
+            w.expect_eq(got, vec![(A, 0, 0)], "the program has not received the record yet");
+        });
+    });
+}
+
+#[test]
+fn a_commit_counts_after_retention_has_overtaken_the_member() {
+    grade("E-I6 GroupFence", |t| {
+        let scene = by_hand().configured(|_, cfg| {
+            if let CastConfig::Replica(cfg) = cfg {
+                cfg.log.segment_bytes = 0;
+            }
+        });
+        t.script(&scene, OneOwner::default(), |w| {
+            fill(w, S1, 2);
+            consume(w, &[A], 2);
+            cut(w, A, S1);
+            fill(w, S1, 2);
+            w.op(S1, Op::DeleteBefore(Offset(3)));
+            w.heal();
+            w.run_for(ms(100));
+            a_commits(w);
+            w.expect_eq(committed(w, 0), 2, "A has finished two records. The committed offset");
+        });
+    });
+}
+
+#[test]
+fn a_member_follows_the_leader_and_outlasts_a_deposed_one() {
+    grade("E-I12 Progress", |t| {
+        let mut scene = brokers(6, 1, &[S1, S2]);
+        scene.places.extend(by_hand().places.into_iter().filter(|place| place.addr != S1));
+        t.script(&scene, (OneOwner::default(), NoRepeat::default()), |w| {
+            start(w);
+            store(w, S1, "pay 4711");
+            elect(w, S2);
+            let got = consume(w, &[A], 1);
+            w.expect_eq(got, vec![(A, 0, 0)], "S1 names S2 as the leader");
+            // S1 leads again, and does not learn that it is replaced. Its log stays behind.
+            w.cut_link(S2, A);
+            elect(w, S1);
+            start(w);
+            w.cut_link(CONTROLLER, S1);
+            cut(w, S1, S2);
+            expire(w, S1);
+            store(w, S2, "pay 4712");
+            w.heal_link(S2, A);
+            let got = consume(w, &[A], 1);
+            w.expect_eq(got, vec![(A, 0, 1)], "A still asks S2 too");
+            w.op(A, Op::Poll);
+            w.run_for(ms(100));
+        });
+    });
+}
