@@ -51,8 +51,8 @@ pub struct ReplicaConfig {
     /// The most bytes of one answer to a follower.
     pub fetch_bytes: u32,
     /// Whether everything that the last run of this broker wrote is known to be in its files: the
-    /// machine has not gone down since, or the run had forced it to the disk. It must be `false` until
-    /// the controller knows of an earlier loss.
+    /// machine has not gone down since, or the run had forced it to the disk. It must be `false`
+    /// until the controller knows of an earlier loss.
     pub intact: bool,
 }
 

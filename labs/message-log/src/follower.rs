@@ -19,6 +19,14 @@ impl Replica {
             // The leader has deleted what comes next here.
             self.log.restart_at(cx, fetched.start);
         }
+        if let Some(first) = fetched.batches.first()
+            && self.log.start() == self.log.end()
+            && (first.base_offset() + 1..first.next_offset()).contains(&self.log.end())
+        {
+            // After a loss of records, this empty log can begin inside a batch of the leader.
+            self.log.restart_at(cx, Offset(0));
+            return self.fetch(cx);
+        }
         self.on_fetched(cx, fetched.batches, fetched.high_watermark);
         self.fetch(cx);
     }
@@ -35,6 +43,12 @@ impl Replica {
         if epoch.is_none() && self.log.start() < end_offset {
             // The leader has none of these records, and has deleted all before `end_offset`.
             self.log.restart_at(cx, end_offset);
+        } else if end_offset < self.log.start() {
+            // The logs differ before this one begins, so we must copy all of the leader's.
+            self.log.restart_at(cx, Offset(0));
+        }
+        if self.log.epochs().last().is_none() {
+            return self.fetch(cx);
         }
         self.on_epoch_end(cx, answer.end);
     }

@@ -27,7 +27,7 @@ pub struct ProducerConfig {
     pub batching: Batching,
     /// A request that is not answered for this long has failed. A failed one is repeated after this long.
     pub retry_after: Duration,
-    /// The id of an idempotent producer (stage 5). A producer that has lost its disk needs a new one.
+    /// The id of an idempotent producer (stage 5). After a lost disk, it must be a new one.
     pub idempotent: Option<ProducerId>,
 }
 
@@ -38,6 +38,8 @@ pub struct Producer {
     queues: BTreeMap<u32, Queue>,
     /// The broker that is asked next, by partition: its place in `brokers`.
     asked: BTreeMap<u32, usize>,
+    /// The broker that each unanswered request was last sent to.
+    sent_to: BTreeMap<RequestId, Addr>,
     /// Records that wait for [`Partitioner::route`], in order.
     held: VecDeque<(OpId, Record)>,
     /// The partition of the next record without a key.
@@ -78,6 +80,7 @@ impl Node for Producer {
             },
             queues: BTreeMap::new(),
             asked: BTreeMap::new(),
+            sent_to: BTreeMap::new(),
             held: VecDeque::new(),
             turn: 0,
             paused: BTreeSet::new(),
@@ -125,7 +128,10 @@ impl Node for Producer {
             }
             Settled::Refused(batch, refusal) => self.answer(cx, batch, |_| Ret::NotSent(refusal)),
             Settled::Again => {
-                self.ask_another(cx, partition, refusal);
+                // Only a leader looks at the numbers.
+                if refusal != Some(Refusal::OutOfOrderSequence) {
+                    self.ask_another(cx, partition, request, refusal);
+                }
                 self.paused.insert(partition);
                 cx.set_timer(Timer::Pause(partition), cx.cfg().retry_after);
             }
@@ -146,7 +152,7 @@ impl Node for Producer {
                     return;
                 };
                 self.queues.entry(partition).or_default().retry(batch);
-                self.ask_another(cx, partition, None);
+                self.ask_another(cx, partition, request, None);
                 self.pump(cx, partition);
             }
             _ => {}
@@ -235,6 +241,7 @@ impl Producer {
             } else {
                 cx.send(broker, Msg::Request(request, produce));
             }
+            self.sent_to.insert(request, broker);
             cx.set_timer(Timer::NoAnswer(request), cfg.retry_after);
             queue.left(batch);
         }
@@ -256,6 +263,7 @@ impl Producer {
 
     /// Answers the operations of a batch; `answer` gets the place of the record in the batch.
     fn answer(&mut self, cx: &mut Ctx<'_, Self>, batch: Outgoing, answer: impl Fn(u64) -> Ret) {
+        self.sent_to.remove(&request_of(&batch));
         self.resumed.remove(&request_of(&batch));
         self.partitioner.unacknowledged -= batch.records.len() as u64;
         for ((id, _), n) in batch.records.into_iter().zip(0..) {
@@ -264,7 +272,13 @@ impl Producer {
     }
 
     /// The next request of this partition goes to the leader that the refusal names, or to the next broker.
-    fn ask_another(&mut self, cx: &mut Ctx<'_, Self>, partition: u32, refusal: Option<Refusal>) {
+    fn ask_another(
+        &mut self,
+        cx: &mut Ctx<'_, Self>,
+        partition: u32,
+        failed: RequestId,
+        refusal: Option<Refusal>,
+    ) {
         let brokers = &cx.cfg().brokers[partition as usize];
         let named = match refusal {
             Some(Refusal::NotLeader { leader }) => leader,
@@ -272,7 +286,13 @@ impl Producer {
         };
         let named = named.and_then(|leader| brokers.iter().position(|b| *b == leader));
         let asked = self.asked.entry(partition).or_default();
-        *asked = named.unwrap_or(*asked + 1) % brokers.len();
+        if let Some(leader) = named {
+            *asked = leader;
+        } else if self.sent_to.get(&failed) == brokers.get(*asked) {
+            // Batches that fail together must move on only once. Otherwise each goes to another
+            // broker, and the first one may never reach the leader.
+            *asked = (*asked + 1) % brokers.len();
+        }
     }
 }
 

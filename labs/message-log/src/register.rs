@@ -1,4 +1,4 @@
-//! How a [`Replica`] tells the controller that it has started, and whether it has lost records. Given.
+//! How a [`Replica`] reports its start, and a loss of records, to the controller. Given.
 
 use crate::config::Flush;
 use crate::log::Log;

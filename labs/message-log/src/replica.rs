@@ -107,6 +107,10 @@ impl Replica {
         } else if self.log.epochs().last() == Some(self.partition.leader_epoch) {
             // It has restarted, and had fetched from this leader before.
             self.fetch(cx);
+        } else if self.log.epochs().last().is_none() && self.log.start() > Offset(0) {
+            // It has no record to compare. But if every candidate has lost records, the leader's
+            // log can end before this one begins.
+            self.ask_end_of(cx, self.partition.leader_epoch);
         } else {
             self.follow(cx);
         }
@@ -121,10 +125,6 @@ impl Replica {
     pub(crate) fn truncate_to(&mut self, cx: &mut Ctx<'_, Self>, end: Offset) {
         let cfg = cx.cfg();
         self.log.truncate_to(cx, &cfg.log, end);
-        if end < self.log.start() {
-            // The leader's batches need not begin where this empty log does.
-            self.log.restart_at(cx, end);
-        }
     }
     /// Keeps fetching the records after this log, which must be the beginning of the leader's.
     pub(crate) fn fetch(&mut self, cx: &mut Ctx<'_, Self>) {

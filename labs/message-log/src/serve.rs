@@ -35,7 +35,7 @@ pub(crate) enum Gap {
     Refuse,
     /// The producer waits for no earlier batch: see [`Msg::Resume`].
     Accept,
-    /// Accept it if the producer may be forgotten. This is for Kafka's clients, which cannot resume.
+    /// Accept it if the producer may be forgotten. This is for Kafka's clients: they cannot resume.
     IfForgotten,
 }
 

@@ -27,7 +27,7 @@ pub struct ProducerConfig {
     pub batching: Batching,
     /// A request that is not answered for this long has failed. A failed one is repeated after this long.
     pub retry_after: Duration,
-    /// The id of an idempotent producer (stage 5). A producer that has lost its disk needs a new one.
+    /// The id of an idempotent producer (stage 5). After a lost disk, it must be a new one.
     pub idempotent: Option<ProducerId>,
 }
 

@@ -102,7 +102,7 @@ fn group() -> AnyScene {
     });
     Scene::new("takeover", ms(150), scenario, OneOwner::default())
         .watching_from(crate::WORDING, &["E-I6 GroupFence"])
-        // The lab's coordinator keeps the offsets only in memory.
+        // The lab's coordinator stands for a replicated one.
         .sparing(&[COORDINATOR])
         .erased()
 }
