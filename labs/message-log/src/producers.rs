@@ -68,17 +68,6 @@ impl Producers {
     pub fn record(&mut self, stamp: Stamp, records: u32, base_offset: Offset) {
         todo!("task 5.3")
     }
-
-    /// Calls [`Producers::record`]. After a gap in its numbers, a producer's entry begins again.
-    pub(crate) fn note(&mut self, stamp: Stamp, records: u32, base_offset: Offset) {
-        let state = self.table.get(&stamp.id);
-        let state = state.filter(|state| state.epoch == stamp.epoch);
-        let last = state.and_then(|state| state.batches.back());
-        if last.is_some_and(|last| last.sequence.plus(last.records) != stamp.sequence) {
-            self.table.remove(&stamp.id);
-        }
-        self.record(stamp, records, base_offset);
-    }
 }
 
 /// What to do with a batch of a run that has written nothing yet.

@@ -3,7 +3,7 @@
 use crate::batch::{Batch, Stamp};
 use crate::config::LogConfig;
 use crate::message::{Caller, Msg, Ret};
-use crate::names::Offset;
+use crate::names::{Offset, Sequence};
 use crate::producers::{ProducerState, Verdict};
 use crate::replica::{Duty, Replica};
 use crate::request::{Acks, Refusal, Reply, Request};
@@ -112,15 +112,12 @@ impl Replica {
             return Verdict::New;
         }
         let records = batch.record_count();
-        let is_listed = state.is_some_and(|state| is_listed(state, stamp, records));
-        match (producers.check(stamp, records), gap) {
-            (Verdict::OutOfOrder, Gap::Accept) => Verdict::New,
-            // An older number proves no copy: a client may have used it again for other records,
-            // or its batch may have fallen into the gap of a forgotten producer.
-            (Verdict::Duplicate(_), Gap::Refuse | Gap::IfForgotten) if !is_listed => {
-                Verdict::OutOfOrder
-            }
-            (verdict, _) => verdict,
+        let is_copy = |state| can_be_copy(state, stamp, records, gap);
+        match producers.check(stamp, records) {
+            Verdict::OutOfOrder if gap == Gap::Accept => Verdict::New,
+            // To acknowledge other records as a duplicate would lose them.
+            Verdict::Duplicate(_) if !state.is_some_and(is_copy) => Verdict::OutOfOrder,
+            verdict => verdict,
         }
     }
 
@@ -192,10 +189,19 @@ impl Replica {
     }
 }
 
-/// Whether the table has a batch with these numbers.
-fn is_listed(state: &ProducerState, stamp: Stamp, records: u32) -> bool {
+/// Whether a batch with a used sequence number can be a copy: it has the numbers of a batch in the
+/// table, or it is resumed and ends before all of them. Other clients may have used its numbers
+/// again, or the batch may have fallen into a gap that [`Gap::IfForgotten`] has allowed.
+fn can_be_copy(state: &ProducerState, stamp: Stamp, records: u32, gap: Gap) -> bool {
     let mut known = state.batches.iter();
-    known.any(|batch| batch.sequence == stamp.sequence && batch.records == records)
+    if known.any(|batch| batch.sequence == stamp.sequence && batch.records == records) {
+        return true;
+    }
+    let before_the_table = state.batches.front().is_some_and(|oldest| {
+        let distance = oldest.sequence.0.wrapping_sub(stamp.sequence.0) & Sequence::MAX.0;
+        (records..=Sequence::MAX.0 / 2).contains(&distance)
+    });
+    before_the_table && gap == Gap::Accept
 }
 
 /// Sends an answer.

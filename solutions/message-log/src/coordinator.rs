@@ -18,7 +18,7 @@ const GENERATION_FILE: &str = "generation";
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Coordinator {
     group: Group,
-    /// How many members have had an id.
+    /// The number in the last member's id.
     named: u64,
     /// The generation that is on the disk.
     saved: Generation,
@@ -127,8 +127,10 @@ impl Node for Coordinator {
         group.generation = node::load(&cx.disk(), GENERATION_FILE).unwrap_or_default();
         Coordinator {
             saved: group.generation,
+            // A late request must not find its id in use again. An earlier run has told a member
+            // its id only in a generation that it had saved.
+            named: u64::from(group.generation.0) << 32,
             group,
-            named: 0,
             newest: BTreeMap::new(),
         }
     }

@@ -185,10 +185,8 @@ impl Log {
         if cfg.epochs {
             self.epochs.assign(batch.leader_epoch(), base);
         }
-        if cfg.producers
-            && let Some(stamp) = batch.stamp()
-        {
-            self.producers.note(stamp, batch.record_count(), base);
+        if cfg.producers {
+            record(&mut self.producers, batch);
         }
         if cfg.shown {
             Arc::make_mut(&mut self.shown).push(batch.clone());
@@ -294,9 +292,7 @@ impl Log {
                 let Some(last) = batches.last() else { break };
                 next = last.next_offset();
                 for batch in batches {
-                    if let Some(stamp) = batch.stamp() {
-                        producers.note(stamp, batch.record_count(), batch.base_offset());
-                    }
+                    record(&mut producers, &batch);
                 }
             }
         }
@@ -383,6 +379,19 @@ impl Log {
             position += batch.bytes().len() as u64;
         }
     }
+}
+
+/// Notes an idempotent batch in the table. After a gap, the producer's entry begins again, so that
+/// task 5.2 can rely on consecutive numbers.
+fn record(producers: &mut Producers, batch: &Batch) {
+    let Some(stamp) = batch.stamp() else { return };
+    let state = producers.table.get(&stamp.id);
+    let state = state.filter(|state| state.epoch == stamp.epoch);
+    let last = state.and_then(|state| state.batches.back());
+    if last.is_some_and(|last| last.sequence.plus(last.records) != stamp.sequence) {
+        producers.table.remove(&stamp.id);
+    }
+    producers.record(stamp, batch.record_count(), batch.base_offset());
 }
 
 /// Creates the file of an empty segment, durably. After a restart, its name says where a log without records begins.

@@ -76,16 +76,20 @@ fn a_late_copy_of_a_join_takes_no_partition_from_a_busy_member() {
 }
 
 #[test]
-fn a_restarted_coordinator_uses_no_generation_again() {
+fn a_restarted_coordinator_uses_no_generation_and_no_id_again() {
     grade("E-I6 GroupFence", |t| {
         t.script(&by_hand(), OneOwner::default(), |w| {
             fill(w, S1, 1);
             consume(w, &[A], 1);
-            w.pause(A);
-            w.crash(COORDINATOR);
-            w.restart(COORDINATOR);
-            let got = consume(w, &[B], 1);
-            w.expect_eq(got, vec![(B, 0, 0)], "B replaces A");
+            let before = group(w);
+            for node in [COORDINATOR, A] {
+                w.crash(node);
+                w.restart(node);
+            }
+            consume(w, &[A], 1);
+            let after = group(w);
+            w.expect(after.generation > before.generation, "an old commit could count again");
+            w.expect(after.members != before.members, "an old request could pass for a new one");
         });
     });
 }
