@@ -10,10 +10,12 @@
 //! | `broker/asks.rs` | the types of requests, answers and messages |
 //! | `broker/commands.rs` | commands on their way into the log, and what is applied |
 //! | `broker/groups.rs` | the members of consumer groups |
+//! | `broker/replaced.rs` | a broker that comes back with an empty folder |
 
 mod asks;
 mod commands;
 mod groups;
+mod replaced;
 
 pub use asks::{Answer, Ask, Clock, Msg};
 
@@ -54,7 +56,7 @@ pub struct BrokerConfig {
     pub place: Place,
     /// A broker that has sent no heartbeat for this long is lost.
     pub session: Duration,
-    /// See [`Command::Start`].
+    /// See [`crate::cluster::Registration::complete`].
     pub complete: BTreeMap<TopicPartition, u64>,
 }
 
@@ -134,7 +136,12 @@ impl Node for Broker {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         match msg {
-            Msg::Raft(msg) => self.raft(cx, |raft, cx| raft.on_message(cx, from, msg)),
+            Msg::Raft(msg) => {
+                if self.has_lost_entries(cx, from, &msg) {
+                    self.hand_over(cx, from);
+                }
+                self.raft(cx, |raft, cx| raft.on_message(cx, from, msg));
+            }
             Msg::Propose(envelope) if self.mine => {
                 // A broker that registers again has sent no heartbeat for a session, and must not be lost at once.
                 self.heard.insert(from, cx.now());

@@ -8,6 +8,7 @@
 //! a broker that was declared lost has to register again, and nothing from before counts any more.
 //!
 //! Commands and the state are stored. So a new command, or a new field of the state, is added at the end.
+//! A command never changes its meaning, because each start applies the stored commands again.
 
 use crate::logs::Settings;
 use dist_message_log::{
@@ -84,16 +85,22 @@ pub struct Client {
 /// Offsets to commit, each with the client's metadata.
 pub type Commits = Vec<(TopicPartition, Offset, String)>;
 
+/// What a broker reports when it registers.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
+pub struct Registration {
+    /// Where clients reach it.
+    pub place: Place,
+    /// The partitions of which it has every record that it has acknowledged, with the ids of
+    /// their topics.
+    pub complete: BTreeMap<TopicPartition, u64>,
+}
+
 /// A change that a broker asks for.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Command {
-    /// The broker has started, was declared lost, or has lost records. This command comes alone.
-    Start {
-        /// Where clients reach it.
-        place: Place,
-        /// The partitions of which it has every record that it has acknowledged, with the ids of their topics.
-        complete: BTreeMap<TopicPartition, u64>,
-    },
+    /// As [`Command::Register`], but other leaders keep their epochs. Logs of earlier releases
+    /// contain this command.
+    Start(Registration),
     /// This broker, in this life, has sent no heartbeat for a session.
     Lost(Addr, u64),
     /// Creates a topic, which has no partition yet.
@@ -116,6 +123,9 @@ pub enum Command {
     Roster(String, Roster),
     /// Gives the cluster this id, unless it has one.
     Identify(u64),
+    /// The broker has started, was declared lost, or has lost records. Each of its partitions
+    /// that has a leader begins a new leader epoch. This command comes alone.
+    Register(Registration),
 }
 
 impl Command {
@@ -188,9 +198,12 @@ impl State {
     /// Applies an envelope; `None` if it does not count.
     pub fn apply(&mut self, envelope: &Envelope) -> Option<Vec<Outcome>> {
         let (from, life) = (envelope.from, envelope.life);
-        if let [Command::Start { place, complete }] = &envelope.commands[..] {
-            let started = self.start(from, life, place, complete);
-            return started.then(|| vec![Outcome::Done]);
+        if let [command] = &envelope.commands[..]
+            && let Command::Start(registration) | Command::Register(registration) = command
+        {
+            let new_epochs = matches!(command, Command::Register(_));
+            let registered = self.register(from, life, registration, new_epochs);
+            return registered.then(|| vec![Outcome::Done]);
         }
         let member = self.members.get_mut(&from)?;
         if !member.alive || member.life != life || envelope.number <= member.number {
@@ -201,12 +214,12 @@ impl State {
         Some(commands.map(|command| self.change(from, command)).collect())
     }
 
-    fn start(
+    fn register(
         &mut self,
         broker: Addr,
         life: u64,
-        place: &Place,
-        complete: &BTreeMap<TopicPartition, u64>,
+        Registration { place, complete }: &Registration,
+        new_epochs: bool,
     ) -> bool {
         let known = self.members.get(&broker);
         if known.is_some_and(|known| life <= known.life) {
@@ -222,9 +235,16 @@ impl State {
         let alive = self.alive();
         for (name, topic) in &mut self.topics {
             for (partition, index) in topic.partitions.iter_mut().zip(0..) {
-                if partition.replicas.contains(&broker) {
-                    let has = complete.get(&TopicPartition::new(name, index));
-                    partition.started(broker, has == Some(&topic.id), &alive);
+                if !partition.replicas.contains(&broker) {
+                    continue;
+                }
+                let has = complete.get(&TopicPartition::new(name, index));
+                let other_leader = partition.leader.filter(|leader| *leader != broker);
+                partition.started(broker, has == Some(&topic.id), &alive);
+                // The leader remembers fetches for records that this broker may have lost, and
+                // answers to its last run can be under way. Neither counts in a new epoch.
+                if new_epochs && let Some(leader) = other_leader {
+                    partition.appoint(leader, &alive);
                 }
             }
         }
@@ -233,7 +253,7 @@ impl State {
 
     fn change(&mut self, from: Addr, command: &Command) -> Outcome {
         match command {
-            Command::Start { .. } => return Outcome::Missing,
+            Command::Start(_) | Command::Register(_) => return Outcome::Missing,
             Command::Lost(broker, life) => self.lose(*broker, *life),
             Command::Create(name, ..) if self.topics.contains_key(name) => return Outcome::Exists,
             Command::Create(name, topic, partitions) => {

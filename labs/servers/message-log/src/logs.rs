@@ -319,9 +319,14 @@ impl Logs {
     }
 
     /// Stops all partitions in an orderly way: what they have is on the disk, and the next start needs no checks.
+    ///
+    /// A partition whose crash the controller does not know yet is left as it is. After an orderly
+    /// stop it would count as complete, and could lead without the records that it has lost.
     pub async fn stop(&self) {
+        let mut partitions = self.partitions();
+        partitions.retain(|of| !self.inner.state.borrow().all[of].has_unreported_crash());
         let stop = |partition| self.operate(&partition, Op::Stop);
-        let stops: Vec<_> = self.partitions().into_iter().filter_map(stop).collect();
+        let stops: Vec<_> = partitions.into_iter().filter_map(stop).collect();
         for (_, stopped) in stops {
             // An error means that a disk has failed: `stopped` says it.
             let _stopped = stopped.await;

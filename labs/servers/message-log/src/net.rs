@@ -269,8 +269,8 @@ impl Server {
 
     /// Waits until this broker is registered: it knows all topics, and the others know it.
     pub async fn ready(&self) {
-        let _stopped = self.shared.host.broker.call(Ask::Ready).await;
-        if let Some(data) = &self.shared.config.data {
+        let registered = self.shared.host.broker.call(Ask::Ready).await;
+        if let (Ok(_), Some(data)) = (registered, &self.shared.config.data) {
             note_boot(data, self.shared.config.flush);
         }
     }

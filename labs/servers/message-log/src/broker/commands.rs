@@ -1,7 +1,7 @@
 //! Commands on their way into the log, and what is applied.
 
 use super::{Answer, Broker, LOGS, Msg, OTHER};
-use crate::cluster::{Command, Envelope, Outcome};
+use crate::cluster::{Command, Envelope, Outcome, Registration};
 use crate::logs::Served;
 use dist_message_log::{AlterPartition, TopicPartition};
 use dist_raft::{Op, Ret};
@@ -115,7 +115,7 @@ impl Broker {
     fn put_back(&mut self, own: UnderWay) {
         let commands = own.envelope.commands.into_iter().zip(own.clients);
         for (command, client) in commands.rev() {
-            if !matches!(command, Command::Start { .. }) {
+            if !matches!(command, Command::Register(_)) {
                 self.waiting.push_front((command, client));
             }
         }
@@ -160,7 +160,7 @@ impl Broker {
             self.put_back(own);
         }
         let date = u64::try_from(cx.wall().as_unix_micros()).unwrap_or(0);
-        (self.life, self.number) = (date.max(past + 1), 0);
+        (self.life, self.number) = (next_life(date, past), 0);
         self.leave_groups(cx);
         let mut complete = cx.cfg().complete.clone();
         let served = self.told.iter();
@@ -168,10 +168,10 @@ impl Broker {
         complete.retain(|partition, topic| self.damaged.get(partition) != Some(&*topic));
         self.reports = false;
         self.waiting.push_back((Command::Identify(self.life), None));
-        Command::Start {
+        Command::Register(Registration {
             place: cx.cfg().place.clone(),
             complete,
-        }
+        })
     }
 
     /// This broker has missed a part of the log, in which the groups can have had another coordinator. What their members
@@ -294,6 +294,17 @@ impl Broker {
         };
         self.raft(cx, |raft, cx| raft.on_op(cx, OTHER, compact));
     }
+}
+
+/// The number of a registration at `date`, in microseconds, after the registration `past`.
+fn next_life(date: u64, past: u64) -> u64 {
+    if date > past {
+        return date;
+    }
+    // The clock was set back. An earlier run can have registered as `past + 1`, in a part of the
+    // log that is not applied yet. This run would take that registration for its own, and delete
+    // the partitions of all later topics. The clock's microseconds serve as a random number.
+    past + 1 + date % 1_000_000
 }
 
 fn encode(value: &impl serde::Serialize) -> Vec<u8> {

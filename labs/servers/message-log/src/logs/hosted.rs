@@ -143,6 +143,11 @@ impl Hosted {
         }
     }
 
+    /// Whether it can have lost records, and the controller has not confirmed that it knows.
+    pub fn has_unreported_crash(&self) -> bool {
+        !self.complete && self.registers.is_some()
+    }
+
     /// A crash can have torn the last batch.
     fn say_what_is_cut(&self) {
         for effect in &self.out.effects {

@@ -12,7 +12,7 @@ use kafka_protocol::messages::offset_commit_request::{
 };
 use kafka_protocol::messages::*;
 use kafka_protocol::protocol::StrBytes;
-use std::fs::OpenOptions;
+use std::fs::{self, OpenOptions};
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -27,9 +27,9 @@ const POLL: Duration = Duration::from_millis(20);
 /// One cluster at a time: the port of a broker that does not run is free for everybody.
 static ALONE: Mutex<()> = Mutex::new(());
 
-struct Brokers {
+pub struct Brokers {
     _alone: MutexGuard<'static, ()>,
-    folder: Folder,
+    pub folder: Folder,
     /// Where clients reach each broker.
     ports: Vec<u16>,
     peers: String,
@@ -37,25 +37,29 @@ struct Brokers {
 }
 
 impl Brokers {
-    fn start_all(name: &str) -> Brokers {
+    /// None of them runs yet.
+    pub fn new(name: &str) -> Brokers {
         let alone = ALONE.lock().unwrap_or_else(PoisonError::into_inner);
         let free: Vec<TcpListener> =
             (0..6).map(|_| TcpListener::bind("127.0.0.1:0").unwrap()).collect();
         let ports: Vec<u16> = free.iter().map(|at| at.local_addr().unwrap().port()).collect();
         let peers = (1..=3).map(|id| format!("{id}=127.0.0.1:{}", ports[2 + id]));
-        let mut brokers = Brokers {
+        Brokers {
             _alone: alone,
             folder: Folder::new(name),
             ports: ports[..3].to_vec(),
             peers: peers.collect::<Vec<String>>().join(","),
             running: vec![None, None, None],
-        };
-        drop(free);
+        }
+    }
+
+    fn start_all(name: &str) -> Brokers {
+        let mut brokers = Brokers::new(name);
         (0..3).for_each(|index| brokers.start(index));
         brokers
     }
 
-    fn start(&mut self, index: usize) {
+    pub fn start(&mut self, index: usize) {
         let mut command = Command::new(env!("CARGO_BIN_EXE_log-server-reference"));
         command.args(["--id", &(index + 1).to_string(), "--peers", &self.peers]);
         command.args(["--listen", &format!("127.0.0.1:{}", self.ports[index])]);
@@ -68,6 +72,20 @@ impl Brokers {
         if let Some(mut child) = self.running[index].take() {
             child.kill().unwrap();
             child.wait().unwrap();
+        }
+    }
+
+    /// Starts a broker, and waits until it is registered and all replicas are in sync.
+    async fn rejoin(&mut self, index: usize) {
+        self.start(index);
+        loop {
+            let request = MetadataRequest::default().with_topics(None);
+            if let Some(mut client) = Client::connect(self.ports[index]).await
+                && in_sync(&client.call(ApiKey::Metadata, 5, &request).await)
+            {
+                return;
+            }
+            sleep(POLL).await;
         }
     }
 
@@ -113,7 +131,7 @@ impl Brokers {
     }
 
     /// Stores a batch under `acks=all`, however often it has to be sent.
-    async fn store(&self, client: &mut Option<Client>, batch: &Batch) -> i64 {
+    pub async fn store(&self, client: &mut Option<Client>, batch: &Batch) -> i64 {
         loop {
             let mut leader = match client.take() {
                 Some(client) => client,
@@ -147,6 +165,20 @@ impl Brokers {
             sleep(POLL).await;
         }
     }
+
+    /// The group's committed offset, and the coordinator that has answered.
+    pub async fn committed(&self) -> (i64, usize) {
+        let request = OffsetFetchRequest::default().with_group_id(group()).with_topics(None);
+        loop {
+            let (index, mut client) = self.coordinator().await;
+            let answer: Option<OffsetFetchResponse> =
+                client.try_call(ApiKey::OffsetFetch, 2, &request).await;
+            if let Some(answer) = answer.filter(|answer| answer.error_code == 0) {
+                return (answer.topics[0].partitions[0].committed_offset, index);
+            }
+            sleep(POLL).await;
+        }
+    }
 }
 
 impl Drop for Brokers {
@@ -171,7 +203,7 @@ fn numbered(number: u32) -> Batch {
     one(&number.to_string()).stamped(Stamp { id, epoch, sequence: Sequence(number) })
 }
 
-fn run(test: impl Future<Output = ()>) {
+pub fn run(test: impl Future<Output = ()>) {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async { timeout(PATIENCE, test).await.expect("ends in time") });
 }
@@ -230,6 +262,48 @@ fn another_replica_leads_after_the_leader_has_found_damage() {
 }
 
 #[test]
+fn a_broker_that_has_lost_a_folder_gets_its_records_back() {
+    let mut brokers = Brokers::start_all("replaced");
+    run(async {
+        assert_eq!(create(&mut brokers.any().await, 1, &[]).await, 0);
+        let leader = brokers.topic(in_sync).await.topics[0].partitions[0].leader_id.0 as usize;
+        assert_eq!(brokers.store(&mut None, &numbered(0)).await, 0);
+        // The message about a damaged segment advises this.
+        brokers.kill(leader - 1);
+        fs::remove_dir_all(brokers.folder.path().join(format!("{leader}/orders-0"))).unwrap();
+        brokers.rejoin(leader - 1).await;
+        assert_eq!(brokers.store(&mut None, &numbered(1)).await, 1);
+        // A whole disk is replaced, and the controller remembers what was on it.
+        let replaced = brokers.topic(in_sync).await.controller_id.0 as usize % 3 + 1;
+        brokers.kill(replaced - 1);
+        fs::remove_dir_all(brokers.folder.path().join(replaced.to_string())).unwrap();
+        brokers.rejoin(replaced - 1).await;
+        let copy = |id| fs::read(&segments(&brokers.folder, &format!("{id}/orders-0"))[0]).unwrap();
+        assert!((1..=3).all(|id| copy(id) == copy(replaced)));
+        let found = all(&mut brokers.leader().await, 0, 0).await;
+        assert_eq!(found, [(0, "0".to_string()), (1, "1".to_string())]);
+    });
+}
+
+#[test]
+fn the_restart_of_a_follower_begins_a_leader_epoch() {
+    let mut brokers = Brokers::start_all("epoch");
+    run(async {
+        assert_eq!(create(&mut brokers.any().await, 1, &[]).await, 0);
+        let leader = brokers.topic(in_sync).await.topics[0].partitions[0].leader_id.0 as usize;
+        assert_eq!(brokers.store(&mut None, &numbered(0)).await, 0);
+        brokers.kill(leader % 3);
+        brokers.rejoin(leader % 3).await;
+        // This record is committed only after the leader has learned of the restart.
+        assert_eq!(brokers.store(&mut None, &numbered(1)).await, 1);
+        let mut client = None;
+        assert_eq!(brokers.store(&mut client, &numbered(2)).await, 2);
+        let found = batches(&client.unwrap().call(ApiKey::Fetch, 10, &fetch(0, 0, 0)).await);
+        assert!(found[0].leader_epoch() < found[2].leader_epoch());
+    });
+}
+
+#[test]
 fn committed_offsets_survive_their_coordinator() {
     let mut brokers = Brokers::start_all("offsets");
     run(async {
@@ -247,18 +321,9 @@ fn committed_offsets_survive_their_coordinator() {
         let answer: OffsetCommitResponse = client.call(ApiKey::OffsetCommit, 2, &commit).await;
         assert_eq!(answer.topics[0].partitions[0].error_code, 0);
         brokers.kill(first);
-        let request = OffsetFetchRequest::default().with_group_id(group()).with_topics(None);
-        loop {
-            let (index, mut client) = brokers.coordinator().await;
-            let answer: Option<OffsetFetchResponse> =
-                client.try_call(ApiKey::OffsetFetch, 2, &request).await;
-            if let Some(answer) = answer.filter(|answer| answer.error_code == 0) {
-                assert_ne!(index, first);
-                assert_eq!(answer.topics[0].partitions[0].committed_offset, 7);
-                return;
-            }
-            sleep(POLL).await;
-        }
+        let (offset, coordinator) = brokers.committed().await;
+        assert_ne!(coordinator, first);
+        assert_eq!(offset, 7);
     });
 }
 

@@ -11,6 +11,7 @@ mod metadata;
 mod producers;
 mod records;
 mod refusals;
+mod registrations;
 mod replicas;
 mod requests;
 mod restarts;

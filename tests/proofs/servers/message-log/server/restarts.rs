@@ -4,7 +4,9 @@ use crate::client::{Client, Folder, config, with, with_server};
 use crate::requests::*;
 use crate::storage::{long, segments};
 use dist_message_log::{Batch, Flush, ProducerEpoch, ProducerId, ReplicaConfig, Sequence, Stamp};
+use dist_raft::{Index, Membership, Snapshot, Term};
 use kafka_protocol::ResponseError;
+use log_server::cluster::{Member, Place, State};
 use log_server::logs::{CONTROLLER, Logs, LogsConfig, is_intact};
 use node::Addr;
 use std::fs::{self, OpenOptions};
@@ -89,16 +91,19 @@ fn a_producer_that_has_not_written_for_a_day_is_forgotten() {
     });
 }
 
-/// How many partitions count as complete when a broker with `--fsync` starts.
-fn complete(folder: &Folder) -> usize {
+/// How many partitions count as complete when a broker starts. It reaches no controller, and is
+/// stopped in an orderly way.
+fn complete(folder: &Folder, flush: Flush) -> usize {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     LocalSet::new().block_on(&runtime, async {
         let mut replica = ReplicaConfig::of_stage(6, Some(CONTROLLER));
-        replica.log.flush = Flush::Synced;
+        replica.log.flush = flush;
         replica.intact = is_intact(folder.path());
         let data = Some(folder.path().to_path_buf());
         let (logs, _messages) = Logs::new(LogsConfig { me: Addr(1), data, replica });
-        logs.find().unwrap().len()
+        let complete = logs.find().unwrap().len();
+        logs.stop().await;
+        complete
     })
 }
 
@@ -147,6 +152,50 @@ fn after_a_loss_of_power_only_records_that_were_forced_to_the_disk_count() {
             assert_eq!(produced(&mut client, 0, one("lamp").bytes()).await.0, 0);
         });
         lose_power(&folder);
-        assert_eq!(complete(&folder), wanted, "after a run with {flush:?}");
+        assert_eq!(complete(&folder, Flush::Synced), wanted, "after a run with {flush:?}");
     }
+}
+
+#[test]
+fn an_orderly_stop_erases_no_crash_and_invents_none() {
+    for flush in [Flush::Written, Flush::Synced] {
+        let folder = Folder::new("unreported");
+        with_server(Some(folder.path()), async |server| {
+            let mut client = Client::new(&server);
+            assert_eq!(create(&mut client, 1, &[]).await, 0);
+            assert_eq!(produced(&mut client, 0, one("lamp").bytes()).await, (0, 0));
+        });
+        lose_power(&folder);
+        for start in 0..2 {
+            assert_eq!(complete(&folder, flush), 0, "start {start} with {flush:?}");
+        }
+        // Now the controller learns of the crash.
+        with_server(Some(folder.path()), async |server| server.stop().await.unwrap());
+        lose_power(&folder);
+        for start in 0..2 {
+            assert_eq!(complete(&folder, flush), 1, "start {start} with {flush:?}");
+        }
+    }
+}
+
+#[test]
+fn a_clock_that_was_set_back_deletes_no_topic() {
+    // In this image of the state, the broker has registered in the year 2255.
+    let (life, mut state) = (9_000_000_000_000_000, State::default());
+    state.members.insert(Addr(1), Member { life, number: 0, alive: true, place: Place::default() });
+    let image = postcard::to_stdvec(&state).unwrap().into();
+    let membership = Membership::of([Addr(1)]);
+    let snapshot = Snapshot { index: Index(1), term: Term(0), membership, image };
+    let folder = Folder::new("clock");
+    let raft = folder.path().join("cluster/raft");
+    fs::create_dir_all(&raft).unwrap();
+    fs::write(raft.join("snapshot"), postcard::to_stdvec(&Some(snapshot)).unwrap()).unwrap();
+    with_server(Some(folder.path()), async |server| {
+        let mut client = Client::new(&server);
+        assert_eq!(create(&mut client, 1, &[]).await, 0);
+        assert_eq!(produced(&mut client, 0, one("lamp").bytes()).await, (0, 0));
+    });
+    with_server(Some(folder.path()), async |server| {
+        assert_eq!(all(&mut Client::new(&server), 0, 0).await, [(0, "lamp".to_string())]);
+    });
 }
