@@ -1,6 +1,7 @@
 //! Consumers: records, and where a log begins and ends.
 
 use super::{Answered, MAX_WAIT, Request, batch, error_of, millis, partition};
+use crate::cluster::Command;
 use crate::logs::{Asked, Logs};
 use bytes::BytesMut;
 use dist_message_log::{Batch, Offset, Refusal, Reply, Request as Ask, TopicPartition};
@@ -11,14 +12,18 @@ use kafka_protocol::messages::list_offsets_response::{
 };
 use kafka_protocol::messages::*;
 use std::future::poll_fn;
+use std::ops::Range;
 use std::pin::Pin;
 use std::task::{Context, Poll};
+use std::time::Duration;
 use tokio::time::timeout;
 
 /// The most bytes of one answer with records, whatever the client allows. Its first batch may be larger.
 const MAX_FETCH: u32 = 8 << 20;
 /// Bytes of one step when a log is searched by time.
 const STEP: u32 = 1 << 20;
+/// How long a leader waits until the other brokers confirm that its state is current.
+const CONFIRM: Duration = Duration::from_secs(5);
 /// In place of a time: the end of what consumers can read, and the beginning of the log.
 const LATEST: i64 = -1;
 const EARLIEST: i64 = -2;
@@ -61,6 +66,7 @@ pub async fn fetch(cx: &Request, asked: FetchRequest) -> Answered<FetchResponse>
         }
     });
     let _too_few = timeout(millis(asked.max_wait_ms).min(MAX_WAIT), gather).await;
+    confirm_ends(cx, &mut parts).await?;
     let mut parts = parts.into_iter().map(|part| part.answer(logs));
     let topics = asked.topics.into_iter().map(|topic| {
         FetchableTopicResponse::default()
@@ -68,6 +74,33 @@ pub async fn fetch(cx: &Request, asked: FetchRequest) -> Answered<FetchResponse>
             .with_topic(topic.topic)
     });
     Ok(FetchResponse::default().with_responses(topics.collect()))
+}
+
+/// "Out of range" makes a consumer give up its position, so that it skips or repeats records. But
+/// an offset beyond this log can exist at a new leader of which this broker does not know yet.
+async fn confirm_ends(cx: &Request, parts: &mut [Part]) -> Answered<()> {
+    let logs = &cx.host.logs;
+    let is_beyond = |part: &&mut Part| {
+        let is_deleted = |all: Range<Offset>| part.next < all.start;
+        matches!(part.batches, Err(ResponseError::OffsetOutOfRange))
+            && !logs.readable(&part.of).is_some_and(is_deleted)
+    };
+    let beyond: Vec<&mut Part> = parts.iter_mut().filter(is_beyond).collect();
+    if beyond.is_empty() || cx.host.members.len() == 1 {
+        return Ok(());
+    }
+    // This command changes nothing. When it is applied here, so is every earlier election.
+    let applied = timeout(CONFIRM, cx.change(Command::Identify(0))).await;
+    let is_current = applied.ok().transpose()?.is_some();
+    for part in beyond {
+        let latest = logs.ask(&part.of, Ask::Latest).await;
+        let ends_before =
+            matches!(latest, Some(Reply::Latest { offset, .. }) if offset < part.next);
+        if !(is_current && ends_before) {
+            part.batches = Err(ResponseError::NotLeaderOrFollower);
+        }
+    }
+    Ok(())
 }
 
 /// The bytes of a whole answer.

@@ -304,6 +304,24 @@ fn the_restart_of_a_follower_begins_a_leader_epoch() {
 }
 
 #[test]
+fn only_a_confirmed_leader_says_that_an_offset_is_beyond_the_log() {
+    let mut brokers = Brokers::start_all("beyond");
+    run(async {
+        assert_eq!(create(&mut brokers.any().await, 1, &[]).await, 0);
+        let leader = brokers.topic(in_sync).await.topics[0].partitions[0].leader_id.0 as usize;
+        let mut client = None;
+        assert_eq!(brokers.store(&mut client, &numbered(0)).await, 0);
+        let (mut client, request) = (client.unwrap(), fetch(0, 5, 0));
+        let answer = client.call(ApiKey::Fetch, 10, &request).await;
+        assert_eq!(error(&answer), ResponseError::OffsetOutOfRange.code());
+        // For all that the leader knows, the others have a new leader with more records.
+        (0..3).filter(|index| *index != leader - 1).for_each(|index| brokers.kill(index));
+        let answer = client.call(ApiKey::Fetch, 10, &request).await;
+        assert_eq!(error(&answer), ResponseError::NotLeaderOrFollower.code());
+    });
+}
+
+#[test]
 fn committed_offsets_survive_their_coordinator() {
     let mut brokers = Brokers::start_all("offsets");
     run(async {
