@@ -22,9 +22,10 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 
-/// The file with the number of a replica's last start, by which it knows an answer to an earlier one. Here the answer comes from
-/// this process, so no start needs it. To write it would take an fsync for each partition.
-const LIFE_FILE: &str = "life";
+/// A replica's files that are never written, because each would take an fsync for each partition.
+/// By `life`, it knows an answer to an earlier start, but here the answer comes from this process.
+/// `synced` says that no crash loses a record, which [`super::is_intact`] knows for all partitions.
+const UNWRITTEN: [&str; 2] = ["life", "synced"];
 
 /// After so many appended bytes, the disk begins to write them. So when a segment is full and all wait for its sync, little is left.
 const EARLY: u64 = 1 << 20;
@@ -195,8 +196,8 @@ impl Files {
         if self.folder.is_none() {
             return Ok(());
         }
-        if &**file == LIFE_FILE {
-            self.files.remove(LIFE_FILE);
+        if UNWRITTEN.contains(&&**file) {
+            self.files.remove(&**file);
             return Ok(());
         }
         if matches!(op, DiskOp::Truncate(_) | DiskOp::Remove) && file.ends_with(".log") {

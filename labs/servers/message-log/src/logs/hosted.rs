@@ -218,6 +218,8 @@ impl Hosted {
                 summary::store(files, replica.log());
             }
             self.leaves = self.leaves.filter(|segment| *segment == now);
+            // If a leader has lost its log, new records get offsets that were deleted before.
+            self.deleted = self.deleted.min(replica.log().end());
         }
         match self.files.damage()? {
             Some(why) => self.give_up(&why, links),

@@ -48,12 +48,11 @@ fn the_given_replica_refuses_them_without_the_server() {
         for number in 0..7 {
             assert_eq!(ask(2 * number, 2).await, stored(Some(Offset(u64::from(2 * number)))));
         }
-        for (sequence, records) in [(12, 3), (12, 1), (11, 2), (2, 3)] {
+        for (sequence, records) in [(12, 3), (12, 1), (11, 2), (2, 3), (0, 2)] {
             let refused = Ret::Reply(Reply::Refused(Refusal::OutOfOrderSequence));
             assert_eq!(ask(sequence, records).await, refused, "{records} from {sequence} on");
         }
-        // The lab's producer can repeat a batch that is older than the table.
-        assert_eq!(ask(0, 2).await, stored(None));
+        assert_eq!(ask(12, 2).await, stored(Some(Offset(12))), "a copy");
     });
 }
 

@@ -230,3 +230,46 @@ fn a_follower_of_an_empty_log_stores_where_it_begins() {
         assert_eq!(logs.readable(&orders()), Some(Offset(9)..Offset(9)));
     });
 }
+
+/// The leader of `epoch` has committed these records, and has deleted all before `start`.
+fn fetched(epoch: u32, offsets: Range<u64>, start: u64) -> Msg {
+    let (leader_epoch, high_watermark) = (LeaderEpoch(epoch), Offset(offsets.end));
+    let batches = offsets.map(|offset| one("lamp").placed(Offset(offset), leader_epoch)).collect();
+    Msg::Fetched(Fetched { leader_epoch, batches, high_watermark, start: Offset(start) })
+}
+
+/// The leader of epoch 2 has no record of an earlier epoch, and its log begins at `start`.
+fn follow_empty_leader(logs: &Logs, start: u64) {
+    logs.serve(&orders(), led_by(THERE, 2));
+    let end = EpochEnd { epoch: None, end_offset: Offset(start) };
+    let answer = EpochAnswer { leader_epoch: LeaderEpoch(2), end };
+    logs.deliver(&orders(), THERE, Msg::EpochEndOffset(answer));
+}
+
+#[test]
+fn a_follower_that_is_killed_while_it_empties_its_log_keeps_its_end() {
+    let folder = Folder::new("emptied");
+    with_partition(Some(folder.path()), THERE, async |logs, mut messages| {
+        logs.deliver(&orders(), THERE, fetched(1, 0..2, 0));
+        while !matches!(messages.recv().await.unwrap(), (.., Msg::Fetch(fetch)) if fetch.offset == Offset(2))
+        {
+        }
+        // The test ends while the first change waits for the disk, so no later one happens.
+        follow_empty_leader(&logs, 2);
+    });
+    with_partition(Some(folder.path()), HERE, async |logs, _messages| {
+        assert_eq!(logs.readable(&orders()).unwrap().end, Offset(2));
+    });
+}
+
+#[test]
+fn a_follower_keeps_new_records_at_offsets_that_were_deleted_before() {
+    with_partition(None, THERE, async |logs, _messages| {
+        logs.deliver(&orders(), THERE, fetched(1, 9..10, 9));
+        // The last replica in sync has lost its disk, and the offsets begin again.
+        follow_empty_leader(&logs, 0);
+        logs.deliver(&orders(), THERE, fetched(2, 0..2, 0));
+        logs.expire().await;
+        assert_eq!(logs.readable(&orders()), Some(Offset(0)..Offset(2)));
+    });
+}

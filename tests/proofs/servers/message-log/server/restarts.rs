@@ -141,6 +141,27 @@ fn a_gap_after_a_loss_of_power_ends_the_log() {
 }
 
 #[test]
+fn a_producer_goes_on_in_a_new_epoch_after_a_lost_record() {
+    let folder = Folder::new("lost");
+    with_server(Some(folder.path()), async |server| {
+        let mut client = Client::new(&server);
+        assert_eq!(create(&mut client, 1, &[]).await, 0);
+        assert_eq!(produced(&mut client, 0, of_producer(7, 0).bytes()).await, (0, 0));
+        assert_eq!(produced(&mut client, 0, of_producer(7, 1).bytes()).await, (0, 1));
+    });
+    let last = OpenOptions::new().write(true).open(&segments(&folder, "orders-0")[0]).unwrap();
+    last.set_len(of_producer(7, 0).bytes().len() as u64).unwrap();
+    lose_power(&folder);
+    with_server(Some(folder.path()), async |server| {
+        let mut client = Client::new(&server);
+        let gap = ResponseError::OutOfOrderSequenceNumber.code();
+        assert_eq!(produced(&mut client, 0, of_producer(7, 2).bytes()).await, (gap, -1));
+        let stamp = Stamp { id: ProducerId(7), epoch: ProducerEpoch(1), sequence: Sequence(0) };
+        assert_eq!(produced(&mut client, 0, one("next").stamped(stamp).bytes()).await, (0, 1));
+    });
+}
+
+#[test]
 fn after_a_loss_of_power_only_records_that_were_forced_to_the_disk_count() {
     let folder = Folder::new("power");
     for (flush, wanted) in [(Flush::Written, 0), (Flush::Synced, 1), (Flush::Written, 0)] {

@@ -132,5 +132,10 @@ fn a_refused_batch_is_no_duplicate_after_old_segments_went() {
         let why = ResponseError::OutOfOrderSequenceNumber.code();
         assert_eq!(produced(&mut client, 0, stamped(0).bytes()).await, (why, -1));
         assert_eq!(produced(&mut client, 0, stamped(1).bytes()).await, (0, 3));
+        // Nor is it a duplicate when it is older than all five batches that the table knows.
+        for (sequence, offset) in (2..8).zip(4..) {
+            assert_eq!(produced(&mut client, 0, stamped(sequence).bytes()).await, (0, offset));
+            assert_eq!(produced(&mut client, 0, stamped(0).bytes()).await, (why, -1));
+        }
     });
 }

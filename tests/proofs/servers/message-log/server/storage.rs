@@ -228,12 +228,17 @@ fn a_copy_without_the_topics_is_refused_and_stays() {
 #[test]
 fn a_new_partition_costs_no_fsync_on_the_servers_thread() {
     let folder = Folder::new("new");
-    with_server(Some(folder.path()), async |server| {
-        assert_eq!(create(&mut Client::new(&server), 1, &[]).await, 0);
+    let mut config = config(Some(folder.path()));
+    config.flush = Flush::Synced;
+    with(config, async |server| {
+        let mut client = Client::new(&server);
+        assert_eq!(create(&mut client, 1, &[]).await, 0);
+        assert_eq!(produced(&mut client, 0, one("lamp").bytes()).await, (0, 0));
         // Each file whose content is replaced costs one.
         let files = fs::read_dir(folder.path().join("orders-0")).unwrap();
-        let names: Vec<_> = files.map(|file| file.unwrap().file_name()).collect();
-        assert_eq!(names, ["topic"]);
+        let mut names: Vec<_> = files.map(|file| file.unwrap().file_name()).collect();
+        names.sort();
+        assert_eq!(names, ["00000000000000000000.log", "topic"]);
     });
 }
 
