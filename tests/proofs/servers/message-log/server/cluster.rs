@@ -280,8 +280,10 @@ fn a_broker_that_has_lost_a_folder_gets_its_records_back() {
         brokers.rejoin(replaced - 1).await;
         let copy = |id| fs::read(&segments(&brokers.folder, &format!("{id}/orders-0"))[0]).unwrap();
         assert!((1..=3).all(|id| copy(id) == copy(replaced)));
-        let found = all(&mut brokers.leader().await, 0, 0).await;
-        assert_eq!(found, [(0, "0".to_string()), (1, "1".to_string())]);
+        let mut client = None;
+        assert_eq!(brokers.store(&mut client, &numbered(2)).await, 2);
+        let wanted = [0, 1, 2].map(|number| (number, number.to_string()));
+        assert_eq!(all(&mut client.unwrap(), 0, 0).await, wanted);
     });
 }
 
