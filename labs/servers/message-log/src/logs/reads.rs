@@ -33,7 +33,7 @@ pub(super) fn is_repeated(input: &Input<Msg, Timer, Op>, log: &Log) -> bool {
         return false;
     };
     let first = fetched.batches.first();
-    first.is_some_and(|batch| batch.base_offset() < log.end())
+    first.is_some_and(|batch| batch.next_offset() <= log.end())
 }
 
 /// Who reads records of a partition, and from where.

@@ -1,7 +1,7 @@
 //! What brokers copy from each other: a partition without the rest of its broker.
 
 use crate::client::Folder;
-use crate::requests::one;
+use crate::requests::{one, record};
 #[cfg(unix)]
 use crate::storage::segments;
 use dist_message_log::{
@@ -270,6 +270,20 @@ fn a_follower_keeps_new_records_at_offsets_that_were_deleted_before() {
         follow_empty_leader(&logs, 0);
         logs.deliver(&orders(), THERE, fetched(2, 0..2, 0));
         logs.expire().await;
+        assert_eq!(logs.readable(&orders()), Some(Offset(0)..Offset(2)));
+    });
+}
+
+#[test]
+fn an_empty_follower_whose_log_begins_inside_a_batch_catches_up() {
+    with_partition(None, THERE, async |logs, _messages| {
+        logs.deliver(&orders(), THERE, fetched(1, 1..1, 1));
+        // A leader that has lost its log has stored two records in one batch at offset 0.
+        let batch = Batch::of(&vec![record("lamp", 100); 2]).placed(Offset(0), EPOCH);
+        let (batches, high_watermark, start) = (vec![batch], Offset(2), Offset(0));
+        let answer = Msg::Fetched(Fetched { leader_epoch: EPOCH, batches, high_watermark, start });
+        logs.deliver(&orders(), THERE, answer.clone());
+        logs.deliver(&orders(), THERE, answer);
         assert_eq!(logs.readable(&orders()), Some(Offset(0)..Offset(2)));
     });
 }
