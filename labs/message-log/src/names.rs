@@ -109,10 +109,30 @@ impl Sequence {
 }
 
 /// Identifies a request of a client, and the reply to it.
+///
+/// The highest bit is a flag. An idempotent producer sets it to *resume*: all its earlier batches
+/// are answered, so the broker must not wait for them, even if it has lost or deleted them.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
 )]
 pub struct RequestId(pub u64);
+
+impl RequestId {
+    const RESUME: u64 = 1 << 63;
+
+    /// The id with the lower 63 bits of `number`, and without the flag.
+    pub(crate) fn plain(number: u64) -> RequestId {
+        RequestId(number & !RequestId::RESUME)
+    }
+    /// The same id with the flag.
+    pub(crate) fn resuming(self) -> RequestId {
+        RequestId(self.0 | RequestId::RESUME)
+    }
+    /// Whether the flag is set.
+    pub(crate) fn resumes(self) -> bool {
+        self.0 & RequestId::RESUME != 0
+    }
+}
 
 /// The number of a rebalance of a consumer group.
 #[derive(

@@ -46,8 +46,11 @@ pub struct Producer {
     turn: u32,
     /// Partitions in which nothing leaves until [`Timer::Pause`]: a batch has failed.
     paused: BTreeSet<u32>,
-    /// Requests that leave as [`Msg::Resume`].
+    /// Requests that leave with the flag to resume: see [`RequestId`].
     resumed: BTreeSet<RequestId>,
+    /// The date of this start in microseconds, which is added to each id in a message. A process
+    /// numbers its operations from 0, so a late answer to an earlier run could fit a new batch.
+    id_base: u64,
     /// The producer id and the number of this run; `None` if it is not idempotent.
     identity: Option<(ProducerId, ProducerEpoch)>,
 }
@@ -85,14 +88,16 @@ impl Node for Producer {
             turn: 0,
             paused: BTreeSet::new(),
             resumed: BTreeSet::new(),
+            id_base: cx.wall().as_unix_micros().unsigned_abs(),
             identity,
         }
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, _: Addr, msg: Msg) {
-        let Msg::Reply(request, reply) = msg else {
+        let Msg::Reply(id, reply) = msg else {
             return;
         };
+        let request = RequestId::plain(id.0.wrapping_sub(self.id_base));
         // An answer to an earlier attempt can come after the batch was settled.
         let Some((partition, batch)) = self.take(request) else {
             return;
@@ -236,11 +241,11 @@ impl Producer {
                 acks: cfg.acks,
                 batch: content,
             };
+            let mut id = RequestId::plain(request.0.wrapping_add(self.id_base));
             if self.resumed.contains(&request) {
-                cx.send(broker, Msg::Resume(request, produce));
-            } else {
-                cx.send(broker, Msg::Request(request, produce));
+                id = id.resuming();
             }
+            cx.send(broker, Msg::Request(id, produce));
             self.sent_to.insert(request, broker);
             cx.set_timer(Timer::NoAnswer(request), cfg.retry_after);
             queue.left(batch);
@@ -296,7 +301,7 @@ impl Producer {
     }
 }
 
-/// Identifies the request of a batch, in every attempt.
+/// Identifies the request of a batch within this run, in every attempt.
 fn request_of(batch: &Outgoing) -> RequestId {
-    RequestId(batch.records[0].0.number())
+    RequestId::plain(batch.records[0].0.number())
 }

@@ -63,7 +63,8 @@ pub enum Reply {
         /// The offset of the next record that a consumer will read.
         offset: Offset,
     },
-    /// The request had no effect.
+    /// The request had no effect, with one exception: a broker that stops leading also refuses the
+    /// batches that wait for their commit, and the next leader can still commit those.
     Refused(Refusal),
 }
 
@@ -84,7 +85,8 @@ pub enum Refusal {
         /// The offset of the first record in the log.
         start: Offset,
     },
-    /// The batch does not follow the producer's last batch in this log, and is no copy of an earlier one (stage 5).
+    /// The batch does not follow the producer's last batch in this log, and is no copy of one that
+    /// the broker remembers (stage 5).
     OutOfOrderSequence,
     /// A later run of this producer has written to the partition (stage 5).
     ProducerFenced,

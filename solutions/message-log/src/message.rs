@@ -52,9 +52,6 @@ pub enum Msg {
     Group(RequestId, GroupRequest),
     /// From a coordinator to a member, with the id of the request (stage 6).
     GroupReply(RequestId, GroupReply),
-    /// From an idempotent producer to a broker: a [`Request::Produce`] whose earlier batches are
-    /// all answered. The broker does not wait for them, even if it has lost or deleted them.
-    Resume(RequestId, Request),
 }
 
 /// The timers of all roles.

@@ -235,11 +235,12 @@ impl Node for Replica {
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
-        let gap = match msg {
-            Msg::Resume(..) => Gap::Accept,
-            _ => Gap::Refuse,
-        };
-        if let Msg::Request(id, request) | Msg::Resume(id, request) = msg {
+        if let Msg::Request(id, request) = msg {
+            let gap = if id.resumes() {
+                Gap::Accept
+            } else {
+                Gap::Refuse
+            };
             return self.serve(cx, Caller::Peer(from, id), request, gap);
         }
         if matches!(self.duty, Duty::Nothing(_)) {

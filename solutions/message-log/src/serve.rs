@@ -33,7 +33,7 @@ pub(crate) enum Wants {
 pub(crate) enum Gap {
     /// The predecessor may still arrive, and would then look like a copy.
     Refuse,
-    /// The producer waits for no earlier batch: see [`Msg::Resume`].
+    /// The producer resumes, and so waits for no earlier batch: see [`crate::RequestId`].
     Accept,
     /// Accept it if the producer may be forgotten. This is for Kafka's clients: they cannot resume.
     IfForgotten,

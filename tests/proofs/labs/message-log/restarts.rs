@@ -1,13 +1,13 @@
-//! Brokers and a controller that crash, stop in an orderly way, or lose a disk.
+//! Brokers, a controller and a producer that crash, stop in an orderly way, or lose a disk.
 
 use crate::support::brokers::*;
 use crate::support::*;
 use dist_message_log::{
-    Acks, Batching, Cast, CastConfig, Flush, LeaderEpoch, Msg, Offset, Op, Partition,
-    ProducerConfig, ProducerId, Record, ReplicaConfig, Timer,
+    Acks, Batching, Cast, CastConfig, Flush, LeaderEpoch, Msg, Offset, Op, Partition, Producer,
+    ProducerConfig, ProducerId, Record, ReplicaConfig, Reply, Timer,
 };
-use node::Addr;
-use node::driver::{Effect, Files};
+use node::driver::{self, Effect, Files, Input, Moment, Output};
+use node::{Addr, LocalTime, OpId, WallTime};
 use sim::explore::{Budget, Scope};
 use sim::{Scenario, Script, grade, ms};
 
@@ -229,4 +229,40 @@ fn a_producer_with_several_batches_gets_past_a_dead_broker() {
             w.expect_eq(values(w, S1), orders.map(String::from).to_vec(), "the leader's log");
         });
     });
+}
+
+/// The simulator never repeats an [`OpId`], but a real process counts from 0 at each start.
+#[test]
+fn an_answer_to_a_producers_earlier_run_acknowledges_nothing() {
+    let cfg = ProducerConfig {
+        brokers: vec![vec![S1]],
+        partitions: 1,
+        acks: Acks::All,
+        batching: Batching { records: 1, linger: ms(0), in_flight: 1 },
+        retry_after: ms(50),
+        idempotent: Some(ProducerId(7)),
+    };
+    let mut disk = Files::default();
+    // A run sends one record, and receives an answer: to `late`, or else to its own request.
+    let mut run = |date, late: Option<_>| {
+        let wall = WallTime::from_unix_micros(date);
+        let at = Moment { me: PRODUCER, now: LocalTime::from_micros(0), wall };
+        let mut out = Output::default();
+        let mut producer: Producer = driver::boot(at, &cfg, &mut disk, &mut out);
+        let send = Input::Op(OpId::external(0), Op::Send(Record::of("pay")));
+        driver::step(&mut producer, at, &cfg, &mut disk, send, &mut out);
+        let Some(&Effect::Send { msg: Msg::Request(id, _), .. }) = out.effects.last() else {
+            panic!("a full batch leaves at once");
+        };
+        let stored = Reply::Produced { base_offset: Some(Offset(0)) };
+        let answer = Input::Message(S1, Msg::Reply(late.unwrap_or(id), stored));
+        driver::step(&mut producer, at, &cfg, &mut disk, answer, &mut out);
+        (id, out.effects.iter().any(|effect| matches!(effect, Effect::Ret { .. })))
+    };
+    let (first, is_acknowledged) = run(5_000_000, None);
+    assert!(is_acknowledged, "the broker has answered this run");
+    for date in [6_000_000, 4_000_000] {
+        let (_, is_acknowledged) = run(date, Some(first));
+        assert!(!is_acknowledged, "no broker has received the record of this run");
+    }
 }

@@ -55,10 +55,6 @@ fn msg(msg: &Msg) -> Label {
         Msg::Group(_, request) => label(group_text(request), Class::Request),
         Msg::GroupReply(_, GroupReply::Refused(why)) => label(in_words(why), Class::Refusal),
         Msg::GroupReply(_, reply) => label(answer_text(reply), Class::Reply),
-        // These tests must also compile with given code that has no `Msg::Resume`.
-        other if format!("{other:?}").starts_with("Resume") => {
-            label("append again · all earlier batches are answered", Class::Request)
-        }
         // A message that a learner has added.
         other => label(format!("{other:?}"), Class::Request),
     }
