@@ -27,7 +27,7 @@ pub struct ProducerConfig {
     pub batching: Batching,
     /// A request that is not answered for this long has failed. A failed one is repeated after this long.
     pub retry_after: Duration,
-    /// The id of an idempotent producer (stage 5).
+    /// The id of an idempotent producer (stage 5). After a lost disk, it must be a new one.
     pub idempotent: Option<ProducerId>,
 }
 
@@ -38,12 +38,19 @@ pub struct Producer {
     queues: BTreeMap<u32, Queue>,
     /// The broker that is asked next, by partition: its place in `brokers`.
     asked: BTreeMap<u32, usize>,
+    /// The broker that each unanswered request was last sent to.
+    sent_to: BTreeMap<RequestId, Addr>,
     /// Records that wait for [`Partitioner::route`], in order.
     held: VecDeque<(OpId, Record)>,
     /// The partition of the next record without a key.
     turn: u32,
     /// Partitions in which nothing leaves until [`Timer::Pause`]: a batch has failed.
     paused: BTreeSet<u32>,
+    /// Requests that leave with the flag to resume: see [`RequestId`].
+    resumed: BTreeSet<RequestId>,
+    /// The date of this start in microseconds, which is added to each id in a message. A process
+    /// numbers its operations from 0, so a late answer to an earlier run could fit a new batch.
+    id_base: u64,
     /// The producer id and the number of this run; `None` if it is not idempotent.
     identity: Option<(ProducerId, ProducerEpoch)>,
 }
@@ -76,17 +83,21 @@ impl Node for Producer {
             },
             queues: BTreeMap::new(),
             asked: BTreeMap::new(),
+            sent_to: BTreeMap::new(),
             held: VecDeque::new(),
             turn: 0,
             paused: BTreeSet::new(),
+            resumed: BTreeSet::new(),
+            id_base: cx.wall().as_unix_micros().unsigned_abs(),
             identity,
         }
     }
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, _: Addr, msg: Msg) {
-        let Msg::Reply(request, reply) = msg else {
+        let Msg::Reply(id, reply) = msg else {
             return;
         };
+        let request = RequestId::plain(id.0.wrapping_sub(self.id_base));
         // An answer to an earlier attempt can come after the batch was settled.
         let Some((partition, batch)) = self.take(request) else {
             return;
@@ -97,6 +108,13 @@ impl Node for Producer {
             _ => None,
         };
         let queue = self.queues.entry(partition).or_default();
+        let mut unanswered = queue.waiting.iter().chain(&queue.in_flight);
+        let is_oldest = unanswered.all(|other| other.number > batch.number);
+        if is_oldest && refusal == Some(Refusal::OutOfOrderSequence) {
+            // The broker may wait for a batch that it has lost or deleted, and that we will never
+            // send again. If that batch was only late, resuming changes nothing.
+            self.resumed.insert(request);
+        }
         let settled = match (self.identity, reply) {
             (Some(_), reply) => queue.settle(batch, reply),
             (None, Reply::Produced { base_offset }) => Settled::Stored(batch, base_offset),
@@ -115,7 +133,10 @@ impl Node for Producer {
             }
             Settled::Refused(batch, refusal) => self.answer(cx, batch, |_| Ret::NotSent(refusal)),
             Settled::Again => {
-                self.ask_another(cx, partition, refusal);
+                // Only a leader looks at the numbers.
+                if refusal != Some(Refusal::OutOfOrderSequence) {
+                    self.ask_another(cx, partition, request, refusal);
+                }
                 self.paused.insert(partition);
                 cx.set_timer(Timer::Pause(partition), cx.cfg().retry_after);
             }
@@ -136,7 +157,7 @@ impl Node for Producer {
                     return;
                 };
                 self.queues.entry(partition).or_default().retry(batch);
-                self.ask_another(cx, partition, None);
+                self.ask_another(cx, partition, request, None);
                 self.pump(cx, partition);
             }
             _ => {}
@@ -220,7 +241,12 @@ impl Producer {
                 acks: cfg.acks,
                 batch: content,
             };
-            cx.send(broker, Msg::Request(request, produce));
+            let mut id = RequestId::plain(request.0.wrapping_add(self.id_base));
+            if self.resumed.contains(&request) {
+                id = id.resuming();
+            }
+            cx.send(broker, Msg::Request(id, produce));
+            self.sent_to.insert(request, broker);
             cx.set_timer(Timer::NoAnswer(request), cfg.retry_after);
             queue.left(batch);
         }
@@ -242,6 +268,8 @@ impl Producer {
 
     /// Answers the operations of a batch; `answer` gets the place of the record in the batch.
     fn answer(&mut self, cx: &mut Ctx<'_, Self>, batch: Outgoing, answer: impl Fn(u64) -> Ret) {
+        self.sent_to.remove(&request_of(&batch));
+        self.resumed.remove(&request_of(&batch));
         self.partitioner.unacknowledged -= batch.records.len() as u64;
         for ((id, _), n) in batch.records.into_iter().zip(0..) {
             cx.ret(id, answer(n));
@@ -249,7 +277,13 @@ impl Producer {
     }
 
     /// The next request of this partition goes to the leader that the refusal names, or to the next broker.
-    fn ask_another(&mut self, cx: &mut Ctx<'_, Self>, partition: u32, refusal: Option<Refusal>) {
+    fn ask_another(
+        &mut self,
+        cx: &mut Ctx<'_, Self>,
+        partition: u32,
+        failed: RequestId,
+        refusal: Option<Refusal>,
+    ) {
         let brokers = &cx.cfg().brokers[partition as usize];
         let named = match refusal {
             Some(Refusal::NotLeader { leader }) => leader,
@@ -257,11 +291,17 @@ impl Producer {
         };
         let named = named.and_then(|leader| brokers.iter().position(|b| *b == leader));
         let asked = self.asked.entry(partition).or_default();
-        *asked = named.unwrap_or(*asked + 1) % brokers.len();
+        if let Some(leader) = named {
+            *asked = leader;
+        } else if self.sent_to.get(&failed) == brokers.get(*asked) {
+            // Batches that fail together must move on only once. Otherwise each goes to another
+            // broker, and the first one may never reach the leader.
+            *asked = (*asked + 1) % brokers.len();
+        }
     }
 }
 
-/// Identifies the request of a batch, in every attempt.
+/// Identifies the request of a batch within this run, in every attempt.
 fn request_of(batch: &Outgoing) -> RequestId {
-    RequestId(batch.records[0].0.number())
+    RequestId::plain(batch.records[0].0.number())
 }
