@@ -2,7 +2,8 @@
 // run.
 //
 // Every page loads this script, so it only decides when to load the picture itself, which is in `src/assets/live`.
-// A shared run has the address `#run/NAME/LINK`. NAME is the puzzle's id, or else the lab.
+// A shared run has the address `#run/NAME/LINK`. NAME is the puzzle's id, or else the lab. The address
+// `?yours#ID` opens the picture with this id on the learner's code.
 'use strict';
 (() => {
   const folder = new URL('../assets/live/', /** @type {HTMLScriptElement} */ (document.currentScript).src);
@@ -78,6 +79,9 @@
       if (!entry?.yours || this.matches('[puzzle], [ours-only]')) return;
       const { Sides } = await import(new URL('sides.js', folder).href);
       this.sides = await Sides.offer(this, entry, picture);
+      // The choice follows the learner's saves for as long as it stands, so nothing waits for it.
+      if (new URLSearchParams(location.search).has('yours') && location.hash === `#${this.id}`)
+        void this.sides?.choose('yours');
     }
 
     async load() {

@@ -15,6 +15,7 @@ import { practice } from './practice.mjs';
 import { reading } from './reading.mjs';
 import { longRuns } from './runs.mjs';
 import { schedules } from './schedule.mjs';
+import { shortCourse } from './short.mjs';
 import { THEMES, accessible, check, done, finish, must, open } from './harness.mjs';
 
 const given = {};
@@ -260,6 +261,13 @@ async function served() {
     await page.locator('.ls-hint button').click();
     await page.getByText('compare inside the server’s step').waitFor({ timeout: 60_000 });
   });
+  await check('served: on the short course, the view follows the runner, and the results have no points', async () => {
+    const full = report(test('a_free_lock_is_granted', 'passed'));
+    write('.lab/results.json', JSON.stringify({ ...JSON.parse(full), short: true }));
+    await page.locator('html.short').getByText('✓ The lock table: 1 passed', { exact: true }).waitFor({ timeout: 60_000 });
+    write('.lab/results.json', report(test('a_free_lock_is_granted', 'passed'), test('an_owner_releases', 'failed')));
+    await page.locator('html:not(.short)').getByText('3 of 15 points').waitFor({ timeout: 60_000 });
+  });
   await check('served: axe with results open, five themes', () => accessible(page, THEMES));
   await check('served: a changed page loads again by itself', async () => {
     const source = path.join(site, 'book/src/lock/1-figures.md');
@@ -326,6 +334,7 @@ if (given.book) await schedules(given.book);
 if (given.book) await practice(given.book);
 if (given.book) await addresses(given.book);
 if (given.book) await reading(given.book);
+if (given.book) await shortCourse(given.book);
 await chartsAndQuestions();
 await otherWays();
 if (given.stock && given.book) await stock();

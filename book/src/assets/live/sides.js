@@ -126,9 +126,10 @@ export class Sides {
   show(state, text = '') {
     const { bar, view } = this;
     const folder = html`<code>labs/${this.lab}</code>`;
+    const lent = document.documentElement.matches('.short') ? ', together with the code that we lent you' : '';
     const usual =
       bar.dataset.side === 'yours'
-        ? html`This is your code in ${folder}. It runs again when you save.`
+        ? html`This is your code in ${folder}${lent}. It runs again when you save.`
         : html`“Yours” runs your code in ${folder}.`;
     bar.dataset.state = state;
     for (const button of bar.querySelectorAll('button')) button.ariaPressed = String(button.value === bar.dataset.side);

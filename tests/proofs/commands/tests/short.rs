@@ -11,6 +11,7 @@ lab = "toy"
 stage = 1
 tasks = ["1.2"]
 obvious."1.2" = "return `left`"
+given."1.2" = "`left` is given."
 idea = "Only the two numbers matter."
 "#;
 
@@ -43,7 +44,12 @@ fn it_never_starts_unasked_and_a_handout_has_none() {
         .ends_with(0)
         .has("nothing was changed");
     assert_eq!(copy.read(LIB), before);
+    copy.write("book/src/short-course.md", "# The short course\n");
+    let entry = "[The short course](short-course.md)\n\n# The labs";
+    copy.edit("book/src/SUMMARY.md", "# The labs", entry);
     let handout = hand_out(&copy, "short_handout", "toy");
+    assert!(!handout.read("book/src/SUMMARY.md").contains("short"));
+    handout.lab("check links").ends_with(0);
     handout
         .lab("short --yes")
         .ends_with(2)
@@ -181,11 +187,15 @@ mod window {
     #[test]
     fn an_open_window_follows_it_and_gives_no_points() {
         let copy = with_course(Copy::of_the_workbook("short_follows"));
-        copy.write("book/src/toy/1-sum.md", "### Task 1.2: add\n");
+        let chapter = "### Task 1.2: add\nAdd <span class=\"full-only\">all of </span>them.\n";
+        copy.write("book/src/toy/1-sum.md", chapter);
         let mut seat = Seat::of(copy.command("watch"));
         seat.wait_for(KEYS);
         copy.lab("short --yes").ends_with(0);
         seat.wait_for("Try the obvious version first: return `left`");
+        seat.press(b'i');
+        seat.wait_for("Add them.");
+        seat.wait_for("`left` is given.");
         copy.edit(LIB, OWN_TODO, "right + left");
         seat.wait_for("You have finished the short course");
         copy.lab("short --leave").ends_with(0);

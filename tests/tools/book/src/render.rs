@@ -3,6 +3,7 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use lab_figures::short::Course;
 use mdbook_driver::MDBook;
 use mdbook_driver::config::Config;
 use mdbook_driver::errors::Error;
@@ -63,9 +64,11 @@ fn render(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
     let (source, mut faults) = (driver.source_dir(), Vec::new());
+    let course = Course::read(&source).map_err(Error::msg)?;
     driver.book.for_each_chapter_mut(|page| {
-        let file = source.join(page.source_path.clone().unwrap_or_default());
-        match lab_figures::filled(&file, &page.content) {
+        let path = page.source_path.clone().unwrap_or_default();
+        let marked = course.marked(&path, &page.content);
+        match marked.and_then(|text| lab_figures::filled(&source.join(&path), &text)) {
             Ok(text) => page.content = text,
             Err(fault) => faults.push(fault),
         }

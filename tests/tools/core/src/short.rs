@@ -15,11 +15,15 @@ use crate::workbook::Workbook;
 use crate::workbook::manifest::{self, Lab, Stage};
 use lab::error::Error;
 use serde::Deserialize;
+use serde::de::IgnoredAny;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 /// No handout has this file.
 pub const FILE: &str = "tests/graded/short-course.toml";
+
+/// The book's page about the course. No handout has it either.
+pub const PAGE: &str = "book/src/short-course.md";
 
 /// The command that ends the short course, as a message names it.
 pub const LEAVE: &str = "`cargo lab short --leave`";
@@ -41,11 +45,16 @@ pub struct Step {
     /// For a task, the tempting mistake that the learner is asked to make first.
     #[serde(default)]
     pub obvious: BTreeMap<String, String>,
+    /// For a task, the given and lent code that it needs.
+    #[serde(default)]
+    pub given: BTreeMap<String, String>,
     /// The first and the second hint, where those of the stage speak of lent tasks.
     pub question: Option<String>,
     pub idea: Option<String>,
     /// At a lab's last step: the address in the book of a picture that runs the learner's functions.
     pub ending: Option<String>,
+    /// The keys that only the book reads and checks.
+    pub book: Option<IgnoredAny>,
 }
 
 impl Step {

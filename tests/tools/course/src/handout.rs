@@ -181,6 +181,7 @@ impl Handout<'_> {
             || archive::is_hidden_test(path)
             || path == Path::new(checksums::LAST_RELEASE)
             || path == Path::new(lab_core::short::FILE)
+            || path == Path::new(lab_core::short::PAGE)
         {
             return false;
         }

@@ -1,5 +1,6 @@
 //! Speaks mdBook's protocol for preprocessors: `[context, book]` on the standard input, and the book on the standard output.
 
+use lab_figures::short::Course;
 use serde_json::Value;
 use std::error::Error;
 use std::io;
@@ -26,19 +27,25 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
         .as_str()
         .ok_or("mdBook has named no folder")?;
     let source = context["config"]["book"]["src"].as_str().unwrap_or("src");
-    fill(&mut book, &Path::new(root).join(source))?;
+    let source = Path::new(root).join(source);
+    fill(&mut book, &source, &Course::read(&source)?)?;
     println!("{book}");
     Ok(())
 }
 
 /// Fills each chapter at any depth.
-fn fill(part: &mut Value, source: &Path) -> Result<(), String> {
+fn fill(part: &mut Value, source: &Path, course: &Course) -> Result<(), String> {
     if let (Some(page), Some(text)) = (part["source_path"].as_str(), part["content"].as_str()) {
-        part["content"] = lab_figures::filled(&source.join(page), text)?.into();
+        let text = course.marked(Path::new(page), text)?;
+        part["content"] = lab_figures::filled(&source.join(page), &text)?.into();
     }
     match part {
-        Value::Array(parts) => parts.iter_mut().try_for_each(|part| fill(part, source)),
-        Value::Object(parts) => parts.values_mut().try_for_each(|part| fill(part, source)),
+        Value::Array(parts) => parts
+            .iter_mut()
+            .try_for_each(|part| fill(part, source, course)),
+        Value::Object(parts) => parts
+            .values_mut()
+            .try_for_each(|part| fill(part, source, course)),
         _ => Ok(()),
     }
 }

@@ -5,6 +5,9 @@ use crate::{fences, html, wrap};
 use std::fs;
 use std::path::Path;
 
+/// Begins words that the short course leaves out.
+const FULL_ONLY: &str = "<span class=\"full-only\">";
+
 /// The Markdown of a stage's chapter.
 pub struct Chapter(String);
 
@@ -30,6 +33,20 @@ impl Chapter {
         Chapter(style::visible(
             &fs::read_to_string(path).unwrap_or_default(),
         ))
+    }
+
+    /// The chapter without its checkpoints, and without the words that are only for the full course.
+    pub fn short(&self) -> Chapter {
+        let mut parts = self.0.split(FULL_ONLY);
+        let mut text = parts.next().unwrap_or_default().to_string();
+        text.extend(parts.filter_map(|part| Some(part.split_once("</span>")?.1)));
+        let mut is_checkpoint = false;
+        let lines = text.split_inclusive('\n').filter(|line| {
+            is_checkpoint &= line.starts_with('>');
+            is_checkpoint |= line.starts_with("> **Checkpoint**");
+            !is_checkpoint
+        });
+        Chapter(lines.collect())
     }
 
     /// The task with this number, such as `1.1`.
@@ -66,7 +83,7 @@ impl Chapter {
         let title = prose.find_map(|(_, line)| heading(line).filter(|text| is_wanted(text)))?;
         let mut blocks = Vec::new();
         while let Some((at, line)) = lines.next() {
-            let text = line.trim();
+            let text = line.trim().trim_start_matches(FULL_ONLY);
             if let Some(fence) = fence_at(at).filter(|_| !text.starts_with("{{#")) {
                 if fence.code.contains(&at) {
                     blocks.push(Block::Verbatim(line.to_string()));
@@ -102,6 +119,12 @@ impl Chapter {
 }
 
 impl Task {
+    /// Appends a paragraph of Markdown.
+    pub fn add(&mut self, paragraph: &str) {
+        add_prose(&mut self.blocks, "");
+        self.blocks.push(Block::Prose(without_markup(paragraph)));
+    }
+
     /// The heading and the text, broken at `width`.
     pub fn shown(&self, width: usize) -> String {
         let title = format!("\n  {}\n", paint(Color::Bold, &self.title));
@@ -187,6 +210,18 @@ mod tests {
             ## let sum = first + second + third;\n\n  1. One item.\n  2. Two.\n\n      \
             (The book shows this part.)\n";
         assert_eq!(without_colors(&shown), wanted);
+    }
+
+    #[test]
+    fn the_short_course_has_no_checkpoint_and_no_words_of_the_full_one() {
+        let text = "### Task 1.1: add\nAdd.\n<span class=\"full-only\">Then\nwait.</span> Save.\n\n\
+            > **Checkpoint** after\n> an hour.\n\n> A rule.\n";
+        let shown = |chapter: &Chapter| without_colors(&chapter.task("1.1").unwrap().shown(80));
+        let full = Chapter(text.into());
+        let wanted = "  Add. Then wait. Save.\n\n  Checkpoint after an hour.\n\n  A rule.\n";
+        assert!(shown(&full).ends_with(wanted), "{}", shown(&full));
+        let wanted = "\n  Task 1.1: add\n  Add. Save.\n\n  A rule.\n";
+        assert_eq!(shown(&full.short()), wanted);
     }
 
     #[test]

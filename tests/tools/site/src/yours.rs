@@ -96,10 +96,9 @@ fn problem(message: &str, at: Option<u64>) -> Value {
 fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
     let message = channel::short(panic["message"].as_str().unwrap_or_default());
     let location = panic["location"].as_str().unwrap_or_default();
-    let place = match (
-        program.function(&panic["function"]),
-        paths::in_lab(location, &lab.name),
-    ) {
+    let function = program.function(&panic["function"]);
+    let code = functions::whose(function);
+    let place = match (function, paths::in_lab(location, &lab.name)) {
         (Some(function), Some(line)) => format!("in {}, at {line}", function.name),
         // A line of the standard library would tell the learner nothing.
         (Some(function), None) => format!("in {function}"),
@@ -108,21 +107,22 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
     };
     match panic["todo"].is_string() {
         true => format!("This picture needs code that is still to do, {place}."),
-        false => format!("Your code has panicked {place}: {message}"),
+        false => format!("{code} has panicked {place}: {message}"),
     }
 }
 
 /// Says why the program has ended without an answer.
 fn describe_end(ran: &ProcessOutput, function: Option<&functions::Function>) -> String {
     let (_, reason) = channel::judge(ran, None);
+    let code = functions::whose(function);
     match (ran.end, function) {
         (End::CpuLimit | End::WallLimit, Some(function)) => {
-            format!("Your code does not return from {function}. Look for an endless loop.")
+            format!("{code} does not return from {function}. Look for an endless loop.")
         }
         (End::CpuLimit | End::WallLimit, None) => "Your code takes too long. Look for a timer of \
             0 ms, for messages that multiply, or for a print that runs very often."
             .to_owned(),
-        (_, Some(function)) => format!("Your code was stopped in {function}: {reason}"),
+        (_, Some(function)) => format!("{code} was stopped in {function}: {reason}"),
         (_, None) => format!("Your code was stopped: {reason}"),
     }
 }

@@ -60,10 +60,11 @@
     return strip;
   }
 
-  /** @param {{labs?: Lab[], done?: Place[], current?: Place, free_hints?: boolean}} all */
+  /** @param {{labs?: Lab[], done?: Place[], current?: Place, free_hints?: boolean, short?: boolean}} all */
   function results(all) {
+    dispatchEvent(new CustomEvent('lab-course', { detail: Boolean(all.short) }));
     markMap(all.done || [], all.current);
-    if (lobby) return summary((all.labs || []).find((o) => o.lab === lobby));
+    if (lobby) return summary(all.short ? undefined : (all.labs || []).find((o) => o.lab === lobby));
     if (!here) return;
     const lab = (all.labs || []).find((o) => o.lab === here.lab);
     const stage =
@@ -94,10 +95,11 @@
     free = Boolean(all.free_hints);
     if (!button.dataset.sure) button.textContent = label();
     if (!tests.length) return; // Of a stage that was never tested, only the hints are known.
+    const points = all.short ? '' : ` · ${stage.points} of ${stage.max} points`;
     const said = `${green ? '✓ ' : ''}${stage.title || `Stage ${here.stage}`}: ${parts
       .filter(([n]) => n)
       .map(([n, word]) => `${n} ${word}`)
-      .join(', ')} · ${stage.points} of ${stage.max} points`;
+      .join(', ')}${points}`;
     const status = find(box, '[role=status]');
     if (status.textContent !== said) status.textContent = said;
     find(box, '.ls-tests').innerHTML = `<ul>${tests.map(row).join('')}</ul>`;
@@ -134,8 +136,11 @@
 
   /** A lab's first page lists its stages. @param {Lab} [lab] */
   function summary(lab) {
-    if (!lab) return;
-    let box = document.querySelector('.lab-strip');
+    let box = document.querySelector('.lab-strip:not(.lab-problem)');
+    if (!lab) {
+      box?.remove();
+      return;
+    }
     if (!box) {
       box = document.createElement('details');
       box.className = 'lab-strip';

@@ -18,6 +18,7 @@ pub fn stamp(book: &Path) -> Stamp {
         book.join("src"),
         book.join("theme"),
         book.join("book.toml"),
+        book.join("src").join(lab_figures::short::FILE),
     ])
 }
 

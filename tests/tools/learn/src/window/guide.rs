@@ -22,7 +22,11 @@ const WIDEST: usize = 100;
 impl Window<'_> {
     fn chapter(&self) -> Chapter {
         let page = standing::page(self.lab, self.stage);
-        Chapter::read(&self.workbook.root.join(page))
+        let chapter = Chapter::read(&self.workbook.root.join(page));
+        match self.workbook.steps.is_empty() {
+            true => chapter,
+            false => chapter.short(),
+        }
     }
 
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
@@ -79,10 +83,11 @@ impl Window<'_> {
             let page = standing::page(self.lab, self.stage);
             say(&format!("  the tasks are in {page}\n"));
         }
-        for task in &tasks {
-            put_task(task);
+        for mut task in tasks {
+            self.add_given(&mut task);
+            put_task(&task);
             say(&self
-                .obvious_version(task)
+                .obvious_version(&task)
                 .map_or(String::new(), |line| format!("\n{line}")));
         }
         self.show_keys();

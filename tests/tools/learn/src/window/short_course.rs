@@ -72,6 +72,14 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
+    /// Adds to a step's task which given and lent code it needs.
+    pub(super) fn add_given(&self, task: &mut Task) {
+        let step = short::step(self.workbook, self.lab, self.stage);
+        if let Some(given) = step.and_then(|(_, step)| step.given.get(&task.number)) {
+            task.add(given);
+        }
+    }
+
     /// Asks for the tempting mistake, if the open task has one.
     pub(super) fn obvious_version(&self, task: &Task) -> Option<String> {
         let (_, step) = short::step(self.workbook, self.lab, self.stage)?;

@@ -2,6 +2,7 @@
 
 use lab::rust_text::{next_body, words};
 use lab::skeleton;
+use lab_core::short::lending;
 use lab_core::source::function_path;
 use lab_core::workbook::manifest::line_of;
 use std::fmt;
@@ -12,6 +13,16 @@ pub struct Function {
     pub name: String,
     /// `labs/hash-ring/src/ring.rs:82`
     place: String,
+    /// Whether the short course has put our code into it.
+    is_lent: bool,
+}
+
+/// The subject of a message about a run that has ended in `function`.
+pub fn whose(function: Option<&Function>) -> &'static str {
+    match function.is_some_and(|function| function.is_lent) {
+        true => "The code that we lent you",
+        false => "Your code",
+    }
 }
 
 impl fmt::Display for Function {
@@ -25,6 +36,7 @@ impl fmt::Display for Function {
 pub fn mark(file: &str, text: &str, all: &mut Vec<Function>) -> String {
     // If the learner has moved the tasks' comments, the functions still have their names and lines.
     let tasks = skeleton::tasks(text).unwrap_or_default();
+    let lent = lending::tasks(&[(file.into(), text.into())].into());
     let mut marked = String::new();
     let mut copied = 0;
     let mut previous_end = 0;
@@ -37,11 +49,17 @@ pub fn mark(file: &str, text: &str, all: &mut Vec<Function>) -> String {
         if !can_mark(before, &text[range.start..open], &text[open + 1..range.end]) {
             continue;
         }
-        if let Some(task) = tasks.iter().find(|task| task.body.0 == open) {
+        let task = tasks.iter().find(|task| task.body.0 == open);
+        let is_lent = task.is_some_and(|task| lent.contains(&task.label));
+        if let Some(task) = task {
             name += &format!(" (task {})", task.label);
         }
         let place = format!("{file}:{}", line_of(text, range.start));
-        all.push(Function { name, place });
+        all.push(Function {
+            name,
+            place,
+            is_lent,
+        });
         marked += &text[copied..=open];
         marked += &format!("let __call = ::lab_calls::Call::begin({});", all.len());
         copied = open + 1;
@@ -56,4 +74,19 @@ fn can_mark(before: &str, signature: &str, body: &str) -> bool {
     let has_inner_attribute =
         words(body).starts_with(&["#", "!"]) || body.contains("//!") || body.contains("/*!");
     !is_const && !is_pointer_type && !has_inner_attribute
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_lent_function_is_not_called_the_learners() {
+        let text = "/// **Task 1.1** (a)\nfn a() {\n    // Lent for the short course: task 1.1 (3fa9c1)\n}\n\n\
+            /// **Task 1.2** (b)\nfn b() {\n}\n";
+        let mut all = Vec::new();
+        mark("lib.rs", text, &mut all);
+        let subjects = Vec::from_iter(all.iter().map(Some).map(whose));
+        assert_eq!(subjects, ["The code that we lent you", "Your code"]);
+    }
 }

@@ -1,0 +1,130 @@
+// The short view of a chapter, and its switch. `tests/tools/figures/src/short.rs` writes the classes that it reads.
+//
+// No element moves, and only `short.css` hides any. So paper and a browser without scripts get the full chapter.
+'use strict';
+(() => {
+  if (document.getElementById('whole-book')) return;
+  const overview = document.querySelector('main a[href$="short-course.html"]');
+  if (location.hash === '#ten-evenings' && overview instanceof HTMLAnchorElement) location.replace(overview.href);
+
+  const SETTING = 'lab-short';
+  const SWITCH = `<div role="group" aria-label="View of the chapters">View:
+<button type="button" value="short">Short course</button> <button type="button" value="full">Full course</button></div>`;
+  const root = document.documentElement;
+  const all = (/** @type {string} */ selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
+  const [end] = all('.short-end');
+  const [choice] = all('.short-switch');
+  const arrows = all('.nav-chapters, .mobile-nav-chapters').map((link) => ({
+    link,
+    full: link.getAttribute('href') ?? '',
+    short: end?.dataset[link.matches('.next') ? 'next' : 'previous'],
+  }));
+  const sections = all('main > :is(h2, h3):is(.lent, .optional, .full-only)').map((heading) => ({
+    heading,
+    content: contentOf(heading),
+    button: document.createElement('button'),
+    isOpen: false,
+  }));
+
+  /** The elements up to the next heading of this rank or a higher one. @param {Element} heading */
+  function contentOf(heading) {
+    const limit = heading.matches('h2') ? 'h2, .short-end' : 'h2, h3, .short-end';
+    const content = [];
+    for (let next = heading.nextElementSibling; next && !next.matches(limit); next = next.nextElementSibling)
+      content.push(next);
+    return content;
+  }
+
+  /** Marks what every step leaves out: the line with the points, the checkpoints, and the answers to lent tasks. */
+  function markFullOnly() {
+    const quotes = all('main > blockquote').filter((quote) => quote.textContent.trim().startsWith('Checkpoint'));
+    const lent = sections.filter(({ heading }) => heading.matches('.lent')).flatMap(({ content }) => content);
+    const answers = lent.filter((element) => element.matches('details'));
+    const opening = all('.short-switch + .short-only + p');
+    for (const element of [...opening, ...quotes, ...answers]) element.classList.add('full-only');
+  }
+
+  function drawFolds() {
+    for (const element of all('.folded')) element.classList.remove('folded');
+    for (const { heading, content, button, isOpen } of sections) {
+      button.textContent = `${heading.matches('.lent') ? 'lent to you' : 'optional'}: ${isOpen ? 'hide' : 'show'}`;
+      button.ariaExpanded = String(isOpen);
+      if (isOpen) continue;
+      for (const element of content) element.classList.add('folded');
+      if (heading.matches('.full-only')) heading.classList.add('folded');
+    }
+    for (const link of all('.on-this-page a[href^="#"]')) {
+      const heading = document.getElementById(link.getAttribute('href')?.slice(1) ?? '');
+      link.closest('li')?.classList.toggle('folded', Boolean(heading?.matches('.folded')));
+    }
+  }
+
+  /** Opens the folds around the element that the address names, and returns that element. */
+  function openTarget() {
+    const [, puzzle] = location.hash.match(/^#run\/([\w-]+)/) ?? [];
+    const target = puzzle
+      ? document.querySelector(`live-run[puzzle="${puzzle}"]`)
+      : document.getElementById(location.hash.slice(1));
+    for (const section of sections)
+      section.isOpen ||= [section.heading, ...section.content].some((part) => part.contains(target));
+    drawFolds();
+    return target;
+  }
+
+  /** @param {boolean} isShort */
+  function show(isShort) {
+    root.classList.toggle('short', isShort);
+    for (const { link, full, short } of arrows) link.setAttribute('href', (isShort && short) || full);
+    for (const button of all('.short-switch button'))
+      button.ariaPressed = String(isShort === (button.getAttribute('value') === 'short'));
+  }
+
+  function wasShort() {
+    try {
+      return localStorage.getItem(SETTING) === 'on';
+    } catch {
+      // The browser forbids storage, so each page begins with the full view.
+      return false;
+    }
+  }
+
+  /** @param {boolean} isShort */
+  function choose(isShort) {
+    show(isShort);
+    try {
+      localStorage.setItem(SETTING, isShort ? 'on' : 'off');
+    } catch {
+      // The browser forbids storage, so the choice holds for this page only.
+    }
+  }
+
+  for (const section of sections.filter(({ heading }) => !heading.matches('.full-only'))) {
+    Object.assign(section.button, { type: 'button', className: 'short-only' });
+    section.button.setAttribute('aria-describedby', section.heading.id);
+    section.button.addEventListener('click', () => {
+      section.isOpen = !section.isOpen;
+      drawFolds();
+    });
+    section.heading.append(section.button);
+  }
+  choice?.insertAdjacentHTML('beforeend', SWITCH);
+  for (const button of all('.short-switch button'))
+    button.addEventListener('click', () => choose(button.getAttribute('value') === 'short'));
+  for (const link of all('.short-steps a')) link.addEventListener('click', () => choice.hidden || choose(true));
+
+  // Under `cargo lab`, the runner chooses the view.
+  addEventListener('lab-course', (event) => {
+    const isShort = /** @type {CustomEvent<boolean>} */ (event).detail;
+    if (choice) choice.hidden = true;
+    if (isShort === root.matches('.short')) return;
+    choose(isShort);
+    if (end) openTarget()?.scrollIntoView();
+  });
+  addEventListener('hashchange', () => end && root.matches('.short') && openTarget()?.scrollIntoView());
+  // By this event, mdBook has added the page's own headings to the sidebar.
+  addEventListener('DOMContentLoaded', drawFolds);
+
+  if (end) markFullOnly();
+  openTarget();
+  show(wasShort());
+})();

@@ -1,0 +1,81 @@
+// The short course in the book: its page, and the short view of its chapters.
+import assert from 'node:assert/strict';
+import { pageOf } from './each-page.mjs';
+import { THEMES, accessible, check, done, must, open } from './harness.mjs';
+
+// Words that are true only in the full course.
+const FULL_ONLY = /\d+ points ·|own tests|✎|Checkpoint|to code\b|[Ss]tretch task|Every test stops/;
+
+export async function shortCourse(book) {
+  const page = await open(pageOf(book, 'introduction.html'));
+  const visit = (name, rest = '') => page.goto(pageOf(book, name) + rest);
+  const text = () => page.locator('main').innerText();
+  const isInSight = (selector) => page.locator(selector).evaluate((one) => one.checkVisibility({ visibilityProperty: true }) && Math.abs(one.getBoundingClientRect().top) < 150);
+  const runnerSays = (isShort) => page.evaluate((detail) => dispatchEvent(new CustomEvent('lab-course', { detail })), isShort);
+
+  await check('short: the address of "Ten evenings" leads to the list of steps', async () => {
+    await visit('install.html');
+    await page.goto(`${pageOf(book, 'introduction.html')}#ten-evenings`, { waitUntil: 'commit' });
+    await page.waitForURL(/short-course\.html$/);
+    const minutes = (await page.locator('.short-steps td:last-child').allTextContents()).map(Number);
+    assert.equal(minutes.length, 14);
+    must(Math.max(...minutes) <= 120 && minutes.reduce((sum, one) => sum + one) <= 15 * 60, `the steps take ${minutes} minutes`);
+  });
+  await check('short: the switch works by keyboard, says which view is on, and is remembered', async () => {
+    await visit('raft/1-election.html');
+    const full = await text();
+    must(full.includes('Every test stops') && !full.includes('Try the obvious'), 'the page does not begin with the full view');
+    await page.getByRole('button', { name: 'Short course', pressed: false }).press('Enter');
+    await page.reload();
+    await page.getByRole('button', { name: 'Short course', pressed: true }).waitFor();
+    assert.match(await text(), /Try the obvious version first: let a candidate count every yes/);
+  });
+  await check('short: a lent task opens by its button, and by a link', async () => {
+    const type = page.locator('pre', { hasText: 'pub struct RequestVote' });
+    must(!(await type.isVisible()), 'it is not folded');
+    await page.locator('#task-13-start-an-election').getByRole('button', { expanded: false }).press('Enter');
+    must(await type.isVisible(), 'it stays folded');
+    await visit('cache/4-leases.html', '#try-herd');
+    must(await isInSight('#try-herd'), 'a link from another page does not open the fold');
+    await visit('cache/4-leases.html', '#task-46-load-once-for-many-tasks');
+    must(await page.getByText('Four tasks call').isVisible(), 'a link in the page does not open a fold in a fold');
+  });
+  await check('short: the arrow keys follow the steps, which show nothing of the full course', async () => {
+    await visit('short-course.html');
+    const steps = await page.locator('.short-steps a').evaluateAll((links) => links.map((link) => link.href));
+    await page.goto(steps[0]);
+    for (const [index, step] of steps.entries()) {
+      await page.waitForURL(step);
+      assert.match(await text(), new RegExp(`Step ${index + 1} of 14`));
+      assert.doesNotMatch(await text(), FULL_ONLY);
+      assert.equal(await page.locator('.nav-chapters.previous').evaluate((link) => link.href), steps[index - 1] ?? pageOf(book, 'short-course.html'));
+      await page.keyboard.press('ArrowRight');
+    }
+    await page.waitForURL(/short-course\.html#the-end$/);
+  });
+  await check('short: paper gets the full chapter', async () => {
+    await visit('raft/1-election.html');
+    await page.emulateMedia({ media: 'print' });
+    const printed = await text();
+    await page.emulateMedia({ media: null });
+    for (const words of ['30 points', 'Every test stops', 'pub struct RequestVote']) must(printed.includes(words), `"${words}" is missing`);
+    assert.doesNotMatch(printed, /Step 5 of|lent to you|View:/);
+  });
+  await check('short: axe in five themes', () => accessible(page, THEMES, '.short-only, .short-switch, .lent'));
+  await check('short: the runner changes the view, and the anchor stays in sight', async () => {
+    await visit('raft/2-replication.html', '#task-24-answer-a-request');
+    for (const isShort of [false, true]) {
+      await runnerSays(isShort);
+      assert.equal(await page.getByText('Step 6 of 14').isVisible(), isShort);
+      must(await isInSight('#task-24-answer-a-request'), 'the anchor is lost');
+    }
+    must(!(await page.locator('.short-switch').isVisible()), 'the switch is still offered');
+  });
+  await done(page);
+  await check('short: without JavaScript, the full chapter stands', async () => {
+    const plain = await open(pageOf(book, 'raft/1-election.html'), { javaScriptEnabled: false });
+    must(await plain.getByText('Every test stops').isVisible(), 'words of the full chapter are hidden');
+    assert.equal(await plain.locator('.short-only:visible, .short-switch:visible').count(), 0);
+    await done(plain);
+  });
+}

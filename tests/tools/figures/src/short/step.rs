@@ -1,0 +1,100 @@
+//! A step of `short-course.toml`, as the book needs it. The runner checks the keys outside of `book`.
+
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+
+#[derive(Deserialize)]
+struct Steps {
+    step: Vec<Step>,
+}
+
+#[derive(Deserialize)]
+pub struct Step {
+    lab: String,
+    stage: u32,
+    pub tasks: Vec<String>,
+    #[serde(default)]
+    pub obvious: BTreeMap<String, String>,
+    #[serde(default)]
+    given: BTreeMap<String, String>,
+    pub ending: Option<String>,
+    pub book: View,
+    /// Its chapter, such as `lock/1-table.md`.
+    #[serde(skip)]
+    pub page: String,
+    #[serde(skip)]
+    title: String,
+}
+
+/// `tests/proofs/docs/short-course.md` explains these keys.
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct View {
+    pub minutes: u32,
+    #[serde(default)]
+    pub before: String,
+    #[serde(default)]
+    pub fold: Vec<String>,
+    #[serde(default)]
+    pub hide: Vec<String>,
+    #[serde(default)]
+    pub show: Vec<String>,
+    #[serde(default)]
+    pub experiment: String,
+}
+
+/// The steps in `text`, each with its chapter from the folder `source`.
+pub fn parse(text: &str, source: &Path) -> Result<Vec<Step>, String> {
+    let mut steps: Steps = toml::from_str(text).map_err(|error| error.to_string())?;
+    for step in &mut steps.step {
+        let missing = format!("cannot read the chapter of {} {}", step.lab, step.stage);
+        (step.page, step.title) = step.chapter(source).ok_or(missing)?;
+    }
+    Ok(steps.step)
+}
+
+impl Step {
+    /// The chapter's path, and its title without the stage's number.
+    fn chapter(&self, source: &Path) -> Option<(String, String)> {
+        let files = fs::read_dir(source.join(&self.lab)).ok()?.flatten();
+        let mut names = files.filter_map(|file| file.file_name().into_string().ok());
+        let start = format!("{}-", self.stage);
+        let name = names.find(|name| name.starts_with(&start) && name.ends_with(".md"))?;
+        let page = format!("{}/{name}", self.lab);
+        let text = fs::read_to_string(source.join(&page)).ok()?;
+        let title = text.lines().next()?.split(['✎', '{']).next()?;
+        let title = title.trim_start_matches(|letter: char| !letter.is_alphabetic());
+        Some((page, title.trim_end().to_string()))
+    }
+
+    /// A link to the chapter. `root` leads to the folder of the book's pages.
+    pub fn link(&self, root: &str) -> String {
+        format!("[{}: {}]({root}{})", self.lab, self.title, self.page)
+    }
+
+    /// Whether the learner writes this task.
+    pub fn has(&self, task: &str) -> bool {
+        self.tasks.iter().any(|own| own == task)
+    }
+
+    pub fn has_advice(&self, task: &str) -> bool {
+        self.given.contains_key(task) || self.obvious.contains_key(task)
+    }
+
+    /// What the learner needs for a task, whose solution is in the file `reference`.
+    pub fn advice(&self, task: &str, reference: &str) -> String {
+        let file = reference.trim_start_matches("../");
+        let mut advice = format!("Open `{}`.", file.replace("solutions/", "labs/"));
+        if let Some(given) = self.given.get(task) {
+            advice += &format!(" {given}");
+        }
+        if let Some(mistake) = self.obvious.get(task) {
+            advice += &format!(
+                "\n\n**Try the obvious version first:** {mistake}. Save, and see it break."
+            );
+        }
+        advice
+    }
+}
