@@ -11,7 +11,8 @@
   const SWITCH = `<div role="group" aria-label="View of the chapters">View:
 <button type="button" value="short">Short course</button> <button type="button" value="full">Full course</button></div>`;
   const root = document.documentElement;
-  const all = (/** @type {string} */ selector) => /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
+  const all = (/** @type {string} */ selector) =>
+    /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);
   const [end] = all('.short-end');
   const [choice] = all('.short-switch');
   const arrows = all('.nav-chapters, .mobile-nav-chapters').map((link) => ({

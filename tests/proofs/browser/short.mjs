@@ -48,6 +48,7 @@ export async function shortCourse(book) {
       await page.waitForURL(step);
       assert.match(await text(), new RegExp(`Step ${index + 1} of 14`));
       assert.doesNotMatch(await text(), FULL_ONLY);
+      assert.doesNotMatch(await page.locator('.on-this-page').innerText(), FULL_ONLY);
       assert.equal(await page.locator('.nav-chapters.previous').evaluate((link) => link.href), steps[index - 1] ?? pageOf(book, 'short-course.html'));
       await page.keyboard.press('ArrowRight');
     }

@@ -59,11 +59,7 @@ const openLink = async (picture, link) => {
   playback.play(false);
   if (fits) await playback.load(frame.run, frame.now);
   const reason = error?.message ?? 'It belongs to another picture.';
-  picture.note(
-    fits
-      ? sharedNote(frame)
-      : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${reason}</p>`,
-  );
+  picture.note(fits ? sharedNote(frame) : html`<p class="lv-warning"><b>The link cannot be opened.</b> ${reason}</p>`);
 };
 
 /**

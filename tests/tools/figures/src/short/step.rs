@@ -86,10 +86,9 @@ impl Step {
     /// What the learner needs for a task, whose solution is in the file `reference`.
     pub fn advice(&self, task: &str, reference: &str) -> String {
         let file = reference.trim_start_matches("../");
-        let mut advice = format!("Open `{}`.", file.replace("solutions/", "labs/"));
-        if let Some(given) = self.given.get(task) {
-            advice += &format!(" {given}");
-        }
+        let file = file.replace("solutions/", "labs/");
+        let given = self.given.get(task).map_or("", String::as_str);
+        let mut advice = format!("{given} Your function is in `{file}`.");
         if let Some(mistake) = self.obvious.get(task) {
             advice += &format!(
                 "\n\n**Try the obvious version first:** {mistake}. Save, and see it break."
