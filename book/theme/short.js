@@ -9,7 +9,8 @@
 
   const SETTING = 'lab-short';
   const SWITCH = `<div role="group" aria-label="View of the chapters">View:
-<button type="button" value="short">Short course</button> <button type="button" value="full">Full course</button></div>`;
+<button type="button" value="short">Short course</button>
+<button type="button" value="full">Full course</button></div>`;
   const root = document.documentElement;
   const all = (/** @type {string} */ selector) =>
     /** @type {HTMLElement[]} */ ([...document.querySelectorAll(selector)]);

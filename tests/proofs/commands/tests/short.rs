@@ -44,6 +44,7 @@ fn it_never_starts_unasked_and_a_handout_has_none() {
         .ends_with(0)
         .has("nothing was changed");
     assert_eq!(copy.read(LIB), before);
+    copy.write("LICENSE", "MIT\n");
     copy.write("book/src/short-course.md", "# The short course\n");
     let entry = "[The short course](short-course.md)\n\n# The labs";
     copy.edit("book/src/SUMMARY.md", "# The labs", entry);
