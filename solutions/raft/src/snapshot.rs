@@ -241,9 +241,9 @@ impl Raft {
         from: Addr,
         mut request: InstallSnapshot,
     ) {
-        // As in `recover_first_members`. With this label, we would never start an election again.
+        // It ends before the first change. If we need it, our own log begins with the same members.
         if request.membership.voters.is_empty() {
-            request.membership = cx.cfg().initial.clone();
+            request.membership = self.membership_at(self.log.snapshot_index()).clone();
         }
         let (round, last_included_index) = (request.round, request.last_included_index);
         let result = if request.term < self.current_term {

@@ -75,21 +75,35 @@ fn a_new_server_makes_no_snapshot_before_it_knows_the_members() {
     });
 }
 
-/// A peer of an earlier release can send such a snapshot.
-#[test]
-fn a_snapshot_without_voters_stands_for_the_first_members() {
-    let mut one = One::boot(S3, Config::of_stage(6, THREE));
-    let snapshot = InstallSnapshot {
+fn snapshot_up_to(index: u64, membership: Membership) -> Msg {
+    Msg::InstallSnapshot(InstallSnapshot {
         term: Term(2),
-        last_included_index: Index(5),
+        last_included_index: Index(index),
         last_included_term: Term(1),
-        membership: Membership::default(),
+        membership,
         offset: 0,
         data: b"image".to_vec(),
         done: true,
         round: 1,
-    };
-    one.hear(S4, Msg::InstallSnapshot(snapshot));
+    })
+}
+
+/// A peer of an earlier release can send such a snapshot.
+#[test]
+fn a_snapshot_without_voters_stands_for_the_first_members() {
+    let mut one = One::boot(S3, Config::of_stage(6, THREE));
+    one.hear(S4, snapshot_up_to(5, Membership::default()));
+    assert_eq!(one.view().snapshot_index, Index(5));
+    assert_eq!(one.view().membership, Membership::of(THREE));
+}
+
+/// The real server accepts other `--peers` as soon as it has a snapshot.
+#[test]
+fn a_snapshot_without_voters_takes_none_from_a_later_configuration() {
+    let mut one = One::boot(S3, Config::of_stage(6, THREE));
+    one.hear(S4, snapshot_up_to(2, Membership::of(THREE)));
+    let mut one = One::boot_from(S3, Config::of_stage(6, FIVE), one.files);
+    one.hear(S4, snapshot_up_to(5, Membership::default()));
     assert_eq!(one.view().snapshot_index, Index(5));
     assert_eq!(one.view().membership, Membership::of(THREE));
 }
