@@ -228,7 +228,7 @@ impl EtcdNode {
     /// The voters of the first start count until the log names others.
     ///
     /// # Panics
-    /// If this start adds voters to them: the shell shows this.
+    /// If this start names other voters: the shell shows this.
     fn check_voters(&self, cx: &mut Ctx<'_, Self>) {
         let voters = &cx.cfg().raft.initial.voters;
         let Some(first) = load::<Self, BTreeSet<Addr>>(&cx.disk(), VOTERS_FILE) else {
@@ -242,6 +242,12 @@ impl EtcdNode {
             in_log || first.is_empty() || voters.is_subset(&first),
             "--peers names members that this member does not know: start it with its earlier --peers. Members that never joined \
              its cluster could outvote it and delete its keys: stop those, and add each with `etcdctl member add --learner`"
+        );
+        assert!(
+            in_log || first.is_subset(voters),
+            "this start leaves out voters of this member's cluster, so it could confirm writes that \
+             they never get: start it with its earlier --peers, and without --join. If a majority \
+             is lost forever, restore a backup with --restore"
         );
     }
 

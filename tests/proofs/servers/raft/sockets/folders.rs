@@ -56,6 +56,25 @@ fn a_restart_adds_no_voters() {
 }
 
 #[test]
+fn a_restart_drops_no_voters() {
+    let folder = folder();
+    local(async {
+        // They never run.
+        let others = [Sockets::bind().await, Sockets::bind().await];
+        let member = first(&folder, &others).await;
+        // It answers only after it has stored its first voters.
+        member.status().await;
+        member.stopped().await;
+
+        let Err(NetError::Node(why)) = first(&folder, &[]).await.ended().await else {
+            panic!("it does not start");
+        };
+        let why = why.to_string();
+        assert!(why.contains("leaves out voters"), "{why}");
+    });
+}
+
+#[test]
 fn a_watch_from_now_on_does_not_see_what_was_there_before_a_restart() {
     let folder = folder();
     local(async {
