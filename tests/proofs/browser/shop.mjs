@@ -81,8 +81,8 @@ async function leavesNothing(shop, signal) {
 const shop = await start('--solution');
 const page = await open(shop.url, { viewport: { width: 1366, height: 768 } });
 
-await check('the page shows 11 running processes and 120 free seats', async () => {
-  await until('all are drawn', async () => (await page.locator('[data-state="running"]').count()) === 11 && (await page.locator('input[data-seat="free"]').count()) === 120);
+await check('the page shows 13 running processes and 120 free seats', async () => {
+  await until('all are drawn', async () => (await page.locator('[data-state="running"]').count()) === 13 && (await page.locator('input[data-seat="free"]').count()) === 120);
 });
 
 await check('a seat is sold once, and the name of its buyer stays text', async () => {
@@ -116,12 +116,15 @@ await check('while one shop is killed, the other one sells; a restart brings it 
   await press(page, 'Restart', 'shop-2', 'running');
 });
 
-await check('while the store is paused, the map says that it is not current', async () => {
+await check('while a majority of the store is paused, the map says that it is not current', async () => {
   const { pid } = await processOf(shop, 'store');
   await press(page, 'Pause', 'store', 'paused');
+  await press(page, 'Pause', 'store-2', 'paused');
   await until('the process is stopped', () => statusOf(pid) === 'T');
   await page.locator('#seats-note.warning').waitFor();
+  await page.locator('#leader', { hasText: 'no majority' }).waitFor();
   await press(page, 'Resume', 'store', 'running');
+  await press(page, 'Resume', 'store-2', 'running');
   await page.locator('#seats-note:not(.warning)').waitFor();
 });
 
@@ -135,6 +138,27 @@ await check('the shop sells again after a restart of all other processes, and ke
   await until('all sales are on the map', async () => (await page.locator('input[data-seat="yours"]').count()) > sold);
 });
 
+await check('after the leader is killed in a flash sale, another member leads, and the shop sells again', async () => {
+  await page.getByLabel('Carmen').check();
+  await page.locator('#sale').click();
+  await page.locator('input[data-seat="sold"]').first().waitFor();
+  const before = await state(shop);
+  await page.getByRole('button', { name: 'Kill the leader' }).click();
+  const killed = await page.locator('[data-state="killed"]').getAttribute('data-name');
+  must(killed === before.leader.name, `${before.leader.name} was the leader, but ${killed} was killed`);
+  must(!statusOf(before.processes.find((one) => one.name === killed).pid), 'the process still runs');
+  const said = await page.locator('#leader', { hasText: new RegExp(`new leader.*Restart ${killed},`) }).textContent();
+  const [, name, term] = /is (\S+), in term (\d+)/.exec(said);
+  must(name !== killed && term > before.leader.term && !said.includes('Your'), said);
+  const { done: sold } = (await state(shop)).tally;
+  await until('the sale goes on', async () => (await state(shop)).tally.done > sold);
+  await until('the sale is over', async () => !(await state(shop)).selling);
+  await press(page, 'Restart', killed, 'running');
+  await page.getByLabel('Hamlet').check();
+  await page.locator('#sale[aria-disabled="false"]').waitFor();
+});
+
+// It also judges the sale before it.
 await check('a flash sale with a killed shop keeps every promise', async () => {
   const orders = async () => state(shop).then(({ tally }) => tally.done + tally.failed + tally.open);
   const before = await orders();
@@ -197,7 +221,7 @@ const skeleton = await start('--stages', '0');
 await check('an unfinished shop names its todo!(), and its processes keep running', async () => {
   const other = await open(skeleton.url);
   await other.locator('#alerts p', { hasText: /labs\/capstone\/src\/\w+\.rs:\d+: not yet implemented/ }).first().waitFor();
-  must((await other.locator('[data-state="running"]').count()) === 11, 'a process has ended');
+  must((await other.locator('[data-state="running"]').count()) === 13, 'a process has ended');
   await accessible(other);
   await done(other);
 });

@@ -10,6 +10,7 @@
 //! | `shop/buyers.rs`, `shop/audit.rs` | the buyers, and the check of the promises |
 //! | `shop/open.rs` | `cargo lab shop` |
 //! | `shop/panel.rs`, `shop/page/`, `shop/judge.rs` | its routes, its page, and its running check of the promises |
+//! | `shop/leader.rs` | finds the leader of the store |
 //! | `shop/exercise.rs` | `cargo lab real capstone`, with `options.rs`, `load.rs` and `faults.rs` |
 //! | `shop/systems.rs`, `shop/installed.rs` | chooses and starts the real systems |
 
@@ -20,6 +21,7 @@ pub mod exercise;
 pub mod faults;
 pub mod installed;
 mod judge;
+mod leader;
 mod load;
 pub mod open;
 pub mod options;

@@ -24,7 +24,13 @@ pub fn errors() -> Checked {
 
 async fn one_service(systems: &Systems, system: System) -> Result<(), Outcome> {
     let service = system.names().1;
-    let act = |action| systems.supervisor.act(service, action);
+    // The store has three processes.
+    let mut processes = systems.supervisor.processes();
+    processes.retain(|process| process.name.starts_with(service));
+    let act = |action| {
+        let mut each = processes.iter();
+        each.try_for_each(|process| systems.supervisor.act(&process.name, action))
+    };
     let expect = |when: &str, result: Result<()>, right: Result<()>| {
         ensure(result == right, || {
             format!("a write to the {service} {when} returns {result:?}, not {right:?}")

@@ -311,7 +311,8 @@ pub static COMMANDS: &[Command] = &[
         words: "[--mine LAB…]",
         program: Program::Learn,
         summary: "run the capstone's shop on the workbook's servers, with a page",
-        details: "The page sells seats, and kills, pauses and restarts each process. Ctrl-C stops all of them.",
+        details: "The page sells seats, and kills, pauses and restarts each process. Ctrl-C stops all of them. On the short \
+                  course, our shop runs on your servers of the labs whose steps are green.",
         options: &[
             ("solution", "run the reference's shop instead of yours"),
             ("mine", "use your own servers of these finished labs"),

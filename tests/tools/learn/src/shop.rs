@@ -1,5 +1,6 @@
 //! `cargo lab shop`: compiles the program in `tests/exercises/real` that runs the capstone's shop as processes, and hands over to it.
 
+use crate::short::ending;
 use crate::{args, real};
 use lab::error::Error;
 use lab_core::build::{build_folder, cargo};
@@ -27,7 +28,12 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     if let Some(port) = args.page.port {
         words.extend(["--port".into(), port.to_string()]);
     }
-    if args.solution {
+    let is_ending = is_ending(workbook, args)?;
+    if is_ending {
+        words.extend(ending::options(workbook, &standing::load(workbook)?));
+    }
+    let solution = args.solution || is_ending;
+    if solution {
         words.push("--solution".into());
     } else if let Ok(capstone) = workbook.lab("capstone") {
         // The background work of a later stage would stop all the rest at its `todo!()`.
@@ -36,7 +42,16 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
         words.extend(["--stages".into(), done.count().to_string()]);
     }
     words.extend(args.page.may_open.then(|| "--open".into()));
-    run(workbook, args.solution, &words)
+    run(workbook, solution, &words)
+}
+
+/// Whether this is the plain command on the short course. A learner who has gone on to the capstone wants their own shop.
+fn is_ending(workbook: &Workbook, args: &args::Shop) -> Result<bool, Error> {
+    if workbook.steps.is_empty() || args.solution || !args.mine.is_empty() {
+        return Ok(false);
+    }
+    let (lab, _) = standing::current(workbook, &standing::load(workbook)?)?;
+    Ok(lab.name != "capstone")
 }
 
 /// Compiles the program with the learner's shop or with the reference's, and replaces this process by it.

@@ -2,6 +2,7 @@
 //!
 //! Each file is replaced in one step, and both commands do only what is still missing. So an interrupted one can be repeated.
 
+pub mod ending;
 pub mod texts;
 
 use crate::test_command::{self, Selection};

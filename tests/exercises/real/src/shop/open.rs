@@ -3,7 +3,7 @@
 use super::adapters::{self, Addresses};
 use super::buyers::Buyers;
 use super::judge::Judge;
-use super::ours::{PROGRAMS, SHOPS, Servers};
+use super::ours::{PROGRAMS, SHOPS, STORES, Servers};
 use super::panel::{Panel, routes};
 use super::process::{self, Setup};
 use super::supervisor::Supervisor;
@@ -14,7 +14,8 @@ use services::shop::{Features, Show};
 use std::process::ExitCode;
 use std::sync::Arc;
 
-const USAGE: &str = "usage: real shop [--solution] [--stages N] [--mine LAB]… [--port N] [--open]";
+const USAGE: &str = "usage: real shop [--solution] [--stages N] [--mine LAB]… [--port N] [--open] \
+                     [--greeting TEXT] [--functions TEXT] [--farewell TEXT]";
 /// The capstone has this many stages.
 const STAGES: u32 = 6;
 /// The stage that brings the cached list of seats.
@@ -27,6 +28,12 @@ struct Options {
     mine: Vec<String>,
     port: u16,
     open: bool,
+    /// Replaces [`Options::about`] in the terminal.
+    greeting: Option<String>,
+    /// See [`Panel::functions`]. The option has a line for each.
+    functions: Vec<String>,
+    /// Is printed after Ctrl-C.
+    farewell: String,
 }
 
 impl Options {
@@ -37,6 +44,9 @@ impl Options {
             mine: Vec::new(),
             port: 4200,
             open: false,
+            greeting: None,
+            functions: Vec::new(),
+            farewell: String::new(),
         };
         let has_server = |lab: &&String| PROGRAMS.iter().any(|(other, ..)| other == lab);
         let mut words = words.iter();
@@ -47,6 +57,11 @@ impl Options {
                 "--stages" => options.stages = words.next()?.parse().ok()?,
                 "--port" => options.port = words.next()?.parse().ok()?,
                 "--mine" => options.mine.push(words.next().filter(has_server)?.clone()),
+                "--greeting" => options.greeting = Some(words.next()?.clone()),
+                "--functions" => {
+                    options.functions = words.next()?.lines().map(Into::into).collect()
+                }
+                "--farewell" => options.farewell = words.next()?.clone(),
                 _ => return None,
             }
         }
@@ -78,7 +93,7 @@ impl Options {
     /// The processes that run the learner's code.
     fn own_processes(&self) -> Vec<&'static str> {
         let of_lab = |lab: &String| match lab.as_str() {
-            "raft" => vec!["store"],
+            "raft" => STORES.into(),
             "two-phase-commit" => vec!["ledger", "bank-buyers", "bank-shop"],
             "lock" => vec!["locks"],
             "message-log" => vec!["log"],
@@ -99,6 +114,7 @@ pub fn run(words: &[String]) -> ExitCode {
     match open(&options) {
         Ok(()) => {
             println!("\nAll processes have stopped, and their data is removed.");
+            print!("{}", options.farewell);
             ExitCode::from(130)
         }
         failed => exit_code(failed),
@@ -127,6 +143,7 @@ fn open(options: &Options) -> Result<(), Outcome> {
         let buyers = Buyers::new(client.clone(), &setup.addresses, &setup.shows).await;
         let panel = Arc::new(Panel {
             about: options.about(),
+            functions: options.functions.clone(),
             own_processes: options.own_processes(),
             has_list: options.stages >= LIST_STAGE,
             supervisor: Arc::clone(&supervisor),
@@ -137,7 +154,7 @@ fn open(options: &Options) -> Result<(), Outcome> {
             notes: Default::default(),
         });
         let stop = node::shell::asked_to_stop()?;
-        println!("{}", options.about());
+        println!("{}", options.greeting.as_ref().unwrap_or(&panel.about));
         panel::announce("shop", &listener, options.open)?;
         let listener = tokio::net::TcpListener::from_std(listener)?;
         tokio::select! {

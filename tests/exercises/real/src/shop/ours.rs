@@ -12,6 +12,8 @@ use std::process::Command;
 
 /// The names of the shop's processes.
 pub const SHOPS: [&str; 2] = ["shop-1", "shop-2"];
+/// The names of the store's members. The first has no number, because scripts address it as `store`.
+pub const STORES: [&str; 3] = ["store", "store-2", "store-3"];
 
 /// The lab of each server, the server's name, and its name over the learner's code.
 pub const PROGRAMS: [(&str, &str, &str); 8] = [
@@ -51,12 +53,19 @@ impl Servers {
         ))
     }
 
-    /// A Raft cluster of one member.
+    /// A Raft cluster of three members. Their addresses are separated by commas.
     pub fn store(&self, supervisor: &Supervisor) -> Result<String, Outcome> {
-        let mut command = self.with_data("raft-server", supervisor, "store");
-        let peers = format!("1=127.0.0.1:{}", free_port()?);
-        command.args(["--id", "1", "--peers", &peers]);
-        start(supervisor, "store", command)
+        let mut peers = Vec::new();
+        for id in 1..=STORES.len() {
+            peers.push(format!("{id}=127.0.0.1:{}", free_port()?));
+        }
+        let mut addresses = Vec::new();
+        for (id, name) in (1..).zip(STORES) {
+            let mut command = self.with_data("raft-server", supervisor, name);
+            command.args(["--id", &id.to_string(), "--peers", &peers.join(",")]);
+            addresses.push(start(supervisor, name, command)?);
+        }
+        Ok(addresses.join(","))
     }
 
     /// A bank whose table is in `schema`. Returns its URL.

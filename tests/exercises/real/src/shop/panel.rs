@@ -4,6 +4,7 @@
 
 use super::buyers::{Buyers, DEPOSIT, Heard};
 use super::judge::Judge;
+use super::leader;
 use super::ours::SHOPS;
 use super::process::{Setup, panic_in};
 use super::supervisor::{Action, Supervisor};
@@ -19,10 +20,11 @@ use services::shop::{Answer, Request, Seat, Ticket};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-const FILES: [panel::File; 7] = [
+const FILES: [panel::File; 8] = [
     ("/", include_str!("page/index.html")),
     ("/style.css", include_str!("page/style.css")),
     ("/api.js", include_str!("page/api.js")),
+    ("/leader.js", include_str!("page/leader.js")),
     ("/main.js", include_str!("page/main.js")),
     ("/processes.js", include_str!("page/processes.js")),
     ("/promises.js", include_str!("page/promises.js")),
@@ -35,6 +37,8 @@ const MAX_NAME: usize = 40;
 pub struct Panel {
     /// Says whose code runs.
     pub about: String,
+    /// On the short course, says for each lab which of the learner's functions run.
+    pub functions: Vec<String>,
     /// The names of the processes that run the learner's code.
     pub own_processes: Vec<&'static str>,
     /// Whether the shop answers [`Request::List`].
@@ -80,8 +84,10 @@ fn error(text: impl Into<String>) -> Json<Value> {
 }
 
 async fn state(State(panel): Shared) -> Json<Value> {
+    let statuses = panel.supervisor.processes();
+    let leader = leader::find(&statuses).await;
     let mut processes = Vec::new();
-    for status in panel.supervisor.processes() {
+    for status in statuses {
         let mut process = json!(status);
         process["mine"] = panel.own_processes.contains(&status.name.as_str()).into();
         processes.push(process);
@@ -92,8 +98,10 @@ async fn state(State(panel): Shared) -> Json<Value> {
     let notes = panel.notes();
     Json(json!({
         "about": panel.about,
+        "functions": panel.functions,
         "shows": panel.setup.shows,
         "processes": processes,
+        "leader": leader,
         "panics": panics,
         "findings": panel.judge.findings(),
         "tally": panel.buyers.tally(),

@@ -34,13 +34,27 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
     text
 }
 
+const FINISHED: &str = "You have finished the short course.";
+
 /// What a learner can do when every step is done.
 pub fn ways_onward() -> String {
-    let finished = paint(Color::Green, "You have finished the short course.");
+    let finished = paint(Color::Green, FINISHED);
+    let shop = "  shop      Your functions sell tickets. Kill the Raft leader: `cargo lab shop`";
+    format!("  {finished}\n{shop}\n{}", onward())
+}
+
+/// The same after the shop, which a learner can also start before the last step.
+pub fn after_the_shop(is_finished: bool) -> String {
+    let standing = match is_finished {
+        true => paint(Color::Green, FINISHED),
+        false => "The short course has open steps: `cargo lab` shows your task.".into(),
+    };
+    format!("  {standing}\n{}", onward())
+}
+
+fn onward() -> String {
     format!(
-        "  {finished}
-  shop      Your functions sell tickets. Kill the Raft leader: `cargo lab shop`
-  onward    Design a whole system: `cargo lab goto head-count`
+        "  onward    Design a whole system: `cargo lab goto head-count`
             Write the tasks that we lent you: {LEAVE}
 "
     )

@@ -10,9 +10,10 @@ import { call } from '/panel/server.js';
  */
 /** @typedef {{ promises: Verdict[], settled: boolean, error: string | null }} Findings */
 /** @typedef {{ done: number, failed: number, open: number, busy: number }} Tally */
+/** @typedef {{ name: string, term: number }} Leader */
 /**
- * @typedef {{ about: string, shows: Show[], processes: Process[], panics: string[], findings: Findings, tally: Tally,
- *   selling: boolean }} State
+ * @typedef {{ about: string, functions: string[], shows: Show[], processes: Process[], leader: Leader | null,
+ *   panics: string[], findings: Findings, tally: Tally, selling: boolean }} State
  */
 /**
  * @typedef {{ state: 'free' | 'held' | 'sold', buyer: string | null }} Seat
@@ -31,3 +32,6 @@ export const buy = (buyer, show, seat) => call('buy', { buyer, show, seat });
 
 /** @type {(show: string) => Promise<object | Failure>} */
 export const startSale = (show) => call('sale', { show });
+
+/** @type {(name: string) => Promise<object | Failure>} */
+export const kill = (name) => call('act', { name, action: 'kill' });

@@ -3,6 +3,7 @@ import * as api from './api.js';
 import { create, find, setChildren, setText } from '/panel/dom.js';
 import { drawProcesses, refreshOutput } from '/panel/cards.js';
 import { repeat } from '/panel/server.js';
+import { drawLeader } from './leader.js';
 import { placeOf } from './processes.js';
 import { drawPromises } from './promises.js';
 import { drawShows, refreshSeats } from './seats.js';
@@ -18,7 +19,13 @@ async function refreshState() {
   setText(find('#about'), state.about);
   drawShows(state.shows);
   drawProcesses(state.processes, placeOf);
+  drawLeader(state);
   drawPromises(state);
+  find('#yours').hidden = !state.functions.length;
+  setChildren(
+    find('#functions'),
+    state.functions.map((text) => create('li', {}, text)),
+  );
 }
 
 // Each part has its own loop, so that a paused shop delays only the seats.

@@ -1,5 +1,8 @@
 // The shop's processes: where the card of each stands, and what it says.
 
+/** The members of the store. */
+export const STORES = ['store', 'store-2', 'store-3'];
+
 /** @type {Record<string, [string, string]>} The program of each process, and its job. */
 const JOBS = {
   balance: ['proxy', 'a hash ring of the registered shops'],
@@ -15,9 +18,10 @@ const JOBS = {
 
 /** @param {import('./api.js').Process} process */
 export function placeOf({ name, mine }) {
-  const [program, job] = JOBS[name] ?? ['shop', 'takes any request'];
+  const service = STORES.includes(name) ? 'store' : name;
+  const [program, job] = JOBS[service] ?? ['shop', 'takes any request'];
   return {
-    list: name === 'balance' ? '#front' : name in JOBS ? '#services' : '#shops',
+    list: name === 'balance' ? '#front' : service in JOBS ? '#services' : '#shops',
     job: `${mine ? 'your ' : ''}${program} · ${job}`,
   };
 }

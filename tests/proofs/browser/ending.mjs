@@ -1,0 +1,97 @@
+// The end of the short course: `cargo lab shop` runs the learner's servers, and says truthfully which of their functions it calls.
+// It changes the labs of the current folder, so `scripts/ending.sh` starts it in a clone.
+import fs from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { check, done, finish, must, open } from './harness.mjs';
+import { cargo, until } from './programs.mjs';
+
+const LABS = ['lock', 'raft', 'hash-ring', 'cache', 'message-log', 'two-phase-commit'];
+const calls = fs.mkdtempSync(path.join(os.tmpdir(), 'ending-check-'));
+process.on('exit', () => fs.rmSync(calls, { recursive: true }));
+const read = (file) => fs.readFileSync(file, 'utf8');
+
+// Solves the learner's tasks so that each creates a file in `calls` when it runs. Returns the names of these files.
+async function solve(lab) {
+  const files = fs.readdirSync(`labs/${lab}/src`, { recursive: true }).filter((name) => name.endsWith('.rs')).map((name) => `labs/${lab}/src/${name}`);
+  const tasks = files.flatMap((file) => [...read(file).matchAll(/(fn (\w+)[^{]*\{)\s*todo!\("task/g)].map(([, head, name]) => ({ file, head, name })));
+  await cargo('lab', 'solution', lab, '--write', '--yes').ends(0);
+  for (const { file, head, name } of tasks) {
+    const parts = read(file).split(head);
+    must(parts.length === 2, `${file} does not have exactly one ${head}`);
+    // Only once, because a write in each call would slow the sale down.
+    const trace = `static TRACE: std::sync::Once = std::sync::Once::new(); TRACE.call_once(|| std::fs::write("${calls}/${lab} ${name}", "").unwrap());`;
+    fs.writeFileSync(file, parts.join(head + trace));
+  }
+  return tasks.map(({ name }) => `${lab} ${name}`);
+}
+
+// Records all tests of these labs as passed. `cargo lab check short` proves that they do pass.
+function pass(labs) {
+  const stagesOf = (lab) => {
+    const names = read(`tests/graded/${lab}/lab.toml`).match(/(?<=name = ")[^"]+/g);
+    const tests = Object.fromEntries(names.map((name) => [name, true]));
+    return Object.fromEntries([1, 2, 3, 4, 5, 6].map((stage) => [stage, { tests }]));
+  };
+  const reached = Object.fromEntries(labs.map((lab) => [lab, stagesOf(lab)]));
+  fs.writeFileSync('.lab/progress.json', JSON.stringify({ version: 1, labs: reached, short: reached }));
+}
+
+// Kills the leader in a sale, lets `then` go on, and stops the shop. Returns what the terminal and the page have said.
+async function visit(then) {
+  const shop = cargo('lab', 'shop', '--no-open', '--port', '0');
+  // The first start compiles for longer than `says` waits.
+  await new Promise((resume) => { shop.child.on('close', resume).stdout.once('data', resume); });
+  const page = await open(await shop.says(/http:\S+(?=[^]*Ctrl-C)/));
+  await page.locator('#sale').click();
+  await page.locator('input[data-seat="sold"]').first().waitFor();
+  await page.getByRole('button', { name: 'Kill the leader' }).click();
+  const leader = await page.locator('#leader', { hasText: /new leader.*Restart/ }).textContent();
+  await then?.(page);
+  const lines = await page.locator('#functions li').allInnerTexts();
+  await done(page);
+  shop.child.kill('SIGINT');
+  return { leader, lines, terminal: await shop.ends(130, 'kill the leader', 'cargo lab short --leave') };
+}
+
+// A coordinator that stops in a sale leaves the banks in doubt, and a restart runs each server's recovery.
+async function otherFaults(page) {
+  await page.getByRole('button', { name: 'Pause ledger' }).click();
+  await page.locator('#sale[aria-disabled="false"]').waitFor();
+  for (const card of await page.locator('.process').all()) {
+    const answer = page.waitForResponse('**/api/act');
+    await card.getByRole('button', { name: 'Restart' }).click();
+    await answer;
+  }
+  await until('all promises are kept', async () => (await page.locator('[data-verdict="kept"]').count()) === 8);
+}
+
+await cargo('lab', 'short', '--yes').ends(0);
+const functions = [];
+for (const lab of LABS) functions.push(...(await solve(lab)));
+
+await check('while a step of Raft is open, our Raft runs, and the learner gets no credit for the election', async () => {
+  pass(['rpc', 'lock']);
+  const { leader, terminal } = await visit();
+  must(['raft: Our server runs', 'lock: Your server runs', 'open steps'].every((text) => terminal.includes(text)), terminal);
+  must(!leader.includes('Your'), leader);
+  must(fs.readdirSync(calls).every((name) => name.startsWith('lock ')), `these have run: ${fs.readdirSync(calls)}`);
+});
+
+await check('at the end, the shop calls exactly the functions that it says it calls', async () => {
+  pass(['rpc', ...LABS]);
+  const { leader, lines, terminal } = await visit(otherFaults);
+  must(leader.includes('Your own vote') && terminal.includes('You have finished'), `${leader}\n${terminal}`);
+  const said = lines.flatMap((line) => {
+    const [, lab, text] = /^(\S+): (.*)/.exec(line);
+    must(terminal.includes(text), `the terminal does not say: ${text}`);
+    const [used, unused = ''] = text.split('does not call');
+    const namesIn = (part, isCalled) => [...part.matchAll(/`(\w+)`/g)].map(([, name]) => `${lab} ${name}: ${isCalled}`);
+    return [...namesIn(used, true), ...namesIn(unused, false)];
+  });
+  const seen = functions.map((name) => `${name}: ${fs.existsSync(path.join(calls, name))}`);
+  const only = (these, others) => these.filter((one) => !others.includes(one)).join(', ');
+  must(!only(said, seen) && !only(seen, said), `only said: ${only(said, seen)}\nonly seen: ${only(seen, said)}`);
+});
+
+await finish();

@@ -1,0 +1,73 @@
+//! The end of the short course: our shop on the learner's servers.
+
+use super::texts;
+use lab::style::{Color, paint};
+use lab::wrap;
+use lab_core::report::readable::fit;
+use lab_core::short;
+use lab_core::workbook::Workbook;
+use lab_core::workbook::progress::Progress;
+
+/// For each lab, which functions of its steps the shop calls. `tests/proofs/browser/ending.mjs` compares this with a run.
+const FUNCTIONS: [(&str, &str); 6] = [
+    (
+        "raft",
+        "Your `is_up_to_date`, `on_request_vote` and `on_vote` elect the leader. Your `store` and `advance_commit` replicate \
+         every sale.",
+    ),
+    (
+        "two-phase-commit",
+        "Your `prepare` and `decide` move the money. The shop does not call `on_silence`.",
+    ),
+    (
+        "hash-ring",
+        "Your `clockwise`, `next` and `ended` route every order.",
+    ),
+    (
+        "lock",
+        "Your `release` only answers a test of each new connection. The shop does not call `granted`, `open` or `take_effect`.",
+    ),
+    (
+        "cache",
+        "The shop does not call `fill`, `delete` or `write`.",
+    ),
+    (
+        "message-log",
+        "The shop does not call `committed`, `follow` or `on_epoch_end`.",
+    ),
+];
+
+/// The options of the shop's program. A lab's server is the learner's if all steps of the lab are green.
+pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
+    let steps = short::path(workbook);
+    let (mut words, mut functions) = (Vec::new(), String::new());
+    for (name, calls) in FUNCTIONS {
+        let open_step = steps
+            .iter()
+            .position(|(lab, stage)| lab.name == name && !progress.is_green(name, stage));
+        let text = match open_step {
+            Some(at) => format!("Our server runs, because step {} is not green.", at + 1),
+            None => {
+                words.extend(["--mine".into(), name.into()]);
+                format!("Your server runs. {calls}")
+            }
+        };
+        functions += &format!("{name}: {text}\n");
+    }
+    let to_do = paint(
+        Color::Bold,
+        "Open the page, start a flash sale, and kill the leader while the seats fill.",
+    );
+    let list = wrap::indented("- ", &functions);
+    let greeting = format!("\nOur ticket shop is open.\n\n{list}\n{to_do}");
+    let is_finished = steps
+        .iter()
+        .all(|(lab, stage)| progress.is_done(&lab.name, stage));
+    words.extend(["--greeting".into(), fit(&greeting)]);
+    words.extend(["--functions".into(), functions]);
+    words.extend([
+        "--farewell".into(),
+        fit(&texts::after_the_shop(is_finished)),
+    ]);
+    words
+}
