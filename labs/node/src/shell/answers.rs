@@ -44,7 +44,7 @@ pub(super) fn slot<R>() -> SharedSlot<R> {
     }))
 }
 
-/// The answers to one operation. Dropping it before the last one cancels the operation.
+/// The answers to one operation. Dropping it before the last one is taken cancels the operation.
 pub struct Answers<N: Node> {
     shell: Shell<N>,
     id: OpId,
@@ -78,7 +78,15 @@ impl<N: Node> Answers<N> {
 
 impl<N: Node> Drop for Answers<N> {
     fn drop(&mut self) {
-        if self.slot.borrow().end.is_none() {
+        let slot = self.slot.borrow();
+        let is_abandoned = match slot.end {
+            None => true,
+            // The unread answer may be a grant, which the node must take back.
+            Some(End::Last) => !slot.answers.is_empty(),
+            Some(End::Failed(_)) => false,
+        };
+        drop(slot);
+        if is_abandoned {
             self.shell.cancel(self.id);
         }
     }

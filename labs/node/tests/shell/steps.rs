@@ -33,6 +33,20 @@ fn a_timer_fires_when_it_is_due_and_setting_it_again_replaces_it() {
 }
 
 #[test]
+fn dropping_an_answer_that_is_ready_cancels_its_operation() {
+    local(async {
+        let shell = alone();
+        let Ok(Asked::Waits(unread)) = shell.ask(Op::Count(1)) else {
+            panic!("many answers come later");
+        };
+        assert_eq!(shell.call(Op::Detour(7)).await, Ok(7));
+        assert_eq!(shell.view().cancelled, 0, "the detour's answer was taken");
+        drop(unread);
+        assert_eq!(shell.view().cancelled, 1);
+    });
+}
+
+#[test]
 fn many_answers_come_in_order_and_end() {
     local(async {
         let shell = alone();
