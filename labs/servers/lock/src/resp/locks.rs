@@ -67,7 +67,8 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'
         Ok(reply) => acquired(reply),
         Err(number) => {
             let mut waiting = turn.server.waiting.iter();
-            let same = waiting.find(|(_, w)| w.name == name && w.owner == owner);
+            // The newest call had the place. Older ones may still be listed until this step ends.
+            let same = waiting.rfind(|(_, w)| w.name == name && w.owner == owner);
             if let Some((earlier, _)) = same {
                 let earlier = *earlier;
                 turn.wake(earlier, Reply::Refused);

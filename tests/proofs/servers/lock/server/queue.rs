@@ -212,6 +212,30 @@ fn a_waiter_that_asks_again_when_its_turn_is_due_gets_both_answers() {
 }
 
 #[test]
+fn a_waiter_that_asks_again_twice_in_one_step_gets_all_answers() {
+    paused(async {
+        const WAITS: &str = "LOCK.ACQUIRE l b PX 60000 WAIT 50000";
+        let server = server();
+        let [mut first, mut second, mut third] = [(); 3].map(|()| connect(&server));
+        assert_eq!(first.ask("LOCK.ACQUIRE l a PX 1000").await, int(1));
+        assert_eq!(second.ask("LOCK.ACQUIRE m c PX 1000").await, int(2));
+        first.send(WAITS).await;
+        third.send("LOCK.ACQUIRE m d PX 1000 WAIT 1000").await;
+        third.send(WAITS).await;
+        pass(Duration::from_millis(1)).await;
+        // The release lets the third connection's pipeline continue in the same step.
+        second.send("LOCK.RELEASE m 2").await;
+        second.send(WAITS).await;
+        assert_eq!(second.reply().await, Some(int(1)));
+        assert_eq!(third.reply().await, Some(int(3)));
+        assert_eq!(first.reply().await, Some(Frame::Null));
+        let replaced = timeout(Duration::from_secs(100), second.reply()).await;
+        assert_eq!(replaced, Ok(Some(Frame::Null)));
+        assert_eq!(third.reply().await, Some(int(4)));
+    });
+}
+
+#[test]
 fn a_second_lease_of_the_same_owner_does_not_renew_the_first() {
     paused(async {
         let server = server();
