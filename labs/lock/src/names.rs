@@ -115,8 +115,9 @@ impl fmt::Display for Token {
 /// the request belongs to, and `seq` numbers the requests of that operation.
 ///
 /// The simulator never uses an operation's number again, not even after a restart. `node::shell`
-/// counts from 0 at each start. There, a client needs a new identity and new connections for each
-/// start, or it would take a grant of its earlier process for its own.
+/// counts from 0 at each start, so a restarted client or leader would take an answer to its earlier
+/// process for its own. Skip all earlier numbers with `Shell::number_operations_from`, for example
+/// by counting the starts on a disk.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
