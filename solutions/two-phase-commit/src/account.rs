@@ -103,7 +103,9 @@ pub struct Row {
 }
 
 /// Committed balances.
-#[derive(Clone, PartialEq, Eq, Hash, Default, Serialize, Deserialize)]
+// The hash includes `begun`, because the explorer tells states apart by their hashes.
+#[allow(clippy::derived_hash_with_manual_eq)]
+#[derive(Clone, Eq, Hash, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Accounts {
     balances: BTreeMap<Account, (i64, Option<Gid>)>,
@@ -111,6 +113,13 @@ pub struct Accounts {
     /// [`Accounts::commit`], and so remembers these commits, whatever the log's format is.
     #[serde(skip)]
     pub(crate) begun: Begun,
+}
+
+/// Compares the balances and their writers, so accounts equal their copy in a checkpoint.
+impl PartialEq for Accounts {
+    fn eq(&self, other: &Self) -> bool {
+        self.balances == other.balances
+    }
 }
 
 impl fmt::Debug for Accounts {

@@ -156,12 +156,18 @@ impl Coordinator {
         );
     }
 
+    /// Whether `gid` is an [`Op::Run`]. Even if its client has cancelled it, no other client may
+    /// commit it, because it may have done only half of its work.
+    fn has_jobs(&self, gid: Gid) -> bool {
+        let transaction = self.undecided.get(&gid);
+        transaction.is_some_and(|transaction| !transaction.jobs.is_empty())
+    }
+
     /// The client `id` ends a transaction that [`Op::Begin`] began, and waits for the outcome. False if
     /// there is no such transaction, or if another client waits for it.
     fn is_ended_by(&mut self, gid: Gid, id: OpId) -> bool {
         match self.undecided.get_mut(&gid) {
-            // One with jobs is a cancelled `Op::Run`, which may have done only half of its work.
-            Some(transaction) if transaction.client.is_none() && transaction.jobs.is_empty() => {
+            Some(transaction) if transaction.client.is_none() => {
                 transaction.client = Some(id);
                 true
             }
@@ -223,7 +229,7 @@ impl Node for Coordinator {
                 let gid = self.begin(cx, None);
                 cx.ret(id, Ret::Begun(gid));
             }
-            Op::Commit(gid, participants) if self.is_ended_by(gid, id) => {
+            Op::Commit(gid, participants) if !self.has_jobs(gid) && self.is_ended_by(gid, id) => {
                 if let Some(transaction) = self.undecided.get_mut(&gid) {
                     transaction.participants = participants;
                 }

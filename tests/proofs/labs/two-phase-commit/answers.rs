@@ -37,3 +37,18 @@ fn half_of_a_cancelled_transfer_cannot_be_committed() {
         });
     });
 }
+
+#[test]
+fn a_cancelled_transfer_can_be_aborted() {
+    grade("F-I4 ClientTruth", |t| {
+        t.script(&coordinated(2, &[A, B]), (), |w| {
+            succeeds(w, transfer(A, B, 10), "both banks can commit");
+            let (id, gid) = all_work(w, transfer(A, B, 10), A);
+            w.cancel(id);
+            let abort = w.op(COORDINATOR, Op::Abort(gid));
+            w.run_for(MOMENT);
+            w.expect(is_aborted(w, abort), "the transfer had no decision yet");
+            w.expect_eq(money(w, &[A, B]), vec![90, 110], "only the first transfer is committed");
+        });
+    });
+}

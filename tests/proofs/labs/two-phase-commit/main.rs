@@ -1,5 +1,6 @@
 //! The tests of the lab that only its authors need.
 
+mod accounts;
 mod answers;
 mod copies;
 mod everything;
