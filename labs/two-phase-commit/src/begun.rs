@@ -15,21 +15,32 @@ const REMEMBERED: usize = 1_000;
 ///
 /// Every older one counts as begun. That can abort a very slow transaction, but never repeats one.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Begun(BTreeMap<Addr, BTreeSet<Gid>>);
+pub(crate) struct Begun {
+    newest: BTreeMap<Addr, BTreeSet<Gid>>,
+    /// Those that have begun since the bank's start, and whose work no vote or decision has found.
+    /// If the bank no longer has such a transaction, it has given it up.
+    #[serde(skip)]
+    pub(crate) only_worked: BTreeSet<Gid>,
+}
 
 impl Begun {
     /// Remembers `gid`. Returns false if it may have begun before.
     pub(crate) fn insert(&mut self, gid: Gid) -> bool {
         // Coordinators count independently, so a busy one must not make another's numbers look old.
-        let newest = self.0.entry(gid.coordinator).or_default();
+        let newest = self.newest.entry(gid.coordinator).or_default();
         let is_new = newest.insert(gid);
-        let is_too_old = newest.len() > REMEMBERED && newest.pop_first() == Some(gid);
-        is_new && !is_too_old
+        if newest.len() > REMEMBERED
+            && let Some(oldest) = newest.pop_first()
+        {
+            self.only_worked.remove(&oldest);
+            return oldest != gid;
+        }
+        is_new
     }
 
     /// Also remembers what `other` remembers.
     pub(crate) fn merge(&mut self, other: Begun) {
-        for gid in other.0.into_values().flatten() {
+        for gid in other.newest.into_values().flatten() {
             self.insert(gid);
         }
     }

@@ -70,7 +70,8 @@ pub enum Reply {
     Refused(Refused),
     /// The vote.
     Vote(Vote),
-    /// The transaction has ended here, and that survives a crash.
+    /// The transaction has ended here, and that survives a crash. From stage 3 on, a one-phase
+    /// commit is answered with [`Decision::Abort`] if the bank remembers that it has given up.
     Finished(Decision),
 }
 

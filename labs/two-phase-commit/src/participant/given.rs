@@ -37,6 +37,9 @@ impl Participant {
             // Its work is only partly done, so it must get neither a yes nor a commit.
             self.finish(cx, gid, Decision::Abort);
         }
+        if !is_work && self.branches.contains_key(&gid) {
+            self.accounts.begun.only_worked.remove(&gid);
+        }
         match request {
             Request::Work { step, statements } => {
                 self.begin_work(cx, caller, gid, step, statements);
@@ -55,7 +58,12 @@ impl Participant {
             Request::Finish(decision) => {
                 self.finish(cx, gid, decision);
                 if decision == Decision::Commit || matches!(caller, Caller::Client(_)) {
-                    self.answer(cx, caller, gid, Reply::Finished(decision));
+                    // A one-phase commit can arrive after the bank has given up the work.
+                    let end = match self.accounts.begun.only_worked.contains(&gid) {
+                        true => Decision::Abort,
+                        false => decision,
+                    };
+                    self.answer(cx, caller, gid, Reply::Finished(end));
                 }
             }
         }
@@ -100,9 +108,11 @@ impl Participant {
     ) {
         // A late copy must not bring back a transaction that has ended here. A repeated commit
         // would move its money again, and another bank that asks about it would be told to abort.
-        let begins = !self.branches.contains_key(&gid);
-        if begins && cx.cfg().recovers && !self.accounts.begun.insert(gid) {
-            return self.answer(cx, caller, gid, Reply::Refused(Refused::Lost));
+        if cx.cfg().recovers && !self.branches.contains_key(&gid) {
+            if !self.accounts.begun.insert(gid) {
+                return self.answer(cx, caller, gid, Reply::Refused(Refused::Lost));
+            }
+            self.accounts.begun.only_worked.insert(gid);
         }
         let branch = self.branches.entry(gid).or_default();
         if branch.prepared {
@@ -246,6 +256,16 @@ impl Participant {
         self.settle(cx, gid);
     }
 
+    fn serve_silence(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        if let Some(at) = self.waiting.iter().position(|work| work.gid == gid) {
+            // Its caller may still be there, and would otherwise wait for the answer forever.
+            let work = self.waiting.remove(at);
+            return self.refuse(cx, &work, Refused::Lost);
+        }
+        self.on_silence(cx, gid);
+        self.restart_silence(cx, gid);
+    }
+
     /// Only a request and the timer itself restart [`Timer::Silence`]. If inquiries did, another
     /// bank could keep us from ever asking. If [`Timer::LockWait`] did, an abandoned transaction
     /// would keep its locks for as long as it waits.
@@ -287,10 +307,7 @@ impl Node for Participant {
             return;
         };
         match timer {
-            Timer::Silence(_) => {
-                self.on_silence(cx, gid);
-                self.restart_silence(cx, gid);
-            }
+            Timer::Silence(_) => self.serve_silence(cx, gid),
             _ => self.on_lock_wait(cx, gid),
         }
         self.settle(cx, gid);

@@ -1,7 +1,7 @@
 //! The driver's other handlers: they carry statements to the database, and decide which result leads to
 //! which task. Given.
 
-use super::{Driver, DriverConfig, gid_of};
+use super::{Driver, DriverConfig, Phase, gid_of};
 use crate::account::Refused;
 use crate::database::{Query, Session, SqlResult};
 use crate::message::{Msg, Op, Reply, Request, Ret, Timer};
@@ -9,6 +9,9 @@ use crate::names::{Decision, Gid};
 use crate::view::DriverView;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
+
+/// How many transactions of each coordinator a driver keeps in memory.
+const MOST_TRANSACTIONS: usize = 1_000;
 
 impl Driver {
     /// Sends a query to the database.
@@ -24,6 +27,9 @@ impl Driver {
     fn on_request(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid, request: Request) {
         match request {
             Request::Work { step, statements } => {
+                if !self.transactions.contains_key(&gid) {
+                    self.make_room(cx, gid.coordinator);
+                }
                 let transaction = self.transactions.entry(gid).or_default();
                 if step > transaction.step + 1 {
                     // The connection with the earlier work was that of another run of this driver.
@@ -37,6 +43,19 @@ impl Driver {
             }
             Request::Prepare { .. } => self.prepare(cx, gid),
             Request::Finish(decision) => self.finish(cx, gid, decision),
+        }
+    }
+
+    /// Forgets the oldest transaction of `coordinator` if there are too many, which is as safe as a
+    /// restart. A coordinator does not repeat an abort, so each lost one can leave an entry here.
+    fn make_room(&mut self, cx: &mut Ctx<'_, Self>, coordinator: Addr) {
+        let all = self.transactions.keys().copied();
+        let own: Vec<Gid> = all.filter(|gid| gid.coordinator == coordinator).collect();
+        if own.len() >= MOST_TRANSACTIONS
+            && let Some(oldest) = self.transactions.remove(&own[0])
+            && oldest.phase == Phase::Working
+        {
+            self.query(cx, Session::Of(own[0]), Query::Rollback);
         }
     }
 

@@ -118,6 +118,7 @@ fn scenario(mix: &mut Mix) -> Scenario<Cast> {
 #[test]
 fn everything_at_once() {
     grade("F-I8 Conservation", |t| {
-        t.judge(&lab_proofs::scenarios(scenario), (FreeLocks, TrueAnswers), lab_proofs::RUNS);
+        let checkers = (FreeLocks, TrueAnswers::default());
+        t.judge(&lab_proofs::scenarios(scenario), checkers, lab_proofs::RUNS);
     });
 }

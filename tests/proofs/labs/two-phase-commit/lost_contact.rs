@@ -1,7 +1,7 @@
 //! A participant loses the connection to its database, or to the coordinator.
 
 use crate::support::*;
-use dist_commit::{Action, CastConfig, Op, Vote};
+use dist_commit::{Action, CastConfig, Decision, Op, Refused, Reply, Request, View, Vote};
 use sim::{grade, ms};
 
 #[test]
@@ -61,14 +61,54 @@ fn an_abandoned_transaction_does_not_wait_forever() {
             // The client plays the coordinator, and sends nothing after this.
             does(w, tx(2), 1, &[add(A, -10)]);
             votes(w, A, tx(2), Vote::Yes);
-            asks(w, A, tx(1), work(1, &[on(A, 1, Action::Add(1)), add(A, -1)]));
+            let waits = asks(w, A, tx(1), work(1, &[on(A, 1, Action::Add(1)), add(A, -1)]));
             w.run_for(ms(1_000));
+            let refusal = Some(Reply::Refused(Refused::Lost));
+            w.expect_eq(heard(w, waits), refusal, "the answer to the work that has waited");
             let deposit = Op::Run(vec![on(A, 1, Action::Add(5))]);
             succeeds(
                 w,
                 deposit,
                 "the transaction that had locked a2 has not voted, and is given up",
             );
+        });
+    });
+}
+
+#[test]
+fn a_bank_that_has_given_up_confirms_no_commit() {
+    grade("F-I4 ClientTruth", |t| {
+        t.script(&coordinated(3, &[A]), (), |w| {
+            does(w, tx(1), 1, &[add(A, -10)]);
+            does(w, tx(2), 1, &[on(A, 1, Action::Add(5))]);
+            commits(w, A, tx(2));
+            w.run_for(ms(1_000));
+            for _ in 0..2 {
+                let reply = ask(w, A, tx(1), Request::Finish(Decision::Commit));
+                let aborted = Some(Reply::Finished(Decision::Abort));
+                w.expect_eq(reply, aborted, "the answer to a one-phase commit after the timeout");
+                commits(w, A, tx(2));
+            }
+            holds(w, A, [100, 105], "only the second transaction is committed");
+        });
+    });
+}
+
+#[test]
+fn a_driver_keeps_a_limited_number_of_abandoned_transactions() {
+    const MOST: u32 = 1_000;
+    grade("F-I7 Resolve", |t| {
+        t.script(&over_databases([SERVER_A, SERVER_B]), (), |w| {
+            // The client plays the coordinator, and none of its aborts arrives.
+            for n in 1..=MOST + 10 {
+                does(w, tx(n), 1, &[on(A, 0, Action::Read)]);
+            }
+            succeeds(w, transfer(A, B, 10), "no account is locked");
+            let Some(View::Driver(driver)) = w.view(A) else { not_there(w, A, "driver") };
+            w.expect_eq(driver.transactions.len(), MOST as usize, "the driver's transactions");
+            refuses(w, tx(10), 2, &[add(A, 1)], Refused::Lost);
+            votes(w, A, tx(10), Vote::No);
+            votes(w, A, tx(MOST + 10), Vote::Yes);
         });
     });
 }

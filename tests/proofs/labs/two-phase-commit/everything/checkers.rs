@@ -5,9 +5,9 @@ use super::SETTLED;
 use super::clients::named_in;
 use super::transfers::{Transfer, explain};
 use crate::support::*;
-use dist_commit::{Account, Cast, Gid, Msg, Op, Outcome, Request, Ret, View};
+use dist_commit::{Account, Cast, Decision, Gid, Msg, Op, Outcome, Reply, Request, Ret, View};
 use node::Addr;
-use sim::{Call, Checker, Scenario, SimTime, Step, Violation};
+use sim::{Call, Checker, Event, Scenario, SimTime, Step, Violation};
 use std::collections::{BTreeMap, BTreeSet};
 
 fn scenario<'a>(step: &Step<'a, Cast>) -> &'a Scenario<Cast> {
@@ -58,16 +58,22 @@ impl Checker<Cast> for FreeLocks {
 
 /// Each transfer happens at both accounts or at none, and as its clients were told. Transactions
 /// that commit read one serial order.
-#[derive(Clone, PartialEq, Eq, Hash)]
-pub struct TrueAnswers;
+#[derive(Clone, PartialEq, Eq, Hash, Default)]
+pub struct TrueAnswers {
+    last_starts: BTreeMap<Addr, SimTime>,
+}
 
 impl Checker<Cast> for TrueAnswers {
-    fn after(&mut self, _: &Step<'_, Cast>) -> Result<(), Violation> {
+    fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
+        if matches!(step.event, Event::Boot) {
+            self.last_starts.insert(step.node, step.now);
+        }
         Ok(())
     }
 
     fn at_end(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
-        check_answers(step).map_err(|text| Violation::new("F-I4 ClientTruth", text))
+        let told = told(step.calls(), &self.last_starts);
+        check_answers(step, &told).map_err(|text| Violation::new("F-I4 ClientTruth", text))
     }
 }
 
@@ -130,8 +136,7 @@ impl Reading {
     }
 }
 
-fn check_answers(step: &Step<'_, Cast>) -> Result<(), String> {
-    let told = told(step.calls());
+fn check_answers(step: &Step<'_, Cast>, told: &[Told]) -> Result<(), String> {
     let mut readings = vec![Reading::new("the end of the run".into(), u64::MAX, balances(step))?];
     for call in step.calls().iter().filter(|_| !can_repeat_work(scenario(step))) {
         if let Some(Ret::Committed { gid, rows }) = call.answer() {
@@ -141,7 +146,7 @@ fn check_answers(step: &Step<'_, Cast>) -> Result<(), String> {
         }
     }
     for (at, reading) in readings.iter().enumerate() {
-        reading.check(&told)?;
+        reading.check(told)?;
         if readings[0].is_before(reading) {
             return Err(format!("{} has read a transfer that is gone in the end", reading.reader));
         }
@@ -177,13 +182,17 @@ fn balances(step: &Step<'_, Cast>) -> BTreeMap<Account, i64> {
     all
 }
 
-/// All that the coordinators have said about transfers.
-fn told(calls: &[Call<Op, Ret>]) -> Vec<Told> {
-    let mut transfers = BTreeMap::new();
+/// All that the coordinators have said about transfers, and the banks about one-phase commits. Such
+/// a commit needs the connection that did the work, so it counts only if its bank has not restarted.
+fn told(calls: &[Call<Op, Ret>], last_starts: &BTreeMap<Addr, SimTime>) -> Vec<Told> {
+    let (mut transfers, mut connected) = (BTreeMap::new(), BTreeSet::new());
     for call in calls {
         let (gid, statements) = match &call.op {
             Op::Run(jobs) => (call.answer().and_then(named_in), &jobs[0].statements),
-            Op::Ask(_, Msg::Request(gid, Request::Work { statements, .. })) => {
+            Op::Ask(bank, Msg::Request(gid, Request::Work { statements, .. })) => {
+                if last_starts.get(bank).is_none_or(|start| *start < call.asked) {
+                    connected.insert(*gid);
+                }
                 (Some(*gid), statements)
             }
             _ => continue,
@@ -194,11 +203,13 @@ fn told(calls: &[Call<Op, Ret>]) -> Vec<Told> {
         let answer = call.rets.last()?;
         let gid = match &call.op {
             Op::Commit(gid, _) | Op::Abort(gid) | Op::Outcome(gid) => *gid,
+            Op::Ask(_, Msg::Request(gid, Request::Finish(_))) if connected.contains(gid) => *gid,
             _ => named_in(&answer.value)?,
         };
         let committed = match answer.value {
             Ret::Committed { .. } | Ret::Outcome(Outcome::Committed) => true,
             Ret::Aborted { .. } | Ret::Outcome(Outcome::Aborted) => false,
+            Ret::Heard(Msg::Reply(_, Reply::Finished(end))) => end == Decision::Commit,
             _ => return None,
         };
         Some(Told { transfer: *transfers.get(&gid)?, committed, order: answer.order })
