@@ -7,9 +7,12 @@ use crate::given::vouchers::{Config, Op, Ret};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 use std::time::Duration;
 
 const FILE: &str = "state";
+const RETRY: Range<Duration> = Duration::from_millis(25)..Duration::from_millis(70);
+const MOST_DOUBLINGS: u32 = 10;
 
 /// A round, and the office that has begun it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
@@ -54,7 +57,7 @@ pub enum Msg {
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Timer {
     /// The ballot has not succeeded.
-    NewBallot,
+    Retry,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
@@ -75,6 +78,7 @@ struct Attempt {
     /// The customer that this ballot proposes, or `None` during phase 1.
     proposed: Option<u64>,
     accepted: BTreeSet<Addr>,
+    is_beaten: bool,
 }
 
 /// One office.
@@ -83,6 +87,8 @@ pub struct Office {
     durable: Durable,
     waiting: Vec<(OpId, u64)>,
     attempt: Option<Attempt>,
+    /// The ballots lost since the last decision. Each doubles the timeout, which ends duels.
+    losses: u32,
 }
 
 impl Node for Office {
@@ -95,7 +101,7 @@ impl Node for Office {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let durable = checked::load(&cx.disk(), FILE).unwrap_or_default();
-        Office { durable, waiting: Vec::new(), attempt: None }
+        Office { durable, waiting: Vec::new(), attempt: None, losses: 0 }
     }
 
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, Op::Take { customer }: Op) {
@@ -111,14 +117,25 @@ impl Node for Office {
             }
             Msg::Promise(voucher, ballot, vote) => self.promised(cx, from, voucher, ballot, vote),
             Msg::Accepted(voucher, ballot) => self.accepted(cx, from, voucher, ballot),
-            Msg::Rejected(_, round) => self.durable.round = self.durable.round.max(round),
+            Msg::Rejected(voucher, round) => {
+                self.durable.round = self.durable.round.max(round);
+                if let Some(attempt) = &mut self.attempt {
+                    attempt.is_beaten |=
+                        attempt.voucher == voucher && attempt.ballot.round <= round;
+                }
+            }
             Msg::Decided(first, customers) => self.learn(cx, first, &customers),
         }
     }
 
-    fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, Timer::NewBallot: Timer) {
-        self.attempt = None;
-        self.serve(cx);
+    /// Only a rival ends a ballot. If a timeout did, no ballot would ever finish on slow disks.
+    fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, Timer::Retry: Timer) {
+        if self.attempt.take_if(|attempt| attempt.is_beaten).is_some() {
+            self.losses += 1;
+            self.serve(cx);
+        } else {
+            self.ask(cx);
+        }
     }
 
     fn view(&self, _now: LocalTime) {}
@@ -150,9 +167,22 @@ impl Office {
         self.store(cx);
         let ballot = Ballot { round: self.durable.round, proposer: cx.me() };
         let (promises, accepted) = Default::default();
-        self.attempt = Some(Attempt { voucher, ballot, promises, proposed: None, accepted });
-        to_all(cx, Msg::Prepare(voucher, ballot));
-        cx.set_timer_within(Timer::NewBallot, Duration::from_millis(25)..Duration::from_millis(70));
+        self.attempt =
+            Some(Attempt { voucher, ballot, promises, proposed: None, accepted, is_beaten: false });
+        self.ask(cx);
+    }
+
+    /// Sends the request of the present phase, for the first time or again.
+    fn ask(&self, cx: &mut Ctx<'_, Self>) {
+        let Some(Attempt { voucher, ballot, proposed, .. }) = self.attempt else {
+            return;
+        };
+        match proposed {
+            None => to_all(cx, Msg::Prepare(voucher, ballot)),
+            Some(customer) => to_all(cx, Msg::Accept(voucher, ballot, customer)),
+        }
+        let factor = 1 << self.losses.min(MOST_DOUBLINGS);
+        cx.set_timer_within(Timer::Retry, RETRY.start * factor..RETRY.end * factor);
     }
 
     /// The acceptor's side of both phases.
@@ -171,6 +201,7 @@ impl Office {
         if let Some(Ballot { round, .. }) = promise.filter(|promise| *promise > ballot) {
             return cx.send(from, Msg::Rejected(voucher, round));
         }
+        let before = (*promise, *vote);
         *promise = Some(ballot);
         let answer = match customer {
             None => Msg::Promise(voucher, ballot, *vote),
@@ -179,7 +210,10 @@ impl Office {
                 Msg::Accepted(voucher, ballot)
             }
         };
-        self.store(cx);
+        // A slow disk would never catch up if each repeated request cost a sync.
+        if (*promise, *vote) != before {
+            self.store(cx);
+        }
         cx.send(from, answer);
     }
 
@@ -231,6 +265,9 @@ impl Office {
                 decided[first..].iter().zip(customers).all(|(a, b)| a == b),
                 "a decision is final"
             );
+            if customers.len() > known {
+                self.losses = 0;
+            }
             decided.extend(customers.iter().skip(known));
             *acceptor = acceptor.split_off(&decided.len());
             self.serve(cx);
