@@ -103,8 +103,6 @@ pub struct Server {
     view: View,
     role: Role,
     store: Store,
-    /// The last view whose snapshot this server has installed.
-    has_state_of: Option<u64>,
     // lab: yours end
 }
 
@@ -125,7 +123,6 @@ impl Node for Server {
             view: View::default(),
             role: Role::Waiting,
             store: Store::default(),
-            has_state_of: None,
         };
         server.tick(cx);
         server
@@ -174,7 +171,8 @@ impl Node for Server {
 
 impl Server {
     fn tick(&self, cx: &mut Ctx<'_, Self>) {
-        let (me, has_state_of) = (self.me, self.has_state_of);
+        let me = self.me;
+        let has_state_of = (self.role != Role::Waiting).then_some(self.view.number);
         cx.send(cx.cfg().service, Wire::Ping { me, has_state_of });
         cx.set_timer(Timer::Tick, PING_EVERY);
         if let Role::Primary(primary) = &self.role {
@@ -212,7 +210,6 @@ impl Server {
         }
         if self.role == Role::Waiting {
             self.store = store;
-            self.has_state_of = Some(view.number);
             self.role = Role::Backup;
         }
         self.acknowledge(cx);

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 /// How often a server should send [`Wire::Ping`].
 pub const PING_EVERY: Duration = Duration::from_millis(40);
-/// The view service considers a server dead after this time without a ping. It drops that server
-/// as soon as two confirmed members are alive.
+/// The view service considers a server dead after this time without a ping. It waits longer while
+/// only one server pings, or while the silent server is the only confirmed backup.
 pub const DEAD_AFTER: Duration = Duration::from_millis(150);
 
 /// The name of a counter. Every counter starts at 0.
@@ -99,7 +99,7 @@ impl fmt::Debug for Member {
 /// The servers that keep the store. The default is view 0, which has no members.
 #[derive(Clone, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct View {
-    /// Grows by 1 with each change of the members or of their order.
+    /// Grows by 1 with each change of the members.
     pub number: u64,
     /// The primary, and then up to two backups. Only view 1 has no backup.
     pub members: Vec<Member>,
@@ -114,9 +114,8 @@ pub enum Wire<M> {
     Ping {
         /// The sender.
         me: Member,
-        /// The number of the view in which the sender has received the state, if any. If the sender
-        /// has been a member ever since, it is *confirmed*, and stays so for as long as it is a
-        /// member. Only a confirmed member becomes the primary.
+        /// The number of the view in which the sender has received the state, if any. If that is the current view, the sender is
+        /// *confirmed*, and stays so for as long as it is a member. Only a confirmed member becomes the primary.
         has_state_of: Option<u64>,
     },
     /// The view service's answer to a ping: the current view.
@@ -128,6 +127,8 @@ pub enum Wire<M> {
 pub struct ViewService<S> {
     roster: Roster,
     last_ping: BTreeMap<Addr, LocalTime>,
+    /// When the service last had pings from fewer than two servers.
+    cut_off_at: LocalTime,
     server: PhantomData<S>,
 }
 
@@ -137,8 +138,6 @@ struct Roster {
     view: View,
     /// The members that have the state, in the order of their promotion.
     confirmed: Vec<Member>,
-    /// For each member, the view since which it has been one.
-    joined: BTreeMap<Member, u64>,
     /// The latest incarnation of each server.
     latest: BTreeMap<Addr, Member>,
 }
@@ -149,47 +148,45 @@ impl Roster {
     fn note_ping(&mut self, member: Member, has_state_of: Option<u64>) {
         self.latest.insert(member.addr, member);
         // The store begins empty, so the very first server has its state.
-        let is_first = self.view.number == 0;
-        // An earlier view counts too, because no later one has answered without this member.
-        let has_state = match (self.joined.get(&member), has_state_of) {
-            (Some(joined), Some(view)) => (*joined..=self.view.number).contains(&view),
-            _ => false,
-        };
-        if (is_first || has_state) && !self.confirmed.contains(&member) {
+        let has_state = self.view.number == 0
+            || (has_state_of == Some(self.view.number) && self.view.members.contains(&member));
+        if has_state && !self.confirmed.contains(&member) {
             self.confirmed.push(member);
         }
     }
 
-    /// Makes a view of the `alive` servers, unless none of them has the state.
-    fn change_view(&mut self, alive: &[Member]) {
-        let mut members = self.confirmed.clone();
-        members.retain(|it| alive.contains(it));
-        let Some(&primary) = members.first() else {
-            return;
+    /// The `alive` servers, and the silent members that must stay. A ping can outlive its sender,
+    /// so a view that has only one confirmed member may depend on a dead one.
+    fn next_members(&self, alive: &[Member], was_cut_off: bool) -> Vec<Member> {
+        let mut confirmed = self.confirmed.clone();
+        confirmed.retain(|it| self.latest[&it.addr] == *it);
+        let confirmed_alive = confirmed.iter().filter(|it| alive.contains(it)).count();
+        let must_stay = |it: &Member| {
+            let is_member = self.view.members.iter().any(|old| old.addr == it.addr);
+            // A silent primary must go, or no other member could pass the state on.
+            let is_confirmed_backup = confirmed.iter().skip(1).any(|backup| backup == it);
+            confirmed_alive == 1 && is_member && (was_cut_off || is_confirmed_backup)
         };
-        // A ping can outlive its sender, so one confirmed member may be a dead one. Until there
-        // are two, the silent members stay, and the primary must wait for them.
-        let may_drop = members.len() >= 2;
-        members.extend(alive.iter().filter(|it| !self.confirmed.contains(it)));
-        if !may_drop {
-            let servers = self.view.members.iter().map(|it| self.latest[&it.addr]);
-            members.extend(servers.filter(|it| !alive.contains(it)));
-        }
-        let old = &self.view.members;
-        let is_same = old.len() == members.len() && old.iter().all(|it| members.contains(it));
-        let is_in_order = old.is_sorted_by_key(|it| (*it != primary, !alive.contains(it)));
-        if !(is_same && is_in_order) {
-            self.begin_view(members);
-        }
+        let servers = self.latest.values().copied();
+        servers
+            .filter(|it| alive.contains(it) || must_stay(it))
+            .collect()
     }
 
-    fn begin_view(&mut self, members: Vec<Member>) {
-        let number = self.view.number + 1;
-        let joined = |it: &Member| (*it, self.joined.get(it).copied().unwrap_or(number));
-        self.joined = members.iter().map(joined).collect();
-        let confirmed = members.iter().filter(|it| self.confirmed.contains(it));
-        self.confirmed = confirmed.copied().collect();
-        self.view = View { number, members };
+    /// Makes a view of these `servers`, unless none of them has the state.
+    fn change_view(&mut self, mut servers: Vec<Member>) {
+        let members = &self.view.members;
+        let is_same =
+            servers.len() == members.len() && servers.iter().all(|it| members.contains(it));
+        if is_same || !servers.iter().any(|it| self.confirmed.contains(it)) {
+            return;
+        }
+        self.confirmed.retain(|it| servers.contains(it));
+        servers.retain(|it| !self.confirmed.contains(it));
+        self.view = View {
+            number: self.view.number + 1,
+            members: [&self.confirmed[..], &servers].concat(),
+        };
     }
 }
 
@@ -206,6 +203,7 @@ impl<M: Data, S: Node<Msg = Wire<M>>> Node for ViewService<S> {
         let roster: Roster = checked::load(&cx.disk(), ROSTER).unwrap_or_default();
         ViewService {
             last_ping: roster.latest.keys().map(|it| (*it, cx.now())).collect(),
+            cut_off_at: cx.now(),
             roster,
             server: PhantomData,
         }
@@ -223,7 +221,14 @@ impl<M: Data, S: Node<Msg = Wire<M>>> Node for ViewService<S> {
         self.roster.note_ping(me, has_state_of);
         let is_alive = |it: &Member| cx.now().since(self.last_ping[&it.addr]) < DEAD_AFTER;
         let alive = self.roster.latest.values().copied().filter(is_alive);
-        self.roster.change_view(&Vec::from_iter(alive));
+        let alive: Vec<Member> = alive.collect();
+        if alive.len() < 2 {
+            self.cut_off_at = cx.now();
+        }
+        // The fault may have been the service's own, so each member gets new time for a ping.
+        let was_cut_off = cx.now().since(self.cut_off_at) < DEAD_AFTER;
+        let members = self.roster.next_members(&alive, was_cut_off);
+        self.roster.change_view(members);
         if self.roster != before {
             checked::save(&mut cx.disk(), ROSTER, &self.roster);
             cx.disk().sync(ROSTER);
