@@ -26,6 +26,10 @@ pub(crate) enum Wants {
     },
     /// A consumer, until there is a committed record at `offset`.
     Records { offset: Offset, max_bytes: u32 },
+    /// A consumer that has read beyond `end`, where this log ended when it asked. Either a newer
+    /// leader has its records, or they are lost. A commit at `end` proves the loss, because a
+    /// deposed leader commits nothing new.
+    ProofOfLoss { end: Offset },
 }
 
 /// What to do with a batch whose predecessor the table of producers does not have.
@@ -123,19 +127,24 @@ impl Replica {
 
     /// A consumer wants the records from `offset` on. Its new request replaces the one that waits.
     fn wait_at(&mut self, caller: Caller, offset: Offset, max_bytes: u32) -> Result<Wants, Reply> {
+        let (start, end) = (self.log.start(), self.log.end());
         if let Caller::Peer(consumer, _) = caller {
+            // A repeated request keeps its `end`, or it could stay ahead of every commit.
+            let earlier_end = self.waiting.iter().find_map(|other| match other.wants {
+                Wants::ProofOfLoss { end } if other.caller == caller => Some(end),
+                _ => None,
+            });
+            let end = earlier_end.unwrap_or(end);
             let same =
                 |other: &Waiting| matches!(other.caller, Caller::Peer(c, _) if c == consumer);
-            let reads = |other: &Waiting| matches!(other.wants, Wants::Records { .. });
+            let reads = |other: &Waiting| !matches!(other.wants, Wants::Commit { .. });
             self.waiting.retain(|w| !(same(w) && reads(w)));
-            if offset > self.log.end() && self.partition.replicas.len() > 1 {
-                // A newer leader may have these records. "Out of range" would send the consumer
-                // back to the start of the log.
-                return Err(Reply::Refused(Refusal::OffsetNotAvailable));
+            if offset > end && self.partition.replicas.len() > 1 {
+                // "Out of range" would send the consumer back to the start of the log.
+                return Ok(Wants::ProofOfLoss { end });
             }
         }
-        let start = self.log.start();
-        if offset < start || offset > self.log.end() {
+        if offset < start || offset > end {
             return Err(Reply::Refused(Refusal::OffsetOutOfRange { start }));
         }
         Ok(Wants::Records { offset, max_bytes })
@@ -163,6 +172,7 @@ impl Replica {
         let is_over = |waiting: &Waiting| match waiting.wants {
             Wants::Commit { below, .. } => below <= high_watermark,
             Wants::Records { offset, .. } => offset < high_watermark,
+            Wants::ProofOfLoss { end } => end < high_watermark,
         };
         let all = std::mem::take(&mut self.waiting).into_iter();
         let (over, waiting) = all.partition(is_over);
@@ -175,6 +185,9 @@ impl Replica {
                     batches: self.log.read(cx, offset, high_watermark, max_bytes),
                     high_watermark,
                 },
+                Wants::ProofOfLoss { .. } => Reply::Refused(Refusal::OffsetOutOfRange {
+                    start: self.log.start(),
+                }),
             };
             answer(cx, caller, reply);
         }

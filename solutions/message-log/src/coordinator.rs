@@ -119,6 +119,10 @@ impl Node for Coordinator {
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let mut group = Group::default();
         let found = read_records::<_, Vec<(TopicPartition, Offset)>>(&cx.disk(), OFFSETS_FILE);
+        assert!(
+            !found.damaged,
+            "broken disk: file {OFFSETS_FILE:?} is damaged"
+        );
         if found.bad_len > 0 {
             cx.disk().truncate(OFFSETS_FILE, found.good_len);
             cx.disk().sync(OFFSETS_FILE);

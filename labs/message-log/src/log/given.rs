@@ -160,8 +160,7 @@ impl Log {
                     epoch,
                     sequence,
                 };
-                self.producers
-                    .record(stamp, batch.records, batch.base_offset);
+                record(&mut self.producers, stamp, batch.records, batch.base_offset);
             }
         }
     }
@@ -186,7 +185,7 @@ impl Log {
             self.epochs.assign(batch.leader_epoch(), base);
         }
         if cfg.producers {
-            record(&mut self.producers, batch);
+            record_batch(&mut self.producers, batch);
         }
         if cfg.shown {
             Arc::make_mut(&mut self.shown).push(batch.clone());
@@ -292,7 +291,7 @@ impl Log {
                 let Some(last) = batches.last() else { break };
                 next = last.next_offset();
                 for batch in batches {
-                    record(&mut producers, &batch);
+                    record_batch(&mut producers, &batch);
                 }
             }
         }
@@ -381,17 +380,23 @@ impl Log {
     }
 }
 
-/// Notes an idempotent batch in the table. After a gap, the producer's entry begins again, so that
-/// task 5.2 can rely on consecutive numbers.
-fn record(producers: &mut Producers, batch: &Batch) {
-    let Some(stamp) = batch.stamp() else { return };
+/// Notes a batch in the table, if it is idempotent.
+fn record_batch(producers: &mut Producers, batch: &Batch) {
+    if let Some(stamp) = batch.stamp() {
+        record(producers, stamp, batch.record_count(), batch.base_offset());
+    }
+}
+
+/// As [`Producers::record`], but after a gap the producer's entry begins again. So task 5.2 can
+/// rely on consecutive numbers.
+pub(super) fn record(producers: &mut Producers, stamp: Stamp, records: u32, base_offset: Offset) {
     let state = producers.table.get(&stamp.id);
     let state = state.filter(|state| state.epoch == stamp.epoch);
     let last = state.and_then(|state| state.batches.back());
     if last.is_some_and(|last| last.sequence.plus(last.records) != stamp.sequence) {
         producers.table.remove(&stamp.id);
     }
-    producers.record(stamp, batch.record_count(), batch.base_offset());
+    producers.record(stamp, records, base_offset);
 }
 
 /// Creates the file of an empty segment, durably. After a restart, its name says where a log without records begins.

@@ -1,6 +1,7 @@
 //! [`Summary`]: what a log knows of one segment. Given.
 
 use super::Log;
+use super::given::record;
 use crate::batch::{Batch, Found, Stamp, next_batch};
 use crate::names::{Bytes, LeaderEpoch, Offset};
 use crate::producers::Producers;
@@ -67,7 +68,7 @@ impl Summary {
     /// Notes its batches in the table.
     pub(super) fn record_in(&self, producers: &mut Producers) {
         for (stamp, records, base_offset) in &self.producers {
-            producers.record(*stamp, *records, *base_offset);
+            record(producers, *stamp, *records, *base_offset);
         }
     }
 }

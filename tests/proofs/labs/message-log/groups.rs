@@ -16,6 +16,13 @@ fn by_hand() -> Scenario<Cast> {
     })
 }
 
+/// The same, with two replicas of the partition.
+fn replicated() -> Scenario<Cast> {
+    let mut scene = brokers(6, 1, &[S1, S2]);
+    scene.places.extend(by_hand().places.into_iter().filter(|place| place.addr != S1));
+    scene
+}
+
 #[track_caller]
 fn a_commits(w: &mut Script<Cast>) {
     let id = w.op(A, Op::Commit);
@@ -95,6 +102,23 @@ fn a_restarted_coordinator_uses_no_generation_and_no_id_again() {
 }
 
 #[test]
+fn a_coordinator_cuts_off_no_damaged_commit() {
+    grade("E-I6 GroupFence", |t| {
+        t.script(&by_hand().stops_on("broken disk"), (), |w| {
+            fill(w, S1, 10);
+            for _ in 0..2 {
+                consume(w, &[A], 5);
+                a_commits(w);
+            }
+            w.crash(COORDINATOR);
+            w.damage(COORDINATOR, "offsets", |bytes| bytes[10] ^= 1);
+            w.restart(COORDINATOR);
+            w.expect(w.stopped(COORDINATOR).is_some(), "it runs without two confirmed commits");
+        });
+    });
+}
+
+#[test]
 fn a_poll_that_is_given_up_skips_no_record() {
     grade("E-I7 ProcessedBeforeCommit", |t| {
         t.script(&by_hand(), ProcessedFirst::default(), |w| {
@@ -136,9 +160,7 @@ fn a_commit_counts_after_retention_has_overtaken_the_member() {
 #[test]
 fn a_member_follows_the_leader_and_outlasts_a_deposed_one() {
     grade("E-I12 Progress", |t| {
-        let mut scene = brokers(6, 1, &[S1, S2]);
-        scene.places.extend(by_hand().places.into_iter().filter(|place| place.addr != S1));
-        t.script(&scene, (OneOwner::default(), NoRepeat::default()), |w| {
+        t.script(&replicated(), (OneOwner::default(), NoRepeat::default()), |w| {
             start(w);
             store(w, S1, "pay 4711");
             elect(w, S2);
@@ -157,6 +179,32 @@ fn a_member_follows_the_leader_and_outlasts_a_deposed_one() {
             w.expect_eq(got, vec![(A, 0, 1)], "A still asks S2 too");
             w.op(A, Op::Poll);
             w.run_for(ms(100));
+        });
+    });
+}
+
+#[test]
+fn a_member_goes_on_after_the_partition_has_lost_its_records() {
+    grade("E-I12 Progress", |t| {
+        t.script(&replicated(), (), |w| {
+            start(w);
+            cut(w, S1, S2);
+            drop_out(w, S2);
+            fill(w, S1, 3);
+            let got = consume(w, &[A], 3);
+            w.expect_eq(got.len(), 3, "the records that A has received");
+            w.crash(S1);
+            w.restart_with_amnesia(S1);
+            w.heal();
+            w.run_for(ms(100));
+            w.expect_eq(partition(w).isr.len(), 2, "the number of replicas in sync");
+            // A repeats its request for offset 3 before the new record is committed.
+            w.hold(S2, S1);
+            w.op(S1, produce("pay 4711"));
+            w.run_for(ms(60));
+            w.release(S2, S1);
+            let got = consume(w, &[A], 1);
+            w.expect_eq(got, vec![(A, 0, 0)], "the new record has the offset of a lost one");
         });
     });
 }

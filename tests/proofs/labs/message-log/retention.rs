@@ -3,9 +3,11 @@
 use crate::support::brokers::*;
 use crate::support::*;
 use dist_message_log::{
-    Acks, Batch, Batching, Cast, CastConfig, Flush, Offset, Op, ProducerId, Record, Request, Ret,
+    Acks, Batch, Batching, Cast, CastConfig, Flush, Log, Offset, Op, ProducerEpoch, ProducerId,
+    Record, ReplicaConfig, Request, Ret, Sequence, Stamp,
 };
 use node::OpId;
+use node::driver::Files;
 use sim::{Scenario, Script, grade, ms};
 
 fn with_log(scene: Scenario<Cast>, flush: Flush, segment_bytes: u64) -> Scenario<Cast> {
@@ -153,4 +155,23 @@ fn a_producer_goes_on_after_a_lost_record() {
             );
         });
     });
+}
+
+/// The server joins the summaries of its segments at each start.
+#[test]
+fn joined_segments_leave_no_gap_in_the_table_of_producers() {
+    let (id, epoch) = (ProducerId(7), ProducerEpoch(0));
+    // A segment for each of these sequence numbers.
+    let log_with = |numbers: &[u32]| {
+        let mut cfg = ReplicaConfig::of_stage(5, None);
+        cfg.log.segment_bytes = 0;
+        for (batch, number) in log_of(&[0; 3]).iter().zip(numbers) {
+            cfg.log.initial.push(batch.stamped(Stamp { id, epoch, sequence: Sequence(*number) }));
+        }
+        files::start_and_effects(S1, &cfg, &mut Files::default()).0.log().clone()
+    };
+    let second = log_with(&[0, 5, 6]).summary((0, Vec::new())).expect("a full segment");
+    let mut joined = log_with(&[0]);
+    joined.join(Log::from(second));
+    assert_eq!(joined.producers(), log_with(&[0, 5]).producers());
 }
