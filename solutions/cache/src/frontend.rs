@@ -82,6 +82,8 @@ pub struct Frontend {
     /// The rows that are being fetched, and the programs that wait for them.
     flights: Flights<Reader>,
     sent: BTreeMap<RequestId, Sent>,
+    /// The last fetch of each row that is not repeated, because its readers have left.
+    abandoned: BTreeMap<Key, RequestId>,
 }
 
 impl Frontend {
@@ -159,10 +161,16 @@ impl Frontend {
     /// request, so such requests would pile up during an outage.
     fn repeat(&mut self, cx: &mut Ctx<'_, Self>, id: RequestId, sent: Sent) {
         match &sent.errand {
-            Errand::Look(key, flight) | Errand::Fetch(key, flight, _)
-                if !self.flights.has_waiters(*flight) =>
-            {
+            Errand::Look(key, flight) if !self.flights.has_waiters(*flight) => {
                 self.flights.land(key, *flight);
+            }
+            // Its answer still counts. Otherwise a slow database might never fill the cache.
+            Errand::Fetch(key, flight, _) if !self.flights.has_waiters(*flight) => {
+                self.flights.land(key, *flight);
+                if let Some(older) = self.abandoned.insert(key.clone(), id) {
+                    self.sent.remove(&older);
+                }
+                self.sent.insert(id, sent);
             }
             _ => self.ask(cx, id, sent),
         }
@@ -204,10 +212,16 @@ impl Frontend {
                 let request = RowRequest::Read { key: key.clone() };
                 self.ask_database(cx, request, Errand::Fetch(key, flight, token));
             }
-            None if self.flights.has_waiters(flight) => {
-                cx.set_timer(Timer::AskAgain(key, flight), cx.cfg().ask_again);
-            }
-            None => drop(self.flights.land(&key, flight)),
+            None => self.look_later(cx, key, flight),
+        }
+    }
+
+    /// Asks the cache again after a pause, unless all readers have left.
+    fn look_later(&mut self, cx: &mut Ctx<'_, Self>, key: Key, flight: FlightId) {
+        if self.flights.has_waiters(flight) {
+            cx.set_timer(Timer::AskAgain(key, flight), cx.cfg().ask_again);
+        } else {
+            self.flights.land(&key, flight);
         }
     }
 
@@ -252,6 +266,7 @@ impl Node for Frontend {
             numbers: Numbers::boot(cx),
             flights: Flights::default(),
             sent: BTreeMap::new(),
+            abandoned: BTreeMap::new(),
         }
     }
 
@@ -270,7 +285,7 @@ impl Node for Frontend {
             }
             // Stage 5: the server has to read the log first.
             (Errand::Look(key, flight), Msg::FromCache(_, CacheReply::Behind { .. })) => {
-                cx.set_timer(Timer::AskAgain(key, flight), cx.cfg().ask_again);
+                self.look_later(cx, key, flight);
             }
             (Errand::Fetch(key, flight, token), Msg::FromDatabase(_, version)) => {
                 self.fetched(cx, key, flight, token, version);

@@ -10,7 +10,7 @@ use crate::message::{
 use crate::view::ClientView;
 use hash_ring::{Numbers, hash_key};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 /// The configuration of a [`Client`].
@@ -88,6 +88,16 @@ enum Errand {
     Delete(Write, Addr),
 }
 
+impl Errand {
+    /// The operation, if it is a read.
+    fn reader(&self) -> Option<OpId> {
+        match self {
+            Errand::Look(read, _) | Errand::Wait(read) | Errand::Fetch(read, _) => Some(read.op),
+            Errand::Commit(_) | Errand::Delete(..) => None,
+        }
+    }
+}
+
 /// A client of several cache servers: the node with which programs communicate.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Client {
@@ -95,6 +105,11 @@ pub struct Client {
     /// The servers that are out, and until when.
     pub(crate) out: BTreeMap<Addr, LocalTime>,
     open: BTreeMap<RequestId, Errand>,
+    /// The reads whose programs have left. Their requests are not repeated, because they would pile
+    /// up during an outage.
+    cancelled: BTreeSet<OpId>,
+    /// The last fetch of each row that has a token, and is not repeated.
+    abandoned: BTreeMap<Key, RequestId>,
 }
 
 impl Client {
@@ -206,7 +221,7 @@ impl Client {
         self.begin(cx, Errand::Wait(read));
     }
 
-    /// Reads the row from the database. The request is repeated until it is answered.
+    /// Reads the row from the database. The request is repeated as long as the program waits.
     pub(crate) fn fetch(
         &mut self,
         cx: &mut Ctx<'_, Self>,
@@ -294,6 +309,17 @@ impl Client {
         if let Errand::Look(_, server) | Errand::Delete(_, server) = &errand {
             self.is_out(cx, *server);
         }
+        let reader = errand.reader();
+        if reader.is_some_and(|op| self.cancelled.contains(&op)) {
+            // Its answer still counts. Otherwise a slow database might never fill the cache.
+            if let Errand::Fetch(read, Some(_)) = &errand {
+                if let Some(older) = self.abandoned.insert(read.key.clone(), id) {
+                    self.open.remove(&older);
+                }
+                self.open.insert(id, errand);
+            }
+            return;
+        }
         match errand {
             Errand::Look(read, _) => self.read(cx, read, News::NoAnswer),
             Errand::Wait(read) => self.read(cx, read, News::Asked),
@@ -318,6 +344,8 @@ impl Node for Client {
             numbers: Numbers::boot(cx),
             out: BTreeMap::new(),
             open: BTreeMap::new(),
+            cancelled: BTreeSet::new(),
+            abandoned: BTreeMap::new(),
         }
     }
 
@@ -376,6 +404,13 @@ impl Node for Client {
                 self.write(cx, Write { op, key, version }, Step::Asked);
             }
         }
+    }
+
+    fn on_cancel(&mut self, _cx: &mut Ctx<'_, Self>, id: OpId) {
+        // A write continues: it may be half done.
+        let reads: BTreeSet<OpId> = self.open.values().filter_map(Errand::reader).collect();
+        self.cancelled.insert(id);
+        self.cancelled.retain(|op| reads.contains(op));
     }
 
     fn view(&self, now: LocalTime) -> ClientView {

@@ -1,4 +1,4 @@
-//! Scripts for the given code: lost disks, and readers that share a request.
+//! Scripts for the given code: lost disks, and readers that share a request or leave it.
 
 use crate::support::cluster::*;
 use crate::support::*;
@@ -88,8 +88,19 @@ fn a_shared_request_hides_another_frontends_write_only_until_it_is_overdue() {
 
 #[test]
 fn requests_that_no_reader_waits_for_do_not_pile_up_during_an_outage() {
-    for down in [CACHE, DATABASE] {
-        play(one_cache(&[A]), |w| {
+    let outages = [
+        (one_cache(&[A]), CACHE),
+        (one_cache(&[A]), DATABASE),
+        (strangers("A frontend's server is behind"), DATABASE),
+        (cluster("A client's servers are behind"), DATABASE),
+    ];
+    for (scene, down) in outages {
+        let nodes: Vec<Addr> = scene.places.iter().map(|place| place.addr).collect();
+        let requests = |w: &Script<Cast>| -> usize {
+            nodes.iter().map(|to| w.count_sent(A, *to, |_| true)).sum()
+        };
+        play(scene, |w| {
+            w.run_for(SOON);
             w.crash(down);
             for _ in 0..50 {
                 let impatient = w.op(A, read());
@@ -97,12 +108,28 @@ fn requests_that_no_reader_waits_for_do_not_pile_up_during_an_outage() {
                 w.cancel(impatient);
             }
             w.run_for(ms(100));
-            let before = w.count_sent(A, down, |_| true);
+            let before = requests(w);
             w.run_for(ms(1_000));
-            let repeated = w.count_sent(A, down, |_| true) - before;
+            let repeated = requests(w) - before;
             w.expect_eq(repeated, 0, "the requests in the second after the last reader has left");
             w.restart(down);
+            w.run_for(HEARD);
             reads(w, A, 0, "the outage has ended");
+        });
+    }
+}
+
+#[test]
+fn a_slow_row_fills_the_cache_after_its_readers_have_left() {
+    for scene in [one_cache(&[A]), cluster("A slow database")] {
+        play(scene, |w| {
+            w.run_for(SOON);
+            w.delay(DATABASE, A, ms(100));
+            let impatient = w.op(A, read());
+            w.run_for(ms(30));
+            w.cancel(impatient);
+            w.run_for(ms(100));
+            sees(w, A, &key(), 0, "the row has arrived, so the cache must have it");
         });
     }
 }
