@@ -67,6 +67,41 @@ fn an_instance_without_a_check_must_be_deregistered_at_each_of_its_agents() {
 }
 
 #[test]
+fn an_old_agent_whose_tombstone_is_lost_leaves_only_a_critical_entry() {
+    let registry = with_registry(scene_of("A tombstone is lost"), with_snapshots(ms(50)));
+    let check = CheckSpec { initial: Status::Passing, ..CheckSpec::ttl(TTL) };
+    play(with_agent(with_agent(registry, AGENT), SECOND_AGENT), |w| {
+        starts(w, AGENT, 1, Some(check.clone()));
+        w.isolate(AGENT);
+        starts(w, SECOND_AGENT, 2, Some(check.clone()));
+        told(w, SECOND_AGENT, deregister(WEB1), Reply::Done, "web-1 ends");
+        w.run_for(SYNC);
+        // A snapshot has only the last tombstone of each instance.
+        w.crash(REGISTRY);
+        w.restart(REGISTRY);
+        w.heal();
+        w.run_for(SYNC * 2 + TTL);
+        w.expect_eq(status(w, WEB1), Some(Status::Critical), "the status of web-1");
+    });
+}
+
+#[test]
+fn a_late_copy_of_a_programs_registration_undoes_its_deregistration() {
+    play(with_backend(on_a_machine(), WEB1, AGENT), |w| {
+        comes(w, AGENT, WEB1);
+        w.run_for(ms(10));
+        w.duplicate_next(WEB1, AGENT, ms(100));
+        ask(w, WEB1, Op::Registered(true));
+        w.run_for(ms(10));
+        ask(w, WEB1, Op::Registered(false));
+        w.run_for(ms(10));
+        is_gone(w, WEB1, "web-1 has deregistered");
+        w.run_for(SYNC);
+        is_at(w, 1);
+    });
+}
+
+#[test]
 fn a_late_registration_does_not_end_an_instance_without_a_check() {
     play(three_machines(), |w| {
         w.hold(AGENT, REGISTRY);

@@ -1,4 +1,4 @@
-//! Scripts for the given code: sessions and their locks across a restart of the registry.
+//! Scripts for the given code: sessions and their locks, with restarts and repeated requests.
 
 use crate::support::*;
 use hash_ring::*;
@@ -80,5 +80,23 @@ fn a_confirmed_release_survives_a_crash_at_any_point() {
                 told(w, REGISTRY, acquire(rival), Reply::Done, "the holder has freed the lock");
             });
         }
+    }
+}
+
+#[test]
+fn a_repeated_release_frees_a_retaken_lock_unless_the_session_is_new() {
+    for is_new in [false, true] {
+        play(|w| {
+            let first = begins(w, SessionSpec::default());
+            let release = Op::Ask(Request::Release(LockName::new("leader"), first));
+            told(w, REGISTRY, acquire(first), Reply::Done, "the lock is free");
+            told(w, REGISTRY, release.clone(), Reply::Done, "the session holds the lock");
+            let second = if is_new { begins(w, SessionSpec::default()) } else { first };
+            told(w, REGISTRY, acquire(second), Reply::Done, "the lock is free again");
+            ask(w, REGISTRY, release);
+            let rival = begins(w, SessionSpec::default());
+            let reply = if is_new { Reply::Held(second) } else { Reply::Done };
+            told(w, REGISTRY, acquire(rival), reply, "a release names only its session");
+        });
     }
 }
