@@ -67,7 +67,8 @@ impl Coordinator {
     ///
     /// A restart finds the same transactions in [`Coordinator::committed`] and `Coordinator::past` as without
     /// this call, also if the coordinator crashes in the middle of it. Participants that have acknowledged a
-    /// commit may be missing there. [`node::record`] makes the bytes of one record.
+    /// commit may be missing there. [`node::record`] makes the bytes of one record, and
+    /// [`node::DiskRef::replace`] exchanges the bytes of a file in one step.
     pub(crate) fn shorten_log(&mut self, cx: &mut Ctx<'_, Self>) {
         // Without `past`, a client would receive "aborted" for an ended commit after a restart.
         let mut log = record(&DecisionRecord::Past(self.past.clone()));
