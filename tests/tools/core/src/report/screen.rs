@@ -30,6 +30,9 @@ const GAP: &str = "   ";
 /// The most frames of a backtrace that are shown.
 const FRAMES: usize = 10;
 
+/// The words with which a node stops at a file that it cannot trust. The rest of such a message is for an operator.
+const BROKEN_DISK: &str = "broken disk:";
+
 /// `  rpc 1   3 tests: 3 to do`
 pub fn heading(lab: &str, result: &StageResult) -> String {
     let stage = paint(Color::Bold, &format!("{lab} {}", result.stage));
@@ -270,12 +273,19 @@ pub fn what_broke(test: &TestResult) -> String {
 /// As [`what_broke`], without the lines that the test's explanation replaces.
 pub fn verdict(test: &TestResult) -> String {
     let message = what_broke(test);
-    match &test.explanation {
+    let message = match &test.explanation {
         Some(it) if test.seed.is_some() => {
             Vec::from_iter(message.lines().take(it.verdict_lines)).join("\n")
         }
         _ => message,
+    };
+    // A test that damages a file expects this stop, and passes.
+    if test.verdict == Verdict::Panicked && message.contains(BROKEN_DISK) {
+        return format!(
+            "Suspect the code that writes or reads this file, not the disk.\n{message}"
+        );
     }
+    message
 }
 
 fn how_to_replay(test: &TestResult) -> Option<String> {
