@@ -288,6 +288,16 @@ fn a_walk_meets_each_member_once() {
                 (ring_of(space, points, &members), Circle::of(space, points, &members));
             for key in circle.edges() {
                 let seen: Vec<&Member> = ring.walk(key).collect();
+                if let Some(at) = (1..seen.len()).find(|at| seen[..*at].contains(&seen[*at])) {
+                    let (member, begin) = (seen[at], &seen[..=at]);
+                    let harm = format!(
+                        "two copies of the key would be on {member}, and one crash loses both"
+                    );
+                    t.check(
+                        false,
+                        format!("the walk from {key:#x} begins with {begin:?}. So {harm}"),
+                    );
+                }
                 t.check_eq(seen, circle.walk(key), format!("the members clockwise from {key:#x}"));
                 t.check_eq(
                     ring.walk(key).next(),

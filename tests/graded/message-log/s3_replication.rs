@@ -80,13 +80,13 @@ fn a_follower_stores_what_it_fetched() {
                 let has = |m: &Msg| matches!(m, Msg::Fetched(f) if f.high_watermark == told && holds(f, value));
                 let to_s2 = |(_, to, m): &(Addr, Addr, &Msg)| *to == S2 && has(m);
                 let there = w.run_until(ms(100), |w| w.waiting().iter().any(to_s2));
-                w.expect(there, format!("S2 asks for more, and should be sent `{value}`"));
+                w.expect(there, format!("broker 2 asks for more, and should be sent `{value}`"));
                 w.deliver(S1, S2, has);
             };
             fetched(w, "a", 3);
             let text = "the first answer has one record, and the high watermark 3";
             w.expect_eq(values(w, S2), vec!["a".to_owned()], text);
-            w.expect_eq(replica(w, S2).high_watermark, Offset(1), "S2 knows one record");
+            w.expect_eq(replica(w, S2).high_watermark, Offset(1), "broker 2 knows one record");
             fetched(w, "a", 3);
             w.expect_eq(values(w, S2), vec!["a".to_owned()], "the same answer came again");
             fetched(w, "b", 3);
@@ -155,9 +155,9 @@ fn committed_with(t: &mut Test, partition: &Partition, proposed: Option<&BTreeSe
                 Offset(wanted),
                 format!(
                     "this test calls `Progress::committed` directly.\n\
-                     S1 leads epoch 4, and its log ends at 2.\n\
+                     broker 1 leads epoch 4, and its log ends at 2.\n\
                      In sync: {} (at least {} needed). Proposed: {}.\n\
-                     S2 {}.\nS3 {}.\nThe result",
+                     broker 2 {}.\nS3 {}.\nThe result",
                     names(&partition.isr),
                     partition.min_insync,
                     names(proposed.into_iter().flatten()),
@@ -214,15 +214,15 @@ fn who_is_in_sync() {
             t.check_eq(
                 seen.contains(&S2),
                 wanted,
-                format!("S2 is {place}, and {why}. In sync then"),
+                format!("broker 2 is {place}, and {why}. In sync then"),
             );
             t.check(seen.contains(&S1), "the leader is in sync with itself");
-            t.check(!seen.contains(&S3), "S3 was dropped, and does not fetch");
+            t.check(!seen.contains(&S3), "broker 3 was dropped, and does not fetch");
         }
         let ahead = known_by_s1(500, 5, &[(S2, fetched(4, 6, 1_000))]);
         let alone = led_by_s1(1, &BTreeSet::from([S1]));
         let seen = ahead.in_sync(&alone, Offset(7), at(1_000), ms(100));
-        t.check(!seen.contains(&S2), "record 6 is committed, and S2 does not have it");
+        t.check(!seen.contains(&S2), "record 6 is committed, and broker 2 does not have it");
         marks::fetching_is_not_catching_up(t);
     });
 }
@@ -298,16 +298,16 @@ fn whom_the_controller_believes() {
             let proposal = AlterPartition { leader_epoch, partition_epoch, isr: set(isr) };
             partition.accepts(from, &proposal, &set(alive))
         };
-        t.check(propose(S1, 9, &[S1], &ALL), "the leader drops S3");
-        t.check(propose(S1, 9, &[S1, S2, S3], &ALL), "the leader takes S2 in");
-        t.check(propose(S1, 9, &[S1, S2], &[S1, S2]), "S3 is dropped, and need not be alive");
-        t.check(!propose(S3, 9, &[S1, S3], &ALL), "S3 does not lead");
+        t.check(propose(S1, 9, &[S1], &ALL), "the leader drops broker 3");
+        t.check(propose(S1, 9, &[S1, S2, S3], &ALL), "the leader takes broker 2 in");
+        t.check(propose(S1, 9, &[S1, S2], &[S1, S2]), "broker 3 is dropped, and need not be alive");
+        t.check(!propose(S3, 9, &[S1, S3], &ALL), "broker 3 does not lead");
         t.check(!propose(S1, 8, &[S1, S2], &ALL), "the state has changed since version 8");
         t.check(!propose(S1, 10, &[S1, S2], &ALL), "there is no version 10 yet");
         t.check(!propose(S1, 9, &[S2, S3], &ALL), "the leader has to be in sync");
         t.check(!propose(S1, 9, &[], &ALL), "the leader has to be in sync");
-        t.check(!propose(S1, 9, &[S1, S2], &[S1, S3]), "S2 is not alive");
-        t.check(!propose(S1, 9, &ALL, &[S1, S2]), "S3 is in sync, and no longer alive");
+        t.check(!propose(S1, 9, &[S1, S2], &[S1, S3]), "broker 2 is not alive");
+        t.check(!propose(S1, 9, &ALL, &[S1, S2]), "broker 3 is in sync, and no longer alive");
         t.check(!propose(S1, 9, &[S1], &[S2, S3]), "the leader is not alive");
         let stranger = Addr(7);
         let alive = [S1, S2, S3, stranger];
@@ -316,7 +316,7 @@ fn whom_the_controller_believes() {
         nobody.leader = None;
         let (leader_epoch, partition_epoch) = (LeaderEpoch(4), PartitionEpoch(9));
         let proposal = AlterPartition { leader_epoch, partition_epoch, isr: set(&[S1]) };
-        t.check(!nobody.accepts(S1, &proposal, &set(&ALL)), "S1 no longer leads");
+        t.check(!nobody.accepts(S1, &proposal, &set(&ALL)), "broker 1 no longer leads");
     });
 }
 
@@ -354,11 +354,11 @@ fn a_lagging_replica_never_leads() {
             w.crash(S2);
             expire(w, S1);
             expire(w, S2);
-            w.expect_eq(leader(w), None, "only S3 is alive, and it does not have the record");
+            w.expect_eq(leader(w), None, "only broker 3 is alive, and it does not have the record");
             w.restart(S2);
             let leads = w.run_until(ms(100), |w| replica(w, S2).leads);
-            w.expect(leads, "S2 is there again, and it has the record");
-            w.expect_eq(values(w, S2), vec!["pay 4711".to_owned()], "S2's log");
+            w.expect(leads, "broker 2 is there again, and it has the record");
+            w.expect_eq(values(w, S2), vec!["pay 4711".to_owned()], "broker 2's log");
         });
     });
 }
@@ -382,8 +382,11 @@ fn the_last_replica_standing() {
             w.crash(S1);
             w.restart(S1);
             let leads = w.run_until(ms(100), |w| replica(w, S2).leads);
-            w.expect(leads, "S2 is not in sync, but it has every committed record, and S1 may not");
-            w.expect_eq(values(w, S2), vec!["pay 4711".to_owned()], "S2's log");
+            w.expect(
+                leads,
+                "broker 2 is not in sync, but it has every committed record, and broker 1 may not",
+            );
+            w.expect_eq(values(w, S2), vec!["pay 4711".to_owned()], "broker 2's log");
         });
     });
 }
@@ -399,9 +402,9 @@ fn nothing_is_read_below_the_minimum() {
             w.op(S1, produce_fast("pay 4711"));
             w.run_for(ms(5));
             lose(w, S1);
-            w.expect_eq(leader(w), Some(S2), "S2 is alive, and has every committed record");
+            w.expect_eq(leader(w), Some(S2), "broker 2 is alive, and has every committed record");
             w.run_for(ms(5));
-            let text = "S1 alone had the record, and two replicas are needed to commit it";
+            let text = "broker 1 alone had the record, and two replicas are needed to commit it";
             w.expect(w.answer(consumer).is_none(), text);
         });
     });
@@ -413,7 +416,7 @@ fn proposes(w: &mut Script<Cast>) {
     let proposal =
         |(_, to, m): &(Addr, Addr, &Msg)| *to == CONTROLLER && matches!(m, Msg::AlterPartition(_));
     let there = w.run_until(DROPPED, |w| w.waiting().iter().any(proposal));
-    w.expect(there, "S2 cannot fetch, so S1 should propose to drop it");
+    w.expect(there, "broker 2 cannot fetch, so broker 1 should propose to drop it");
 }
 
 #[test]
@@ -429,9 +432,13 @@ fn a_proposal_is_not_a_decision() {
             let pay = w.op(S1, produce("pay 4712"));
             w.run_for(ms(5));
             lose(w, S1);
-            w.expect_eq(leader(w), Some(S2), "the controller has not dropped S2, so S2 leads");
+            w.expect_eq(
+                leader(w),
+                Some(S2),
+                "the controller has not dropped broker 2, so broker 2 leads",
+            );
             w.run_for(ms(5));
-            w.expect(!is_stored(w, pay), "S2 was in sync, and never had the record");
+            w.expect(!is_stored(w, pay), "broker 2 was in sync, and never had the record");
         });
     });
 }
@@ -444,11 +451,15 @@ fn an_old_fetch_proves_nothing() {
             cut(w, S1, S3);
             w.op(S1, produce_fast("a"));
             w.run_for(ms(5));
-            w.expect_eq(values(w, S2), vec!["a".to_owned()], "S2 fetches from S1");
+            w.expect_eq(values(w, S2), vec!["a".to_owned()], "broker 2 fetches from broker 1");
             // S3 does not have the record, so it was not committed.
             elect(w, S3);
             w.run_for(ms(5));
-            w.expect_eq(values(w, S2), Vec::new(), "S2 follows S3, which has no record");
+            w.expect_eq(
+                values(w, S2),
+                Vec::new(),
+                "broker 2 follows broker 3, which has no record",
+            );
             w.hold(S2, S1);
             lose(w, S3);
             elect(w, S1);
@@ -457,9 +468,9 @@ fn an_old_fetch_proves_nothing() {
             w.run_for(ms(5));
             let early = is_stored(w, pay);
             lose(w, S1);
-            w.expect_eq(leader(w), Some(S2), "only S2 is alive, and it is in sync");
+            w.expect_eq(leader(w), Some(S2), "only broker 2 is alive, and it is in sync");
             w.run_for(ms(5));
-            w.expect(!early, "S2 has not fetched since S1 leads again");
+            w.expect(!early, "broker 2 has not fetched since broker 1 leads again");
         });
     });
 }
@@ -481,9 +492,13 @@ fn a_late_proposal() {
             w.deliver(S1, CONTROLLER, |m| matches!(m, Msg::AlterPartition(_)));
             w.run_for(ms(5));
             lose(w, S3);
-            w.expect_eq(leader(w), Some(S2), "S2 was in sync with S3, and S1 was not");
+            w.expect_eq(
+                leader(w),
+                Some(S2),
+                "broker 2 was in sync with broker 3, and broker 1 was not",
+            );
             let leads = w.run_until(ms(100), |w| replica(w, S2).leads);
-            w.expect(leads, "S2 should learn that it leads");
+            w.expect(leads, "broker 2 should learn that it leads");
         });
     });
 }

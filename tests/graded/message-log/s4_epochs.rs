@@ -27,7 +27,10 @@ fn a_message_of_one_leadership() {
             t.check(!partition.concerns(LeaderEpoch(3)), text(3));
             t.check(!partition.concerns(LeaderEpoch(5)), text(5));
         }
-        t.check(partition.concerns(LeaderEpoch(4)), "S2 leads epoch 4, and so says the message");
+        t.check(
+            partition.concerns(LeaderEpoch(4)),
+            "broker 2 leads epoch 4, and so says the message",
+        );
     });
 }
 
@@ -123,7 +126,7 @@ impl Checker<Cast> for Keeps {
         match step.view(S2) {
             Some(View::Replica(replica)) if replica.log_end.0 < self.0 => {
                 let message = format!(
-                    "S2 and its leader have the same {} records, but S2 has cut its log at {}",
+                    "{S2} and its leader have the same {} records, but it has cut its log at {}",
                     self.0, replica.log_end
                 );
                 Err(Violation::new("E-I2 LogMatching", message).at([S2]))
@@ -153,9 +156,11 @@ fn two_logs_find_where_they_part() {
                 let scene = with_logs(1, &[(S1, a), (S2, b)]);
                 t.script(&scene, (Keeps(common), LogMatching::default()), |w| {
                     let same = w.run_until(ms(60), |w| values(w, S1) == values(w, S2));
+                    let log = replica(w, S2).log;
+                    let now = Vec::from_iter(log.iter().map(|batch| batch.leader_epoch().0));
                     let text = format!(
-                        "S1 leads with records of the epochs {a:?}, S2 follows with {b:?}, and {common} are the same. \
-                         S2 should get the log of S1"
+                        "{S2} began with records of the epochs {b:?}, and now has {now:?}. It should cut its log at \
+                         offset {common}, and end with the leader's {a:?}"
                     );
                     w.expect(same, text);
                 });
@@ -182,9 +187,9 @@ fn a_new_follower_keeps_what_was_acknowledged() {
             w.crash(S2);
             expire(w, S1);
             expire(w, S2);
-            w.expect_eq(leader(w), Some(S3), "only S3 is alive, and it is in sync");
+            w.expect_eq(leader(w), Some(S3), "only broker 3 is alive, and it is in sync");
             w.run_for(ms(5));
-            let text = "`pay 4711` was acknowledged, and S3 had it";
+            let text = "`pay 4711` was acknowledged, and broker 3 had it";
             w.expect_eq(values(w, S3), vec!["pay 4711".to_owned()], text);
         });
     });
@@ -213,7 +218,11 @@ fn two_quick_elections() {
             store(w, S1, "z");
             agree(w, S1, S2);
             let wanted = vec!["x".to_owned(), "z".to_owned()];
-            w.expect_eq(values(w, S2), wanted, "S1 had `x` when it was elected, and `y` is gone");
+            w.expect_eq(
+                values(w, S2),
+                wanted,
+                "broker 1 had `x` when it was elected, and `y` is gone",
+            );
         });
     });
 }
@@ -240,7 +249,7 @@ fn an_answer_of_another_leadership() {
             w.op(S1, produce_fast("x"));
             elect(w, S2);
             let_pass(w, S1, S2, has_records);
-            w.expect_eq(values(w, S1), Vec::new(), "S2 leads, and does not have `x`");
+            w.expect_eq(values(w, S1), Vec::new(), "broker 2 leads, and does not have `x`");
             elect(w, S1);
             let_pass(w, S1, S2, has_records);
             // This is the answer with `x`, from the time when S1 led before.
@@ -251,7 +260,7 @@ fn an_answer_of_another_leadership() {
             let early = is_stored(w, pay);
             elect(w, S2);
             w.run_for(ms(2));
-            w.expect(!early, "S2 does not have the record yet");
+            w.expect(!early, "broker 2 does not have the record yet");
         });
     });
 }
@@ -284,7 +293,7 @@ fn the_latest_offset_never_goes_back() {
             w.release(S1, S2);
             agree(w, S1, S2);
             let told = latest(w, S2);
-            w.expect_eq(told, Some(Offset(1)), "S1 follows, so S2 knows it now");
+            w.expect_eq(told, Some(Offset(1)), "broker 1 follows, so broker 2 knows it now");
         });
         let (since, followers) = (LocalTime::from_micros(0), Default::default());
         let progress = Progress { me: S1, since, start: Offset(5), followers, proposed: None };

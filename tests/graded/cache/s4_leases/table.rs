@@ -117,7 +117,8 @@ fn a_delete_ends_copies_and_tokens() {
         let stored = leases.fill(&key(), first, Version(1));
         t.check(
             !stored,
-            "the key was deleted after the token was given out, but fill returned true",
+            "a reader got a token, and then a writer deleted the key. But the reader's fill returned true, \
+             so its row from before the write stays in the cache",
         );
         let next = token(leases.get(at(300), &key())).unwrap_or(Token(0));
         t.check(

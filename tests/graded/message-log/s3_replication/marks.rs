@@ -53,7 +53,7 @@ pub fn only_the_ends_commit(t: &mut Test) {
     for min_insync in 1..=3 {
         let seen = progress.committed(&led_by_s1(min_insync, &BTreeSet::from(ALL)), Offset(9));
         let text = format!(
-            "all are in sync, and {min_insync} needed. S1 has led since offset 7, and the logs end at 9, 5 and 3. \
+            "all are in sync, and {min_insync} needed. broker 1 has led since offset 7, and the logs end at 9, 5 and 3. \
              The result of `Progress::committed`"
         );
         t.check_eq(seen, Some(Offset(3)), text);
@@ -61,7 +61,10 @@ pub fn only_the_ends_commit(t: &mut Test) {
     progress.proposed = Some(BTreeSet::from([S1]));
     let seen = progress.committed(&led_by_s1(2, &BTreeSet::from(ALL)), Offset(9));
     let right = [0, 3].contains(&seen.unwrap_or_default().0);
-    t.check(right, format!("S3's log ends at 3, and S1 has only proposed to drop it: {seen:?}"));
+    t.check(
+        right,
+        format!("broker 3's log ends at 3, and broker 1 has only proposed to drop it: {seen:?}"),
+    );
 }
 
 /// A fetch alone keeps no replica in sync, and a member needs no record that a newcomer needs.
@@ -82,6 +85,10 @@ pub fn fetching_is_not_catching_up(t: &mut Test) {
         // The minimum is no reason to keep a replica.
         let seen = progress.in_sync(&led_by_s1(2, &isr), known, at(1_000), ms(100));
         let place = if member { "in sync" } else { "not in sync" };
-        t.check_eq(seen.contains(&S2), wanted, format!("S2 is {place}, and {why}. In sync then"));
+        t.check_eq(
+            seen.contains(&S2),
+            wanted,
+            format!("broker 2 is {place}, and {why}. In sync then"),
+        );
     }
 }

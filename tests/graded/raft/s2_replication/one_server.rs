@@ -106,7 +106,12 @@ fn follower_case(
         )
     };
     let view = follower.view();
-    t.same(terms(&view), after, format!("{}: its log", case()));
+    let now = terms(&view);
+    if after == log && now.len() < log.len() {
+        let harm = "Nothing conflicts, and the request may be a late one: the deleted entries may be committed";
+        t.check(false, format!("{}, and keeps only {now:?}. {harm}", case()));
+    }
+    t.same(now, after, format!("{}: its log", case()));
     let (result, commits) = match proven {
         Some(proven) => (AppendResult::Match(Index(proven as u64)), commit.min(proven as u64)),
         None => match answer(&sent) {

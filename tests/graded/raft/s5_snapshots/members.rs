@@ -163,8 +163,8 @@ fn a_membership_goes_with_the_log(t: &mut sim::Test) {
     for (leader, term) in [(S1, 3), (S3, 4)] {
         one.hear(leader, append(term, (3, 2), entries(4, &[term]), 3));
         let text = format!(
-            "the number of voters by a snapshot up to entry 3, with an entry of term {term} \
-                 after it"
+            "task 5.5: entry 4 named four voters. Then S2 installed a snapshot up to entry 3 that \
+             names five, and got a new entry 4 of term {term}. The number of its voters"
         );
         t.same(voters(&one), 5, text);
     }
