@@ -4,6 +4,7 @@ use crate::short::ending;
 use crate::{args, real};
 use lab::error::Error;
 use lab_core::build::{build_folder, cargo};
+use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 use std::fs;
 use std::path::Path;
@@ -28,16 +29,17 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     if let Some(port) = args.page.port {
         words.extend(["--port".into(), port.to_string()]);
     }
-    let is_ending = is_ending(workbook, args)?;
+    let progress = standing::load(workbook)?;
+    let is_ending = is_ending(workbook, &progress, args)?;
     if is_ending {
-        words.extend(ending::options(workbook, &standing::load(workbook)?));
+        words.extend(ending::options(workbook, &progress));
     }
     let solution = args.solution || is_ending;
     if solution {
         words.push("--solution".into());
     } else if let Ok(capstone) = workbook.lab("capstone") {
         // The background work of a later stage would stop all the rest at its `todo!()`.
-        let (stages, progress) = (capstone.stages.iter(), standing::load(workbook)?);
+        let stages = capstone.stages.iter();
         let done = stages.take_while(|stage| progress.is_done("capstone", stage));
         words.extend(["--stages".into(), done.count().to_string()]);
     }
@@ -46,11 +48,11 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
 }
 
 /// Whether this is the plain command on the short course. A learner who has gone on to the capstone wants their own shop.
-fn is_ending(workbook: &Workbook, args: &args::Shop) -> Result<bool, Error> {
+fn is_ending(workbook: &Workbook, progress: &Progress, args: &args::Shop) -> Result<bool, Error> {
     if workbook.steps.is_empty() || args.solution || !args.mine.is_empty() {
         return Ok(false);
     }
-    let (lab, _) = standing::current(workbook, &standing::load(workbook)?)?;
+    let (lab, _) = standing::current(workbook, progress)?;
     Ok(lab.name != "capstone")
 }
 
