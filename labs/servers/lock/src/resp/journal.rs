@@ -54,19 +54,16 @@ impl Journal {
     /// Reads the journal into an empty lock server.
     ///
     /// # Panics
-    /// If a record that is not the last one is damaged: no crash does that, so the disk is broken,
-    /// and going on without the rest would forget grants.
+    /// If a record is damaged in a way that no crash explains. The disk is broken then, and going
+    /// on without the rest would forget grants.
     pub fn boot(cx: &mut Ctx<'_, RespServer>, lock: &mut LockServer) -> Journal {
         let read = read_records::<_, Vec<Entry>>(&cx.disk(), JOURNAL_FILE);
         if read.bad_len > 0 {
-            let tail = cx
-                .disk()
-                .read_at(JOURNAL_FILE, read.good_len, read.bad_len as usize);
             assert!(
-                is_torn(&tail),
-                "broken disk: the record at byte {} of file {JOURNAL_FILE:?} is damaged, with more \
-                 behind it. An old copy or a shortened file is not safe: the server would forget grants, \
-                 and could give a held lock to a second client. Stop all clients before you use one",
+                !read.damaged,
+                "broken disk: the record at byte {} of file {JOURNAL_FILE:?} is damaged. An old \
+                 copy or a shortened file is not safe: the server would forget grants, and could \
+                 give a held lock to a second client. Stop all clients before you use one",
                 read.good_len
             );
             cx.disk().truncate(JOURNAL_FILE, read.good_len);
@@ -161,14 +158,4 @@ fn entry(cx: &Ctx<'_, RespServer>, lock: &LockServer, name: &Name) -> Entry {
         token: lease.token,
         life,
     }
-}
-
-/// Whether these bytes, in which no whole record begins, are what a crash leaves: the beginning of
-/// a record that did not reach the disk as a whole, or room that was reserved and never written.
-fn is_torn(tail: &[u8]) -> bool {
-    let Some((header, body)) = tail.split_at_checked(8) else {
-        return true;
-    };
-    let len = u32::from_le_bytes([header[0], header[1], header[2], header[3]]) as usize;
-    body.len() <= len || tail.iter().all(|byte| *byte == 0)
 }

@@ -236,20 +236,24 @@ fn a_torn_record_at_the_end_is_cut_off_and_a_damaged_one_before_it_is_named() {
         assert_eq!(connect(&durable(&folder)).ask("GET k").await, text("first"));
     });
     sets(&["second", "third"]);
-    let mut bytes = std::fs::read(&journal).expect("is there");
-    bytes[12] ^= 1;
-    std::fs::write(&journal, &bytes).expect("can be written");
-    local(async {
-        let config = NetConfig {
-            data: Some(folder.path().into()),
-            ..NetConfig::default()
-        };
-        let why = Server::start(config)
-            .err()
-            .expect("must not start")
-            .to_string();
-        assert!(why.contains("byte 0 of file \"journal\""), "{why}");
-    });
+    let whole = std::fs::read(&journal).expect("is there");
+    // Byte 2 makes the first record's length point beyond the file. Byte 12 is in its content.
+    for damaged in [2, 12] {
+        let mut bytes = whole.clone();
+        bytes[damaged] ^= 1;
+        std::fs::write(&journal, &bytes).expect("can be written");
+        local(async {
+            let config = NetConfig {
+                data: Some(folder.path().into()),
+                ..NetConfig::default()
+            };
+            let why = Server::start(config)
+                .err()
+                .expect("must not start")
+                .to_string();
+            assert!(why.contains("byte 0 of file \"journal\""), "{why}");
+        });
+    }
 }
 
 #[test]
