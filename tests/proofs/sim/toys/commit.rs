@@ -46,6 +46,7 @@ impl Node for Participant {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let found = read_records(&cx.disk(), "log");
+        assert!(!found.damaged, "broken disk: file \"log\" is damaged");
         cx.disk().truncate("log", found.good_len);
         cx.set_timer(Msg::Ask, WAIT);
         Participant(found.records)

@@ -22,6 +22,7 @@ impl Node for Server {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let log = node::read_records(&cx.disk(), "log");
+        assert!(!log.damaged, "broken disk: file \"log\" is damaged");
         cx.disk().truncate("log", log.good_len);
         cx.disk().sync("log");
         let mut server = Server::default();
