@@ -3,6 +3,7 @@
 
 use crate::message::{Msg, Op, Proof, Reply, Request, Ret, Timer, When};
 use crate::names::{Name, Owner, RequestId, Token};
+use crate::numbering::Numbering;
 use crate::view::{ClientView, HeldView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
@@ -12,7 +13,7 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ClientConfig {
     /// The first part of every owner value that this client creates. It must not be the beginning
-    /// of another client's identity. See [`RequestId`] for a client that restarts.
+    /// of another client's identity.
     pub identity: String,
     /// The lock server.
     pub server: Addr,
@@ -41,6 +42,7 @@ enum Asks {
 pub struct Client {
     held: BTreeMap<Name, Owner>,
     calls: BTreeMap<RequestId, Call>,
+    numbering: Numbering,
 }
 
 impl Client {
@@ -65,7 +67,7 @@ impl Client {
 
     fn ask(&mut self, cx: &mut Ctx<'_, Self>, call: Call, request: Request) {
         let id = RequestId {
-            op: call.id.number(),
+            op: self.numbering.of(call.id),
             seq: 0,
         };
         cx.send(cx.cfg().server, Msg::Request(id, request));
@@ -85,6 +87,11 @@ impl Client {
         };
         cx.ret(call.id, ret);
     }
+
+    /// The owner value of the lock that the operation `id` asks for.
+    fn owner_for(&self, cx: &Ctx<'_, Self>, id: OpId) -> Owner {
+        Owner::new(format!("{}{}", cx.cfg().identity, self.numbering.of(id)))
+    }
 }
 
 impl Node for Client {
@@ -95,10 +102,11 @@ impl Node for Client {
     type Ret = Ret;
     type View = ClientView;
 
-    fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Client {
             held: BTreeMap::new(),
             calls: BTreeMap::new(),
+            numbering: Numbering::starting_at(cx.wall()),
         }
     }
 
@@ -123,7 +131,7 @@ impl Node for Client {
         match op {
             Op::Lock { name, .. } if self.held.contains_key(&name) => cx.ret(id, Ret::Busy),
             Op::Lock { name, ttl, .. } => {
-                let owner = Owner::new(format!("{}{}", cx.cfg().identity, id.number()));
+                let owner = self.owner_for(cx, id);
                 let request = Self::lock_request(&name, &owner, ttl);
                 let asks = Asks::Lock;
                 let call = Call {
@@ -156,7 +164,7 @@ impl Node for Client {
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
         // No program will unlock this lock, so we must not keep it. Its lease expires.
-        let abandoned = Owner::new(format!("{}{}", cx.cfg().identity, id.number()));
+        let abandoned = self.owner_for(cx, id);
         self.calls.retain(|_, call| call.id != id);
         self.held.retain(|_, owner| *owner != abandoned);
     }

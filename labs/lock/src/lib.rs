@@ -13,6 +13,7 @@
 //! | file | stage | what it contains |
 //! |---|---|---|
 //! | `names.rs`, `message.rs`, `view.rs` | | given: the types that nodes exchange and show |
+//! | `numbering.rs` | | given: numbers for requests, which a restart does not repeat |
 //! | `table.rs` | 1 | [`LockTable`]: who holds which lock, and until when |
 //! | `client.rs` | 1 | [`Client`]: locks and unlocks with one request each |
 //! | `session.rs` | 2, 3, 5 | [`Session`]: a client that renews its lease and stops in time |
@@ -37,6 +38,7 @@ mod failover;
 mod leader;
 mod message;
 mod names;
+mod numbering;
 mod queue;
 mod redlock;
 mod register;

@@ -112,12 +112,8 @@ impl fmt::Display for Token {
 }
 
 /// Identifies a request of a client, and the reply to it. `op` is the number of the operation that
-/// the request belongs to, and `seq` numbers the requests of that operation.
-///
-/// The simulator never uses an operation's number again, not even after a restart. `node::shell`
-/// counts from 0 at each start, so a restarted client or leader would take an answer to its earlier
-/// process for its own. Skip all earlier numbers with `Shell::number_operations_from`, for example
-/// by counting the starts on a disk.
+/// the request belongs to, and `seq` numbers the requests of that operation. A restart repeats no
+/// `op`: see `numbering.rs`.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]

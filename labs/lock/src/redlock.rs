@@ -3,6 +3,7 @@
 
 use crate::message::{Msg, Op, Proof, Reply, Request, Ret, Timer};
 use crate::names::{Name, Owner, RequestId, Token};
+use crate::numbering::Numbering;
 use crate::session::deadline;
 use crate::view::{ClientView, HeldView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
@@ -13,7 +14,7 @@ use std::time::Duration;
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RedlockConfig {
     /// The first part of every owner value that this client creates. It must not be the beginning
-    /// of another client's identity. See [`RequestId`] for a client that restarts.
+    /// of another client's identity.
     pub identity: String,
     /// The lock servers, an odd number. They do not know each other.
     pub servers: Vec<Addr>,
@@ -50,6 +51,7 @@ pub struct Attempt {
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Redlock {
     attempts: BTreeMap<u64, Attempt>,
+    numbering: Numbering,
 }
 
 impl Redlock {
@@ -89,7 +91,7 @@ impl Redlock {
     }
 
     fn lock(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, name: Name, ttl: Duration) {
-        let number = id.number();
+        let number = self.numbering.of(id);
         let owner = Owner::new(format!("{}{number}", cx.cfg().identity));
         let attempt = Attempt {
             name: name.clone(),
@@ -129,9 +131,10 @@ impl Node for Redlock {
     type Ret = Ret;
     type View = ClientView;
 
-    fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Redlock {
             attempts: BTreeMap::new(),
+            numbering: Numbering::starting_at(cx.wall()),
         }
     }
 
@@ -177,7 +180,7 @@ impl Node for Redlock {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        self.give_up(cx, id.number(), Ret::Busy);
+        self.give_up(cx, self.numbering.of(id), Ret::Busy);
     }
 
     fn view(&self, now: LocalTime) -> ClientView {

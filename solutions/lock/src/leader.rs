@@ -2,6 +2,7 @@
 
 use crate::message::{Msg, Op, Reply, Request, Ret, Timer};
 use crate::names::{Name, RequestId, Token};
+use crate::numbering::Numbering;
 use crate::replica::{Record, RegisterReply, RegisterRequest, Version, is_of};
 use crate::view::{LeaseView, ServerView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
@@ -68,6 +69,7 @@ pub struct Leader {
     /// Whether it has read the register since then.
     ready: bool,
     next_seq: u32,
+    numbering: Numbering,
     /// What this leader knows about each record.
     known: BTreeMap<Name, Known>,
     /// The writes that the register has not answered.
@@ -352,11 +354,12 @@ impl Node for Leader {
     type Ret = Ret;
     type View = ServerView;
 
-    fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Leader {
             term: None,
             ready: false,
             next_seq: 0,
+            numbering: Numbering::starting_at(cx.wall()),
             known: BTreeMap::new(),
             writes: BTreeMap::new(),
         }
@@ -376,7 +379,7 @@ impl Node for Leader {
             Timer::Ended(name) => self.ended(cx, name),
             Timer::Checkpoint => self.checkpoint(cx),
             Timer::NoAnswer(id) if self.writes.contains_key(&id) => self.send_write(cx, id),
-            Timer::NoAnswer(_) if !self.ready => self.read_all(cx),
+            Timer::NoAnswer(id) if !self.ready && self.term == Some(id.op) => self.read_all(cx),
             _ => {}
         }
     }
@@ -386,7 +389,7 @@ impl Node for Leader {
             return cx.ret(id, Ret::NotHere);
         }
         self.step_down(cx);
-        self.term = Some(id.number());
+        self.term = Some(self.numbering.of(id));
         self.read_all(cx);
         cx.ret(id, Ret::Leading);
     }

@@ -3,6 +3,7 @@
 use super::{Held, Phase, Session, SessionConfig, Withdrawal, Writing};
 use crate::message::{Msg, Op, Proof, Reply, Request, Ret, StorageReply, StorageRequest, Timer};
 use crate::names::{Name, Owner, RequestId, Token, Value};
+use crate::numbering::Numbering;
 use crate::view::{ClientView, HeldView};
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::collections::BTreeMap;
@@ -115,7 +116,7 @@ impl Session {
         if self.locks.contains_key(&name) && !self.lapsed(now, &name) {
             return cx.ret(id, Ret::Busy);
         }
-        let op = id.number();
+        let op = self.numbering.of(id);
         let held = Held {
             owner: Owner::new(format!("{}{op}", cx.cfg().identity)),
             token: Token::NONE,
@@ -150,7 +151,7 @@ impl Session {
         };
         let (token, owner, opened) = (lock.token, lock.owner.clone(), lock.opened);
         let request = RequestId {
-            op: id.number(),
+            op: self.numbering.of(id),
             seq: 0,
         };
         let writing = Writing {
@@ -307,13 +308,14 @@ impl Node for Session {
     type Ret = Ret;
     type View = ClientView;
 
-    fn boot(_cx: &mut Ctx<'_, Self>) -> Self {
+    fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         Session {
             locks: BTreeMap::new(),
             writes: BTreeMap::new(),
             server: 0,
             silent_since: None,
             withdrawals: Vec::new(),
+            numbering: Numbering::starting_at(cx.wall()),
         }
     }
 
@@ -366,7 +368,7 @@ impl Node for Session {
         // The lock may be held already, because the program can go away while our `Locked` is on
         // its way. We would then renew a lock that no program unlocks.
         let is_abandoned = |lock: &Held| {
-            lock.asking.op == id.number() && !matches!(lock.phase, Phase::Releasing(_))
+            lock.asking.op == self.numbering.of(id) && !matches!(lock.phase, Phase::Releasing(_))
         };
         let mut all = self.locks.iter();
         if let Some((name, _)) = all.find(|(_, lock)| is_abandoned(lock)) {

@@ -5,6 +5,7 @@ mod everything;
 mod explore;
 mod programs;
 mod promises;
+mod restarts;
 mod scopes;
 mod scripts;
 

@@ -1,11 +1,12 @@
 //! Runs in which the given code keeps a promise. They are not graded, because a hand-in may have
 //! the given code of an earlier release.
 
+use crate::support::alone::Alone;
 use crate::support::replicas::*;
 use crate::support::storage::*;
 use crate::support::waiting::{a_unlocks, stands_in_line};
 use crate::support::*;
-use dist_lock::{Cast, Msg, Op, RegisterRequest, Ret};
+use dist_lock::{Cast, Msg, Op, RegisterReply, RegisterRequest, Ret, Version};
 use sim::{Script, SimTime, grade, ms};
 
 fn run_to(w: &mut Script<Cast>, millis: u64) {
@@ -85,6 +86,29 @@ fn the_register_takes_no_equal_write_for_a_repetition() {
             granted(w, second, "A's lease has expired at server 2");
         });
     });
+}
+
+#[test]
+fn a_leader_that_has_stepped_down_stops_reading_the_register() {
+    let answer_the_last_request = |leader: &mut Alone, reply| {
+        let Some((_, _, Msg::ToRegister(id, _))) = leader.sent.pop() else {
+            panic!("the leader has asked the register");
+        };
+        leader.receive(REGISTER, Msg::FromRegister(id, reply));
+    };
+    let scene = registered(&[A]);
+    let (mut leader, mut client) = (Alone::of(&scene, ONE), Alone::of(&scene, A));
+    // The read of the first term gets no answer, so its timer stays.
+    leader.op(Op::Lead);
+    leader.op(Op::Lead);
+    answer_the_last_request(&mut leader, RegisterReply::All(Vec::new()));
+    client.op(lock());
+    leader.receive(A, client.sent.remove(0).2);
+    let conflict = RegisterReply::Conflict { version: Version(1), record: None };
+    answer_the_last_request(&mut leader, conflict);
+    leader.sent.clear();
+    leader.run_to(100);
+    assert_eq!(leader.sent, []);
 }
 
 #[test]
