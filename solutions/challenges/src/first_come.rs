@@ -16,8 +16,8 @@ use std::ops::Range;
 use std::time::Duration;
 
 const BOOTS: &str = "boots";
-/// The time until a proposer retries. It is random, and doubles with each lost ballot, so that two
-/// proposers do not keep interrupting each other.
+/// The time until a proposer retries. It is random, so that two proposers do not keep interrupting
+/// each other.
 const RETRY: Range<Duration> = Duration::from_millis(25)..Duration::from_millis(80);
 const MOST_DOUBLINGS: u32 = 10;
 
@@ -105,6 +105,8 @@ struct Proposal {
     rival: u64,
     /// The number of ballots before this one that a rival has beaten.
     losses: u32,
+    /// The number of times that this ballot's timer has fired.
+    timeouts: u32,
     promises: BTreeMap<Addr, Option<Vote>>,
     /// The user that this ballot proposes, or `None` during phase 1.
     proposed: Option<User>,
@@ -279,8 +281,7 @@ impl Proposal {
             promise(cx, cx.me(), name, ballot);
             cx.send_all(&cx.cfg().registrars, Msg::Prepare(name, ballot));
         }
-        let factor = 1 << self.losses.min(MOST_DOUBLINGS);
-        cx.set_timer_within(Timer::Retry(name), RETRY.start * factor..RETRY.end * factor);
+        cx.set_timer_within(Timer::Retry(name), RETRY);
     }
 }
 
@@ -323,8 +324,14 @@ impl Registrar {
         let Some(proposal) = self.proposals.get_mut(&name) else {
             return;
         };
+        // Each lost ballot doubles the time until the next one. The timer itself stays short, so
+        // that the highest ballot succeeds as soon as the network works again.
+        proposal.timeouts += 1;
+        let is_early = proposal.timeouts < 1 << proposal.losses.min(MOST_DOUBLINGS);
         match proposal.ballot {
-            Some(ballot) if ballot.round > proposal.rival => proposal.ask(cx, name, ballot),
+            Some(ballot) if is_early || ballot.round > proposal.rival => {
+                proposal.ask(cx, name, ballot);
+            }
             _ => {
                 proposal.losses += 1;
                 self.begin_ballot(cx, name);
