@@ -17,8 +17,9 @@ const REMEMBERED: usize = 1_000;
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Begun {
     newest: BTreeMap<Addr, BTreeSet<Gid>>,
-    /// Those that have begun since the bank's start, and whose work no vote or decision has found.
-    /// If the bank no longer has such a transaction, it has given it up.
+    /// Those that have begun since the bank's start, and may still get a one-phase commit. If the
+    /// bank no longer has such a transaction, it has given it up. That commit can be very late, so
+    /// the identifier of an abandoned transaction stays here until a restart.
     #[serde(skip)]
     pub(crate) only_worked: BTreeSet<Gid>,
 }
@@ -32,7 +33,6 @@ impl Begun {
         if newest.len() > REMEMBERED
             && let Some(oldest) = newest.pop_first()
         {
-            self.only_worked.remove(&oldest);
             return oldest != gid;
         }
         is_new

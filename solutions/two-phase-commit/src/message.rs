@@ -71,7 +71,7 @@ pub enum Reply {
     /// The vote.
     Vote(Vote),
     /// The transaction has ended here, and that survives a crash. From stage 3 on, a one-phase
-    /// commit is answered with [`Decision::Abort`] if the bank remembers that it has given up.
+    /// commit is answered with [`Decision::Abort`] if the bank has given up since its start.
     Finished(Decision),
 }
 

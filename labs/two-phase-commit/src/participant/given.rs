@@ -37,7 +37,8 @@ impl Participant {
             // Its work is only partly done, so it must get neither a yes nor a commit.
             self.finish(cx, gid, Decision::Abort);
         }
-        if !is_work && self.branches.contains_key(&gid) {
+        let is_commit = request == Request::Finish(Decision::Commit);
+        if !is_work && (!is_commit || self.branches.contains_key(&gid)) {
             self.accounts.begun.only_worked.remove(&gid);
         }
         match request {
@@ -57,7 +58,7 @@ impl Participant {
             }
             Request::Finish(decision) => {
                 self.finish(cx, gid, decision);
-                if decision == Decision::Commit || matches!(caller, Caller::Client(_)) {
+                if is_commit || matches!(caller, Caller::Client(_)) {
                     // A one-phase commit can arrive after the bank has given up the work.
                     let end = match self.accounts.begun.only_worked.contains(&gid) {
                         true => Decision::Abort,

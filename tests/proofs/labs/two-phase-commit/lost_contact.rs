@@ -83,10 +83,15 @@ fn a_bank_that_has_given_up_confirms_no_commit() {
             does(w, tx(2), 1, &[on(A, 1, Action::Add(5))]);
             commits(w, A, tx(2));
             w.run_for(ms(1_000));
-            for _ in 0..2 {
+            // The second answer comes after more transactions than the bank remembers.
+            for newer in [0, 1_000] {
+                for n in 3..3 + newer {
+                    does(w, tx(n), 1, &[on(A, 1, Action::Read)]);
+                    aborts(w, A, tx(n));
+                }
                 let reply = ask(w, A, tx(1), Request::Finish(Decision::Commit));
                 let aborted = Some(Reply::Finished(Decision::Abort));
-                w.expect_eq(reply, aborted, "the answer to a one-phase commit after the timeout");
+                w.expect_eq(reply, aborted, format!("a late commit, after {newer} transactions"));
                 commits(w, A, tx(2));
             }
             holds(w, A, [100, 105], "only the second transaction is committed");
