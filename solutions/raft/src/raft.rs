@@ -261,10 +261,15 @@ impl Raft {
             }
             Msg::Persisted { .. } => {}
         }
-        if must_stand && cx.cfg().pre_vote {
-            self.start_pre_vote(cx);
-        } else if must_stand {
-            self.start_election(cx, false);
+        if must_stand {
+            // Task 1.3 may rely on `may_stand`, which holds for a learner only from this role on.
+            self.role = Role::PreCandidate;
+            debug_assert!(self.may_stand(cx.me()));
+            if cx.cfg().pre_vote {
+                self.start_pre_vote(cx);
+            } else {
+                self.start_election(cx, false);
+            }
         }
     }
 
@@ -274,8 +279,9 @@ impl Raft {
         // After a pause of the process, the timer can fire although a message of the leader has just
         // arrived. The leader's lease relies on it that this server starts no election then.
         let heard = (cfg.pre_vote || cfg.check_quorum) && self.hears_leader(cx);
+        let is_learner = self.membership().learners.contains(&cx.me());
         if self.role == Role::Leader {
-        } else if heard || !self.may_stand(cx.me()) {
+        } else if heard || is_learner || !self.may_stand(cx.me()) {
             self.reset_election_timer(cx);
         } else if cfg.pre_vote {
             self.start_pre_vote(cx);
