@@ -56,7 +56,7 @@ const TICK: Duration = Duration::from_millis(250);
 /// The number of this member's last start.
 pub(super) const BOOT_FILE: &str = "boot";
 /// The voters of this member's first start.
-const VOTERS_FILE: &str = "voters";
+pub(super) const VOTERS_FILE: &str = "voters";
 /// The folder of Raft's files.
 pub(super) const RAFT_DIR: &str = "raft/";
 
@@ -230,24 +230,26 @@ impl EtcdNode {
     /// # Panics
     /// If this start names other voters: the shell shows this.
     fn check_voters(&self, cx: &mut Ctx<'_, Self>) {
-        let voters = &cx.cfg().raft.initial.voters;
+        let cfg = cx.cfg();
         let Some(first) = load::<Self, BTreeSet<Addr>>(&cx.disk(), VOTERS_FILE) else {
-            save(&mut cx.disk(), VOTERS_FILE, voters);
+            save(&mut cx.disk(), VOTERS_FILE, &cfg.raft.initial.voters);
             cx.disk().sync(VOTERS_FILE);
             return;
         };
+        let ids = cfg.first.iter().map(|member| member.id);
+        let peers: BTreeSet<Addr> = ids.filter_map(serve::address).collect();
         let in_log = self.raft.view(cx.now()).membership_index > Index(0);
         // A member that joined began with none.
         assert!(
-            in_log || first.is_empty() || voters.is_subset(&first),
+            in_log || first.is_empty() || peers.is_subset(&first),
             "--peers names members that this member does not know: start it with its earlier --peers. Members that never joined \
              its cluster could outvote it and delete its keys: stop those, and add each with `etcdctl member add --learner`"
         );
         assert!(
-            in_log || first.is_subset(voters),
-            "this start leaves out voters of this member's cluster, so it could confirm writes that \
-             they never get: start it with its earlier --peers, and without --join. If a majority \
-             is lost forever, restore a backup with --restore"
+            in_log || first.is_subset(&peers),
+            "this start leaves out voters of this member's cluster, but it needs a majority of them: \
+             start it with its earlier --peers. If a majority is lost forever, restore a backup \
+             with --restore"
         );
     }
 

@@ -20,7 +20,7 @@ mod incoming;
 use super::api::{Member, MemberId};
 use super::bridge::{Bridge, bridge};
 use super::config::{EtcdConfig, Limits};
-use super::member::EtcdNode;
+use super::member::{EtcdNode, VOTERS_FILE};
 use super::pb::etcdserverpb::{
     cluster_server::ClusterServer, kv_server::KvServer, lease_server::LeaseServer,
     maintenance_server::MaintenanceServer, watch_server::WatchServer,
@@ -31,7 +31,7 @@ use super::services::{MAX_REQUEST, Service, pages::Pages, refused::Refused};
 use door::Door;
 use node::Addr;
 use node::shell::{Asked, Shell, ShellConfig, ShellError};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -90,9 +90,20 @@ impl NetConfig {
         }
     }
 
+    /// The voters of this member's first start, if the folder has them. If the file is broken, the
+    /// node's start fails and reports it.
+    fn stored_voters(&self) -> Option<BTreeSet<Addr>> {
+        let bytes = std::fs::read(self.data.as_ref()?.join(VOTERS_FILE)).ok()?;
+        postcard::from_bytes(&bytes).ok()
+    }
+
     fn node(&self) -> EtcdConfig {
-        let voters = self.peers.keys().copied().filter(|_| !self.join);
-        let mut raft = dist_raft::Config::new(voters.map(Addr));
+        // Raft falls back on these when a change is overwritten, so no restart may replace them.
+        let voters = self.stored_voters().unwrap_or_else(|| {
+            let ids = self.peers.keys().copied().filter(|_| !self.join);
+            ids.map(Addr).collect()
+        });
+        let mut raft = dist_raft::Config::new(voters);
         raft.election_timeout = self.election_timeout..self.election_timeout * 2;
         raft.heartbeat = self.heartbeat;
         raft.lease = self.lease_reads;
@@ -185,7 +196,14 @@ async fn serve(
     let max_frame = shell_config.max_frame;
     let shell: Shell<EtcdNode> = Shell::boot(shell_config, Arc::new(config.node()))?;
 
-    let torn = shell.view().raft.dropped_bytes;
+    let view = shell.view().raft;
+    if !config.join && view.membership.voters.is_empty() {
+        eprintln!(
+            "raft-server: this member's first start had --join, so it waits for a leader to name \
+             the voters. To begin a new cluster, name a new folder with --data"
+        );
+    }
+    let torn = view.dropped_bytes;
     if torn > 0 {
         eprintln!(
             "raft-server: the log ended in a torn record of {torn} bytes. It was never \

@@ -4,6 +4,8 @@ use crate::cluster::{
     Member, Sockets, config, folder, get, leader, local, members, put, settled, start,
 };
 use crate::watches::Watches;
+use dist_raft::{Entry, Index, Membership, Payload, Term};
+use node::Addr;
 use raft_server::net::NetError;
 use raft_server::pb::etcdserverpb as pb;
 use std::collections::BTreeMap;
@@ -12,6 +14,10 @@ use tempfile::TempDir;
 
 /// Starts member 1 with this folder, and with these others in `--peers`.
 async fn first(folder: &TempDir, others: &[Sockets]) -> Member {
+    first_or_joining(folder, others, false).await
+}
+
+async fn first_or_joining(folder: &TempDir, others: &[Sockets], join: bool) -> Member {
     let own = Sockets::bind().await;
     let mut peers = BTreeMap::from([(1, format!("127.0.0.1:{}", own.peer))]);
     for (id, other) in (2..).zip(others) {
@@ -19,7 +25,16 @@ async fn first(folder: &TempDir, others: &[Sockets]) -> Member {
     }
     let mut config = config(1, &peers);
     config.data = Some(folder.path().into());
+    config.join = join;
     start(own, config)
+}
+
+/// The ids of the members that this member knows.
+async fn known_to(member: &Member) -> Vec<u64> {
+    let request = pb::MemberListRequest::default();
+    let listed = member.cluster().await.member_list(request).await;
+    let listed = listed.expect("is served").into_inner().members;
+    listed.iter().map(|member| member.id).collect()
 }
 
 #[test]
@@ -71,6 +86,59 @@ fn a_restart_drops_no_voters() {
         };
         let why = why.to_string();
         assert!(why.contains("leaves out voters"), "{why}");
+    });
+}
+
+#[test]
+fn a_member_that_has_joined_takes_no_voters_from_its_options() {
+    let folder = folder();
+    local(async {
+        let others = [Sockets::bind().await];
+        let member = first_or_joining(&folder, &others, true).await;
+        member.status().await;
+        member.stopped().await;
+
+        let member = first(&folder, &[]).await;
+        assert_eq!(known_to(&member).await, [0; 0]);
+    });
+}
+
+#[test]
+fn the_first_voters_count_again_when_a_change_is_overwritten() {
+    let folder = folder();
+    local(async {
+        let others = [Sockets::bind().await, Sockets::bind().await];
+        let member = first(&folder, &others).await;
+        member.status().await;
+        let ports = [member.peer, others[0].peer, others[1].peer];
+        member.stopped().await;
+        let address = |port| format!("127.0.0.1:{port}");
+        let mut peers: BTreeMap<u32, String> = (1..).zip(ports.map(address)).collect();
+        let [second, third] = others;
+        let own = Sockets::bind_at(ports[0]).await;
+        let majority = [
+            start(second, config(2, &peers)),
+            start(third, config(3, &peers)),
+        ];
+        settled(&majority).await;
+
+        // Only this log has the removal of member 3, so any leader overwrites it.
+        let removal = Entry {
+            term: Term(0),
+            payload: Payload::Config(Membership::of([Addr(1), Addr(2)])),
+        };
+        let raft = folder.path().join("raft");
+        std::fs::create_dir_all(&raft).expect("is made");
+        std::fs::write(raft.join("log"), node::record(&(Index(1), removal))).expect("is written");
+
+        // Its log names the voters, so it may start with a fourth member in `--peers`.
+        let fourth = Sockets::bind().await;
+        peers.insert(4, address(fourth.peer));
+        let mut config = config(1, &peers);
+        config.data = Some(folder.path().into());
+        let member = start(own, config);
+        settled(from_ref(&member)).await;
+        assert_eq!(known_to(&member).await, [1, 2, 3]);
     });
 }
 
