@@ -122,9 +122,7 @@ impl Shop {
             }
             consumer.next = record.offset + 1;
         }
-        if records.is_empty() {
-            self.retry_refused(consumer).await?;
-        }
+        self.retry_refused(consumer, records.is_empty()).await?;
         // The stored offset must not pass a refused record, because a crash loses our list.
         let first_refused = consumer.refused.keys().next().copied();
         let unfinished = first_refused.unwrap_or(consumer.next);
@@ -136,11 +134,15 @@ impl Shop {
         Ok(!records.is_empty())
     }
 
-    /// Tries each refused point once more, and gives up on those whose time has run out.
-    async fn retry_refused(&self, consumer: &mut Consumer) -> Result<()> {
+    /// Tries the refused points again, and gives up on those whose time has run out. While new
+    /// records keep arriving, a point gets only its last try.
+    async fn retry_refused(&self, consumer: &mut Consumer, is_idle: bool) -> Result<()> {
         for (offset, (record, deadline)) in consumer.refused.clone() {
             // Before the call. Otherwise a pause would make an early refusal count as the last one.
             let is_last_try = Instant::now() >= deadline;
+            if !is_idle && !is_last_try {
+                continue;
+            }
             if self.award(&record).await? == Outcome::Refused {
                 if !is_last_try {
                     continue;

@@ -63,3 +63,25 @@ fn a_refused_point_outlives_the_processes_that_have_passed_it() {
         run.expect(is_awarded, "the account exists now, but its point was forgotten");
     });
 }
+
+#[test]
+fn steady_sales_delay_no_refused_point() {
+    script(|run| {
+        let mut orders = (0..).map(|number| format!("dan-{number}"));
+        // So fast that every fetch finds a new record.
+        let mut sell_for = |run: &mut Run, time| {
+            let end = run.now() + time;
+            while run.now() < end {
+                publish_at_box_office(run, &orders.next().unwrap_or_default());
+                run.run_for(ms(10));
+            }
+        };
+        sell_for(run, ms(700));
+        publish_at_box_office(run, &format!("{NEWCOMER}-1"));
+        sell_for(run, ms(1_000));
+        run.call(Call::Open { account: accounts::points(NEWCOMER), balance: 0 });
+        sell_for(run, SETTLE);
+        let is_awarded = has_a_point(NEWCOMER)(&run.history());
+        run.expect(is_awarded, "the account exists, but its point waits until the sales end");
+    });
+}

@@ -37,7 +37,7 @@ fn is_invalid(request: &Request) -> bool {
     matches!(request, Request::Buy(ticket) if ticket.buyer == CHEAT || ticket.seat == NO_SEAT)
 }
 
-/// Whether the ledger has refused the newcomer's points for a second at most.
+/// Whether the ledger has refused the newcomer's points for less than the 4 s that the shop waits.
 fn newcomer_has_an_account_in_time(history: &History) -> bool {
     let account = accounts::points(NEWCOMER);
     let is_refusal = |effect: &&Effect| {
@@ -49,7 +49,7 @@ fn newcomer_has_an_account_in_time(history: &History) -> bool {
         return false;
     };
     let first_refusal = history.effects.iter().find(is_refusal);
-    first_refusal.is_none_or(|refusal| opening.at <= refusal.at + ms(1_000))
+    first_refusal.is_none_or(|refusal| opening.at <= refusal.at + ms(3_900))
 }
 
 /// What is wrong with an answer that the promises do not look at.
