@@ -199,6 +199,33 @@ fn a_restart_says_that_a_torn_record_stays() {
 }
 
 #[test]
+fn a_verdict_at_a_restart_shows_the_last_write() {
+    let story = story(play(Mistake::LeavesTornRecords, |w| {
+        w.op(PRIMARY, Op::Write(700));
+        w.run_for(ms(10));
+        w.crash_keeping(PRIMARY, |_| Kept { whole: 1, torn: 0 });
+        w.restart(PRIMARY);
+        Vec::new()
+    }));
+    assert_points_to(&story, &[&["Write(700)", "It writes \"log\""]]);
+}
+
+#[test]
+fn a_verdict_on_the_final_state_shows_the_blamed_node_and_no_idle_timer() {
+    let mut file = play(Mistake::TakesAnyUpdate, |w| {
+        overtake(w, [700, 800]);
+        w.run_for(ms(100));
+        Vec::new()
+    });
+    let violation = file.trace.violation.as_mut().unwrap();
+    (violation.t, violation.nodes) = (violation.t + 1, vec![BACKUP.0]);
+    let story = story(file);
+    assert_points_to(&story, &[&["backup gets Update{version: 1"]]);
+    let text = story.opening.look_at_text();
+    assert!(!text.contains("timer"), "{text}");
+}
+
+#[test]
 fn a_record_whose_bytes_all_stay_is_not_torn() {
     let file = play(Mistake::LeavesTornRecords, |w| write_and_restart(w, 1_000));
     let text = story(file).text();

@@ -23,7 +23,7 @@ pub struct Facts {
     pub held_calls: Vec<HeldCall>,
     /// Whether the violation is a budget of time.
     pub is_about_latency: bool,
-    /// What the run does without one of its faults. The debugger adds it from a second run.
+    /// What the run does without one of its faults. Only files of releases up to 0.4 have it.
     pub contrast: Option<Contrast>,
     /// The writes that make a file shorter, in order.
     pub truncations: Vec<Truncation>,

@@ -37,6 +37,12 @@ impl Change {
         self.values().any(has_local_time)
     }
 
+    /// Whether a field that has held one node, such as the known leader, holds none.
+    pub(crate) fn forgets_node(&self) -> bool {
+        let mut old = self.was.iter().flat_map(|it| values_of(it));
+        self.now.as_deref() == Some("None") && old.any(is_address)
+    }
+
     /// Whether one variant of an enum becomes another, such as a role or a phase.
     pub(crate) fn is_of_variant(&self) -> bool {
         let is_variant =

@@ -2,7 +2,7 @@
 //!
 //! | rule | finds |
 //! |---|---|
-//! | [`restart`] | what a node had before its crash and not after it, and the step that had set it |
+//! | [`restart`] | what a node had before its crash and not after it, the step that had set it, and its last writes |
 //! | [`stale`] | the last late, copied, overtaken or outdated message that has changed its receiver |
 //! | [`transfer`] | a node that receives another node's state, and keeps its own |
 //! | [`named_key`] | the last changes of a key that a script's verdict names |
@@ -13,14 +13,12 @@
 //! | [`news`] | a node's last news of the node that it is wrong about |
 //! | [`tasks`] | in async code, instead of the rules above: the calls before an answer or a write |
 //! | [`livelock`] | also instead of them: a field that is set and undone again and again while an operation waits |
-//! | [`contrast`] | a node that reacts to the same input in another way without one fault |
 //! | [`verdict`] | the steps that it names, the answers that contradict each other, a request that causes no work, and their causes |
 //!
 //! The findings are ordered by their [`Rank`], and then by their rule. The first four steps open a report, and the wrong answer is
 //! always among them. The default replay shows as many as it has room for.
 
 mod budget;
-mod contrast;
 mod livelock;
 mod lost;
 mod named_key;
@@ -59,6 +57,8 @@ pub(crate) struct Finding {
     pub(crate) rank: Rank,
     /// The path of the change that matters most.
     pub(crate) path: Option<String>,
+    /// The file whose write matters most.
+    pub(crate) file: Option<String>,
     /// A fact that the step alone does not show, as a short sentence without its full stop.
     pub(crate) note: Option<String>,
     /// How often its node gets the same message and reacts in the same way.
@@ -77,6 +77,7 @@ impl Rank {
             step,
             rank: self,
             path: None,
+            file: None,
             note: None,
             times: 1,
             lost: None,
@@ -105,7 +106,7 @@ impl Finding {
 
 type Rule = fn(&Case<'_>) -> Vec<Finding>;
 
-const RULES: [Rule; 16] = [
+const RULES: [Rule; 15] = [
     verdict::named_steps,
     news::last_news,
     budget::over_budget,
@@ -121,7 +122,6 @@ const RULES: [Rule; 16] = [
     verdict::answers,
     value::first_news,
     value::last_change,
-    contrast::without_a_fault,
 ];
 
 /// What all rules find, the best first, with one finding for each step.
@@ -143,6 +143,7 @@ pub(crate) fn findings(run: &Run, focus: &Focus) -> Vec<Finding> {
             finding.rank = Rank::Context;
         }
     }
+    all.retain(|it| it.note.is_some() || it.is_decision || !case.is_idle_timer(it.step));
     all.sort_by_key(|finding| finding.rank);
     let mut merged: Vec<Finding> = Vec::new();
     for finding in all {
@@ -171,7 +172,7 @@ struct Case<'r> {
     steps: Vec<usize>,
     /// For each operation of the verdict, the step of its answer or of its last try, in order.
     answers: Vec<usize>,
-    /// The last of these, or else the last step.
+    /// The last of these. Without one, it is the last step, or the last that matters of the node that a later verdict blames.
     end: usize,
     /// Whether the verdict is about an answer that has not come in time.
     is_waiting: bool,
@@ -193,7 +194,7 @@ impl<'r> Case<'r> {
         let is_seen_later = run
             .violation()
             .is_some_and(|it| it.t > run.head(end).time());
-        Some(Case {
+        let mut case = Case {
             run,
             focus,
             stated: verdict_subject(run),
@@ -202,7 +203,11 @@ impl<'r> Case<'r> {
             end,
             is_stuck: is_seen_later && !run.is_about_load(),
             is_waiting: is_seen_later && operations.iter().any(|it| it.is_open(run)),
-        })
+        };
+        if case.is_stuck && case.answers.is_empty() {
+            case.end = verdict::last_step_of_blamed(&case).unwrap_or(end);
+        }
+        Some(case)
     }
 
     fn backwards(&self) -> impl Iterator<Item = usize> {
@@ -266,6 +271,12 @@ impl<'r> Case<'r> {
     fn setter(&self, step: usize, change: &Change) -> Option<usize> {
         self.before(step)
             .find(|earlier| self.touches(*earlier, &change.path))
+    }
+
+    fn is_idle_timer(&self, step: usize) -> bool {
+        let run = self.run;
+        let has_effect = run.reaction(step).is_some() || run.has(step, Kind::Unset);
+        self.is(step, Kind::Timer) && !has_effect && !self.advances(step)
     }
 
     /// Whether a node receives a message, changes nothing and answers no client.

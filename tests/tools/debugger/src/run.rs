@@ -5,7 +5,7 @@ mod marks;
 mod relations;
 
 use crate::TraceFile;
-use crate::facts::{Contrast, EventId, HeldCall, Truncation};
+use crate::facts::{EventId, HeldCall, Truncation};
 use crate::format::{Change, Event, Kind, Trace, Violation};
 use crate::words::{first_words, inner_variant, outer_variant};
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -148,10 +148,6 @@ impl Run {
         };
         self.violation()
             .is_some_and(|it| it.is_about_news || has_unit(it))
-    }
-
-    pub(crate) fn set_contrast(&mut self, contrast: Option<Contrast>) {
-        self.file.facts.contrast = contrast;
     }
 
     /// The calls that have reached a paused node, and that it has never handled.

@@ -77,22 +77,10 @@ fn failed(faults: Value, events: Value) -> Run {
 }
 
 #[test]
-fn a_run_without_the_crash_shows_the_other_reaction_and_a_fault_has_its_step() {
-    let read = |answer| {
-        [
-            json!({"k": "op", "t": 9, "n": 1, "id": 0, "m": "Read"}),
-            json!({"k": "ret", "t": 9, "n": 1, "id": 0, "m": answer}),
-        ]
-    };
+fn a_fault_has_its_step() {
     let crash = ["crash", "up"].map(|kind| json!({"k": kind, "t": 5, "n": 1}));
     let faults = json!([{"key": "crash:1@0", "t": 5, "text": "server 1 crashes"}]);
-    let other = file(json!([]), json!(read("7"))).to_string();
-    let run = failed(faults, json!([crash, read("0")].concat()))
-        .with_contrast(|_| TraceFile::from_json(&other).map(Some))
-        .unwrap();
-    let opening = Opening::of(&run);
-    let text = opening.look_at_text();
-    assert!(text.contains("Without fault 1, it reacts with 7"), "{text}");
+    let opening = Opening::of(&failed(faults, json!(crash)));
     assert_eq!(opening.faults[0].step, Some(1));
 }
 

@@ -86,7 +86,7 @@ impl Replayer<'_> {
             && self.is_quick(result, settings)?
             && let Some(file) = self.simplest_failure(result, settings)?
         {
-            explain(result, &self.with_contrast(file)?);
+            explain(result, &Run::new(file));
         }
         Ok(())
     }
@@ -131,20 +131,6 @@ impl Replayer<'_> {
             ..Settings::default()
         })?;
         Ok(file.filter(|file| file.trace.violation.is_some()))
-    }
-
-    /// The failed run, compared with a run without one of its faults.
-    pub fn with_contrast(&self, file: TraceFile) -> Result<Run, Error> {
-        let settings = Settings {
-            filter: Filter::Named(file.trace.test.clone()),
-            seed: file.trace.seed,
-            part: Some(file.trace.part),
-            ..Settings::default()
-        };
-        Run::new(file).with_contrast(|kept| {
-            let keep = Some(keep_of(kept));
-            self.record(Settings { keep, ..settings })
-        })
     }
 
     fn record(&self, mut settings: Settings) -> Result<Option<TraceFile>, Error> {

@@ -71,7 +71,7 @@ impl Reports {
                 questions: questions.cloned().unwrap_or_default(),
                 ..Replay::default()
             });
-            let run = replayer.with_contrast(file)?;
+            let run = Run::new(file);
             if replayer.is_quick(&result, settings)? {
                 explain(&mut result, &run);
             }

@@ -7,6 +7,9 @@ use crate::format::{Change, Kind};
 
 pub(super) fn lost_in_restart(case: &Case<'_>) -> Vec<Finding> {
     let mut findings = lost_write(case);
+    if findings.is_empty() && case.run.is_restart(case.end) {
+        findings = last_writes(case);
+    }
     // A destroyed write already explains what the restart lacks.
     let is_explained = !findings.is_empty() || case.run.is_about_news();
     findings.extend(lost_field(case, if is_explained { Context } else { Lead }));
@@ -38,6 +41,23 @@ fn lost_write(case: &Case<'_>) -> Vec<Finding> {
         findings.extend(next_change(case, restart, change));
     }
     findings
+}
+
+/// For a verdict at a restart: the last writes of two lines of code. Those to a file that the verdict names come first.
+fn last_writes(case: &Case<'_>) -> Vec<Finding> {
+    let mut writes = Vec::new();
+    for step in case.before(case.end) {
+        let events = case.run.events_of_kind(step, Kind::Write);
+        writes.extend(events.filter_map(|it| Some((step, it.file()?, &it.details().at))));
+    }
+    let is_named = |name| case.stated.has_id_in_text(&format!("{name:?}"));
+    writes.sort_by_key(|(step, file, _)| (file.split('/').any(is_named), *step));
+    writes.dedup_by_key(|(_, _, line)| *line);
+    let finding = |&(step, file, _): &(usize, &str, _)| Finding {
+        file: Some(file.into()),
+        ..Lead.at(step)
+    };
+    writes.iter().rev().take(2).map(finding).collect()
 }
 
 /// The restart that leaves a torn record in its file, the last write behind that record, and the next restart.
@@ -101,11 +121,7 @@ fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
         restarts().flat_map(|step| run.changes(step).iter().rev().map(move |it| (step, it)));
     let best = losses.max_by_key(|(restart, change)| (weight(case, *restart, change), *restart));
     let mut findings = Vec::new();
-    if let Some((restart, change)) = best {
-        // Every design forgets its role.
-        let is_role =
-            change.is_of_variant() && change.keys().next().is_none() && !run.is_ever_saved(change);
-        let rank = if is_role { Context } else { rank };
+    if let Some((restart, change)) = best.filter(|(step, it)| !is_routine(case, *step, it)) {
         findings.push(rank.at(restart).about(change));
         if let Some(setter) = case.setter(restart, change) {
             let is_needed = run.is_ever_saved(change)
@@ -149,6 +165,19 @@ fn lost_field(case: &Case<'_>, rank: Rank) -> Vec<Finding> {
     // One fault may strike hundreds of times.
     findings.extend(restarts().take(2).map(|step| Context.at(step)));
     findings
+}
+
+/// Whether every restart loses such a field: a role, a node that it learns of again, or a counter below a newly saved epoch.
+fn is_routine(case: &Case<'_>, restart: usize, change: &Change) -> bool {
+    let next = next_change(case, restart, change).map_or(&[][..], |it| case.run.changes(it.step));
+    let is_replaced = next
+        .iter()
+        .any(|it| it.path == change.path && it.now != change.was);
+    let is_relearnt = change.forgets_node() && !is_replaced;
+    let has_epoch = case.run.events(restart).any(|it| it.details().is_save);
+    (change.is_of_variant() || is_relearnt || (change.fall().is_some() && has_epoch))
+        && change.keys().next().is_none()
+        && !case.run.is_ever_saved(change)
 }
 
 fn next_change(case: &Case<'_>, restart: usize, change: &Change) -> Option<Finding> {

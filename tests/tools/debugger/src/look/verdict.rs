@@ -4,7 +4,7 @@ use super::Rank::{Context, Lead, Support};
 use super::{Case, Finding};
 use crate::format::Kind;
 use crate::opening::MAX_POINTERS;
-use crate::words::{has_phrase, is_letter, time, with_names};
+use crate::words::{address, has_phrase, is_letter, time, with_names};
 use std::collections::HashMap;
 
 /// The most messages that are followed backwards from an answer.
@@ -39,6 +39,20 @@ fn step_at_end_of(case: &Case<'_>, clause: &str) -> Option<usize> {
     case.backwards()
         .filter(|it| run.node(*it) == Some(node) && time(run.head(*it).time()) == moment)
         .max_by_key(likeness)
+}
+
+/// The last step that matters of the node that the verdict blames, or else of the first node in its sentence.
+pub(super) fn last_step_of_blamed(case: &Case<'_>) -> Option<usize> {
+    let (run, violation) = (case.run, case.run.violation()?);
+    let named = run.trace().nodes.iter().map(|it| it.id);
+    let named = named.filter_map(|it| Some((violation.message.find(&address(it))?, it)));
+    let blamed = violation
+        .nodes
+        .first()
+        .copied()
+        .or(named.min().map(|it| it.1))?;
+    let steps = case.backwards().filter(|it| run.node(*it) == Some(blamed));
+    steps.max_by_key(|it| (case.names_id(*it), case.advances(*it), *it))
 }
 
 /// The wrong answer, and the answers that it contradicts.
@@ -84,7 +98,11 @@ pub(super) fn answers(case: &Case<'_>) -> Vec<Finding> {
         let causes = std::iter::successors(run.cause(case.end), |step| run.cause(*step));
         findings.extend(causes.take(2).map(|step| Support.at(step)));
         // A script names no operation, and has usually checked the last answers.
-        let last = case.backwards().filter(|step| run.has(*step, Kind::Ret));
+        let blamed = run.violation().map_or(&[][..], |it| &it.nodes);
+        let is_blamed = |step| blamed.is_empty() || blamed.contains(&run.head(step).node());
+        let last = case
+            .backwards()
+            .filter(|step| run.has(*step, Kind::Ret) && is_blamed(*step));
         findings.extend(last.zip([Lead, Support]).map(|(step, rank)| rank.at(step)));
     }
     findings

@@ -12,7 +12,7 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
     let operations = case.focus.operations(run);
     let open = operations.iter().find(|it| it.is_open(run));
     let Some(operation) = open.filter(|_| case.is_waiting) else {
-        return Vec::new();
+        return ignored_at_the_end(case);
     };
     let asked = operation.first.asked_in;
     let mut findings = switched_off(case);
@@ -47,6 +47,22 @@ pub(super) fn unanswered_operation(case: &Case<'_>) -> Vec<Finding> {
     findings.push(Support.at(operation.last.asked_in));
     findings.push(Support.at(asked));
     findings
+}
+
+/// If a stuck run has no operation: the messages about the verdict's id that are ignored again and again.
+fn ignored_at_the_end(case: &Case<'_>) -> Vec<Finding> {
+    let is_wanted = |it: &usize| case.is_stuck && case.answers.is_empty() && case.names_id(*it);
+    let ignored = case
+        .backwards()
+        .filter(|it| is_wanted(it) && case.is_ignored(*it));
+    let repeated = groups(case, ignored)
+        .into_iter()
+        .filter(|all| all.len() > 2);
+    let finding = |all: Vec<usize>| Finding {
+        times: all.len(),
+        ..Lead.at(all[0])
+    };
+    repeated.take(2).map(finding).collect()
 }
 
 /// A node that is switched off while it holds the verdict's key, and the operation that has allowed it.

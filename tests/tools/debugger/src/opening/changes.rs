@@ -21,6 +21,7 @@ impl Sentence<'_> {
             (
                 !self.finding.path.iter().any(|path| it.touches(path)),
                 it.path == "…",
+                it.forgets_node(),
                 !it.is_of_variant(),
                 it.is_about_calls(),
                 it.fall().is_none() && (it.now.is_some() || it.keys().next().is_some()),

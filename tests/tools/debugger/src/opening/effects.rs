@@ -192,14 +192,4 @@ impl Sentence<'_> {
             })
             .map(|(step, write)| (step, run.event(write)))
     }
-
-    pub(super) fn contrast(&self) -> Option<String> {
-        let contrast = self.describer.run.file().facts.contrast.as_ref()?;
-        let instead = self.value(&contrast.instead);
-        let differs = self
-            .best_output()
-            .is_none_or(|it| self.value(it.label()) != instead);
-        (contrast.step == self.finding.step + 1 && differs)
-            .then(|| format!("Without fault {}, it reacts with {instead}", contrast.fault))
-    }
 }

@@ -151,6 +151,7 @@ impl Sentence<'_> {
         let note = self.finding.note.as_ref();
         self.damage()
             .or_else(|| self.unfinished_write())
+            .or_else(|| Some(format!("It writes {:?}", self.finding.file.as_ref()?)))
             .or_else(|| note.map(|it| self.describer.named(it)))
             .or_else(|| self.finding.lost.and_then(|_| self.loss()))
     }
@@ -161,8 +162,7 @@ impl Sentence<'_> {
         if has_answer && !self.tells_output() {
             return self.output().map(|it| format!("It {it}"));
         }
-        self.contrast()
-            .or_else(|| self.standing())
+        self.standing()
             .or_else(|| self.loss())
             .or_else(|| self.timer())
     }
@@ -190,7 +190,11 @@ impl Sentence<'_> {
         let others = run
             .events(step)
             .filter(|it| !matches!(it.kind(), Kind::Set | Kind::Unset));
-        let best = unsynced
+        let chosen = run
+            .events(step)
+            .filter(|it| it.file().is_some() && it.file() == self.finding.file.as_deref());
+        let best = chosen
+            .chain(unsynced)
             .chain(self.best_output())
             .chain(others)
             .find(|it| !it.details().at.is_empty() && !is_routine(it) && !self.is_in_helper(it));

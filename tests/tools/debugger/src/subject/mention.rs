@@ -2,7 +2,7 @@
 
 use crate::words::is_letter;
 
-/// From here on, a number is taken for an id.
+/// From here on, a number is taken for an id. So is one with a dot, such as transaction 1.3.
 const MIN_ID: u64 = 100;
 /// From this length on, a quoted text is taken for an id. The length includes its quotes.
 const MIN_ID_BYTES: usize = 4;
@@ -23,7 +23,7 @@ impl Mention {
     pub(super) fn is_id(&self) -> bool {
         match self.value.parse::<u64>() {
             Ok(number) => number >= MIN_ID,
-            Err(_) => self.value.len() >= MIN_ID_BYTES,
+            Err(_) => self.value.len() >= MIN_ID_BYTES || self.value.contains('.'),
         }
     }
 
@@ -45,7 +45,9 @@ pub(super) fn mentions_after(word: &str, text: &str) -> Vec<Mention> {
     let mut rest = text;
     while let Some((token, after)) = next_token(rest) {
         let is_quoted = token.starts_with(is_quote) && token.len() > 1;
-        let is_number = token.parse::<u64>().is_ok() && !after.starts_with(" ms");
+        let unit = after.split(|it| !is_letter(it)).nth(1);
+        let is_number = token.split('.').all(|it| it.parse::<u64>().is_ok())
+            && !matches!(unit, Some("ms" | "s"));
         // A request's id looks like `c3#1`.
         let is_request = token.contains('#') && !token.starts_with("call#");
         if is_quoted || is_number || is_request {

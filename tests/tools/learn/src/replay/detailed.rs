@@ -76,9 +76,6 @@ pub(super) fn tell(
         beside = beside.filter(|_| args.without.is_some()).or(trace);
         (result, trace) = run(&mut settings)?;
     }
-    if let (Some(file), None) = (&mut trace, args.without.or(args.from)) {
-        add_contrast(file, settings, |settings| Ok(run(settings)?.1))?;
-    }
     let Some(mut result) = result else {
         return Ok(None);
     };
@@ -95,21 +92,6 @@ pub(super) fn tell(
         (_, trace) => print(lab, (trace, beside), &result, args)?,
     }
     Ok(Some(result))
-}
-
-/// Notes in the file what its run does without one fault.
-fn add_contrast(
-    file: &mut TraceFile,
-    mut settings: Settings,
-    run: impl FnOnce(&mut Settings) -> Result<Option<TraceFile>, Error>,
-) -> Result<(), Error> {
-    let compared = Run::new(file.clone()).with_contrast(|kept| {
-        pin(&file.trace, kept, &mut settings);
-        settings.detailed = false;
-        run(&mut settings)
-    })?;
-    file.facts.contrast = compared.file().facts.contrast.clone();
-    Ok(())
 }
 
 fn about(workbook: &Workbook, (lab, stage): (&Lab, Option<&Stage>), trace: &Trace) -> Replay {

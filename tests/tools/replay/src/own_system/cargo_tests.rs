@@ -184,10 +184,6 @@ impl CargoTests {
                 .events_until(step)
                 .ok_or("this run has no such step")?;
             file = self.record(failed, &kept, &[&[events], &choices[..]].concat())?;
-        } else if without.is_none() {
-            let record = |kept: &[String]| self.record(failed, kept, &[]).map(Some);
-            let compared = Run::new(file.clone()).with_contrast(record)?;
-            file.facts = compared.file().facts.clone();
         }
         let replay = file.trace.replay.get_or_insert_default();
         (replay.without, replay.from, replay.choices) = (without, from, choices);
