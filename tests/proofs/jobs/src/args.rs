@@ -11,22 +11,27 @@ cargo jobs: runs the checks of tests/proofs/jobs.toml
 Choose jobs. The choices add up:
   NAME…          these jobs; `*` stands for any text, as in 'lab-*'
   --quick        the jobs of .ci/run
-  --full         the other jobs that a change can affect
-  --release      all that a release needs: the quick, full and release jobs
-  --since REV    the quick and full jobs that your changes since REV affect
+  --full         the jobs that run each day beside the quick ones
+  --since REV    the quick jobs, and those about your changes since REV
   --gate         with --since: only the linters, the unit tests of what has
-                 changed, and the jobs that are about it
+                 changed, and the quick and full jobs that are about it
+  --release      all that a release needs: the quick, full and release jobs,
+                 and the gate for the fixes since its candidate
+  --candidate REV
+                 with --release: count the passes from this commit on, also in
+                 later runs. Until you name one, only passes of HEAD count
 
 Run them:
-  --fresh        also those that have passed with the same inputs
+  --fresh        also those that have passed already
   --parallel N   N jobs at a time, and not 2
   --timeout N    fail a job when one of its steps has run for N seconds
   --verbose      print each job's log when the job ends
 
 Or run nothing, and print this of the chosen jobs, or of all:
-  --list         each job's last time, and what it proves or why it is chosen
+  --list         each job's last time, what it proves or why it is chosen, and
+                 its pass, if one counts
   --names        their names
-  --inputs       the files that they depend on
+  --inputs       the files that they are about, which are not all that they read
   --missing      how to install what they lack: `apt PACKAGES` or `sh COMMAND`
 
 Exit code: 0 all passed, 1 a job failed, 2 wrong usage, 3 a job did not run.
@@ -50,6 +55,7 @@ pub struct Args {
     pub kinds: Vec<Kind>,
     pub since: Option<String>,
     pub gate: bool,
+    pub candidate: Option<String>,
     pub fresh: bool,
     pub verbose: bool,
     pub parallel: usize,
@@ -71,6 +77,7 @@ impl Args {
                 Long("release") => args.kinds.extend([Kind::Quick, Kind::Full, Kind::Release]),
                 Long("gate") => args.gate = true,
                 Long("since") => args.since = Some(parser.value()?.string()?),
+                Long("candidate") => args.candidate = Some(parser.value()?.string()?),
                 Long("fresh") => args.fresh = true,
                 Long("parallel") => args.parallel = parser.value()?.parse::<NonZeroUsize>()?.get(),
                 Long("timeout") => {
@@ -88,10 +95,17 @@ impl Args {
         if args.gate && args.since.is_none() {
             return Err("`--gate` needs a base, such as `--since main`".into());
         }
+        if args.candidate.is_some() && !args.is_release() {
+            return Err("`--candidate` needs `--release`".into());
+        }
         if args.action == Action::Run && !args.has_choice() {
             return Err("choose the jobs, for example with `--since main`".into());
         }
         Ok(args)
+    }
+
+    pub fn is_release(&self) -> bool {
+        self.kinds.contains(&Kind::Release)
     }
 
     pub fn has_choice(&self) -> bool {

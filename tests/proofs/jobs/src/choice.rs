@@ -2,7 +2,7 @@
 
 use crate::args::Args;
 use lab::error::Error;
-use lab_jobs::inputs::Changes;
+use lab_jobs::changes::Changes;
 use lab_jobs::machine::Machine;
 use lab_jobs::table::{Job, Kind, Table, matches};
 use lab_jobs::{gate, git};
@@ -11,11 +11,16 @@ use lab_jobs::{gate, git};
 pub struct Choice {
     /// The chosen jobs in the table's order, each with its note for `--list`.
     pub jobs: Vec<(Job, String)>,
-    /// The number of affected jobs that the gate leaves out.
+    /// The number of jobs that `--since` would choose, and that the gate leaves out.
     pub left_for_later: usize,
 }
 
-pub fn choose(args: &Args, table: &Table, machine: &Machine) -> Result<Choice, Error> {
+pub fn choose(
+    args: &Args,
+    table: &Table,
+    machine: &Machine,
+    candidate: Option<&str>,
+) -> Result<Choice, Error> {
     for name in &args.names {
         check_name(table, name)?;
     }
@@ -26,22 +31,28 @@ pub fn choose(args: &Args, table: &Table, machine: &Machine) -> Result<Choice, E
             Ok(base) => changes = Some(Changes::since(&machine.root, &base)?),
             Err(why) if args.gate => return Err(Error::Usage(why.to_string())),
             Err(why) => {
-                eprintln!("{why}\nWithout a base, every quick and full job counts as affected.");
+                eprintln!("{why}\nWithout a base, every quick and full job is chosen.");
                 kinds.extend([Kind::Quick, Kind::Full]);
             }
         }
     }
+    let fixes = candidate
+        .map(|commit| Changes::since(&machine.root, commit))
+        .transpose()?;
     let mut choice = Choice::default();
     for job in &table.jobs {
         let is_named = args.names.iter().any(|name| names(name, job));
         if is_named || kinds.contains(&job.kind) || !args.has_choice() {
             choice.jobs.push((job.clone(), job.about.clone()));
+        } else if let Some(fixes) = &fixes
+            && let Some(selected) = gate::select(machine, fixes, job)?
+        {
+            choice.jobs.push(selected);
         } else if let Some(changes) = &changes {
-            let is_regular = matches!(job.kind, Kind::Quick | Kind::Full);
-            let reason = changes.reason_for(table, job).filter(|_| is_regular);
+            let reason = reason_in_pull_request(changes, job);
             if !args.gate {
                 choice.jobs.extend(reason.map(|why| (job.clone(), why)));
-            } else if let Some(selected) = gate::select(table, machine, changes, job)? {
+            } else if let Some(selected) = gate::select(machine, changes, job)? {
                 choice.jobs.push(selected);
             } else if reason.is_some() {
                 choice.left_for_later += 1;
@@ -49,6 +60,15 @@ pub fn choose(args: &Args, table: &Table, machine: &Machine) -> Result<Choice, E
         }
     }
     Ok(choice)
+}
+
+/// Why a pull request with these changes runs the job, if it does.
+fn reason_in_pull_request(changes: &Changes, job: &Job) -> Option<String> {
+    match job.kind {
+        Kind::Quick => Some("every change runs it".into()),
+        Kind::Full | Kind::Release => changes.reason_for(job),
+        Kind::Gate | Kind::Occasional => None,
+    }
 }
 
 /// Whether a word of the command line means this job. `further` means each `further-LAB`.

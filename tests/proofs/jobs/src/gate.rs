@@ -1,9 +1,9 @@
-//! The author's selection: of the jobs that a change affects, those that are about the changed files.
+//! The author's selection: the jobs that are about the changed files, without the long ones of a release.
 
-use crate::inputs::{Changes, fits};
+use crate::changes::Changes;
 use crate::machine::Machine;
 use crate::packages;
-use crate::table::{Job, Table};
+use crate::table::{Job, Kind};
 use lab::error::Error;
 
 /// In a step: the changed files that the job is about, and that still exist.
@@ -13,15 +13,14 @@ pub const PACKAGES: &str = "{packages}";
 
 /// If the gate selects the job: the job with its steps filled in, and the reason.
 pub fn select(
-    table: &Table,
     machine: &Machine,
     changes: &Changes,
     job: &Job,
 ) -> Result<Option<(Job, String)>, Error> {
-    let mut files: Vec<&str> = changes
-        .inputs_of(table, job)
-        .filter(|path| fits(&job.subject, path))
-        .collect();
+    if matches!(job.kind, Kind::Release | Kind::Occasional) {
+        return Ok(None);
+    }
+    let mut files = changes.in_subject_of(job);
     let Some(first) = files.first() else {
         return Ok(None);
     };

@@ -1,4 +1,4 @@
-//! What git knows about the repository's files.
+//! What git knows about the repository's files and commits.
 
 use lab::error::Error;
 use std::collections::BTreeSet;
@@ -40,6 +40,32 @@ fn paths(root: &Path, arguments: &[&str]) -> Result<BTreeSet<String>, Error> {
 /// The top folder of the repository around the current folder.
 pub fn root() -> Result<PathBuf, Error> {
     line(Path::new("."), &["rev-parse", "--show-toplevel"]).map(PathBuf::from)
+}
+
+/// Git's own folder for this working tree. Usually it is `.git`.
+pub fn folder(root: &Path) -> Result<PathBuf, Error> {
+    line(root, &["rev-parse", "--absolute-git-dir"]).map(PathBuf::from)
+}
+
+/// The full name of the commit that `revision` means.
+pub fn commit(root: &Path, revision: &str) -> Result<String, Error> {
+    let commit = format!("{revision}^{{commit}}");
+    let arguments = ["rev-parse", "--verify", "--end-of-options", &commit];
+    line(root, &arguments)
+}
+
+/// Whether `earlier` is `later`, or in its history. A commit that git does not know is neither.
+pub fn is_ancestor(root: &Path, earlier: &str, later: &str) -> bool {
+    git(root, &["merge-base", "--is-ancestor", earlier, later]).is_ok()
+}
+
+/// The first path in which the working tree differs from `HEAD`, if there is one.
+pub fn uncommitted(root: &Path) -> Result<Option<String>, Error> {
+    // Without the first option, git would lock the index, and a user's own command could fail.
+    let arguments = ["--no-optional-locks", "status", "--porcelain", "-unormal"];
+    let status = line(root, &arguments)?;
+    // A line has two letters for the kind of change, a space, and the path.
+    Ok(status.lines().next().map(|line| line[3..].into()))
 }
 
 /// The files that git tracks, and the new files that it does not ignore.

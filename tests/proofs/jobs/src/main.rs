@@ -7,11 +7,11 @@ mod report;
 use args::{Action, Args};
 use lab::error::{self, Error};
 use lab::style::put;
-use lab_jobs::inputs::{self, Dependence};
 use lab_jobs::machine::Machine;
+use lab_jobs::passes::{Passes, Tested};
 use lab_jobs::run::{Runner, Verdict, recorded_seconds};
 use lab_jobs::table::{Job, Table};
-use lab_jobs::{git, schedule};
+use lab_jobs::{candidate, git, schedule};
 use report::Ended;
 use std::collections::BTreeSet;
 use std::process::ExitCode;
@@ -26,21 +26,23 @@ fn execute(args: &Args) -> Result<u8, Error> {
     let root = git::root()?;
     let table = Table::read(&root)?;
     let machine = Machine::new(&root)?;
-    let choice = choice::choose(args, &table, &machine)?;
+    let mut candidate = None;
+    if args.is_release() {
+        candidate = Some(candidate::find(&root, args.candidate.as_deref())?);
+    }
+    let choice = choice::choose(args, &table, &machine, candidate.as_deref())?;
+    let passes = Passes::open(&root, candidate)?;
     let jobs: Vec<&Job> = choice.jobs.iter().map(|(job, _)| job).collect();
     let mut code = error::GOOD;
     match args.action {
-        Action::Run => code = run(args, &table, &machine, &jobs)?,
+        Action::Run => code = run(args, &table, &machine, &passes, &jobs)?,
         Action::Help => put(args::HELP),
         Action::Names => jobs.iter().for_each(|job| put(&format!("{}\n", job.name))),
         Action::Missing => print_missing(&table, &machine, &jobs),
-        Action::List => print_list(&table, &machine, &choice.jobs),
+        Action::List => print_list(&table, &machine, &passes, &choice.jobs)?,
         Action::Inputs => {
             for path in git::files(&root)? {
-                if jobs
-                    .iter()
-                    .any(|job| inputs::dependence(&table, job, &path) != Dependence::Nothing)
-                {
+                if jobs.iter().any(|job| job.is_about(&path)) {
                     put(&format!("{path}\n"));
                 }
             }
@@ -52,13 +54,18 @@ fn execute(args: &Args) -> Result<u8, Error> {
     {
         let left = choice.left_for_later;
         put(&format!(
-            "affected jobs left for `cargo jobs --since {base}`: {left}\n"
+            "jobs left for `cargo jobs --since {base}`: {left}\n"
         ));
     }
     Ok(code)
 }
 
-fn print_list(table: &Table, machine: &Machine, chosen: &[(Job, String)]) {
+fn print_list(
+    table: &Table,
+    machine: &Machine,
+    passes: &Passes,
+    chosen: &[(Job, String)],
+) -> Result<(), Error> {
     for (job, note) in chosen {
         let kind = format!("{:?}", job.kind).to_lowercase();
         let time = recorded_seconds(machine, job).map_or("-".into(), |it| format!("{it} s"));
@@ -66,7 +73,11 @@ fn print_list(table: &Table, machine: &Machine, chosen: &[(Job, String)]) {
         if let Some(complaint) = machine.complaint(table, job) {
             put(&format!("    {complaint}\n"));
         }
+        if let Some(commit) = passes.find(job)? {
+            put(&format!("    {}\n", report::passed_at(&commit)));
+        }
     }
+    Ok(())
 }
 
 fn print_missing(table: &Table, machine: &Machine, jobs: &[&Job]) {
@@ -85,8 +96,29 @@ fn print_missing(table: &Table, machine: &Machine, jobs: &[&Job]) {
     }
 }
 
-fn run(args: &Args, table: &Table, machine: &Machine, jobs: &[&Job]) -> Result<u8, Error> {
-    let runner = Runner::new(table, machine, args.timeout)?;
+fn run(
+    args: &Args,
+    table: &Table,
+    machine: &Machine,
+    passes: &Passes,
+    jobs: &[&Job],
+) -> Result<u8, Error> {
+    let runner = Runner::new(table, machine, passes, args.timeout)?;
+    match (&passes.tested, &passes.candidate) {
+        (Tested::Other(why), Some(_)) => {
+            return Err(Error::Environment(format!(
+                "{why}. A release needs a commit without further changes or settings"
+            )));
+        }
+        (Tested::Other(why), None) => put(&format!("note     {why}, so no pass is recorded\n")),
+        (Tested::Commit(_), Some(candidate)) => {
+            if args.candidate.is_some() {
+                candidate::remember(&machine.root, candidate)?;
+            }
+            put(&format!("note     the candidate is {candidate:.8}\n"));
+        }
+        (Tested::Commit(_), None) => {}
+    }
     // Said first, so that the user can install a program before its job's turn.
     for job in jobs {
         if let Some(complaint) = machine.complaint(table, job) {
@@ -95,7 +127,11 @@ fn run(args: &Args, table: &Table, machine: &Machine, jobs: &[&Job]) -> Result<u
     }
     let start = Instant::now();
     let ended = schedule::run_all(jobs, args.parallel, |job| run_one(args, &runner, job));
-    Ok(report::summarize(&ended, start.elapsed().as_secs()))
+    let code = report::summarize(&ended, start.elapsed().as_secs());
+    if let (Tested::Commit(head), Some(candidate)) = (&passes.tested, &passes.candidate) {
+        report::summarize_release(&ended, candidate, head);
+    }
+    Ok(code)
 }
 
 fn run_one<'j>(args: &Args, runner: &Runner<'_>, job: &'j Job) -> Ended<'j> {

@@ -3,6 +3,7 @@
 use lab::error::{ENVIRONMENT, GOOD, NOT_GREEN};
 use lab::style::put;
 use lab_jobs::run::Verdict;
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
@@ -31,10 +32,10 @@ pub struct Ended<'a> {
 impl Ended<'_> {
     pub fn line(&self) -> String {
         let (word, note) = match &self.verdict {
-            Verdict::Passed => ("ok", ""),
-            Verdict::Cached => ("cached", "has passed with these inputs"),
-            Verdict::Failed(why) => ("FAILED", why.as_str()),
-            Verdict::NotRun(why) => ("NOT RUN", why.as_str()),
+            Verdict::Passed => ("ok", String::new()),
+            Verdict::Cached(commit) => ("cached", passed_at(commit)),
+            Verdict::Failed(why) => ("FAILED", why.clone()),
+            Verdict::NotRun(why) => ("NOT RUN", why.clone()),
         };
         let line = format!("{word:<8} {:<28} {:>4} s  {note}", self.name, self.seconds);
         format!("{}\n", line.trim_end())
@@ -49,7 +50,7 @@ impl Ended<'_> {
     }
 
     fn has_passed(&self) -> bool {
-        matches!(self.verdict, Verdict::Passed | Verdict::Cached)
+        matches!(self.verdict, Verdict::Passed | Verdict::Cached(_))
     }
 
     fn excerpt(&self) -> String {
@@ -61,6 +62,10 @@ impl Ended<'_> {
             .filter(|line| REASONS.iter().any(|word| line.contains(word)));
         reasons.take(EXCERPT_LINES).chain(last).copied().collect()
     }
+}
+
+pub fn passed_at(commit: &str) -> String {
+    format!("has passed at {commit:.8}")
 }
 
 /// Prints why jobs did not pass, and then a line for each job. Returns the exit code.
@@ -87,5 +92,28 @@ pub fn summarize(jobs: &[Ended<'_>], seconds: u64) -> u8 {
         (0, 0) => GOOD,
         (0, _) => ENVIRONMENT,
         _ => NOT_GREEN,
+    }
+}
+
+/// Prints which of a release's jobs have not run on `head`, and how to continue after a red job.
+pub fn summarize_release(jobs: &[Ended<'_>], candidate: &str, head: &str) {
+    let mut before_fix: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+    for job in jobs {
+        if let Verdict::Cached(commit) = &job.verdict
+            && commit != head
+        {
+            before_fix.entry(commit).or_default().push(job.name);
+        }
+    }
+    for (commit, names) in before_fix {
+        let names = names.join(" ");
+        put(&format!(
+            "ran before the last fix, at {commit:.8}: {names}\n"
+        ));
+    }
+    if !jobs.iter().all(Ended::has_passed) {
+        put(&format!(
+            "after a fix, continue with `cargo jobs --release --candidate {candidate:.8}`\n"
+        ));
     }
 }

@@ -1,7 +1,8 @@
-//! Runs one job, writes its log, and remembers the inputs with which it has passed.
+//! Runs one job, and writes its log.
 
-use crate::inputs::{self, Changes};
+use crate::git;
 use crate::machine::Machine;
+use crate::passes::Passes;
 use crate::table::{Job, Kind, Table};
 use lab::error::Error;
 use std::fs::{self, File, TryLockError};
@@ -14,13 +15,15 @@ use std::time::{Duration, Instant};
 /// The exit code of a step that cannot run here, after it has printed why. Automake's tests use the same code.
 const CANNOT_RUN: i32 = 77;
 
+const TREE_CHANGED: &str = "the files or the commit changed during the run: run it again";
+
 /// How a job ended.
 #[derive(PartialEq, Eq)]
 pub enum Verdict {
     /// Every step succeeded.
     Passed,
-    /// The job has passed before with the same inputs.
-    Cached,
+    /// An earlier pass counts. The text is its commit.
+    Cached(String),
     /// A step failed. The text says which one.
     Failed(String),
     /// The job cannot run here. The text says why.
@@ -43,7 +46,8 @@ fn time_file(machine: &Machine, job: &Job) -> PathBuf {
 pub struct Runner<'a> {
     table: &'a Table,
     machine: &'a Machine,
-    /// Has the logs, and in `passed` an empty file for each key with which a job has passed.
+    passes: &'a Passes,
+    /// Has the logs.
     folder: PathBuf,
     /// How long one step may take.
     timeout: Option<Duration>,
@@ -56,10 +60,11 @@ impl<'a> Runner<'a> {
     pub fn new(
         table: &'a Table,
         machine: &'a Machine,
+        passes: &'a Passes,
         timeout: Option<Duration>,
     ) -> Result<Self, Error> {
         let folder = machine.target.join("jobs");
-        fs::create_dir_all(folder.join("passed")).map_err(Error::file("create", &folder))?;
+        fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
         let path = folder.join("lock");
         let lock = File::create(&path).map_err(Error::file("create", &path))?;
         // A file system without locks gives another error. Cargo then works without a lock, too.
@@ -71,6 +76,7 @@ impl<'a> Runner<'a> {
         Ok(Runner {
             table,
             machine,
+            passes,
             folder,
             timeout,
             _lock: lock,
@@ -84,17 +90,19 @@ impl<'a> Runner<'a> {
 
     /// Runs the job; if `fresh` is set, even one that has passed before. Calls `on_start` before the first step.
     pub fn run(&self, job: &Job, fresh: bool, on_start: impl FnOnce()) -> Result<Verdict, Error> {
-        let marker = self.marker(job)?;
-        if marker.is_file() && !fresh {
-            return Ok(Verdict::Cached);
+        // An occasional job runs each time, and it may write files.
+        let is_recorded = job.kind != Kind::Occasional;
+        if is_recorded && self.passes.has_tree_changed()? {
+            return Ok(Verdict::NotRun(TREE_CHANGED.into()));
+        }
+        if !fresh && let Some(commit) = self.passes.find(job)? {
+            return Ok(Verdict::Cached(commit));
         }
         if let Some(why) = self.obstacle(job)? {
             return Ok(Verdict::NotRun(why));
         }
         // An earlier pass must not hide a failure of this run.
-        if marker.is_file() {
-            fs::remove_file(&marker).map_err(Error::file("remove", &marker))?;
-        }
+        self.passes.forget(job)?;
         on_start();
         let start = Instant::now();
         let verdict = self
@@ -106,13 +114,11 @@ impl<'a> Runner<'a> {
             fs::write(&file, seconds).map_err(Error::file("write", &file))?;
             self.delete_scratch(job)?;
         }
-        if verdict == Verdict::Passed && job.kind != Kind::Occasional {
-            if self.marker(job)? != marker {
-                return Ok(Verdict::NotRun(
-                    "its inputs changed while it ran: run it again".into(),
-                ));
+        if verdict == Verdict::Passed && is_recorded {
+            if self.passes.has_tree_changed()? {
+                return Ok(Verdict::NotRun(TREE_CHANGED.into()));
             }
-            File::create(&marker).map_err(Error::file("create", &marker))?;
+            self.passes.record(job)?;
         }
         Ok(verdict)
     }
@@ -127,21 +133,14 @@ impl<'a> Runner<'a> {
         Ok(())
     }
 
-    /// The file that exists if the job has passed with its present inputs.
-    fn marker(&self, job: &Job) -> Result<PathBuf, Error> {
-        let key = inputs::key(&self.machine.root, self.table, job)?;
-        Ok(self.folder.join("passed").join(key))
-    }
-
     /// Why the job cannot start, if there is a reason.
     fn obstacle(&self, job: &Job) -> Result<Option<String>, Error> {
-        if job.clones {
-            let uncommitted = Changes::since(&self.machine.root, "HEAD")?;
-            if let Some(path) = uncommitted.inputs_of(self.table, job).next() {
-                return Ok(Some(format!(
-                    "it tests the last commit: commit {path} first"
-                )));
-            }
+        if job.clones
+            && let Some(path) = git::uncommitted(&self.machine.root)?
+        {
+            return Ok(Some(format!(
+                "it tests the last commit: commit {path} first"
+            )));
         }
         Ok(self.machine.complaint(self.table, job))
     }

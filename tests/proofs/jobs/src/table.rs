@@ -9,17 +9,13 @@ use std::path::Path;
 /// The table's path below the repository.
 pub const FILE: &str = "tests/proofs/jobs.toml";
 
-/// The table, with one job for each value of `each`, and with each `@set` replaced by its patterns.
+/// The table, with one job for each value of `each`.
 #[derive(Default, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Table {
     /// The jobs, in the order in which they start.
     #[serde(rename = "job")]
     pub jobs: Vec<Job>,
-    /// Patterns of the known files that no job needs to name as an input.
-    pub other_files: Vec<String>,
-    /// Named sets of patterns.
-    paths: BTreeMap<String, Vec<String>>,
     /// What a job can need, by name.
     pub programs: BTreeMap<String, Program>,
     /// Pattern of tests or scripts → why no step of a job starts them itself.
@@ -30,11 +26,11 @@ pub struct Table {
 #[derive(Clone, Copy, Debug, Deserialize, PartialEq, Eq)]
 #[serde(rename_all = "lowercase")]
 pub enum Kind {
-    /// In each run of `.ci/run`, and whenever a full job would.
+    /// In each run of `.ci/run`, and for each pull request.
     Quick,
-    /// After a change of its inputs, and before a release.
+    /// After a change of its subject, each day, and before a release.
     Full,
-    /// Before a release, and each week.
+    /// After a change of its subject, each week, and before a release. The gate leaves it out.
     Release,
     /// Only in the gate, which fills in its steps. It is a part of a quick or full job.
     Gate,
@@ -63,13 +59,7 @@ pub struct Job {
     /// Variables for its steps. `{target}` stands for cargo's target folder.
     #[serde(default)]
     pub env: BTreeMap<String, String>,
-    /// Patterns of the files of which every byte matters.
-    #[serde(default)]
-    pub inputs: Vec<String>,
-    /// Patterns of the files of which only the code matters.
-    #[serde(default)]
-    pub code: Vec<String>,
-    /// Patterns of the inputs that it is about. The gate runs it when one of these has changed.
+    /// Patterns of the files that it is about. A change of one of these selects it.
     #[serde(default)]
     pub subject: Vec<String>,
     /// Folders in cargo's target folder that only this job uses. They are deleted when it has passed.
@@ -126,7 +116,7 @@ impl Table {
         self.jobs.iter().find(|job| job.name == name)
     }
 
-    fn add(&mut self, mut job: Job) -> Result<(), String> {
+    fn add(&mut self, job: Job) -> Result<(), String> {
         if self.job(&job.name).is_some() {
             return Err("is declared twice".into());
         }
@@ -151,30 +141,17 @@ impl Table {
         if !job.scratch.iter().all(is_name) {
             return Err("has a `scratch` that is not the plain name of a folder".into());
         }
-        job.subject = self.expand(&job.subject, 0)?;
-        job.inputs = self.expand(&job.inputs, 0)?;
-        job.code = self.expand(&job.code, 0)?;
         self.jobs.push(job);
         Ok(())
-    }
-
-    fn expand(&self, patterns: &[String], depth: usize) -> Result<Vec<String>, String> {
-        if depth > self.paths.len() {
-            return Err("names a set of [paths] that contains itself".into());
-        }
-        let mut expanded = Vec::new();
-        for pattern in patterns {
-            match pattern.strip_prefix('@').map(|name| self.paths.get(name)) {
-                Some(Some(set)) => expanded.extend(self.expand(set, depth + 1)?),
-                Some(None) => return Err(format!("names `{pattern}`, which is not in [paths]")),
-                None => expanded.push(pattern.clone()),
-            }
-        }
-        Ok(expanded)
     }
 }
 
 impl Job {
+    /// Whether the file at `path` is in its subject.
+    pub fn is_about(&self, path: &str) -> bool {
+        self.subject.iter().any(|pattern| matches(pattern, path))
+    }
+
     /// The jobs that this row stands for.
     fn instances(&self) -> Vec<Job> {
         if self.each.is_empty() {
@@ -185,8 +162,6 @@ impl Job {
             Job {
                 name: fill(&self.name),
                 run: self.run.iter().map(fill).collect(),
-                inputs: self.inputs.iter().map(fill).collect(),
-                code: self.code.iter().map(fill).collect(),
                 subject: self.subject.iter().map(fill).collect(),
                 family: self.name.strip_suffix("-{}").map(String::from),
                 each: Vec::new(),

@@ -1,4 +1,5 @@
 //! Every test and every script belongs to a job, or the table's `[indirect]` says what starts it.
+//! A job that not every pull request runs has its own tests and scripts in its subject.
 //!
 //! Nothing is compiled. `selection` works out which targets and features a step `cargo test` selects, and `sources` finds the tests in
 //! them. A `cargo test` inside a script does not count.
@@ -8,8 +9,7 @@ mod selection;
 mod sources;
 
 use crate::repository::{Repository, real_root};
-use lab_jobs::inputs::{Dependence, dependence};
-use lab_jobs::table::{self, Job, Table, matches};
+use lab_jobs::table::{self, Job, Kind, Table, matches};
 use selection::Workspace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -63,14 +63,15 @@ fn problems(root: &Path) -> Vec<String> {
     left.extend(scripts::all(&texts).cloned());
     let mut problems = Vec::new();
     for job in &table.jobs {
+        let needs_subject = matches!(job.kind, Kind::Full | Kind::Release);
         for test in started_by(job, &workspace, &texts) {
             left.remove(&test);
             let file = test.split("::").next().unwrap();
             // A script's arguments decide which further scripts it starts.
             let is_certain = file != test || job.run.iter().any(|step| step.contains(file));
-            if is_certain && dependence(&table, job, file) == Dependence::Nothing {
+            if needs_subject && is_certain && !job.is_about(file) {
                 problems.push(format!(
-                    "run by `{}`, but not among its inputs: {file}",
+                    "run by `{}`, but not in its subject: {file}",
                     job.name
                 ));
             }
@@ -164,13 +165,12 @@ import './pages/one.mjs';
 == tests/lost_comment.sh
 == tests/lost_part.sh
 == tests/proofs/jobs.toml
-other_files = ["*"]
 indirect = { "labs/*::listed" = "A reason.", "*::plain" = "A reason.", "*::lost_ignored" = "" }
 [[job]]
 name = "all"
-kind = "quick"
+kind = "full"
 about = ""
-inputs = ["labs/*"]
+subject = ["labs/*"]
 run = [
     "cargo test",
     "bash tests/called.sh",
@@ -206,7 +206,7 @@ fn each_way_to_lose_a_test_is_found() {
     expected.push("listed, but it runs or is gone: *::plain".into());
     expected.insert(
         0,
-        "run by `all`, but not among its inputs: tests/called.sh".into(),
+        "run by `all`, but not in its subject: tests/called.sh".into(),
     );
     assert_eq!(problems(copy.root()), expected);
 }

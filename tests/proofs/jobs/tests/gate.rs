@@ -4,12 +4,11 @@ use crate::repository::Repository;
 use lab_jobs::table::FILE;
 
 const TABLE: &str = r#"
-other_files = ["*"]
 job = [
     { name = "unit", kind = "gate", about = "", run = ["echo {packages}"], subject = ["*"] },
     { name = "page", kind = "gate", about = "", run = ["cat {files}"], subject = ["*.md"] },
-    { name = "of-{}", each = ["base", "top"], kind = "full", about = "", run = ["true"], code = ["*.rs"], subject = ["{}/*"] },
-    { name = "all-{}", each = ["base", "top"], kind = "release", about = "", run = ["true"], code = ["{}/*"] },
+    { name = "of-{}", each = ["base", "top"], kind = "full", about = "", run = ["true"], subject = ["{}/*"] },
+    { name = "all-{}", each = ["base", "top"], kind = "release", about = "", run = ["true"], subject = ["{}/*"] },
 ]
 "#;
 
@@ -44,7 +43,10 @@ fn code_selects_its_dependents_tests_and_the_jobs_about_it() {
         repository.jobs("--gate --since main --names", 0),
         "unit of-base"
     );
-    assert_eq!(repository.jobs("--since main --names", 0), "of-base of-top");
+    assert_eq!(
+        repository.jobs("--since main --names", 0),
+        "of-base all-base"
+    );
     let printed = repository.jobs("--gate --since main", 0);
     assert!(
         printed.ends_with("`cargo jobs --since main`: 1"),
@@ -79,12 +81,15 @@ fn the_gate_needs_a_base() {
 }
 
 #[test]
-fn a_release_repeats_only_the_part_whose_code_has_changed() {
+fn a_release_runs_the_gate_for_all_fixes_since_its_candidate() {
     let repository = workspace();
-    repository.expect("--release", 0, "4 passed");
-    repository.append("base/src/lib.rs", "// A typo.");
-    repository.append("top/src/lib.rs", "fn f() {}");
-    let printed = repository.jobs("all", 0);
-    assert!(printed.contains("cached all-base"), "{printed}");
-    assert!(printed.contains("ok all-top"), "{printed}");
+    repository.expect("--release --candidate HEAD", 0, "4 passed");
+    for page in ["first.md", "second.md"] {
+        repository.write(page, "");
+        repository.commit();
+    }
+    // This pass is of the same commit, but it has not checked the first page.
+    repository.expect("--gate --since HEAD~ --verbose", 0, "cat second.md");
+    repository.expect("--release --verbose", 0, "cat first.md second.md");
+    repository.expect("--release", 0, "cached page");
 }

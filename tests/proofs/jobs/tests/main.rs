@@ -1,8 +1,10 @@
 //! Tests of `cargo jobs` and of the job table. The jobs are shell scripts, so these tests need Unix.
 #![cfg(unix)]
 
-mod affected;
 mod every_test;
 mod gate;
+mod release;
 mod repository;
 mod running;
+mod selection;
+mod workbook;

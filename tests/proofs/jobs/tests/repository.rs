@@ -1,8 +1,8 @@
 //! A git repository in a temporary folder.
 
-use std::fs;
 use std::path::Path;
 use std::process::Command;
+use std::{env, fs};
 use tempfile::TempDir;
 
 /// The workbook's own repository.
@@ -64,15 +64,30 @@ impl Repository {
         self.git("commit --message change");
     }
 
+    /// `cargo jobs` with these arguments. A word `NAME=VALUE` among them sets a variable.
+    pub fn command(&self, line: &str) -> Command {
+        let mut jobs = Command::new(env!("CARGO_BIN_EXE_lab-jobs"));
+        // With one of the user's own settings, no pass would be recorded.
+        for (name, _) in env::vars() {
+            if name.starts_with("LAB_") || name.ends_with("RUSTFLAGS") {
+                jobs.env_remove(name);
+            }
+        }
+        for word in line.split_whitespace() {
+            match word.split_once('=') {
+                Some((name, value)) => jobs.env(name, value),
+                None => jobs.arg(word),
+            };
+        }
+        jobs.current_dir(self.root());
+        jobs.env("CARGO_TARGET_DIR", self.root().join("target"));
+        jobs
+    }
+
     /// Runs `cargo jobs`, which must exit with `code`. Returns its output, with single spaces between the words.
     #[track_caller]
     pub fn jobs(&self, line: &str, code: i32) -> String {
-        let mut jobs = Command::new(env!("CARGO_BIN_EXE_lab-jobs"));
-        jobs.args(line.split_whitespace()).current_dir(self.root());
-        let output = jobs
-            .env("CARGO_TARGET_DIR", self.root().join("target"))
-            .output()
-            .unwrap();
+        let output = self.command(line).output().unwrap();
         let printed = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
         assert_eq!(output.status.code(), Some(code), "{printed}");
         printed.split_whitespace().collect::<Vec<_>>().join(" ")

@@ -1,14 +1,13 @@
-//! Verdicts, logs and the cache, with a small table.
+//! Verdicts, logs and recorded passes, with a small table.
 
 use crate::repository::Repository;
 use lab_jobs::table::FILE;
 
 const TABLE: &str = r#"
-other_files = [".gitignore", "*.md", "*.toml"]
 programs.no-such-program.apt = "its-package"
 job = [
-    { name = "plain", kind = "quick", about = "", run = ["sh step.sh"], inputs = ["step.sh"], code = ["*.rs"], scratch = ["built"] },
-    { name = "cloning", kind = "full", about = "", run = ["true"], code = ["*.rs"], clones = true },
+    { name = "plain", kind = "quick", about = "", run = ["sh step.sh"], subject = ["step.sh"], scratch = ["built"] },
+    { name = "cloning", kind = "full", about = "", run = ["true"], clones = true },
     { name = "needy", kind = "occasional", about = "", run = ["true"], needs = ["no-such-program"] },
     { name = "soak", kind = "occasional", about = "", run = ["printenv OUT"], env.OUT = "{target}/x", nice = true },
 ]
@@ -24,20 +23,17 @@ fn with_step(script: &str) -> Repository {
 }
 
 #[test]
-fn a_pass_is_cached_until_an_input_changes() {
-    let repository = with_step("printf x >>target/runs");
+fn a_pass_counts_only_for_its_commit_and_survives_the_target_folder() {
+    let repository = with_step("");
     repository.expect("plain", 0, "ok plain");
-    repository.append("lib.rs", "// A comment.\n");
-    repository.write("page.md", "Words.");
+    std::fs::remove_dir_all(repository.root().join("target")).unwrap();
+    repository.expect("plain --list", 0, "has passed at");
     repository.expect("plain", 0, "cached plain");
-    assert_eq!(repository.read("target/runs"), "x");
-    repository.append("lib.rs", "fn g() {}\n");
+    repository.expect("LAB_SEEDS=9 plain", 0, "ok plain");
+    repository.write("page.md", "Words.");
     repository.expect("plain", 0, "ok plain");
-    repository.write("unknown", "");
+    repository.commit();
     repository.expect("plain", 0, "ok plain");
-    repository.write(FILE, &TABLE.replace("sh step.sh", "sh -e step.sh"));
-    repository.expect("plain", 0, "ok plain");
-    assert_eq!(repository.read("target/runs"), "xxxx");
 }
 
 #[test]
@@ -87,8 +83,15 @@ fn a_job_that_clones_says_nothing_about_uncommitted_code() {
 }
 
 #[test]
-fn a_job_whose_inputs_change_meanwhile_does_not_pass() {
-    with_step("echo 'fn g() {}' >>lib.rs").expect("plain", 3, "its inputs changed while it ran");
+fn a_job_whose_files_change_meanwhile_does_not_pass() {
+    for step in ["echo >>lib.rs", "git checkout --quiet --detach HEAD~"] {
+        let repository = with_step(step);
+        repository.write("page.md", "Words.");
+        repository.commit();
+        repository.expect("plain", 3, "changed during the run");
+        repository.git("checkout --force main");
+        repository.expect("plain", 3, "changed during the run");
+    }
 }
 
 #[test]
@@ -108,9 +111,8 @@ fn a_wrong_command_line_or_table_is_refused() {
         ("cloning", "plain", "declared twice"),
         ("\"sh step.sh\"", "", "nothing to run"),
         ("sh step.sh", "true && false", "needs a shell"),
-        ("*.rs", "@rust", "not in [paths]"),
         ("programs.no", "programs.any", "not in [programs]"),
-        ("inputs", "input", "unknown field"),
+        ("subject", "subjects", "unknown field"),
     ] {
         repository.write(FILE, &TABLE.replace(from, to));
         repository.expect("--list", 2, complaint);

@@ -1,0 +1,107 @@
+//! Which passes a release counts, with a small table.
+
+use crate::repository::Repository;
+use lab_jobs::table::FILE;
+
+const TABLE: &str = r#"job = [
+    { name = "{}", each = ["a", "b", "c"], kind = "full", about = "", run = ["sh {}.sh"], subject = ["{}.sh"] },
+]"#;
+
+/// The job `b` runs `script`, and the other two pass.
+fn with_b(script: &str) -> Repository {
+    let repository = Repository::empty();
+    repository.write(FILE, TABLE);
+    repository.write("a.sh", "");
+    repository.write("b.sh", script);
+    repository.write("c.sh", "");
+    repository.commit();
+    repository
+}
+
+fn commit_file(repository: &Repository, path: &str, text: &str) {
+    repository.write(path, text);
+    repository.commit();
+}
+
+/// Runs the jobs of a release, which must all pass. Returns the names of those that it has started.
+#[track_caller]
+fn started(repository: &Repository, options: &str) -> String {
+    let printed = repository.jobs(&format!("--release --parallel 1 {options}"), 0);
+    let lines = printed.split("started ").skip(1);
+    let names: Vec<&str> = lines.filter_map(|line| line.split(' ').next()).collect();
+    names.join(" ")
+}
+
+#[test]
+fn a_fix_repeats_the_red_job_and_the_jobs_about_the_fix() {
+    let repository = with_b("test -e fix");
+    repository.expect("--release --candidate HEAD", 1, "continue with");
+    commit_file(&repository, "fix", "");
+    assert_eq!(started(&repository, ""), "b");
+    commit_file(&repository, "c.sh", "true");
+    assert_eq!(started(&repository, ""), "c");
+    commit_file(&repository, "page.md", "");
+    assert_eq!(started(&repository, ""), "");
+    commit_file(&repository, FILE, &TABLE.replace("sh {}", "sh -e {}"));
+    assert_eq!(started(&repository, ""), "a b c");
+}
+
+#[test]
+fn the_summary_lists_the_jobs_that_ran_before_the_fix() {
+    let repository = with_b("test -e fix");
+    repository.jobs("--release", 1);
+    commit_file(&repository, "fix", "");
+    let printed = repository.jobs("--release --candidate HEAD~ --parallel 1", 0);
+    let (_, list) = printed.split_once("ran before the last fix").unwrap();
+    assert!(list.ends_with(": a c"), "{printed}");
+}
+
+#[test]
+fn a_stopped_run_continues_with_the_job_that_it_was_running() {
+    // The step's parent is the runner.
+    let repository = with_b("test -e target/stopped || { touch target/stopped; kill $PPID; }");
+    let stopped = repository.command("--release --parallel 1").output();
+    assert_eq!(stopped.unwrap().status.code(), None);
+    assert_eq!(started(&repository, ""), "b c");
+}
+
+#[test]
+fn a_pass_before_the_candidate_or_on_another_branch_does_not_count() {
+    let repository = with_b("");
+    assert_eq!(started(&repository, ""), "a b c");
+    commit_file(&repository, "page.md", "One.");
+    assert_eq!(started(&repository, ""), "a b c");
+    commit_file(&repository, "page.md", "Two.");
+    assert_eq!(started(&repository, "--candidate HEAD"), "a b c");
+    repository.git("switch --create other");
+    commit_file(&repository, "page.md", "Three.");
+    repository.jobs("a", 0);
+    repository.git("switch main");
+    assert_eq!(started(&repository, ""), "a");
+    repository.expect("--release --candidate other", 2, "not in the history");
+    repository.expect("--release --candidate nothing", 2, "no such commit");
+    repository.expect("a --candidate HEAD", 2, "needs `--release`");
+}
+
+#[test]
+fn a_candidate_ends_with_its_release() {
+    let repository = with_b("");
+    assert_eq!(started(&repository, "--candidate HEAD"), "a b c");
+    commit_file(&repository, "tests/releases.txt", "0123abcd 1.0.0");
+    assert_eq!(started(&repository, ""), "a b c");
+    repository.expect("--release --candidate HEAD~", 2, "a release has been made");
+}
+
+#[test]
+fn a_pass_with_uncommitted_changes_or_settings_does_not_count() {
+    let repository = with_b("");
+    repository.write("new.md", "");
+    repository.expect("a", 0, "no pass is recorded");
+    repository.expect("--release", 3, "new.md is not committed");
+    repository.git("clean --force");
+    for (setting, job) in [("LAB_SEEDS=1", "b"), ("RUSTFLAGS=-O", "c")] {
+        repository.expect(&format!("{setting} {job}"), 0, "no pass is recorded");
+        repository.expect(&format!("{setting} --release"), 3, "is set");
+    }
+    assert_eq!(started(&repository, ""), "a b c");
+}
