@@ -1,5 +1,5 @@
-# Runs the jobs of tests/proofs/jobs.toml, each on a machine of its own: those that a pull request or a push affects, and each week all
-# that a release needs.
+# Runs the jobs of tests/proofs/jobs.toml, each on a machine of its own. A pull request or a push runs the quick jobs and those about its
+# change. The schedule runs all that a release needs on Mondays, and the quick and full jobs on the other days.
 name: Jobs
 on:
   pull_request:
@@ -7,6 +7,7 @@ on:
     branches: [main]
   schedule:
     - cron: "17 3 * * 1"
+    - cron: "17 3 * * 0,2-6"
   workflow_dispatch:
 permissions:
   contents: read
@@ -29,11 +30,21 @@ jobs:
           fetch-depth: 0
           persist-credentials: false
       - run: rustup toolchain install
+      - uses: Swatinem/rust-cache@v2
+        with:
+          save-if: ${{ github.event_name == 'push' }}
       - id: choose
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          IS_DAILY: ${{ github.event.schedule == '17 3 * * 0,2-6' }}
         run: |
-          if [ -n "$BASE" ]; then choice=(--since "$BASE"); else choice=(--release); fi
+          if [ -n "$BASE" ]; then
+            choice=(--since "$BASE")
+          elif [ "$IS_DAILY" = true ]; then
+            choice=(--quick --full)
+          else
+            choice=(--release)
+          fi
           names=$(cargo jobs --names "${choice[@]}" | jq --raw-input --null-input --compact-output '[inputs]')
           echo "names=$names" | tee -a "$GITHUB_OUTPUT"
   job:
@@ -52,6 +63,20 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
+      - run: rustup toolchain install
+      # Only a push saves a cache. The scheduled runs have so many jobs that they would evict the caches of the quick ones.
+      - uses: Swatinem/rust-cache@v2
+        with:
+          key: ${{ matrix.name }}
+          save-if: ${{ github.event_name == 'push' }}
+          # A cached program would stay at its old version when the table names a new one.
+          cache-bin: false
+          # Not all of `target`: the action would empty the scripts' clones there, but keep their folders.
+          cache-targets: false
+          cache-directories: |
+            target/book
+            target/debug
+            target/real/debug
       - name: Allow the user namespaces that the grader's sandbox needs
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/run "$JOB"
