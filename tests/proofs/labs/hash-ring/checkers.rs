@@ -235,7 +235,7 @@ impl Checker<Cast> for OneHolder {
             return Ok(());
         }
         let mut relies_until = BTreeMap::new();
-        let mut grants = Vec::new();
+        let (mut grants, mut releases) = (Vec::new(), Vec::new());
         for call in step.calls() {
             match (&call.op, call.answer()) {
                 // A client cannot know how long a session with a check lasts.
@@ -246,7 +246,7 @@ impl Checker<Cast> for OneHolder {
                     relies_until.insert(info.id, call.asked + shortest(TTL));
                 }
                 (Op::Ask(Request::Release(_, id) | Request::DestroySession(id)), _) => {
-                    relies_until.entry(*id).and_modify(|until| *until = call.asked.min(*until));
+                    releases.push((call.asked, *id));
                 }
                 (Op::Ask(Request::Acquire(_, id)), Some(Ret::Told(Reply::Done))) => {
                     grants.extend(call.answered().map(|at| (at, *id)));
@@ -255,8 +255,12 @@ impl Checker<Cast> for OneHolder {
             }
         }
         grants.sort();
-        for (&(_, holder), &(at, next)) in grants.iter().zip(grants.iter().skip(1)) {
-            if holder != next && relies_until.get(&holder).is_some_and(|until| at < *until) {
+        for (&(since, holder), &(at, next)) in grants.iter().zip(grants.iter().skip(1)) {
+            // A session can live on after it has released the lock.
+            let has_released =
+                releases.iter().any(|(asked, id)| *id == holder && (since..=at).contains(asked));
+            let relies = relies_until.get(&holder).is_some_and(|until| at < *until);
+            if holder != next && relies && !has_released {
                 return broken(format!("{next} got the lock at {at}, while {holder} held it"));
             }
         }
