@@ -57,6 +57,9 @@ fn is_durable(step: &Step<'_, Cast>) -> bool {
 const LOSSY: &str = "everything, on disks that lose records";
 
 impl<C: Checker<Cast>> Checker<Cast> for IfDurable<C> {
+    fn watches_messages(&self) -> bool {
+        self.0.watches_messages()
+    }
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         if is_durable(step) { self.0.after(step) } else { Ok(()) }
     }

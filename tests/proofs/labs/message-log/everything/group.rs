@@ -2,7 +2,7 @@
 
 use super::{is_stopped, partition_of};
 use crate::support::COORDINATOR;
-use dist_message_log::{Cast, GroupView, Offset, Op, Ret, View};
+use dist_message_log::{Cast, GroupView, Msg, Offset, Op, Refusal, Reply, Ret, View};
 use node::Addr;
 use sim::{Checker, Event, Map, Set, Step, Violation};
 
@@ -26,6 +26,10 @@ pub struct Consumption {
 }
 
 impl Checker<Cast> for Consumption {
+    fn watches_messages(&self) -> bool {
+        true
+    }
+
     fn after(&mut self, step: &Step<'_, Cast>) -> Result<(), Violation> {
         let node = step.node;
         match step.event {
@@ -41,14 +45,18 @@ impl Checker<Cast> for Consumption {
             Event::Ret { ret: Ret::Committed, .. } => {
                 self.confirmed.extend(self.finished.remove(&node).unwrap_or_default());
             }
+            // A broker shows no view during a slow sync, but it may already report a deletion.
+            Event::Sent {
+                msg: Msg::Reply(_, Reply::Refused(Refusal::OffsetOutOfRange { start })),
+                ..
+            } => self.note_deletion(node, *start),
             // The program goes down with its member.
             Event::Crash => drop(self.in_hand.remove(&node)),
             _ => {}
         }
         match step.stepped() {
             Some(View::Replica(broker)) => {
-                let deleted = self.deleted.entry(partition_of(node)).or_default();
-                *deleted = broker.log_start.max(*deleted);
+                self.note_deletion(node, broker.log_start);
                 Ok(())
             }
             Some(View::Group(group)) => self.skips_nothing(group),
@@ -82,6 +90,11 @@ impl Checker<Cast> for Consumption {
 }
 
 impl Consumption {
+    fn note_deletion(&mut self, broker: Addr, start: Offset) {
+        let deleted = self.deleted.entry(partition_of(broker)).or_default();
+        *deleted = start.max(*deleted);
+    }
+
     fn done_in(&mut self, partition: u32) -> Offset {
         let done = self.done.entry(partition).or_default();
         *done = self.deleted.get(&partition).copied().unwrap_or_default().max(*done);
