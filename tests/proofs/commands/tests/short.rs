@@ -11,6 +11,9 @@ lab = "toy"
 stage = 1
 tasks = ["1.2"]
 obvious."1.2" = "return `left`"
+why.two_and_two_are_four = "`right` is lost."
+why.the_order_does_not_matter = "`right` is lost."
+why.a_three_in_front_changes_nothing = "`right` is lost."
 given."1.2" = "`left` is given."
 idea = "Only the two numbers matter."
 "#;
@@ -197,7 +200,9 @@ mod window {
         seat.press(b'i');
         seat.wait_for("Add them.");
         seat.wait_for("`left` is given.");
-        copy.edit(LIB, OWN_TODO, "right + left");
+        copy.edit(LIB, OWN_TODO, "left + 0 * right");
+        seat.wait_for("In the obvious version, `right` is lost.");
+        copy.edit(LIB, "left + 0 * right", "right + left");
         seat.wait_for("You have finished the short course");
         copy.lab("short --leave").ends_with(0);
         seat.wait_for("0 of 3 stages done · 0/45 points");

@@ -10,7 +10,7 @@ use lab_core::short::{self, Step};
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
-use lab_core::workbook::verdict::{StageResult, Verdict};
+use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::slice;
 use std::sync::atomic::AtomicBool;
 
@@ -50,7 +50,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
                     let (all, never) = (Settings::default(), AtomicBool::new(false));
                     let ran =
                         testing::run_built(&package, lab, &[stage], &built, &all, &never, |_| ())?;
-                    judge(state.expected, &ran[0])
+                    judge(state, &ran[0])
                 }
             };
             good &= say(
@@ -111,9 +111,16 @@ fn with_open(reference: &Sources, open: &[String]) -> Sources {
 }
 
 /// Whether the result is the expected one, and what it is.
-fn judge(expected: Expected<'_>, result: &StageResult) -> (bool, String) {
+fn judge(state: &State<'_>, result: &StageResult) -> (bool, String) {
     let failure = regressions::most_telling(slice::from_ref(result)).map(|(_, test)| test);
-    match (expected, failure) {
+    match (state.expected, failure) {
+        (Expected::Failure(task), Some(test)) if lacks_why(state.step, task, test) => (
+            false,
+            format!(
+                "the obvious {task} shows {}, which `why` does not name",
+                test.name
+            ),
+        ),
         (Expected::Failure(task), Some(test)) => (
             test.verdict == Verdict::Failed,
             format!("the obvious {task}: {}", ends(&[test])),
@@ -132,4 +139,14 @@ fn judge(expected: Expected<'_>, result: &StageResult) -> (bool, String) {
             )
         }
     }
+}
+
+/// Whether the step explains another test than the one that the window shows for its last obvious version.
+fn lacks_why(step: &Step, task: &str, shown: &TestResult) -> bool {
+    let is_last = step
+        .obvious
+        .keys()
+        .next_back()
+        .is_some_and(|last| last == task);
+    is_last && !step.why.is_empty() && !step.why.contains_key(&shown.name)
 }

@@ -45,6 +45,9 @@ pub struct Step {
     /// For a task, the tempting mistake that the learner is asked to make first.
     #[serde(default)]
     pub obvious: BTreeMap<String, String>,
+    /// For a test that an obvious version fails, the cause. It continues the words "In the obvious version,".
+    #[serde(default)]
+    pub why: BTreeMap<String, String>,
     /// For a task, the given and lent code that it needs.
     #[serde(default)]
     pub given: BTreeMap<String, String>,
@@ -94,13 +97,14 @@ pub fn lent(workbook: &Workbook, lab: &Lab) -> BTreeSet<String> {
 
 /// The workbook without the lent tasks. If it has any, the learner is on the short course, and the result has its steps.
 pub fn view(mut workbook: Workbook) -> Result<Workbook, Error> {
-    let lent = Vec::from_iter(workbook.labs.iter().map(|lab| lent(&workbook, lab)));
-    if lent.iter().all(BTreeSet::is_empty) {
+    let texts = |lab: &Lab| learner_sources::texts(&workbook.lab_folder(&lab.name));
+    let sources = Vec::from_iter(workbook.labs.iter().map(texts));
+    if sources.iter().all(|it| lending::tasks(it).is_empty()) {
         return Ok(workbook);
     }
     workbook.steps = steps(&workbook.root)?;
-    for (lab, lent) in workbook.labs.iter_mut().zip(lent) {
-        lab.leave_out(lent, &workbook.steps);
+    for (lab, yours) in workbook.labs.iter_mut().zip(&sources) {
+        lab.leave_out(yours, &workbook.steps);
     }
     Ok(workbook)
 }

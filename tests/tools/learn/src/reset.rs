@@ -49,6 +49,7 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     };
     let own_tests = match restore_own_tests(workbook, name)? {
         true => "tests/mine.rs was missing and is as it was in the beginning; points and hints",
+        false if is_lent => "the lent tasks and your hints",
         false => "tests/mine.rs, points and hints",
     };
     style::put(&format!("{what}; {own_tests} stay as they are\n"));

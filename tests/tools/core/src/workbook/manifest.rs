@@ -140,6 +140,9 @@ pub struct Stage {
     /// Whether some of its tasks are in [`Lab::lent`].
     #[serde(skip)]
     pub has_lent_tasks: bool,
+    /// If it has lent tasks, those of its `files` that have the other tasks.
+    #[serde(skip)]
+    pub own_files: Vec<String>,
 }
 
 #[derive(Debug, Deserialize)]

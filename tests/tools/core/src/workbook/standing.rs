@@ -153,8 +153,11 @@ pub fn page(lab: &Lab, stage: &Stage) -> String {
 
 /// The files that a stage asks to edit.
 pub fn files(lab: &Lab, stage: &Stage) -> String {
-    let paths: Vec<String> = stage
-        .files
+    let files = match stage.own_files.is_empty() {
+        true => &stage.files,
+        false => &stage.own_files,
+    };
+    let paths: Vec<String> = files
         .iter()
         .map(|file| format!("labs/{}/{file}", lab.name))
         .collect();

@@ -93,10 +93,16 @@ impl Window<'_> {
             layout.add_prose(Part::Next, &self.next_steps()?);
         } else {
             match outcome.failure() {
-                Some(test) => add_failure(layout, self.lab, self.stage, test),
+                Some(test) => {
+                    add_failure(layout, self.lab, self.stage, test);
+                    layout.add_prose(Part::Hints, &self.why_obvious_fails(test));
+                }
                 None => add_tests(layout, &outcome.result),
             }
-            self.add_task(layout, room)?;
+            // A step asks for one obvious version at a time.
+            if outcome.failure().is_none() || !self.stage.has_lent_tasks {
+                self.add_task(layout, room)?;
+            }
         }
         if layout.has(Part::Tests) && layout.height() > room {
             layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));

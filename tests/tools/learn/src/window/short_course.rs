@@ -11,6 +11,7 @@ use lab_core::report::readable::say;
 use lab_core::short;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::progress::Progress;
+use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{Workbook, standing};
 
 impl<'w> Window<'w> {
@@ -87,6 +88,15 @@ impl<'w> Window<'w> {
         Some(format!(
             "  Try the obvious version first: {mistake}. Save, and see it break.\n"
         ))
+    }
+
+    /// Why the step's obvious version fails this test. It is empty if the steps to look at say enough.
+    pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
+        let step = short::step(self.workbook, self.lab, self.stage);
+        let why = step.and_then(|(_, step)| step.why.get(&test.name));
+        why.map_or(String::new(), |why| {
+            format!("  In the obvious version, {why}\n")
+        })
     }
 
     /// What follows a finished step.
