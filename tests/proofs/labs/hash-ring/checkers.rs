@@ -249,13 +249,14 @@ impl Checker<Cast> for OneHolder {
                     releases.push((call.asked, *id));
                 }
                 (Op::Ask(Request::Acquire(_, id)), Some(Ret::Told(Reply::Done))) => {
-                    grants.extend(call.answered().map(|at| (at, *id)));
+                    grants.extend(call.answered().map(|at| (call.asked, at, *id)));
                 }
                 _ => {}
             }
         }
+        // By their requests, because a slow sync can release several answers at once.
         grants.sort();
-        for (&(since, holder), &(at, next)) in grants.iter().zip(grants.iter().skip(1)) {
+        for (&(since, _, holder), &(_, at, next)) in grants.iter().zip(grants.iter().skip(1)) {
             // A session can live on after it has released the lock.
             let has_released =
                 releases.iter().any(|(asked, id)| *id == holder && (since..=at).contains(asked));
