@@ -48,7 +48,8 @@ async function visit(then) {
   await page.getByRole('button', { name: 'Kill the leader' }).click();
   const leader = await page.locator('#leader', { hasText: /new leader.*Restart/ }).textContent();
   await then?.(page);
-  const lines = await page.locator('#functions li').allInnerTexts();
+  const items = await page.locator('#functions li').evaluateAll((all) => all.map((item) => item.innerHTML));
+  const lines = items.map((html) => html.replace(/<\/?code>/g, '`'));
   await done(page);
   shop.child.kill('SIGINT');
   return { leader, lines, terminal: await shop.ends(130, 'kill the leader', 'cargo lab short --leave') };

@@ -8,6 +8,9 @@ import { placeOf } from './processes.js';
 import { drawPromises } from './promises.js';
 import { drawShows, refreshSeats } from './seats.js';
 
+/** @param {string} text in which backticks enclose the names of functions */
+const withCode = (text) => text.split('`').map((part, at) => (at % 2 ? create('code', {}, part) : part));
+
 async function refreshState() {
   const state = await api.state();
   const alerts = 'error' in state ? [state.error] : state.panics;
@@ -24,7 +27,7 @@ async function refreshState() {
   find('#yours').hidden = !state.functions.length;
   setChildren(
     find('#functions'),
-    state.functions.map((text) => create('li', {}, text)),
+    state.functions.map((text) => create('li', {}, ...withCode(text))),
   );
 }
 
