@@ -1,5 +1,6 @@
 //! The tests of the lab that only its authors need.
 
+mod duplicates;
 mod everything;
 #[path = "../../../graded/message-log/explore.rs"]
 mod explore;
