@@ -273,10 +273,14 @@ impl<'r> Case<'r> {
             .find(|earlier| self.touches(*earlier, &change.path))
     }
 
+    /// A timer that panics, or at whose moment the verdict falls, is not idle.
     fn is_idle_timer(&self, step: usize) -> bool {
         let run = self.run;
         let has_effect = run.reaction(step).is_some() || run.has(step, Kind::Unset);
-        self.is(step, Kind::Timer) && !has_effect && !self.advances(step)
+        let is_verdict = run
+            .violation()
+            .is_some_and(|it| it.t == run.head(step).time());
+        self.is(step, Kind::Timer) && !has_effect && !is_verdict && !run.changes_state(step)
     }
 
     /// Whether a node receives a message, changes nothing and answers no client.
