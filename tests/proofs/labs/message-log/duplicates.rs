@@ -15,6 +15,8 @@ fn a_copy_of_the_leaders_answer_starts_no_second_chain_of_fetches() {
             w.run_for(ms(5));
             w.expect_eq(values(w, S2), vec!["pay 4711".to_owned()], "the follower's log");
             w.expect_eq(w.waiting().len(), 1, "the follower's fetches after the two answers");
+            w.release(S2, S1);
+            w.run_for(ms(5));
         });
     });
 }
