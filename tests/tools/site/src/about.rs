@@ -70,6 +70,8 @@ fn puzzle_files(folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
 fn puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Value, Error> {
     let mut given: serde_json::Map<String, Value> = manifest::read_toml(file)?;
     given.entry("before").or_insert(json!([]));
+    // An instructor's puzzle may lack it. The browser's checks demand it of ours.
+    given.entry("ending").or_insert(json!(""));
     let mut texts = [&TEXTS, required].concat();
     texts.extend(optional.iter().filter(|field| given.contains_key(**field)));
     let mut puzzle = json!({ "id": file.file_stem().map(|stem| stem.to_string_lossy()) });
