@@ -4,7 +4,7 @@ use crate::support::budget::{judge_costs, judge_growth};
 use crate::support::client::{ask_everywhere, attempt, crash, expect, play, restart};
 use crate::support::faults::{hurried, judge_overtaking, judge_random_runs, search, tell};
 use crate::support::load::{BOTH, Load, TRANSFERS};
-use crate::support::{ACCOUNTS, OnIdeal, add, all_servers, balances, id, read, shift};
+use crate::support::{ACCOUNTS, OnIdeal, add, all_servers, balances, id, read, servers, shift};
 use node::Addr;
 use shards::given::Group::{A, B, C};
 use shards::given::Ret::{Balances, Moved, Refused};
@@ -70,7 +70,7 @@ pub fn two_transfers_do_not_deadlock() {
             let there = add(id(0, 1), &[(0, -10), (1, 5), (2, 5)]);
             let back = add(id(1, 1), &[(1, -5), (2, -5), (4, 10)]);
             // The first transfer reaches C first, and the second one B.
-            let [a, b, c] = [Addr(1), Addr(2), Addr(3)];
+            let [a, b, c] = [A, B, C].map(|group| servers::<OnIdeal>(group)[0]);
             run.drop_next(a, b, 1);
             ask_everywhere(run, &there);
             run.drop_next(a, c, 1);
@@ -125,7 +125,7 @@ pub fn a_later_operation_can_overtake_a_decision() {
         // The link from A to B fails at each point of the first transfer in turn.
         for moment in 0..4 {
             script(t, |run| {
-                let [a, b, c] = [Addr(1), Addr(2), Addr(3)];
+                let [a, b, c] = [A, B, C].map(|group| servers::<OnIdeal>(group)[0]);
                 let (first, after) = (add(id(0, 7), &[(0, -30), (1, 30)]), [(0, 70), (1, 130)]);
                 ask_everywhere(run, &first);
                 run.run_for(ms(moment));

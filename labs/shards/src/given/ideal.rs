@@ -9,7 +9,7 @@ const LOG: &str = "log";
 /// One of this many requests reaches the log a second time.
 const LATE_ONE_IN: u32 = 4;
 
-/// What a Raft group looks like from outside. A crash stands for a change of its leader: the
+/// What a Raft group looks like from outside. A crash represents a change of its leader: the
 /// state survives, but waiting clients and unsent messages are lost.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Ideal<M> {
