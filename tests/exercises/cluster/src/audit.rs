@@ -56,7 +56,7 @@ async fn poll(cluster: &Rc<Cluster>) -> io::Result<bool> {
         if timeout(PAUSE, seat.turn.lock()).await.is_err() {
             return Ok(false);
         }
-        let Some(button) = card.polls.or(card.at_rest) else {
+        let Some(button) = card.reading_button() else {
             continue;
         };
         let order = Order {

@@ -105,6 +105,11 @@ pub struct Card {
 }
 
 impl Card {
+    /// The button that only reads, if the client has one.
+    pub fn reading_button(&self) -> Option<&'static str> {
+        self.polls.or(self.at_rest)
+    }
+
     /// A client with the judge's usual timeout.
     pub fn new(
         name: impl Into<String>,

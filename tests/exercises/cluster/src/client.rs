@@ -74,7 +74,7 @@ impl Cluster {
     pub async fn perform(&self, order: Order) -> Option<Duration> {
         let (card, seat) = (&self.about.cards[order.client], &self.seats[order.client]);
         let _turn = seat.turn.lock().await;
-        let is_poll = card.polls.or(card.at_rest) == Some(&order.button);
+        let is_poll = card.reading_button() == Some(&order.button);
         let disturb = || {
             self.last_order
                 .update(|last| if is_poll { last } else { self.now() })

@@ -71,12 +71,11 @@ async function refresh() {
   setText(find('h1'), title);
   setText(find('#about'), state.about.advice);
   drawClients(state.about, state.seats);
-  drawProcesses(state.processes, () => ({ list: '#processes', job: '' }));
-  for (const [index, it] of state.processes.entries()) {
-    const job = find('.job', find('#processes').children[index]);
-    setText(job, it.leads ? 'Leader' : `${it.is_given ? 'Given' : state.whose} code`);
-    job.classList.toggle('leader', it.leads);
-  }
+  drawProcesses(state.processes, ({ leads, is_given: isGiven }) => ({
+    list: '#processes',
+    job: leads ? 'Leader' : `${isGiven ? 'Given' : state.whose} code`,
+    leads,
+  }));
   drawLinks(state);
   drawPromises(state.findings);
   find('#load').ariaPressed = String(state.has_load);

@@ -3,7 +3,7 @@ import { create, find, isOff, setOff, setText } from './dom.js';
 import { call } from './server.js';
 
 /** @typedef {{ name: string, port: number, state: string, pid: number | null }} Process */
-/** @typedef {{ list: string, job: string }} Place `list` is a selector. */
+/** @typedef {{ list: string, job: string, leads?: boolean }} Place `list` is a selector. */
 
 /** @type {Record<string, string>} */
 const DONE = { kill: 'was killed', pause: 'is paused', resume: 'runs again', restart: 'was restarted' };
@@ -11,8 +11,8 @@ const DONE = { kill: 'was killed', pause: 'is paused', resume: 'runs again', res
 /** @type {Map<string, HTMLElement>} */
 const cards = new Map();
 
-/** @param {string} name @param {Place} place */
-function addCard(name, { list, job }) {
+/** @param {string} name @param {string} list */
+function addCard(name, list) {
   const buttons = ['Kill', 'Pause', 'Restart'].map((text) =>
     create('button', { type: 'button', value: text.toLowerCase() }, text),
   );
@@ -21,7 +21,7 @@ function addCard(name, { list, job }) {
     { class: 'process', 'data-name': name },
     create('h3', {}, name),
     create('span', { class: 'state' }),
-    create('p', { class: 'job' }, job),
+    create('p', { class: 'job' }),
     create('div', { class: 'actions' }, ...buttons),
   );
   for (const button of buttons) button.addEventListener('click', () => act(name, button));
@@ -44,7 +44,10 @@ async function act(name, button) {
 /** @template {Process} P @param {P[]} processes @param {(process: P) => Place} placeOf */
 export function drawProcesses(processes, placeOf) {
   for (const process of processes) {
-    const card = cards.get(process.name) ?? addCard(process.name, placeOf(process));
+    const { list, job, leads = false } = placeOf(process);
+    const card = cards.get(process.name) ?? addCard(process.name, list);
+    setText(find('.job', card), job);
+    find('.job', card).classList.toggle('leader', leads);
     const [kill, pause, restart] = card.querySelectorAll('button');
     card.dataset.state = process.state;
     card.title = process.pid ? `process ${process.pid}, port ${process.port}` : '';
