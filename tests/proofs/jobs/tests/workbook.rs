@@ -33,6 +33,29 @@ fn each_lab_and_each_server_has_a_job_that_is_about_it() {
     }
 }
 
+#[test]
+fn each_lab_has_the_jobs_that_check_its_files() {
+    let table = Table::read(real_root()).unwrap();
+    for path in git::files(real_root()).unwrap() {
+        let text = || fs::read_to_string(real_root().join(&path)).unwrap();
+        let has_line = |line: &str| text().lines().any(|it| it == line);
+        let (row, lab) = match Vec::from_iter(path.split('/'))[..] {
+            ["solutions", lab, "Cargo.toml"] => ("stages", lab),
+            ["tests", "graded", lab, "lab.toml"] if !has_line("independent = true") => {
+                ("tasks", lab)
+            }
+            ["tests", "graded", lab, "bugs", _] if has_line("<!-- hunt") => ("hunts", lab),
+            ["tests", "proofs", "labs", lab, "further.md"] => ("further", lab),
+            ["tests", "proofs", "labs", lab, "foreign", ..] => ("foreign", lab),
+            ["tests", "proofs", "labs", lab, "obvious.md"] => ("short", lab),
+            ["tests", "proofs", "labs", lab, "everything.rs"] => ("fresh-seeds", lab),
+            _ => continue,
+        };
+        let job = format!("{row}-{lab}");
+        assert!(table.job(&job).is_some(), "{path} needs the job `{job}`");
+    }
+}
+
 /// On main, the list would soon be stale, and every clone would take our later changes for its learner's.
 #[test]
 fn only_a_release_has_a_list_of_its_files() {
