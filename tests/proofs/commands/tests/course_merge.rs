@@ -206,3 +206,62 @@ fn a_source_that_cannot_be_kept_is_an_error() {
             .has("cannot write results/skeleton/src+lib.rs");
     }
 }
+
+/// Grades two sections without hand-ins into `a` and `b`. `row` is the second section's student.
+fn sections(name: &str, row: &str, [first, second]: [&str; 2]) -> Class {
+    let class = Class::new(name);
+    let ann = "Ann,1,A,Owls,\nPoints Possible,,,,60";
+    for (part, row, options) in [("a", ann, first), ("b", row, second)] {
+        let roster = format!("Student,ID,Section,Group,toy (5)\n{row}\n");
+        class.copy.write("list", &roster);
+        let options = format!("--no-sandbox --roster list --out {part} {options}");
+        class.grade(&options).ends_with(0);
+    }
+    class
+}
+
+#[test]
+fn a_merge_keeps_what_each_section_knew() {
+    for merges in [&["a b"][..], &["b a"], &["a", "b"], &["b", "a", "a"]] {
+        let class = sections("merge_sections", "Bo,2,B,Larks,", ["--scale", ""]);
+        for parts in merges {
+            class.copy.lab(&format!("course merge {parts}"));
+        }
+        class.hand_in("ann/lib.rs", &class.skeleton());
+        class.hand_in("bo/lib.rs", &class.skeleton());
+        let said = class.grade("--dry-run");
+        said.ends_with(0).has("scaled to the gradebook's 60");
+    }
+}
+
+#[test]
+fn a_merge_refuses_to_choose_between_sections() {
+    for (row, option, why) in [
+        ("Ann,2,B,,", "", "two students have the name Ann"),
+        ("Ann,1,A,Owls,EX", "", "the group or the excuses of Ann"),
+        ("Bo,2,B,Owls,", "", "a group `Owls`"),
+        ("Bo,2,B,,", "--assignment Two", "in Canvas (toy and Two)"),
+        ("Bo,2,B,,\nPoints Possible,,,,9", "", "maximum (60 and 9)"),
+    ] {
+        let class = sections("merge_choice", row, ["--assignment toy", option]);
+        class.copy.lab("course merge a b").ends_with(2).has(why);
+    }
+    for option in ["--tries best", "--names {student}", "--stages 1"] {
+        let class = sections("merge_choice", "Bo,2,B,,", [option, ""]);
+        let result = "a/students/Ann/result.json";
+        class.copy.edit(result, "nothing_handed_in", "graded");
+        // A run stores no stages if it has chosen them by the hand-ins.
+        let stored = class.copy.read("a/course.json").replace("stages", "none");
+        class.copy.write("a/course.json", &stored);
+        let said = class.copy.lab("course merge b --out a");
+        said.ends_with(2).has(option);
+    }
+}
+
+#[test]
+fn a_merge_that_is_stopped_keeps_the_class() {
+    let class = sections("merge_stopped", "Bo,2,B,,", ["", ""]);
+    class.copy.write("results/students/Bo", "not a folder");
+    class.copy.lab("course merge a b").ends_with(3);
+    class.grade("--dry-run").has("the results of 2 students");
+}

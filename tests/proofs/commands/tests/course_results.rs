@@ -411,3 +411,48 @@ fn a_merge_takes_another_key_for_a_part_of_the_class_only_when_asked() {
         };
     }
 }
+
+#[test]
+fn a_run_in_another_folder_finds_the_results_or_names_them() {
+    let class = class("results_folder");
+    let in_book = |line: &str| {
+        let mut command = class.copy.command(&format!("course {line}"));
+        command.current_dir(class.copy.path("book"));
+        Said::of(command.output().unwrap())
+    };
+    let grade = "grade ../in toy --dry-run";
+    arrive(&class, &["ann_1_20_11.pdf"], "--roster roster");
+    in_book(grade).has("continues the results of 7");
+    in_book("merge ../results").has("continues the results of 7");
+    in_book(&format!("{grade} --out new")).has("/results has results of the same");
+    fs::rename(class.copy.path("results"), class.copy.path("book/results")).unwrap();
+    in_book(grade).has("would keep \"11 of 30 points\"");
+    class.grade("--dry-run").ends_with(2).has("book/results");
+    class.grade("--no-sandbox --out results");
+    in_book(grade).ends_with(2).has("results_folder/results");
+}
+
+#[test]
+fn a_hand_in_that_a_run_has_seen_and_not_graded_gets_no_zero() {
+    for (before, options) in [("", "--student 2"), ("--out other", "--shard 1/99")] {
+        let class = class("results_seen");
+        class.grade(&format!("--no-sandbox --roster roster {before}"));
+        class.hand_in("ann_1_20_lib.rs", &class.skeleton());
+        class.grade(&format!("--no-sandbox --roster roster {options}"));
+        arrive(&class, &[], "").has("without Ann (needs a look)");
+        arrive(&class, &[], "--student 1 --replace").ends_with(0);
+        class.copy.write("roster", "Name\nFay\n");
+        arrive(&class, &["bo_2_21_lib.rs"], "--roster roster").has("without Bo (needs a look)");
+    }
+}
+
+#[test]
+fn an_old_part_does_not_take_back_a_regrade() {
+    let class = class("results_merged_twice");
+    arrive(&class, &["ann_11.pdf"], "--names {student}_{}");
+    fs::rename(class.copy.path("results"), class.copy.path("part")).unwrap();
+    class.copy.lab("course merge part");
+    arrive(&class, &["ann_21.pdf"], "");
+    let said = class.copy.lab("course merge part");
+    said.has("ann  21 of 30 points (kept: ");
+}

@@ -43,6 +43,10 @@ fn a_handout_has_all_weeks_so_far_and_can_be_handed_in_whole() {
         copy.read("results-week-3/canvas.csv")
             .ends_with(",Lab 3\nPoints Possible,,,,,20\nann,1,,,,0\n")
     );
+    let again = "course grade in week-3 --no-sandbox --report canvas";
+    copy.lab(&format!("{again} --assignment Sums"));
+    copy.lab(again);
+    assert!(copy.read("results-week-3/canvas.csv").contains(",Sums\n"));
     copy.lab("course grade in week-1 --out results-week-3")
         .ends_with(2)
         .has("of the assignment `week-3`");

@@ -21,7 +21,7 @@ mod run;
 
 use crate::options::Grade;
 use crate::results::store::Store;
-use crate::results::{Course, gradebook, rows, sources};
+use crate::results::{Course, gradebook, rows, siblings, sources};
 use crate::roster::index::Index;
 use crate::roster::matching;
 use crate::submissions::selection::{self, Outcome};
@@ -40,6 +40,8 @@ use std::path::Path;
 
 /// Returns true if no row needs a look.
 pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
+    let name = options.assignment.as_ref().map(|it| it.name.as_str());
+    siblings::choose(&mut options.output, name, &options.lab)?;
     let earlier = Course::earlier(&options.output.folder)?;
     let remembered = earlier::remember(earlier.as_ref(), &mut options)?;
     let options = &options;
@@ -121,14 +123,11 @@ fn assign_rows(
     let mut absent = earlier.map_or(Vec::new(), |it| {
         rows::join(it, class, course.roster.as_ref())
     });
+    let with_uploads = class.iter().filter(|it| !it.uploads.is_empty());
+    let names = with_uploads.map(|it| it.name.clone());
+    course.handed_in.extend(names);
     class.retain(|it| options.shard.has(&it.name) || course.kept.contains(&it.name));
     course.set_rows(class.iter().chain(&absent));
-    course.handed_in.extend(
-        class
-            .iter()
-            .filter(|it| !it.uploads.is_empty())
-            .map(|it| it.name.clone()),
-    );
     let chosen = chosen(course, class, options)?;
     class.retain(|it| chosen.contains(&it.name));
     absent.retain(|it| chosen.contains(&it.name));

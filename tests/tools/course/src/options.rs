@@ -37,7 +37,7 @@ Blackboard or Gradescope. It may also be that download's zip file. A run adds to
   --roster FILE       the class list as CSV; a student who handed in nothing gets a row too
   --groups            what one member hands in counts for the roster's whole group
   --course FILE       the course file (default: course.toml, or else the book's twelve weeks)
-  --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
+  --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab, in the workbook)
   --student WHO       grade only this student, even if nothing has changed; a name or an id; may be repeated
   --replace           let an older or a missing hand-in replace a stored result; without --student, for the whole class
   --stages 1-3        count only these stages of the lab
@@ -61,7 +61,7 @@ cargo lab course merge FOLDER...
 
 Puts the results of several shards together, and names the shards and students that are missing.
 
-  --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab)
+  --out FOLDER        where the results go (default: results-ASSIGNMENT, or results for a lab, in the workbook)
   --report KIND       also write the results for canvas, moodle, gradescope or classroom50; may be repeated
   --assignment TITLE  the assignment's title in Canvas (default: as in the shards)
   --new-key           accept another seed key than the stored results have, or none
@@ -195,7 +195,7 @@ pub struct Handout {
 /// Where the results go, and in which formats.
 pub struct Output {
     pub folder: PathBuf,
-    /// Without `--out`, the assignment names the folder.
+    /// Without `--out`, the command looks for the folder.
     pub is_folder_named: bool,
     pub scale: bool,
     pub reports: Vec<ReportKind>,
@@ -203,7 +203,7 @@ pub struct Output {
 }
 
 impl Output {
-    /// The folder without `--out`.
+    /// The name of the folder without `--out`.
     pub fn usual_folder(assignment: Option<&str>) -> PathBuf {
         assignment.map_or("results".into(), |name| format!("results-{name}").into())
     }
@@ -219,7 +219,7 @@ pub enum ReportKind {
 }
 
 /// One part of a class: part `number` of `of` parts, counted from 1.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Shard {
     pub number: usize,
     pub of: usize,
@@ -381,11 +381,10 @@ impl Line {
         });
         let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
         let assignment = self.take("assignment");
-        let usual = Output::usual_folder(self.assignment.as_ref().map(|it| it.name.as_str()));
         Ok(Output {
             is_folder_named: self.options.iter().any(|(name, _)| name == "out"),
             scale: self.take("scale").is_some(),
-            folder: self.take("out").map_or(usual, PathBuf::from),
+            folder: self.take("out").unwrap_or_default().into(),
             assignment: assignment.map(ValueExt::string).transpose()?,
             reports,
         })

@@ -39,7 +39,7 @@ use std::path::{Path, PathBuf};
 use store::Store;
 
 /// The content of `course.json`.
-#[derive(Clone, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Course {
     pub version: u32,
     pub lab: String,
@@ -68,6 +68,8 @@ pub struct Course {
     pub assignment: Option<String>,
     /// The assignment's title in the gradebook.
     pub title: Option<String>,
+    /// The value of `--assignment`, which outranks the course file's title in later runs too.
+    pub named_title: Option<String>,
     /// The whole roster, also in a shard. A later run without `--roster` uses it.
     pub roster: Option<Roster>,
     /// Whether a run had `--groups`. Only `--replace` for the whole class takes that back.
@@ -95,6 +97,23 @@ impl Course {
             .exists()
             .then(|| Course::read(results))
             .transpose()
+    }
+
+    /// Takes over what only `other` knows. It is an earlier run, or another part of the class.
+    pub fn inherit(&mut self, other: &Course) {
+        self.assignment = self.assignment.take().or(other.assignment.clone());
+        self.named_title = self.named_title.take().or(other.named_title.clone());
+        let title = self.title.take().or(other.title.clone());
+        self.title = self.named_title.clone().or(title);
+        self.is_group_work |= other.is_group_work;
+        self.is_scaled |= other.is_scaled;
+        self.digests.extend(other.digests.iter().cloned());
+        self.handed_in.extend(other.handed_in.iter().cloned());
+        match (&mut self.roster, &other.roster) {
+            (Some(roster), Some(old)) => roster.complete(old, self.is_group_work),
+            (None, old) => self.roster.clone_from(old),
+            (Some(_), None) => {}
+        }
     }
 
     /// The rows, without uploads. Results of release 0.1.0 know only their names.
@@ -236,6 +255,10 @@ impl Course {
             let is_missing = record.status == Status::NothingHandedIn && record.counted.is_none();
             if is_missing && who.is_some_and(|it| it.has_submitted == Some(true)) {
                 let why = "the roster says that this student has submitted, but no files were found: download the submissions again";
+                doubts.insert(at, why.to_string());
+            }
+            if is_missing && record.uploads.is_empty() && self.handed_in.contains(&record.student) {
+                let why = "an earlier run had a hand-in of this student: grade it again, or confirm the 0 with --replace --student NAME";
                 doubts.insert(at, why.to_string());
             }
         }

@@ -11,8 +11,9 @@ pub mod worksheet;
 use crate::submissions::Identity;
 use lab::error::Error;
 use lab::style;
+use matching::folded;
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 use unicode_normalization::UnicodeNormalization;
@@ -54,6 +55,37 @@ impl Roster {
                 student.group.clone_from(&earlier.students[row].group);
             }
         }
+    }
+
+    /// Adds the students whom only `other` has. Fails if two sections would then share a group by chance.
+    pub fn add(&mut self, other: &Roster) -> Result<(), Error> {
+        let index = index::Index::new(&self.students, "", "");
+        let mut new = other.students.clone();
+        new.retain(|it| index.find(it).rows.is_empty());
+        let groups = BTreeSet::from_iter(self.students.iter().map(|it| folded(&it.group)));
+        let is_taken = |group: &&String| !group.is_empty() && groups.contains(&folded(group));
+        let taken = new.iter().map(|it| &it.group).find(is_taken);
+        if let Some(group) = taken.filter(|_| new.len() == other.students.len()) {
+            return Err(Error::Usage(style::visible(&format!(
+                "the rosters of two sections both have a group `{group}`. Rename one of the groups and its hand-ins, or grade the whole class with one roster"
+            ))));
+        }
+        self.students.extend(new);
+        Ok(())
+    }
+
+    /// A student whose group or excuses differ between the two rosters.
+    pub fn disputed<'a>(&self, other: &'a Roster) -> Option<&'a Identity> {
+        let index = index::Index::new(&self.students, "", "");
+        let facts = |who: &Identity| {
+            let mut excuses = who.grades.clone();
+            excuses.retain(|_, cell| is_excuse(cell));
+            (who.group.clone(), excuses)
+        };
+        other.students.iter().find(|who| {
+            let own = index.find(who).student();
+            own.is_some_and(|row| facts(&self.students[row]) != facts(who))
+        })
     }
 
     /// Moodle's words in the roster's language, or else in English.
@@ -220,7 +252,7 @@ struct Row {
 impl Row {
     fn has_maxima(&self) -> bool {
         let mut cells = self.cells.iter();
-        cells.any(|cell| matching::folded(cell) == "pointspossible")
+        cells.any(|cell| folded(cell) == "pointspossible")
     }
 }
 
@@ -242,7 +274,7 @@ fn columns(row: &Row) -> Vec<Option<Column>> {
         }
         // A form has titles such as `Your GitHub user name?`.
         let aliases = ["githubuser", "githubname", "githubhandle", "namegithub"];
-        if aliases.iter().any(|it| matching::folded(cell).contains(it)) {
+        if aliases.iter().any(|it| folded(cell).contains(it)) {
             return Some(Column::Alias);
         }
         // A unit or a remark may follow the title, as in `Name (official)`.
@@ -283,12 +315,7 @@ impl Table {
             .rev()
             .max_by_key(known)?;
         let header = rows.drain(..=at).next_back()?;
-        let has = |title: &str| {
-            header
-                .cells
-                .iter()
-                .any(|cell| matching::folded(cell) == title)
-        };
+        let has = |title: &str| header.cells.iter().any(|cell| folded(cell) == title);
         let mut table = Table {
             titles: header.cells.clone(),
             worksheet: None,
@@ -397,13 +424,13 @@ impl Table {
         let has_words = filled
             .clone()
             .any(|cell| cell.contains(char::is_alphabetic));
-        let is_sum = others.contains(&&*matching::folded(first)) && !has_words;
+        let is_sum = others.contains(&&*folded(first)) && !has_words;
         let is_other = is_sum || first.starts_with("```");
         let is_header = row
             .cells
             .iter()
             .zip(&self.titles)
-            .all(|(cell, title)| matching::folded(cell) == matching::folded(title));
+            .all(|(cell, title)| folded(cell) == folded(title));
         // A remark below the table fills one cell, where a student fills several.
         let is_remark = filled.next().is_none()
             && self.score().0 > 1
@@ -480,7 +507,7 @@ fn group(cell: &str) -> String {
         "unassigned",
     ];
     let is_spreadsheet_error = cell.starts_with('#') && cell.ends_with(['!', '?']);
-    match is_spreadsheet_error || placeholders.contains(&matching::folded(cell).as_str()) {
+    match is_spreadsheet_error || placeholders.contains(&folded(cell).as_str()) {
         true => String::new(),
         false => cell.nfkc().collect(),
     }

@@ -83,11 +83,7 @@ fn foresee(
     store: &Store,
     student: &Student,
 ) -> (Record, Vec<String>) {
-    let step = plan.step(course, store, student);
-    if !matches!(step, Step::Keep(..)) {
-        course.kept.remove(&student.name);
-    }
-    let (stored, why) = match step {
+    let (stored, why) = match plan.step(course, store, student) {
         Step::Keep(stored, why) => (stored, why),
         Step::Reuse(stored) => (stored, "as before"),
         Step::Write(selection, _, Some(stored))

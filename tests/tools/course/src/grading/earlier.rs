@@ -11,7 +11,6 @@ use lab::error::Error;
 use lab_core::report::seed_key::SeedKey;
 use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
-use std::collections::BTreeMap;
 use std::path;
 
 /// Adds the earlier run's options that the command line leaves out, and returns them as words.
@@ -61,57 +60,45 @@ pub fn continued(
     } else {
         look_for_others(stages.as_ref(), options)?;
     }
-    let lasting = earlier.filter(|_| !options.replaces_all());
-    let is_group_work = options.groups || lasting.is_some_and(|it| it.is_group_work);
-    let mut roster = match &options.roster {
-        Some(path) => Some(roster::read(path)?),
-        None => earlier.and_then(|it| it.roster.clone()),
-    };
-    if let (Some(roster), Some(old)) = (&mut roster, earlier.and_then(|it| it.roster.as_ref())) {
-        roster.complete(old, is_group_work);
-    }
-    if options.groups
-        && roster
-            .iter()
-            .flat_map(|it| &it.students)
-            .all(|it| it.group.is_empty())
-    {
-        return Err(Error::Usage(
-            "--groups needs a --roster with a column `Group`".into(),
-        ));
-    }
+    let roster = options.roster.as_deref().map(roster::read).transpose()?;
+    let has_roster = roster.is_some() || earlier.is_some_and(|it| it.roster.is_some());
     let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
-    let title = options
-        .output
-        .assignment
-        .as_ref()
-        .or_else(|| options.assignment.as_ref()?.title.as_ref())
-        .or_else(|| earlier?.title.as_ref());
+    let named_title = options.output.assignment.clone();
+    let planned_title = options.assignment.as_ref().and_then(|it| it.title.clone());
     let key_file = options.seed_key.as_ref();
     let lab = workbook.lab(&options.lab)?;
     let all_stages = lab.stages.iter();
     let chapters = all_stages.map(|it| (it.number(), standing::page(lab, it)));
-    Ok(Course {
+    let mut course = Course {
         version: 1,
         lab: options.lab.clone(),
         stages,
         seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
         seed_key_file: key_file.and_then(|file| path::absolute(file).ok()),
         chapters: chapters.collect(),
-        conditions: Conditions::of(workbook, options, roster.is_some())?,
+        conditions: Conditions::of(workbook, options, has_roster)?,
         shard: options.shard,
-        students: Vec::new(),
-        identities: BTreeMap::new(),
-        skipped: Vec::new(),
-        assignment: name.or_else(|| earlier?.assignment.as_ref()).cloned(),
-        title: title.cloned(),
+        assignment: name.cloned(),
+        title: named_title.clone().or(planned_title),
+        named_title,
         roster,
-        is_group_work,
-        is_scaled: options.output.scale || lasting.is_some_and(|it| it.is_scaled),
-        kept: earlier.iter().flat_map(|it| it.students.clone()).collect(),
-        digests: earlier.map(|it| it.digests.clone()).unwrap_or_default(),
-        handed_in: earlier.map(|it| it.handed_in.clone()).unwrap_or_default(),
-    })
+        is_group_work: options.groups,
+        is_scaled: options.output.scale,
+        ..Course::default()
+    };
+    if let Some(mut earlier) = earlier.cloned() {
+        earlier.is_group_work &= !options.replaces_all();
+        earlier.is_scaled &= !options.replaces_all();
+        course.inherit(&earlier);
+        course.kept.extend(earlier.students);
+    }
+    let mut enrolled = course.roster.iter().flat_map(|it| &it.students);
+    if options.groups && enrolled.all(|it| it.group.is_empty()) {
+        return Err(Error::Usage(
+            "--groups needs a --roster with a column `Group`".into(),
+        ));
+    }
+    Ok(course)
 }
 
 /// Whether the course file has lost the name of the stored assignment, so that this run's name may have replaced it.

@@ -26,7 +26,9 @@ pub enum Step {
 }
 
 impl Plan<'_> {
-    pub fn step(&self, course: &Course, store: &Store, student: &Student) -> Step {
+    /// Also notes in `course` whether the row still has an earlier run's result, and a hand-in.
+    pub fn step(&self, course: &mut Course, store: &Store, student: &Student) -> Step {
+        course.kept.remove(&student.name);
         let stored = match Record::read(&self.options.output.folder, &student.name) {
             Ok(old) if self.has_same_uploads(course, student, &old) => return Step::Reuse(old),
             stored => stored,
@@ -44,14 +46,14 @@ impl Plan<'_> {
                 selection.doubt = Some(REASSIGNED.into())
             }
             Ok(old) if let Some(why) = store.reason_to_keep(&old, &arrival) => {
+                course.kept.insert(student.name.clone());
                 return Step::Keep(old, why);
             }
-            Err(ref why) if latest.is_none() && course.handed_in.contains(&student.name) => {
-                selection.doubt = Some(format!(
-                    "an earlier run had a hand-in of this student ({why}): grade it again"
-                ));
-            }
             _ => {}
+        }
+        let had_uploads = stored.as_ref().is_ok_and(|old| !old.uploads.is_empty());
+        if latest.is_none() && (self.options.replace || had_uploads) {
+            course.handed_in.remove(&student.name);
         }
         Step::Write(selection, arrival, stored.ok())
     }

@@ -98,16 +98,14 @@ impl<'a> Run<'a> {
 
     /// Keeps or replaces the student's result, and returns it as a line for the screen.
     fn decide(&mut self, student: &Student) -> Result<String, Error> {
-        match self.plan.step(&self.course, &self.store, student) {
+        match self.plan.step(&mut self.course, &self.store, student) {
             Step::Reuse(stored) => self.reuse(stored),
             Step::Keep(stored, why) => {
                 let line = format!("{} (kept: {why})", line(&stored));
-                self.course.kept.insert(student.name.clone());
                 self.leave(stored)?;
                 Ok(line)
             }
             Step::Write(selection, arrival, stored) => {
-                self.course.kept.remove(&student.name);
                 self.write(student, selection, &arrival, stored)
             }
         }

@@ -89,7 +89,7 @@ impl<'a> Column<'a> {
 }
 
 /// The points that the roster allows for the assignment, if it says so.
-fn maximum(course: &Course) -> Option<f64> {
+pub fn maximum(course: &Course) -> Option<f64> {
     let roster = course.roster.as_ref()?;
     let in_canvas = match Column::find(course, course.column_title()).keys[..] {
         [only] => roster.maxima.get(only),

@@ -2,7 +2,7 @@
 
 use super::record::{self, Record, Status};
 use super::store::{Arrival, Store, copy, is_same_folder};
-use super::{Course, rows, siblings, sources};
+use super::{Course, gradebook, rows, siblings, sources};
 use crate::options::{Merge, Output, Shard};
 use lab::error::Error;
 use lab::style;
@@ -14,18 +14,21 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     let parts = &options.parts;
     let courses = parts.iter().map(|part| Course::read(part));
     let courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
-    let first = &courses[0];
-    if !options.output.is_folder_named {
-        options.output.folder = Output::usual_folder(first.assignment.as_deref());
-    }
-    let out = &options.output.folder;
     let shards = parts.iter().zip(&courses);
     let shards: Vec<Part> = shards
         .map(|(folder, course)| Part::read(folder, course))
         .collect();
-    refuse_unlike_parts(&shards)?;
+    let mut whole = joined(&shards, &options.output)?;
+    siblings::choose(&mut options.output, whole.assignment.as_deref(), &whole.lab)?;
+    let out = &options.output.folder;
     let earlier = Course::earlier(out)?;
-    let mut whole = merged_course(&shards, earlier.as_ref(), &options)?;
+    match &earlier {
+        Some(earlier) => continue_from(earlier, &mut whole, &shards, &options)?,
+        None => siblings::find(out, &whole.lab, whole.stages.as_ref())
+            .iter()
+            .filter(|(folder, _)| !parts.iter().any(|part| is_same_folder(part, folder)))
+            .for_each(|(folder, _)| siblings::note(folder)),
+    }
     whole.announce(earlier.as_ref(), out);
     let records = shards
         .iter()
@@ -40,9 +43,13 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     let mut class = whole.rows();
     let names_in_parts = whole.students.clone();
     let absent = earlier.as_ref().map_or(Vec::new(), |it| {
-        rows::join(it, &mut class, first.roster.as_ref())
+        rows::join(it, &mut class, whole.roster.as_ref())
     });
     whole.set_rows(class.iter().chain(&absent));
+    // If this merge is stopped, the next run must know the class.
+    if earlier.is_none() {
+        whole.write(out)?;
+    }
     for (name, row) in names_in_parts.iter().zip(&class) {
         if let Some(part) = shards.iter().find(|part| part.record(name).is_some()) {
             let is_taken = take(&mut store, part.folder, name, &row.name, &options.output)?;
@@ -78,36 +85,14 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     Ok(missing.is_empty() && is_decided)
 }
 
-/// The course of this run, from the parts, the stored results and the options.
-fn merged_course(
-    shards: &[Part],
-    earlier: Option<&Course>,
-    options: &Merge,
-) -> Result<Course, Error> {
-    let out = &options.output.folder;
-    let mut whole = joined(shards);
-    whole.title = options.output.assignment.clone().or(whole.title);
-    if let Some(earlier) = earlier {
-        continue_from(earlier, &mut whole, out)?;
-        if earlier.seed_key_id != whole.seed_key_id && !options.new_key {
-            refuse_two_keys(earlier, shards, out)?;
-        }
-    } else {
-        for (folder, _) in siblings::find(out, &whole.lab, whole.stages.as_ref()) {
-            if !shards
-                .iter()
-                .any(|part| is_same_folder(part.folder, &folder))
-            {
-                siblings::note(&folder);
-            }
-        }
-    }
-    whole.is_scaled |= options.output.scale;
-    Ok(whole)
-}
-
 /// Adds to `whole` what only the stored results know. Fails if the parts cannot be added to them.
-fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(), Error> {
+fn continue_from(
+    earlier: &Course,
+    whole: &mut Course,
+    shards: &[Part],
+    options: &Merge,
+) -> Result<(), Error> {
+    let out = &options.output.folder;
     // An instructor who renames an assignment renames its folder too.
     let has_own_folder = out.ends_with(Output::usual_folder(whole.assignment.as_deref()));
     earlier.refuse_another(
@@ -122,40 +107,36 @@ fn continue_from(earlier: &Course, whole: &mut Course, out: &Path) -> Result<(),
             out.display()
         )));
     }
-    whole.assignment = whole.assignment.take().or(earlier.assignment.clone());
-    whole.title = whole.title.take().or(earlier.title.clone());
-    whole.is_group_work |= earlier.is_group_work;
-    whole.is_scaled |= earlier.is_scaled;
-    if let Some((roster, old)) = whole.roster.as_mut().zip(earlier.roster.as_ref()) {
-        roster.complete(old, whole.is_group_work);
-    }
-    whole.digests.extend(earlier.digests.iter().cloned());
-    whole.handed_in.extend(earlier.handed_in.iter().cloned());
-    Ok(())
-}
-
-/// Fails unless the parts, which have another seed key, grade every student with stored work again.
-fn refuse_two_keys(earlier: &Course, shards: &[Part], out: &Path) -> Result<(), Error> {
     let is_graded_again = |name: &str| {
         let mut new = shards.iter().filter_map(|it| it.record(name));
         new.any(|record| !record.uploads.is_empty())
     };
-    if !earlier.keeps_work(out, is_graded_again) {
-        return Ok(());
-    }
+    let lost = ["--tries", "--names"].into_iter().find_map(|name| {
+        let value = earlier.conditions.option(name)?;
+        (whole.conditions.option(name) != Some(value)).then(|| format!("{name} {value}"))
+    });
+    // Without `--stages`, the hand-ins of a part decide which stages it counts.
+    let mut counted = (shards.iter()).filter_map(|it| it.course.counted_stages(it.folder));
+    let stages = earlier.counted_stages(out);
+    let stages = stages.filter(|old| counted.any(|new| new != *old));
+    let is_key_accepted = earlier.seed_key_id == whole.seed_key_id || options.new_key;
+    let advice = match lost.or(stages.map(|it| format!("--stages {it}"))) {
+        _ if !earlier.keeps_work(out, is_graded_again) => return add(whole, earlier),
+        None if is_key_accepted => return add(whole, earlier),
+        None => "another seed key. Grade the parts with the same --seed-key, so that all get the same tests, or add --new-key".into(),
+        Some(option) => format!("other options. Grade the parts with `{option}` too"),
+    };
     Err(Error::Usage(format!(
-        "the parts have another seed key than the students in {}. Grade the parts with the same --seed-key, so that all get the same tests, or add --new-key",
+        "the students in {} were graded with {advice}",
         out.display()
     )))
 }
 
-fn refuse_unlike_parts(shards: &[Part]) -> Result<(), Error> {
-    for (at, part) in shards.iter().enumerate() {
-        for earlier in &shards[..at] {
-            earlier.refuse_if_unlike(part)?;
-        }
-    }
-    Ok(())
+/// Unlike `--roster` in a later run, a part takes no student off the roster, because it may be only one section.
+fn add(whole: &mut Course, other: &Course) -> Result<(), Error> {
+    whole.inherit(other);
+    let rosters = whole.roster.as_mut().zip(other.roster.as_ref());
+    rosters.map_or(Ok(()), |(roster, other)| roster.add(other))
 }
 
 fn missing_parts(courses: &[Course]) -> Vec<String> {
@@ -166,20 +147,32 @@ fn missing_parts(courses: &[Course]) -> Vec<String> {
         .collect()
 }
 
-/// The class of which these are the shards.
-fn joined(shards: &[Part]) -> Course {
+/// The class of which these are the shards. Fails if they do not fit together.
+fn joined(shards: &[Part], output: &Output) -> Result<Course, Error> {
+    for (at, part) in shards.iter().enumerate() {
+        for earlier in &shards[..at] {
+            earlier.refuse_if_unlike(part)?;
+        }
+    }
     let parts: Vec<&Course> = shards.iter().map(|part| part.course).collect();
     let skipped: BTreeSet<_> = parts.iter().flat_map(|it| it.skipped.clone()).collect();
     let mut whole = Course {
         shard: Shard::WHOLE,
         skipped: skipped.into_iter().collect(),
         kept: BTreeSet::new(),
-        handed_in: parts.iter().flat_map(|it| it.handed_in.clone()).collect(),
         ..parts[0].clone()
     };
+    for part in &parts[1..] {
+        add(&mut whole, part)?;
+    }
+    if let Some(title) = &output.assignment {
+        whole.title = Some(title.clone());
+        whole.named_title = Some(title.clone());
+    }
+    whole.is_scaled |= output.scale;
     let rows: Vec<_> = parts.iter().flat_map(|it| it.rows()).collect();
     whole.set_rows(rows.iter());
-    whole
+    Ok(whole)
 }
 
 /// The results of one shard.
@@ -228,24 +221,35 @@ impl<'a> Part<'a> {
     /// Fails if the two parts were graded in different ways, or have different results for one student.
     fn refuse_if_unlike(&self, other: &Part) -> Result<(), Error> {
         let (one, two) = (self.course, other.course);
-        let stages = |it: &Course| it.stages.as_ref().map_or("all".into(), ToString::to_string);
-        let values = [
-            ("the lab", one.lab.clone(), two.lab.clone()),
-            ("--stages", stages(one), stages(two)),
-            (
-                "the id of the seed key",
-                one.seed_key_id.clone(),
-                two.seed_key_id.clone(),
-            ),
-            (
-                "the number of parts",
-                one.shard.of.to_string(),
-                two.shard.of.to_string(),
-            ),
-        ];
-        let values = values.into_iter().filter(|(_, a, b)| a != b);
-        let mut differences =
-            Vec::from_iter(values.map(|(what, a, b)| format!("{what} ({a} and {b})")));
+        let values = |it: &Course| {
+            let stages = it.stages.as_ref().map_or("all".into(), ToString::to_string);
+            let maximum = gradebook::maximum(it).map(|it| it.to_string());
+            [
+                ("the lab", Some(it.lab.clone())),
+                ("--stages", Some(stages)),
+                ("the id of the seed key", Some(it.seed_key_id.clone())),
+                ("the number of parts", Some(it.shard.of.to_string())),
+                ("the title in Canvas", it.title.clone()),
+                ("the gradebook's maximum", maximum),
+            ]
+        };
+        let mut differences = Vec::new();
+        for ((what, a), (_, b)) in values(one).into_iter().zip(values(two)) {
+            let unlike = a.zip(b).filter(|(a, b)| a != b);
+            differences.extend(unlike.map(|(a, b)| format!("{what} ({a} and {b})")));
+        }
+        let rosters = one.roster.as_ref().zip(two.roster.as_ref());
+        let rosters = rosters.filter(|(a, b)| a.students != b.students);
+        if let Some(who) = rosters.and_then(|(a, b)| a.disputed(b)) {
+            differences.push(format!("the group or the excuses of {}", who.name));
+        }
+        for (name, who) in &one.identities {
+            if (two.identities.get(name)).is_some_and(|it| !rows::may_be_same(who, it)) {
+                differences.push(format!(
+                    "the ids, because two students have the name {name}"
+                ));
+            }
+        }
         differences.extend(one.conditions.differences(&two.conditions));
         if differences.is_empty() && self.tests().zip(other.tests()).is_some_and(|(a, b)| a != b) {
             differences.push("the graded tests or the hidden tests".into());
@@ -267,7 +271,7 @@ impl<'a> Part<'a> {
         match differences.is_empty() {
             true => Ok(()),
             false => Err(Error::Usage(style::visible(&format!(
-                "{} and {} are not parts of one class. They differ in {}. Grade all parts with the same workbook and options",
+                "{} and {} are not parts of one class. They differ in {}. Grade all parts with the same workbook, roster and options",
                 self.folder.display(),
                 other.folder.display(),
                 differences.join(", ")
@@ -298,11 +302,13 @@ fn take(
         is_nothing: new.status == Status::NothingHandedIn,
     };
     if let Some(stored) = &stored {
+        let is_old = store.has_replaced(stored, &new);
+        let replaced = is_old.then_some("a later run has replaced the part's result");
         if store.is_reassigned(stored, &arrival) {
             new.status = Status::NeedsALook;
             new.note = super::store::REASSIGNED.into();
             is_edited = true;
-        } else if let Some(why) = store.reason_to_keep(stored, &arrival) {
+        } else if let Some(why) = store.reason_to_keep(stored, &arrival).or(replaced) {
             style::put(&style::visible(&format!(
                 "{row}  {} (kept: {why})\n",
                 stored.outcome()

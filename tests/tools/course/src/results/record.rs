@@ -202,9 +202,11 @@ impl Record {
 
     /// The student's record in `results`, or why there is none. It comes without the roster's doubt, which each run decides again.
     pub fn read(results: &Path, student: &str) -> Result<Record, String> {
-        let bytes = fs::read(folder(results, student).join(RESULT)).map_err(|error| match error
-            .kind()
-        {
+        Record::read_in(&folder(results, student))
+    }
+
+    pub fn read_in(folder: &Path) -> Result<Record, String> {
+        let bytes = fs::read(folder.join(RESULT)).map_err(|error| match error.kind() {
             ErrorKind::NotFound => "not graded yet".to_string(),
             _ => format!("{RESULT} cannot be read: {error}"),
         })?;

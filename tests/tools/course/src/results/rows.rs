@@ -122,7 +122,7 @@ impl Pairs {
 }
 
 /// A name or one id may have been corrected. But a student number that was typed in may be a placeholder that two students share.
-fn may_be_same(old: &Identity, new: &Identity) -> bool {
+pub fn may_be_same(old: &Identity, new: &Identity) -> bool {
     let is_same = |a: &str, b: &str| !a.is_empty() && a.eq_ignore_ascii_case(b);
     let is_one_person = is_same(&old.name, &new.name)
         && (is_same(&old.number, &new.number)

@@ -177,6 +177,15 @@ impl<'a> Store<'a> {
             .map_err(Error::file("write", &path))
     }
 
+    /// Whether a later run has replaced this very result by the stored one. The times in a result tell it from a new one for the same files.
+    pub fn has_replaced(&self, stored: &Record, result: &Record) -> bool {
+        let mark = |it: &Record| serde_json::json!([it.inputs, it.seconds, it.report]);
+        let history = record::folder_in(&self.folder.join("history"), &stored.student);
+        let folders = fs::read_dir(history).into_iter().flatten().flatten();
+        let mut old = folders.flat_map(|it| Record::read_in(&it.path()));
+        result.has_work() && mark(stored) != mark(result) && old.any(|it| mark(&it) == mark(result))
+    }
+
     fn archive(&self, student: &str) -> Result<(), Error> {
         let history = record::folder_in(&self.folder.join("history"), student);
         let mut number = 1;

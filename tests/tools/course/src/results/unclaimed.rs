@@ -24,7 +24,7 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
         let label = record
             .uploads
             .first()
-            .filter(|_| course.kept.contains(&record.student));
+            .filter(|_| course.kept.contains(&record.student) || identity.is_unmatched);
         let unknown_sender = label.and(Some(identity)).filter(|it| is_unknown(it));
         stored_work.extend(label.map(|label| (at, unknown_sender, label)));
         if unknown_sender.is_none() && !identity.is_unmatched {
