@@ -119,8 +119,8 @@ export class Figure {
     this.root.dataset.busy = 'true';
     const settings = { ...this.controls.settings };
     const parts = await compute(this.source(engine), settings);
+    if (engine === this.asked) this.asked = undefined;
     if (engine !== this.engine) return;
-    this.asked = undefined;
     this.root.dataset.busy = 'false';
     this.shown = { parts, settings };
     this.draw();
