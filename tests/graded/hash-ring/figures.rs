@@ -101,11 +101,15 @@ struct Leave {
     leaving: usize,
 }
 
-/// The owner of each key among these members.
-fn owners(map: Map, members: &[Member]) -> Vec<Option<Member>> {
+/// The owner of each key after `gone` has left.
+fn owners(map: Map, all: &[Member], gone: Option<&Member>) -> Vec<Option<Member>> {
+    let members = &Vec::from_iter(all.iter().filter(|member| Some(*member) != gone).cloned());
     match map {
         Map::Ring => {
-            let ring = ring_of(members, NonZeroU8::new(160).expect("it is not 0"));
+            let mut ring = ring_of(all, NonZeroU8::new(160).expect("it is not 0"));
+            if let Some(gone) = gone {
+                ring.remove(gone);
+            }
             keys().map(|key| ring.owner(key).cloned()).collect()
         }
         Map::Rendezvous => keys().map(|key| rendezvous(members, key).cloned()).collect(),
@@ -123,9 +127,10 @@ fn owners(map: Map, members: &[Member]) -> Vec<Option<Member>> {
 /// Stage 2: each key's owner before and after one of ten servers leaves.
 fn maps(Leave { part, leaving }: Leave) -> Value {
     let all = numbered(10);
-    let mut rest = all.clone();
-    rest.retain(|member| Some(member) != all.get(leaving));
-    json!({ "keys": moves(&all, owners(part, &all), owners(part, &rest)) })
+    let (before, after) = (owners(part, &all, None), owners(part, &all, all.get(leaving)));
+    let backwards = owners(part, &Vec::from_iter(all.iter().rev().cloned()), None);
+    let backwards = Vec::from_iter(backwards.iter().map(|owner| index(&all, owner.as_ref())));
+    json!({ "keys": moves(&all, before, after), "backwards": backwards })
 }
 
 /// Each key's server before and after a change.
@@ -164,5 +169,7 @@ fn bounds(Allowance { part, permille }: Allowance) -> Value {
     };
     let rest = &all[1..];
     let cap = capacity(KEYS, rest.len() as u64, permille);
-    json!({ "cap": cap, "keys": moves(&all, place_all(&all), place_all(rest)) })
+    let after = ring_of(rest, NonZeroU8::MIN);
+    let owners = Vec::from_iter(keys().map(|key| index(&all, after.owner(key))));
+    json!({ "cap": cap, "keys": moves(&all, place_all(&all), place_all(rest)), "owners": owners })
 }

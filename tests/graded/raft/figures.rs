@@ -33,6 +33,7 @@ struct Changes {
 /// S1 begins a change that no server receives. S3 is elected, the network splits, and S3 begins
 /// another change. Then each of the two tries to commit on its own side.
 fn majorities(Changes { first, second }: Changes) -> Value {
+    let blocks = blocks_after_commit();
     live::figure::play(&servers(), |w| {
         fire(w, S1, Timer::Election);
         let committed = view(w, S1).commit_index;
@@ -70,7 +71,17 @@ fn majorities(Changes { first, second }: Changes) -> Value {
                 "commits": view.commit_index > committed,
             })
         });
-        json!({ "sides": Value::from_iter(sides), "overlaps": overlaps })
+        json!({ "sides": Value::from_iter(sides), "overlaps": overlaps, "blocks": blocks })
+    })
+}
+
+/// Whether S1 refuses a second change although it has committed the first one.
+fn blocks_after_commit() -> bool {
+    live::figure::play(&servers(), |w| {
+        fire(w, S1, Timer::Election);
+        let before = view(w, S1).commit_index;
+        remove(w, S1, S4);
+        view(w, S1).commit_index > before && remove(w, S1, S3).is_some()
     })
 }
 

@@ -6,7 +6,7 @@ import { html } from '../html.js';
 import { KEY_MARKS, areOurs, haveServers, keyMark, moves, needless } from './keys.js';
 import { around, box, count, label, line, panel, range, verdict } from './parts.js';
 
-/** @typedef {{cap: number, keys: Key[]}} Data The cap is that after the bin has left. */
+/** @typedef {{cap: number, keys: Key[], owners: Key['to'][]}} Data Cap and owners are those after the bin has left. */
 
 const BINS = 15;
 const LEAVING = 0;
@@ -72,13 +72,17 @@ export default {
     return html`The keys of the missing bin fill other bins, which then pass their own keys on.
       Needless moves among ${results[0].data.keys.length} keys: <b>${counts.join(', ')}</b>.`;
   },
-  rules(/** @type {Result<Data>} */ { data: { keys, cap }, ours }, { permille }) {
+  rules(/** @type {Result<Data>} */ { data: { keys, cap, owners }, ours }, { permille }) {
     const right = Math.ceil((keys.length * (1000 + permille)) / (1000 * (BINS - 1)));
     const above = range(BINS).flatMap((bin) => keys.filter((key) => key.to === bin).slice(cap));
+    const ownerHasRoom = (/** @type {number} */ i) =>
+      keys.slice(0, i).filter(({ to }) => to === owners[i]).length < cap;
+    const strayed = keys.filter((key, i) => key.to !== owners[i] && ownerHasRoom(i));
     return [
       [cap !== right && ['cap'], `the cap is ${cap}, and must be ${right}.`],
       haveServers(keys),
       [above, 'your code puts # of the keys into a bin that is full.'],
+      [strayed, 'your code passes on # of the keys although their owner has room.'],
       areOurs(keys, ours?.keys),
     ];
   },

@@ -4,7 +4,12 @@ import { html } from '../html.js';
 import { box, label, line, mark, panel, verdict } from './parts.js';
 
 /** @typedef {{leader: number, reaches: number[], voters: number[], refusal: string | null, commits: boolean}} Side */
-/** @typedef {{sides: Side[], overlaps: boolean}} Data `overlaps` says that S1 has accepted a second change too. */
+/**
+ * @typedef {object} Data
+ * @property {Side[]} sides
+ * @property {boolean} overlaps Whether S1 accepts a second change before its first one is committed.
+ * @property {boolean} blocks Whether S1 refuses a second change after its first one is committed.
+ */
 
 const SERVERS = [1, 2, 3, 4];
 const HUES = ['fg-blue', 'fg-violet'];
@@ -81,13 +86,14 @@ export default {
     return html`${verdict('green', one ? `Only S${one.leader}’s side commits.` : 'Neither side commits.')}
       ${waits && 'S3 refuses its change, because it has committed nothing in its term.'}`;
   },
-  rules(/** @type {Result<Data>} */ { data: { sides, overlaps } }, { first, second }) {
+  rules(/** @type {Result<Data>} */ { data: { sides, overlaps, blocks } }, { first, second }) {
     const [one, other] = sides;
     const wanted = names(first ? [1, 2, 3] : SERVERS);
     const minorities = sides.filter((side) => side.commits && 2 * reached(side).length <= side.voters.length);
     return [
       [one.refusal !== null && [one], `S1 may remove S4, but refuses with ${one.refusal}.`],
       [overlaps && [one], 'S1 also agrees to remove S3, although its first change is not committed.'],
+      [blocks && [one], 'Without the partition, S1 commits its change. It may then remove S3 too, but refuses.'],
       [second && other.refusal !== 'NoCommitInTerm' && [other], 'S3 must refuse its change with NoCommitInTerm.'],
       [names(one.voters) !== wanted && [one], `S1’s voters must be ${wanted}.`],
       [minorities, 'A leader commits without a majority of its voters.'],

@@ -5,7 +5,7 @@ import { html } from '../html.js';
 import { KEY_MARKS, areOurs, haveServers, keyMark, moves, needless } from './keys.js';
 import { PANEL, box, count, label, panel, range, verdict } from './parts.js';
 
-/** @typedef {{keys: Key[]}} Data */
+/** @typedef {{keys: Key[], backwards: Key['from'][]}} Data Also each key's server if the list of ten is reversed. */
 
 const SERVERS = range(10);
 const COLUMN = PANEL / SERVERS.length;
@@ -46,15 +46,18 @@ export default {
     return html`Only the keys of server ${leaving + 1} must move.
       Needless moves among ${maps[0].data.keys.length} keys: <b>${counts.join(', ')}</b>.`;
   },
-  rules(/** @type {Result<Data>} */ { id, data: { keys }, ours }, { leaving }) {
+  rules(/** @type {Result<Data>} */ { id, data: { keys, backwards }, ours }, { leaving }) {
     const isMinimal = id === 'Jump' ? leaving === SERVERS.at(-1) : id !== 'Maglev';
+    const unstable = keys.filter((key, i) => key.from !== backwards[i]);
     return [
       haveServers(keys),
+      [keys.filter((key) => key.to === leaving), 'your code sends # of the keys to the server that has left.'],
       [isMinimal && needless(keys, leaving), 'your code moves # of the keys although their server stays.'],
+      [id !== 'Jump' && unstable, 'another order of the same servers changes the server of # of the keys.'],
       areOurs(keys, ours?.keys),
     ];
   },
   isFixed: true,
   hardCases: [{ leaving: 0 }, { leaving: 9 }],
-  tries: 'tasks 2.1, 2.2 and 2.4 to 2.6',
+  tries: 'tasks 1.5, 2.1, 2.2 and 2.4 to 2.6',
 };

@@ -17,17 +17,19 @@ const TIMEOUT = 100_000;
 export const ofOneCall = ({ attempts }, { backoff, jitter, budget }) => {
   const most = budget ? 1 + SAVED / attempts.length : 10;
   const early = attempts.filter((times) => times.length < most);
-  /** @type {(wait: number) => Rule[]} */
+  /** @type {(i: number) => Rule[]} */
   const ofWait = (i) => {
     const least = backoff ? Math.min(DEADLINE, TIMEOUT * 2 ** i) : TIMEOUT;
     const waits = attempts.map((times) => times[i + 1] - times[i]);
     const wrong = attempts.filter((_, client) => waits[client] < least || waits[client] > 2 * least);
     const silent = early.filter((times) => times.length === i + 1 && times[i] + 2 * least < DEADLINE);
+    const wait = waits.find((_, client) => wrong.includes(attempts[client]));
+    const fault = wait === undefined ? 'does not retry' : `waits for ${wait / 1000} ms`;
     const isInStep = jitter && Math.max(...waits) - Math.min(...waits) < least / 50;
     return [
       [
         [...wrong, ...silent],
-        `After attempt ${i + 1}, a client must retry within ${least / 1000} to ${least / 500} ms.`,
+        `After attempt ${i + 1}, a client ${fault}. It must retry after ${least / 1000} to ${least / 500} ms.`,
       ],
       [isInStep && attempts, `All clients wait equally long after attempt ${i + 1}, so there is no jitter.`],
     ];
@@ -43,12 +45,16 @@ export const ofOneCall = ({ attempts }, { backoff, jitter, budget }) => {
 export const ofAllCalls = ({ seconds }, { budget }) => {
   /** @type {(some: Second[]) => number} */
   const retries = (some) => some.reduce((sum, { load }) => sum + load - CALLS, 0);
-  const isOverspent = (/** @type {Second[]} */ some) => retries(some) > SAVED + (CALLS / 10) * some.length;
-  const overspent = seconds.filter((_, i) => isOverspent(seconds.slice(FROZEN.from, i + 1)) && seconds[i].load > CALLS);
+  const allowed = (/** @type {Second[]} */ some) => SAVED + (CALLS / 10) * some.length;
+  const sinceOutage = seconds.map((_, i) => seconds.slice(FROZEN.from, i + 1));
+  const overspent = sinceOutage.find((some) => retries(some) > allowed(some)) ?? [];
   const [before, outage] = [seconds.slice(0, FROZEN.from), seconds.slice(FROZEN.from, FROZEN.until)];
   return [
     [before.filter(({ load }) => load !== CALLS), 'Before the outage, each call needs exactly one request.'],
-    [budget && overspent, 'The clients retry more often than their budgets allow.'],
+    [
+      budget && overspent,
+      `The clients send ${retries(overspent)} retries here, but their budgets allow only ${allowed(overspent)}.`,
+    ],
     [retries(outage) < SAVED + CALLS / 10 && outage, 'The clients do not use the retries that they have earned.'],
     [outage.slice(0, 1).filter(({ succeeded }) => succeeded > 0), 'Calls succeed after their deadline.'],
   ];

@@ -93,6 +93,7 @@ export default {
   },
   rules: ({ data }, settings) => [...ofOneCall(data, settings), ...ofAllCalls(data, settings)],
   hardCases: [
+    { backoff: true, jitter: false, budget: false },
     { backoff: true, jitter: true, budget: false },
     { backoff: false, jitter: true, budget: true },
     { backoff: false, jitter: false, budget: true },
