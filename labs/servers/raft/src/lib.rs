@@ -22,7 +22,7 @@
 //! | `bolt.rs`, `restore.rs` | the file that `etcdctl snapshot save` keeps, and a new cluster from it |
 //! | `api.rs`, `request.rs`, `command.rs`, `message.rs` | the types between them |
 //! | `error.rs`, `config.rs`, `convert.rs` | errors, bounds, to and from protobuf |
-//! | `pb.rs`, `pb/`, `proto/` | generated messages, and what they are generated from |
+//! | `pb.rs`, `pb/`, `proto/` | the messages and methods of gRPC, and the files that they are generated from |
 //!
 //! `main.rs` has the same modules and is compiled three times: here over the reference, in the solution's package, and in the
 //! lab's over what a learner wrote. So this source uses the public interface of `dist_raft` only.

@@ -1,6 +1,9 @@
 //! The protobuf messages and service traits, generated from `proto/*.proto` and committed: building
-//! needs no `protoc`. `cargo run -p real -- raft proto --write` writes them anew.
+//! needs no `protoc`. `cargo run -p real -- raft proto --write` writes them again.
 #![allow(missing_docs, rustdoc::all, clippy::all, clippy::too_many_lines)]
+
+#[macro_use]
+pub mod rpc;
 
 /// Keys and events.
 pub mod mvccpb {

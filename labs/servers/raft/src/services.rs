@@ -26,14 +26,13 @@ pub mod watch;
 use super::api::{KeyRange, Range};
 use super::bridge::Bridge;
 use super::error::EtcdError;
+use super::pb::rpc::Answers;
 use super::request::{Answer, Header, Request};
-use std::pin::Pin;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use tokio::sync::{Semaphore, watch as signal};
 use tokio::time::timeout;
-use tokio_stream::Stream;
 use tonic::{Response, Status};
 
 /// The time without a leader after which a watch ends, if its client needs one: three of etcd's elections.
@@ -41,9 +40,6 @@ const NO_LEADER: Duration = Duration::from_secs(3);
 
 /// Copies of the store that clients take at one time: each has the size of the store.
 const MAX_COPIES: usize = 4;
-
-/// The answers of a streaming service.
-pub type Answers<T> = Pin<Box<dyn Stream<Item = Result<T, Status>> + Send>>;
 
 /// What all services share.
 #[derive(Clone)]

@@ -3,6 +3,7 @@
 
 use crate::outcome::{Checked, Outcome, ensure};
 use crate::servers::Folder;
+use prost_build::{Service, ServiceGenerator};
 use protox::prost_reflect::{DescriptorPool, prost_types::FileDescriptorSet};
 use std::path::{Path, PathBuf};
 
@@ -24,13 +25,41 @@ pub fn descriptors() -> Result<DescriptorPool, Outcome> {
     Ok(DescriptorPool::from_file_descriptor_set(compile()?)?)
 }
 
+/// Writes each service as a call of the server's macro `service!`.
+struct Services;
+
+impl ServiceGenerator for Services {
+    fn generate(&mut self, service: Service, code: &mut String) {
+        let (name, module) = (&service.name, service.name.to_lowercase());
+        *code += &format!(
+            "service! {{\n    \"{}.{}\",\n",
+            service.package, service.proto_name
+        );
+        *code += &format!("    {module}_server::{{{name}, {name}Server}},\n");
+        *code += &format!("    {module}_client::{name}Client;\n");
+        for method in &service.methods {
+            let kind = match (method.client_streaming, method.server_streaming) {
+                (false, false) => "unary",
+                (false, true) => "server_streaming",
+                (true, false) => "client_streaming",
+                (true, true) => "streaming",
+            };
+            *code += &format!(
+                "    {kind} \"{}\" {}({}) -> {};\n",
+                method.proto_name, method.name, method.input_type, method.output_type
+            );
+        }
+        *code += "}\n";
+    }
+}
+
 /// The generated code by package.
 fn generate() -> Result<Vec<(&'static str, String)>, Outcome> {
     let folder = Folder::new()?;
     let set = compile()?;
-    tonic_prost_build::configure()
-        .build_client(true)
-        .client_mod_attribute(".", "#[cfg(feature = \"client\")]")
+    prost_build::Config::new()
+        .service_generator(Box::new(Services))
+        .format(false)
         .out_dir(folder.path())
         .compile_fds(set)?;
     let mut all = Vec::new();

@@ -79,12 +79,10 @@ impl Election for Service {
         }))
     }
 
-    type ObserveStream = Answers<pb::LeaderResponse>;
-
     async fn observe(
         &self,
         request: tonic::Request<pb::LeaderRequest>,
-    ) -> Result<Response<Self::ObserveStream>, Status> {
+    ) -> Result<Response<Answers<pb::LeaderResponse>>, Status> {
         let (sender, answers) = mpsc::channel(QUEUE);
         let service = self.clone();
         let name = request.into_inner().name;

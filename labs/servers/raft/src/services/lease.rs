@@ -41,12 +41,10 @@ impl Lease for Service {
         Ok(Response::new(pb::LeaseRevokeResponse { header }))
     }
 
-    type LeaseKeepAliveStream = Answers<pb::LeaseKeepAliveResponse>;
-
     async fn lease_keep_alive(
         &self,
         request: tonic::Request<Streaming<pb::LeaseKeepAliveRequest>>,
-    ) -> Result<Response<Self::LeaseKeepAliveStream>, Status> {
+    ) -> Result<Response<Answers<pb::LeaseKeepAliveResponse>>, Status> {
         self.require_leader(&request)?;
         let (sender, answers) = mpsc::channel(QUEUE);
         tokio::spawn(keep_alive(self.clone(), request.into_inner(), sender));

@@ -89,13 +89,11 @@ impl Maintenance for Service {
         }
     }
 
-    type SnapshotStream = Answers<pb::SnapshotResponse>;
-
     /// A copy of the store in pieces, then its SHA-256, for which the client looks.
     async fn snapshot(
         &self,
         _request: tonic::Request<pb::SnapshotRequest>,
-    ) -> Result<Response<Self::SnapshotStream>, Status> {
+    ) -> Result<Response<Answers<pb::SnapshotResponse>>, Status> {
         let room = Arc::clone(&self.copies).try_acquire_owned();
         let room = room.map_err(|_| EtcdError::TooManyRequests)?;
         let (header, Answer::Snapshot(copy)) = self.ask(Request::Snapshot).await? else {

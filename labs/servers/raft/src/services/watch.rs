@@ -34,12 +34,10 @@ const NO_WATCH: i64 = -1;
 
 #[tonic::async_trait]
 impl Watch for Service {
-    type WatchStream = Stream<pb::WatchResponse>;
-
     async fn watch(
         &self,
         request: tonic::Request<Streaming<pb::WatchRequest>>,
-    ) -> Result<Response<Self::WatchStream>, Status> {
+    ) -> Result<Response<Stream<pb::WatchResponse>>, Status> {
         self.require_leader(&request)?;
         self.caught_up().await?;
         let needs_leader = request.metadata().contains_key("hasleader");

@@ -5,14 +5,14 @@ use crate::outcome::Outcome;
 use raft_server::pb::etcdserverpb as pb;
 use raft_server::pb::etcdserverpb::kv_client::KvClient;
 use std::time::Duration;
-use tonic::transport::{Channel, Endpoint};
+use tonic::transport::Endpoint;
 
 /// How long a request may take.
 const PATIENCE: Duration = Duration::from_secs(3);
 
 /// One client at one member.
 pub struct Client {
-    kv: KvClient<Channel>,
+    kv: KvClient,
 }
 
 /// A key's value and how often it was put since it was made.

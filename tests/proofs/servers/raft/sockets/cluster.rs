@@ -63,15 +63,15 @@ impl Member {
         endpoint.connect().await.expect("connects")
     }
 
-    pub async fn kv(&self) -> KvClient<Channel> {
+    pub async fn kv(&self) -> KvClient {
         KvClient::new(self.channel().await).max_decoding_message_size(64 << 20)
     }
 
-    pub async fn maintenance(&self) -> MaintenanceClient<Channel> {
+    pub async fn maintenance(&self) -> MaintenanceClient {
         MaintenanceClient::new(self.channel().await)
     }
 
-    pub async fn cluster(&self) -> ClusterClient<Channel> {
+    pub async fn cluster(&self) -> ClusterClient {
         ClusterClient::new(self.channel().await)
     }
 

@@ -9,7 +9,6 @@ use raft_server::pb::etcdserverpb::cluster_client::ClusterClient;
 use std::collections::BTreeMap;
 use std::time::Duration;
 use tonic::Code;
-use tonic::transport::Channel;
 
 fn learner(peer: u16) -> pb::MemberAddRequest {
     pb::MemberAddRequest {
@@ -53,7 +52,7 @@ fn join(cluster: &[Member], sockets: Sockets) -> Member {
 }
 
 /// Asks for it until it is done. On a busy machine the leader may change, and nobody say whether it is.
-async fn promoted(admin: &mut ClusterClient<Channel>, id: u64) {
+async fn promoted(admin: &mut ClusterClient, id: u64) {
     let mut unsure = false;
     while let Err(why) = admin.member_promote(pb::MemberPromoteRequest { id }).await {
         if unsure && why.message().contains("can only promote a learner") {

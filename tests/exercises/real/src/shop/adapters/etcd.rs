@@ -12,7 +12,7 @@ use tonic::transport::{Channel, Endpoint};
 
 pub struct Etcd {
     name: String,
-    pool: Pool<KvClient<Channel>>,
+    pool: Pool<KvClient>,
     /// Counts the connections, so that each begins at another member.
     opened: AtomicUsize,
 }
@@ -26,7 +26,7 @@ impl Etcd {
         }
     }
 
-    async fn connect(&self) -> Result<KvClient<Channel>, Refusal> {
+    async fn connect(&self) -> Result<KvClient, Refusal> {
         self.channel().await.map(KvClient::new)
     }
 
