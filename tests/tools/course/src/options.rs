@@ -83,7 +83,7 @@ assignments up to this one, or else the named labs.
   --free-hints        hints cost no points
   --designs           keep the book's descriptions of the reference solutions
   --hunts LAB,LAB     release these labs' hunts and whole references; an assignment has `hunts` in the course file
-  --yes               include the references that the capstone or the hunts need, without asking
+  --yes               include the references that the capstone, the finale or the hunts need, without asking
 
 exit     0 done   2 usage   3 environment
 ";
