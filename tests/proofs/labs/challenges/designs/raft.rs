@@ -1,6 +1,4 @@
 //! The second right design of Your Own Consensus: the Raft lab's [`Kv`], under the same judge. No learner compiles this file.
-//!
-//! `tests/proofs/scripts/judge-raft-bugs.sh` runs these tests with each bug of the Raft lab.
 
 #[path = "../../../../graded/challenges/support/own_consensus.rs"]
 mod own_consensus;
