@@ -2,6 +2,7 @@
 //! it by operations. Given, except for the tasks in `catalog/`.
 
 mod entries;
+mod moves;
 mod queries;
 mod session_file;
 mod sessions;
@@ -12,7 +13,8 @@ pub use queries::{DEFAULT_WAIT, Held, MAX_WAIT};
 pub use sessions::{Session, Sessions};
 pub use snapshot::SNAPSHOT_FILE;
 
-use crate::instance::{By, CheckSpec, Instance, Service, SessionId, SessionSpec};
+use crate::Member;
+use crate::instance::{AgentName, By, CheckSpec, Instance, Service, SessionId, SessionSpec};
 use crate::message::{Index, Msg, Reply, Request, RequestId, Timer};
 use crate::numbers::Numbers;
 use crate::view::{CatalogView, KnownView};
@@ -72,6 +74,8 @@ pub struct Catalog {
     pub(crate) sessions: Sessions,
     /// The sessions as they are on disk.
     saved_sessions: SavedSessions,
+    /// The tombstones for which [`Entries::gone`] has no room.
+    set_aside: BTreeMap<(Member, AgentName), Tombstone>,
     numbers: Numbers,
     /// The operations that are notified when sessions end.
     listeners: BTreeSet<OpId>,
@@ -138,7 +142,7 @@ impl Catalog {
                 check,
                 by,
             } => self.register(cx, instance, check, by),
-            Request::Deregister { id, by } => match self.entries.deregister(now, &id, &by) {
+            Request::Deregister { id, by } => match self.deregister_instance(now, &id, &by) {
                 Some(service) => {
                     self.changed(cx, [service]);
                     Reply::Done
@@ -190,9 +194,8 @@ impl Catalog {
         check: Option<CheckSpec>,
         by: By,
     ) -> Reply {
-        let (id, index) = (instance.id.clone(), self.next());
-        let entries = &mut self.entries;
-        match entries.register_or_move(cx.now(), index, instance, check, by) {
+        let id = instance.id.clone();
+        match self.register_or_move(cx.now(), instance, check, by) {
             Registration::Gone(incarnation) => Reply::Gone(incarnation),
             Registration::Same => Reply::Done,
             Registration::Changed(services) => {
@@ -315,6 +318,7 @@ impl Node for Catalog {
             next_held: 0,
             sessions: Sessions::default(),
             saved_sessions: SavedSessions::default(),
+            set_aside: BTreeMap::new(),
             numbers: Numbers::boot(cx),
             listeners: BTreeSet::new(),
             sweep_at: None,
@@ -340,9 +344,9 @@ impl Node for Catalog {
             Timer::Sweep => {
                 let (now, index) = (cx.now(), self.next());
                 self.sweep_at = None;
-                let services = self.entries.sweep(now, index);
+                let services = self.sweep_instances(now, index);
                 self.changed(cx, services);
-                self.entries.forget(now, cx.cfg().forget_after);
+                self.forget_tombstones(now, cx.cfg().forget_after);
                 self.settle_sessions(cx, now);
                 self.plan_sweep(cx, now);
             }
@@ -409,7 +413,7 @@ impl Catalog {
     }
 
     /// What the registry knows about an instance.
-    pub fn entry(&self, id: &crate::Member) -> Option<&Entry> {
+    pub fn entry(&self, id: &Member) -> Option<&Entry> {
         self.entries.all.get(id)
     }
 

@@ -76,9 +76,6 @@ pub struct Entries {
     pub of: BTreeMap<Service, BTreeSet<Member>>,
     /// The tombstones: registrations that were removed, and that an agent may repeat.
     pub gone: BTreeMap<Member, Tombstone>,
-    /// An instance that has moved can have a tombstone from each of its agents, and `gone` has room
-    /// for one. The others wait here until a message of their agent arrives. No task needs them.
-    pub set_aside: BTreeMap<(Member, AgentName), Tombstone>,
 }
 
 impl Entries {
@@ -156,8 +153,13 @@ impl Entries {
         Some(entry)
     }
 
-    fn bury(&mut self, now: LocalTime, id: &Member, agent: &AgentName, incarnation: Incarnation) {
-        self.recall_tombstone(id, agent);
+    pub(super) fn bury(
+        &mut self,
+        now: LocalTime,
+        id: &Member,
+        agent: &AgentName,
+        incarnation: Incarnation,
+    ) {
         let older = self.gone.get(id).filter(|older| older.agent == *agent);
         let incarnation = older.map_or(incarnation, |older| older.incarnation.max(incarnation));
         let tombstone = Tombstone {
@@ -165,54 +167,7 @@ impl Entries {
             incarnation,
             since: now,
         };
-        self.put_tombstone(id, tombstone);
-    }
-
-    /// Stores a tombstone in `gone`, and sets aside that of another agent.
-    fn put_tombstone(&mut self, id: &Member, tombstone: Tombstone) {
-        let agent = tombstone.agent.clone();
-        let replaced = self.gone.insert(id.clone(), tombstone);
-        if let Some(other) = replaced.filter(|replaced| replaced.agent != agent) {
-            self.set_aside
-                .insert((id.clone(), other.agent.clone()), other);
-        }
-    }
-
-    /// If `agent` has a tombstone for `id`, it is in `gone` afterwards.
-    fn recall_tombstone(&mut self, id: &Member, agent: &AgentName) {
-        if let Some(tombstone) = self.set_aside.remove(&(id.clone(), agent.clone())) {
-            self.put_tombstone(id, tombstone);
-        }
-    }
-
-    /// As [`Entries::register`], for an instance that may have moved. The agent that loses the
-    /// instance gets a tombstone. Otherwise it would restore the old address at each comparison,
-    /// and the heartbeats from the new address would keep the old one passing.
-    pub(super) fn register_or_move(
-        &mut self,
-        now: LocalTime,
-        index: Index,
-        instance: Instance,
-        spec: Option<CheckSpec>,
-        by: By,
-    ) -> Registration {
-        let id = instance.id.clone();
-        if let By::Agent(agent, _) = &by {
-            self.recall_tombstone(&id, agent);
-        }
-        // A late message can take the instance from the agent where it really runs. Its next report
-        // then tells the program to register again. Without a check there are no reports, so that
-        // agent must stay free to repeat the registration.
-        let checked = self.all.get(&id).filter(|entry| entry.check.is_some());
-        let before = checked.map(|entry| entry.by.clone());
-        let registration = self.register(now, index, instance, spec, by);
-        if let Some(By::Agent(agent, incarnation)) = before {
-            let after = self.all.get(&id).map(|entry| &entry.by);
-            if !matches!(after, Some(By::Agent(owner, _)) if *owner == agent) {
-                self.bury(now, &id, &agent, incarnation);
-            }
-        }
-        registration
+        self.gone.insert(id.clone(), tombstone);
     }
 
     /// Removes an instance at the request of `by`. Returns its service, or `None` if it was not
@@ -260,9 +215,7 @@ impl Entries {
 
     /// Removes the tombstones that are older than `age`.
     pub fn forget(&mut self, now: LocalTime, age: Duration) {
-        let is_young = |tombstone: &Tombstone| now < tombstone.since + age;
-        self.gone.retain(|_, tombstone| is_young(tombstone));
-        self.set_aside.retain(|_, tombstone| is_young(tombstone));
+        self.gone.retain(|_, tombstone| now < tombstone.since + age);
     }
 
     /// The instances of `service`, in the order of their ids; only the passing ones if `passing` is
