@@ -19,6 +19,14 @@ await check('front page: a laptop shows the puzzle, from its goal to its control
   const { y, height } = await box('.lv-controls'), bottom = y + height + (await page.evaluate(() => scrollY));
   must(bottom <= LAPTOP.height, `the controls end at ${bottom} px`);
 });
+await check('front page: a phone shows the title, the first button and the customer’s card, without scrolling', async () => {
+  const phone = await open(site.url(''), { viewport: { width: 390, height: 844 }, reducedMotion: 'reduce' });
+  for (const part of [phone.locator('h1.front'), phone.getByRole('button', { name: 'Pause machine A' }), phone.locator('.cl-card').getByText('no invoice yet')]) {
+    const { y, height } = await part.boundingBox();
+    must(y >= 0 && y + height <= 844, `“${await part.textContent()}” is at ${y} px`);
+  }
+  await done(phone);
+});
 await check('front page: the puzzle is wider than the text', async () => {
   must((await box('live-run')).width > (await box('main')).width + 100, 'it is not');
 });

@@ -59,9 +59,10 @@ export class PuzzleSetting {
       again: () => this.startAgain(picture),
       guide: () => this.guide(picture),
     };
-    picture
-      .part('above')
-      .addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
+    for (const part of ['above', 'below'])
+      picture
+        .part(part)
+        .addEventListener('click', (event) => commands[clicked(event, '[data-do]')?.dataset.do ?? '']?.());
   }
 
   /** The label of the story's button that makes this move. @param {string} move */
@@ -128,12 +129,13 @@ export class PuzzleSetting {
     picture.root.dataset.puzzle = state;
     const bugStatus =
       this.bug && (fixed ? 'The bug is now switched off.' : `The code has a bug, ${this.bug.name}: ${this.bug.title}`);
+    // A story has its own button to begin with, so the help stands below the picture.
+    const help = html`<div class="lv-buttons"><button type="button" data-do="hint"
+ aria-expanded="${String(this.hinted)}">${icon('hint')}Hint</button>${button('show', 'eye', 'Show me')}</div>
+<p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p>`;
     patch(
       picture.part('above'),
-      html`<div class="lv-goal"><p><b>Goal:</b> ${puzzle.goal}</p>
-<div class="lv-buttons"><button type="button" data-do="hint"
- aria-expanded="${String(this.hinted)}">${icon('hint')}Hint</button>${button('show', 'eye', 'Show me')}</div>
-<p class="lv-hint" role="status">${this.hinted && puzzle.hint}</p></div>
+      html`<div class="lv-goal"><p><b>Goal:</b> ${puzzle.goal}</p>${!this.story && help}</div>
 <div class="lv-outcome lv-${state}${this.story && ' lv-story'}" role="status">${outcome}</div>`,
     );
     this.passFocus(picture);
@@ -143,7 +145,10 @@ export class PuzzleSetting {
 <span>${picture.inWords(move)}${skipped}</span> <time>${clock(timeOf(move))}</time></li>`;
     });
     const list = moves.length > 0 && html`<ol aria-label="Moves">${moves}</ol>`;
-    patch(picture.part('below'), html`<div class="lv-made"><p class="lv-code">${bugStatus}</p>${list}</div>`);
+    patch(
+      picture.part('below'),
+      html`<div class="lv-made"><p class="lv-code">${bugStatus}</p>${this.story && help}${list}</div>`,
+    );
   }
 
   /** @param {Picture} picture */
