@@ -220,7 +220,6 @@ ${grid}<path class="lc-axis" d="M${left} 18V${base - 44}H${width - 8}"/>${xTicks
       box.append(set, says, answer);
       this.append(box);
       addEventListener('beforeprint', () => ((answer.hidden = false), (answer.open = true)));
-      this.addEventListener('keydown', (event) => event.key.startsWith('Arrow') && event.stopPropagation());
       set.addEventListener('change', (event) => {
         const at = Number(/** @type {HTMLInputElement} */ (event.target).value),
           good = at === right;

@@ -40,8 +40,6 @@
     }
 
     async connectedCallback() {
-      // mdBook turns the page at ← and → wherever the focus is.
-      this.addEventListener('keydown', (event) => event.key.startsWith('Arrow') && event.stopPropagation());
       // The recorded run is not drawn while it is unknown whether the reader will see it.
       this.say('loading', 'The simulator is loading…');
       const engine = await this.engine();

@@ -7,12 +7,12 @@
 // --pages: the checks that open page after page take only these pages of the real book, such as `lock/`.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
-import http from 'node:http';
 import path from 'node:path';
 import { addresses } from './addresses.mjs';
 import { areAccessible, drawTheirFigures, fitAPhone, pageOf, pagesOf } from './each-page.mjs';
 import { histories } from './history.mjs';
 import { practice } from './practice.mjs';
+import { request } from './programs.mjs';
 import { reading } from './reading.mjs';
 import { longRuns } from './runs.mjs';
 import { schedules } from './schedule.mjs';
@@ -211,16 +211,6 @@ async function otherWays() {
   if (given.book) await drawTheirFigures(given.book, pagesToOpen(given.book));
 }
 
-const ask = (url, options, body) => new Promise((resolve, reject) => {
-  const request = http.request(url, options, (answer) => {
-    let text = '';
-    answer.on('data', (piece) => (text += piece));
-    answer.on('end', () => resolve({ status: answer.statusCode, text }));
-  });
-  request.on('error', reject);
-  request.end(body);
-});
-
 async function served() {
   const { url, site } = given, stage = new URL('lock/1-figures.html', url).href;
   const write = (name, text) => {
@@ -310,11 +300,11 @@ async function served() {
     await done(replay);
   });
   await check('served: a foreign Host, a foreign Origin and a way out are refused', async () => {
-    const foreign = await ask(url, { headers: { Host: 'book.example' } });
+    const foreign = await request(url, { headers: { Host: 'book.example' } });
     must(foreign.status === 421 && foreign.text.includes('127.0.0.1'), `Host: ${foreign.status}`);
-    const post = { method: 'POST', headers: { Origin: 'http://book.example' } };
-    must((await ask(new URL('.lab/hint', url), post, '{}')).status === 403, 'Origin');
-    const out = await ask(url, { path: '/..%2f..%2fetc/passwd' });
+    const post = { method: 'POST', headers: { Origin: 'http://book.example' }, body: {} };
+    must((await request(new URL('.lab/hint', url), post)).status === 403, 'Origin');
+    const out = await request(new URL('/..%2f..%2fetc/passwd', url));
     must(out.status === 404, `path: ${out.status}`);
   });
 }
@@ -335,13 +325,7 @@ async function stock() {
 
 await accessibility();
 await player();
-if (given.book) await longRuns(given.book);
-if (given.book) await histories(given.book);
-if (given.book) await schedules(given.book);
-if (given.book) await practice(given.book);
-if (given.book) await addresses(given.book);
-if (given.book) await reading(given.book);
-if (given.book) await shortCourse(given.book);
+if (given.book) for (const checks of [longRuns, histories, schedules, practice, addresses, reading, shortCourse]) await checks(given.book);
 await chartsAndQuestions();
 await otherWays();
 if (given.stock && given.book) await stock();
