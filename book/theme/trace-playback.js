@@ -232,7 +232,8 @@ const TracePlayback = (() => {
         this.$(selector).setAttribute(name, String(to));
       this.i = i;
       this.x = at;
-      set('clipPath rect', 'width', at + 21);
+      // A check can fail some time after the last event.
+      set('clipPath rect', 'width', (i === this.last ? s.x(this.run.end) : at) + 21);
       set('.tp-cursor', 'transform', `translate(${at})`);
       set('.tp-cursor rect', 'transform', `translate(${pill - at})`);
       set('.tp-cursor text', 'x', pill - at);

@@ -70,8 +70,6 @@
       this.dataset.ready = 'far';
       // The list that stands there until then scrolls, so the keyboard must reach it.
       for (const list of all(this, '.trace-events')) list.tabIndex = 0;
-      // mdBook turns the page at ← and → wherever the focus is.
-      this.addEventListener('keydown', (event) => event.key.startsWith('Arrow') && event.stopPropagation());
       addEventListener('beforeprint', () => {
         this.draw();
         for (const player of this.players) player.drawForPaper();
@@ -102,7 +100,7 @@
     }
 
     /**
-     * The list's sentences, with the protocol's names for messages there too.
+     * The list's sentences, with the protocol's names for messages there too, and without raw records.
      * @param {Trace} trace @param {HTMLElement[]} texts
      */
     named(trace, texts) {
@@ -111,9 +109,9 @@
         if (e.k === 'send' || e.k === 'dup') sent.set(e.id, e.k === 'send' ? e.m || '' : sent.get(e.of));
         const text = ['send', 'dup', 'recv', 'drop'].includes(e.k) && sent.get(e.id),
           name = text && TraceLabs.message(trace, text).text;
-        if (texts[i] && text && name !== text)
-          texts[i].textContent = texts[i].textContent.replace(`“${text}”`, () => `“${name}”`);
-        return texts[i] ? texts[i].textContent : '';
+        if (!texts[i]) return '';
+        const sentence = text ? texts[i].textContent.replace(`“${text}”`, () => `“${name}”`) : texts[i].textContent;
+        return (texts[i].textContent = TraceLabs.withoutRecords(trace.lab, sentence));
       });
     }
 
@@ -121,8 +119,9 @@
     mount(figure, trace) {
       const items = all(figure, '.trace-events > li'),
         broken = figure.querySelector('.trace-violation');
-      const verdict = broken && broken.querySelector('strong');
-      if (verdict) verdict.textContent = TraceRun.named(verdict.textContent);
+      const [verdict, reason] = broken?.childNodes ?? [];
+      if (verdict) verdict.textContent = TraceRun.named(verdict.textContent ?? '');
+      if (reason) reason.textContent = TraceLabs.withoutRecords(trace.lab, reason.textContent ?? '');
       const said = this.named(
         trace,
         items.map((li) => all(li, '.trace-text')[0]),

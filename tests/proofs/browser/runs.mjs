@@ -25,18 +25,35 @@ async function stateTexts([html, module]) {
   return [...texts];
 }
 
+// Runs in the page: the sentences of a run as the player words them. Drawing every run would take minutes.
+function sentences(html) {
+  /* global TraceLabs */
+  const figure = new DOMParser().parseFromString(html, 'text/html'), { lab } = JSON.parse(figure.querySelector('script').textContent);
+  return [...figure.querySelectorAll('.trace-text, .trace-violation')].map((one) => TraceLabs.withoutRecords(lab, one.textContent));
+}
+
+// A field in braces, a piece of JSON, or a path into it. A set such as {S1, S2} is no record.
+const RECORD = /\{ ?"?[a-z]\w*"?:|\w:[{[]|,\w+:\S|\}\}|\]\]|[a-z]\.\d+\.[a-z]/i;
 // Braces, a record in brackets, an empty field, or a value that a drawing did not expect.
 const DUMP = /[{}]|\([^()]* · [^()]*\)|· +·|undefined|NaN|null|\[object/;
 
-export async function cardsOfRuns(book) {
+async function cardsOfRuns(book) {
   const site = await serve(book), figures = figuresOf(book), page = await open(site.url('lock/when-not.html'));
-  await check(`player: none of ${figures.size} runs shows a node's state as a dump, at any event`, async () => {
+  await check(`player: none of ${figures.size} runs shows a node's state or a message as a dump, at any event`, async () => {
     const dumps = [];
     for (const [name, html] of figures) {
       const texts = await page.evaluate(stateTexts, [html, site.url('assets/live/recorded.js')]);
-      dumps.push(...texts.filter((text) => DUMP.test(text)).slice(0, 1).map((text) => `${name}: ${text}`));
+      const dump = texts.find((text) => DUMP.test(text)) ?? (await page.evaluate(sentences, html)).find((text) => RECORD.test(text));
+      if (dump) dumps.push(`${name}: ${dump}`);
     }
     must(!dumps.length, `${dumps.length} do:\n${dumps.join('\n')}`);
+  });
+  await check('player: the diagram, the list and the verdict put a record into words', async () => {
+    for (const [name, words] of [['capstone/publish-draft', 'swap order/ann-1: ann buys hamlet seat 0'], ['rpc/a1-bug', 'Request · id 1.1 · amount 1']]) {
+      await show(page, figures.get(name));
+      const texts = await page.locator('.tp-labels text, .trace-text, .tp-broken').allTextContents();
+      must(texts.join().includes(words) && !texts.some((text) => RECORD.test(text)), texts.join('\n'));
+    }
   });
   await check('player: the nodes are the cards of the live picture, and their fields show only on request', async () => {
     for (const name of ['raft/g14a-bug', 'lock/d4-bug', 'two-phase-commit/blocked']) {
@@ -73,7 +90,7 @@ export async function longRuns(book) {
     const drawn = (await page.locator('.tp-labels text').allTextContents()).join('\n'), told = (await page.locator('.trace-text').allTextContents()).join('\n');
     for (const [where, text] of [['diagram', drawn], ['list', told]]) {
       for (const name of ['RequestVote', 'PreVote', 'AppendEntries']) must(text.includes(name), `${name} is not in the ${where}`);
-      must(!/would you\?|vote for me/.test(text), `the ${where} has other words`);
+      must(!/vote (granted|refused)/.test(text), `the ${where} has other words`);
     }
     await page.locator('.trace-text', { hasText: 'RequestVote' }).first().evaluate((el) => el.click());
     must((await page.locator('.tp-said').textContent()).includes('“RequestVote · term'), 'the caption has other words');

@@ -1,6 +1,7 @@
 // A live picture: the cluster with its invariants, its newest events, its controls and its time diagram.
 /** @import {Frame, Pick, Point, Run, Scene, Story} from './types.js' */
 /** @import {Engine} from './engine.js' */
+/* global TraceLabs */
 import { Cluster } from './cluster.js';
 import { Controls } from './controls.js';
 import { Markup, clicked, element, find, html, patch } from './html.js';
@@ -77,7 +78,8 @@ export class Picture {
   }
 
   /** @param {Parameters<typeof Picture.of>[0]} given @param {Cluster} cluster */
-  constructor({ engine, setting, frame, address }, cluster) {
+  constructor({ lab, engine, setting, frame, address }, cluster) {
+    this.lab = lab;
     this.setting = setting;
     this.cluster = cluster;
     this.root = element(FRAME);
@@ -135,6 +137,7 @@ export class Picture {
     await playback.hold(open);
     const menu = menuOf(pick, this.cluster),
       ended = { ...menu, note: 'The run has ended. Go back in time to make a move.', groups: [] };
+    menu.note &&= TraceLabs.withoutRecords(this.lab, menu.note);
     const action = await choose(this.part('stage'), at, playback.ended ? ended : menu);
     if (action) playback.act(action);
     playback.release(open);
@@ -186,7 +189,9 @@ export class Picture {
         .filter((event) => (!event.dull && !['write', 'sync'].includes(event.kind)) || (event === newest && !playing))
         .slice(-3);
     if (!events.length && playing) return;
-    const lines = events.map((event) => html`<time>${clock(event.t)}</time> <span>${event.text}</span>`);
+    const lines = events.map(
+      ({ t, text }) => html`<time>${clock(t)}</time> <span>${TraceLabs.withoutRecords(this.lab, text)}</span>`,
+    );
     said.ariaLive = playing ? 'off' : 'polite';
     patch(said, lines.pop() ?? html``);
     patch(find(this.part('events'), 'ol'), html`${lines.map((line) => html`<li>${line}</li>`)}`);
