@@ -42,15 +42,17 @@ await check('front page: its one strong button leads to the solution, which is i
 await check('front page: the solved puzzle leads on to the first stage', async () => {
   assert.deepEqual(await targets('.lv-outcome a'), ['rpc/1-retry.html']);
 });
-await check('front page: while the simulator is compiled, a still of the same puzzle stands there', async () => {
-  const compiling = await serve(process.argv[2], { 'assets/live/engines.json': () => '{"lock":{"server":"/compiler"}}' });
-  const early = await open('about:blank');
-  await early.route('**/compiler', () => {});
-  await early.goto(compiling.url(''));
-  await early.locator('live-run[data-state=compiling] .drawing').getByText('invoice 4711').first().waitFor();
-  assert.equal(await early.locator('live-run :is(trace-player, a):visible').count(), 0);
-  await done(early);
-});
+for (const [state, engine] of [['compiling', { server: '/slow' }], ['loading', { module: 'slow' }]]) {
+  await check(`front page: while the simulator is ${state}, a still of the same puzzle stands there`, async () => {
+    const slow = await serve(process.argv[2], { 'assets/live/engines.json': () => JSON.stringify({ lock: engine }) });
+    const early = await open('about:blank');
+    await early.context().route('**/slow', () => {});
+    await early.goto(slow.url(''));
+    await early.locator(`live-run[data-state=${state}] .drawing`).getByText('invoice 4711').first().waitFor();
+    assert.equal(await early.locator('live-run :is(trace-player, a):visible').count(), 0);
+    await done(early);
+  });
+}
 await check('map: it links to each lab and each challenge', async () => {
   const wanted = (await targets('#mdbook-sidebar a')).filter((name) => /^challenges\/\d|^(?!challenges).*\/README\.html$/.test(name));
   assert.deepEqual((await targets('.course-map a')).sort(), wanted.sort());

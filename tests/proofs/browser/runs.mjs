@@ -49,7 +49,7 @@ async function cardsOfRuns(book) {
     must(!dumps.length, `${dumps.length} do:\n${dumps.join('\n')}`);
   });
   await check('player: the diagram, the list and the verdict put a record into words', async () => {
-    for (const [name, words] of [['capstone/publish-draft', 'swap order/ann-1: ann buys hamlet seat 0'], ['rpc/a1-bug', 'Request · id 1.1 · amount 1']]) {
+    for (const [name, words] of [['capstone/sell-corrected', 'swap order/ann-1: ann buys hamlet seat 0'], ['capstone/publish-draft', 'the ticket of order ann-1'], ['rpc/a1-bug', 'Request · id 1.1 · amount 1']]) {
       await show(page, figures.get(name));
       const texts = await page.locator('.tp-labels text, .trace-text, .tp-broken').allTextContents();
       must(texts.join().includes(words) && !texts.some((text) => RECORD.test(text)), texts.join('\n'));
