@@ -47,7 +47,10 @@ fn figure_2(log: &[u64], leader: &[u64], prev: usize, n: usize) -> (Vec<u64>, Op
 #[test]
 fn a_follower_keeps_what_matches() {
     grade("Figure 2", |t| {
-        for (leader, log) in pairs(4) {
+        // A failure is easiest to understand if the leader has all of the follower's entries.
+        let mut pairs = pairs(4);
+        pairs.sort_by_key(|(leader, log)| !leader.starts_with(log));
+        for (leader, log) in pairs {
             for prev in 0..=leader.len() {
                 for n in 0..=(leader.len() - prev).min(3) {
                     for commit in [0, prev as u64, leader.len() as u64 + 1] {
