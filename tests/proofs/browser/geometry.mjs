@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { check, done, finish, must, open } from './harness.mjs';
 
 // The runs with the most events, the most nodes and the most messages at once, and short runs that end with a violation.
-const SAMPLE = ['raft/g8a', 'raft/g8c-bug', 'raft/g1-bug', 'lock/d13b', 'lock/d14', 'lock/d4-bug', 'cache/stand-in', 'cache/c3-bug', 'message-log/e12b-bug', 'two-phase-commit/f12a'];
+const SAMPLE = ['raft/g8a', 'raft/g8c-bug', 'raft/g1-bug', 'lock/d5a', 'lock/d14', 'lock/d4-bug', 'cache/stand-in', 'cache/c3-bug', 'message-log/e12b-bug', 'two-phase-commit/f12a'];
 const SCREENS = [{ width: 390, height: 844 }, { width: 1366, height: 768 }];
 
 // The HTML of each run that a page of the book shows, by its name.
