@@ -249,8 +249,12 @@ impl Entries {
                 Some(By::Program) => true,
                 None => false,
             };
-            // In any case, because the agent's registration may still be on its way.
-            self.bury(now, id, agent, *life);
+            // The agent's registration may still be on its way, so it gets a tombstone. But a
+            // tombstone of the agent that had the instance before stays.
+            let replaces = self.gone.get(id).is_some_and(|older| older.agent != *agent);
+            if !is_another || !replaces {
+                self.bury(now, id, agent, *life);
+            }
             if is_another {
                 return None;
             }

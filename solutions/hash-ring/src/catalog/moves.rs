@@ -54,8 +54,17 @@ impl Catalog {
     ) -> Option<Service> {
         self.recall_tombstone(id, by);
         let older = self.entries.gone.get(id).cloned();
+        // `Entries::deregister` may keep another agent's tombstone instead of writing this one's.
+        let is_in_the_way =
+            |it: &Tombstone| matches!(by, By::Agent(agent, _) if *agent != it.agent);
+        if older.as_ref().is_some_and(is_in_the_way) {
+            self.entries.gone.remove(id);
+        }
         let service = self.entries.deregister(now, id, by);
-        self.keep_if_replaced(id, older);
+        if let Some(older) = older {
+            self.entries.gone.entry(id.clone()).or_insert(older.clone());
+            self.keep_if_replaced(id, Some(older));
+        }
         service
     }
 
