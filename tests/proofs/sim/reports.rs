@@ -99,7 +99,8 @@ mod inner {
     fn noted() {
         grade("T-I1", |t| {
             t.script(&odd::scenario(odd::Odd::Notes), (), |w| {
-                w.op(node::Addr(0), 7);
+                let id = w.op(node::Addr(0), 7);
+                w.cancel(id);
                 w.expect(w.view(node::Addr(1)) == Some(7), "7 was passed on");
             });
         });
@@ -218,11 +219,13 @@ fn what_a_node_noted_stands_under_its_failed_test_or_in_the_trace() {
     let (record, printed) = run("noted", &[]);
     assert_eq!(record["outcome"], "failed");
     assert!(printed.contains(line), "{printed}");
+    assert!(!printed.contains("notes: “the client"), "{printed}");
     let path = PathBuf::from(env!("CARGO_TARGET_TMPDIR")).join("noted");
     let asked = ("LAB_TRACE", path.to_str().expect("a path in UTF-8"));
     assert!(!run("noted", &[asked]).1.contains(line));
     let told = fs::read_to_string(path).expect("the trace was written");
     assert!(told.contains("passes 7 on"), "{told}");
+    assert!(told.contains("goes away"), "{told}");
 }
 
 #[test]

@@ -24,7 +24,7 @@ pub enum Odd {
     AnswersMessages,
     /// Panics when it starts a second time, and else at its third operation.
     PanicsInTwoPlaces,
-    /// It says what it does.
+    /// It says what it does, and never answers.
     Notes,
     /// An answer to an operation that nobody asked.
     AnswersNobody,
@@ -108,7 +108,7 @@ impl Node for Pair {
                 map.keys().for_each(|k| cx.send(other, number(*k)));
             }
             Odd::Static => cx.send(other, number(CALLS.fetch_add(1, Ordering::Relaxed))),
-            Odd::Notes => cx.note(format!("passes {n} on")),
+            Odd::Notes => return cx.note(format!("passes {n} on")),
             Odd::Stranger => cx.send(Addr(7), number(n)),
             Odd::LossyWire => cx.send(other, Number { n, hidden: 5 }),
             Odd::Panics => panic!("the sum is {}", self.sum),

@@ -125,12 +125,10 @@ impl Lines {
     }
 
     pub(super) fn begin_text(&mut self, k: Kind, t: u64, n: Addr, text: String) {
-        // The book's traces are scripts, and need no such mark.
-        let is_marked = self.is_detailed() || self.head.seed.is_some();
         let event = self.begin(k, t, n);
         event.m = text;
         match k {
-            Kind::Note if is_marked => event.detail().begins = true,
+            Kind::Note => event.detail().begins = true,
             Kind::Crash => self.losses(t, n),
             _ => {}
         }
