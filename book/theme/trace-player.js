@@ -60,12 +60,22 @@
     }
   };
 
+  /** Names the broken invariant, and puts the records in its reason into words. @param {HTMLElement} figure */
+  const wordVerdict = (figure, lab = figure.dataset.trace?.split('/')[0] ?? '') => {
+    const [verdict, reason] = figure.querySelector('.trace-violation')?.childNodes ?? [];
+    if (verdict) verdict.textContent = TraceRun.named(verdict.textContent ?? '');
+    if (reason) reason.textContent = TraceLabs.withoutRecords(lab, reason.textContent ?? '');
+  };
+
   class TracePlayer extends HTMLElement {
     /** @type {InstanceType<typeof TracePlayback>[]} */
     players = [];
 
     connectedCallback() {
-      if (document.getElementById('whole-book')) this.dataset.ready = 'list';
+      if (document.getElementById('whole-book')) {
+        this.dataset.ready = 'list';
+        for (const figure of all(this, '.trace')) wordVerdict(figure);
+      }
       if (this.dataset.ready) return;
       this.dataset.ready = 'far';
       // The list that stands there until then scrolls, so the keyboard must reach it.
@@ -119,9 +129,7 @@
     mount(figure, trace) {
       const items = all(figure, '.trace-events > li'),
         broken = figure.querySelector('.trace-violation');
-      const [verdict, reason] = broken?.childNodes ?? [];
-      if (verdict) verdict.textContent = TraceRun.named(verdict.textContent ?? '');
-      if (reason) reason.textContent = TraceLabs.withoutRecords(trace.lab, reason.textContent ?? '');
+      wordVerdict(figure, trace.lab);
       const said = this.named(
         trace,
         items.map((li) => all(li, '.trace-text')[0]),

@@ -55,6 +55,14 @@ async function cardsOfRuns(book) {
       must(texts.join().includes(words) && !texts.some((text) => RECORD.test(text)), texts.join('\n'));
     }
   });
+  await check('player: so does a verdict in the whole book for printing', async () => {
+    const paper = await emptyPage(book), raw = [...figures.values()].filter((html) => /trace-violation.*&#123; ?\w+:/.test(html));
+    await paper.evaluate(() => (document.head.id = 'whole-book'));
+    await show(paper, raw.join(''));
+    const texts = await paper.locator('.trace-violation').allTextContents();
+    must(texts.length > 0 && !texts.some((text) => RECORD.test(text)), texts.join('\n'));
+    await done(paper);
+  });
   await check('player: the nodes are the cards of the live picture, and their fields show only on request', async () => {
     for (const name of ['raft/g14a-bug', 'lock/d4-bug', 'two-phase-commit/blocked']) {
       await show(page, figures.get(name));
