@@ -129,3 +129,17 @@ fn invalid(file: &Path, message: String) -> Error {
         message,
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_puzzle_of_release_0_4_needs_no_ending() {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        let text = "title = 'T'\ngoal = 'G'\nhint = 'H'\nlesson = 'L'\nscene = 'S'\n\
+            invariant = 'I'\nseed = 1\nstart = 0\nuntil = 9\nsolution = []\n";
+        std::fs::write(&file, text).unwrap();
+        assert_eq!(puzzle(file.path(), &[], &[]).unwrap()["ending"], "");
+    }
+}
