@@ -259,6 +259,26 @@ fn a_merge_refuses_to_choose_between_sections() {
 }
 
 #[test]
+fn an_old_part_does_not_take_back_a_later_excuse() {
+    let class = sections("merge_stale", "Bo,2,B,,", ["", ""]);
+    let merge = || class.copy.lab("course merge a b --report canvas");
+    merge().ends_with(0);
+    let grade = |part: &str, rows: &str| {
+        let roster = format!("Student,ID,Section,Group,toy (5)\n{rows}\n");
+        class.copy.write("list", &roster);
+        let options = format!("--no-sandbox --roster list --out {part}");
+        class.grade(&options).ends_with(0);
+    };
+    grade("results", "Ann,1,A,Owls,EX\nBo,2,B,,");
+    // This section's roster is new, so it counts.
+    grade("b", "Bo,2,B,,EX");
+    let said = merge();
+    said.ends_with(0).has("has replaced the roster of a,");
+    said.has("without Ann (excused)")
+        .has("without Bo (excused)");
+}
+
+#[test]
 fn a_merge_that_is_stopped_keeps_the_class() {
     let class = sections("merge_stopped", "Bo,2,B,,", ["", ""]);
     class.copy.write("results/students/Bo", "not a folder");

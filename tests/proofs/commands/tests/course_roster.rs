@@ -198,6 +198,20 @@ fn a_worksheet_in_another_language_is_matched_by_id_and_gets_its_words_back() {
 }
 
 #[test]
+fn a_plain_list_keeps_the_words_and_the_grades_of_an_earlier_worksheet() {
+    let class = Class::new("roster_plain_list");
+    let worksheet = "ID,Vollständiger Name,S,Bewertung,M,T (a),T (b)\n\
+        Teilnehmer/in7,Mia Chen,,12.00,30.00,-,-\nTeilnehmer/in9,Bo Kim,,,30.00,-,-\n";
+    let files = [worksheet, "Name\nMia Chen\nBo Kim\n"].map(|roster| {
+        class.copy.write("list", roster);
+        let said = class.grade("--no-sandbox --roster list --report moodle");
+        said.ends_with(0).has("without Mia Chen");
+        class.copy.read("results/moodle.csv")
+    });
+    assert_eq!(files[0], files[1]);
+}
+
+#[test]
 fn a_placeholder_or_another_students_id_names_no_group() {
     let class = Class::new("roster_false_groups");
     class.copy.write(

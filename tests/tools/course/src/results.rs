@@ -72,6 +72,9 @@ pub struct Course {
     pub named_title: Option<String>,
     /// The whole roster, also in a shard. A later run without `--roster` uses it.
     pub roster: Option<Roster>,
+    /// The digests of the rosters that these results have had before.
+    #[serde(default)]
+    pub earlier_rosters: BTreeSet<String>,
     /// Whether a run had `--groups`. Only `--replace` for the whole class takes that back.
     #[serde(default)]
     pub is_group_work: bool,
@@ -109,11 +112,17 @@ impl Course {
         self.is_scaled |= other.is_scaled;
         self.digests.extend(other.digests.iter().cloned());
         self.handed_in.extend(other.handed_in.iter().cloned());
+        self.earlier_rosters.extend(other.known_rosters());
         match (&mut self.roster, &other.roster) {
             (Some(roster), Some(old)) => roster.complete(old, self.is_group_work),
             (None, old) => self.roster.clone_from(old),
             (Some(_), None) => {}
         }
+    }
+
+    fn known_rosters(&self) -> impl Iterator<Item = String> {
+        let current = self.roster.iter().map(Roster::digest);
+        current.chain(self.earlier_rosters.iter().cloned())
     }
 
     /// The rows, without uploads. Results of release 0.1.0 know only their names.

@@ -18,6 +18,7 @@ use std::fs;
 use std::path::Path;
 use unicode_normalization::UnicodeNormalization;
 use worksheet::Worksheet;
+use xxhash_rust::xxh3::xxh3_128;
 
 const MAX_BYTES: u64 = 16 << 20;
 /// The header is among the first rows of the file.
@@ -43,18 +44,48 @@ impl Roster {
             self.maxima.clone_from(&earlier.maxima);
         }
         let lacks_groups = is_group_work && self.students.iter().all(|it| it.group.is_empty());
+        // A plain list does not take back the words and the grades of Moodle's worksheet.
+        let is_plain = self.worksheet.is_none() && self.assignments.is_empty();
+        let worksheet = earlier.worksheet.as_ref().filter(|_| is_plain);
         let index = index::Index::new(&earlier.students, "", "");
         for student in &mut self.students {
             let Some(row) = index.find(student).student() else {
                 continue;
             };
+            let old = &earlier.students[row];
             if student.alias.is_empty() {
-                student.alias.clone_from(&earlier.students[row].alias);
+                student.alias.clone_from(&old.alias);
             }
             if lacks_groups {
-                student.group.clone_from(&earlier.students[row].group);
+                student.group.clone_from(&old.group);
+            }
+            if let Some(words) = worksheet {
+                student.moodle_id.clone_from(&old.moodle_id);
+                student.graded_at.clone_from(&old.graded_at);
+                if let Some(grade) = old.grades.get(&words.grade) {
+                    let entry = student.grades.entry(words.grade.clone());
+                    entry.or_insert(grade.clone());
+                }
             }
         }
+        self.worksheet = self.worksheet.take().or(worksheet.cloned());
+    }
+
+    /// Identifies the roster by its content.
+    pub fn digest(&self) -> String {
+        let content = serde_json::json!(self).to_string();
+        format!("{:032x}", xxh3_128(content.as_bytes()))
+    }
+
+    /// Replaces each student's entry by the one in `newer`, and drops the students whom `newer` lacks.
+    pub fn refresh(&mut self, newer: &Roster) {
+        let index = index::Index::new(&newer.students, "", "");
+        let rows = self.students.iter().flat_map(|it| index.find(it).rows);
+        let rows = BTreeSet::from_iter(rows).into_iter();
+        *self = Roster {
+            students: rows.map(|row| newer.students[row].clone()).collect(),
+            ..newer.clone()
+        };
     }
 
     /// Adds the students whom only `other` has. Fails if two sections would then share a group by chance.

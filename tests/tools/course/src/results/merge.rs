@@ -13,15 +13,21 @@ use std::path::Path;
 pub fn command(mut options: Merge) -> Result<bool, Error> {
     let parts = &options.parts;
     let courses = parts.iter().map(|part| Course::read(part));
-    let courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
+    let mut courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
+    let assignment = courses.iter().find_map(|it| it.assignment.as_deref());
+    siblings::choose(&mut options.output, assignment, &courses[0].lab)?;
+    let out = &options.output.folder;
+    let earlier = Course::earlier(out)?;
+    if let Some(earlier) = &earlier {
+        for (folder, course) in parts.iter().zip(&mut courses) {
+            refresh_roster(course, folder, earlier);
+        }
+    }
     let shards = parts.iter().zip(&courses);
     let shards: Vec<Part> = shards
         .map(|(folder, course)| Part::read(folder, course))
         .collect();
     let mut whole = joined(&shards, &options.output)?;
-    siblings::choose(&mut options.output, whole.assignment.as_deref(), &whole.lab)?;
-    let out = &options.output.folder;
-    let earlier = Course::earlier(out)?;
     match &earlier {
         Some(earlier) => continue_from(earlier, &mut whole, &shards, &options)?,
         None => siblings::find(out, &whole.lab, whole.stages.as_ref())
@@ -85,6 +91,30 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     Ok(missing.is_empty() && is_decided)
 }
 
+/// A part that is merged again must not bring back a roster that a later run has replaced.
+fn refresh_roster(part: &mut Course, folder: &Path, stored: &Course) {
+    let (Some(roster), Some(newer)) = (&mut part.roster, &stored.roster) else {
+        return;
+    };
+    if !stored.earlier_rosters.contains(&roster.digest()) {
+        return;
+    }
+    let before = roster.students.clone();
+    roster.refresh(newer);
+    if roster.students != before {
+        style::put(&format!(
+            "note: a later run has replaced the roster of {}, so the later roster counts. `course grade --roster` changes it\n",
+            folder.display()
+        ));
+    }
+    for (name, who) in &mut part.identities {
+        let now = stored.identities.get(name);
+        if let Some(now) = now.filter(|it| rows::may_be_same(who, it)) {
+            who.clone_from(now);
+        }
+    }
+}
+
 /// Adds to `whole` what only the stored results know. Fails if the parts cannot be added to them.
 fn continue_from(
     earlier: &Course,
@@ -119,17 +149,20 @@ fn continue_from(
     let mut counted = (shards.iter()).filter_map(|it| it.course.counted_stages(it.folder));
     let stages = earlier.counted_stages(out);
     let stages = stages.filter(|old| counted.any(|new| new != *old));
-    let is_key_accepted = earlier.seed_key_id == whole.seed_key_id || options.new_key;
-    let advice = match lost.or(stages.map(|it| format!("--stages {it}"))) {
-        _ if !earlier.keeps_work(out, is_graded_again) => return add(whole, earlier),
-        None if is_key_accepted => return add(whole, earlier),
-        None => "another seed key. Grade the parts with the same --seed-key, so that all get the same tests, or add --new-key".into(),
-        Some(option) => format!("other options. Grade the parts with `{option}` too"),
-    };
-    Err(Error::Usage(format!(
-        "the students in {} were graded with {advice}",
-        out.display()
-    )))
+    if earlier.keeps_work(out, is_graded_again) {
+        let graded = format!("the students in {} were graded with", out.display());
+        if let Some(option) = lost.or(stages.map(|it| format!("--stages {it}"))) {
+            return Err(Error::Usage(format!(
+                "{graded} other options. Grade the parts with `{option}` too"
+            )));
+        }
+        if earlier.seed_key_id != whole.seed_key_id && !options.new_key {
+            return Err(Error::Usage(format!(
+                "{graded} another seed key. Grade the parts with the same --seed-key, so that all get the same tests, or add --new-key"
+            )));
+        }
+    }
+    add(whole, earlier)
 }
 
 /// Unlike `--roster` in a later run, a part takes no student off the roster, because it may be only one section.
@@ -160,6 +193,7 @@ fn joined(shards: &[Part], output: &Output) -> Result<Course, Error> {
         shard: Shard::WHOLE,
         skipped: skipped.into_iter().collect(),
         kept: BTreeSet::new(),
+        earlier_rosters: parts[0].known_rosters().collect(),
         ..parts[0].clone()
     };
     for part in &parts[1..] {
