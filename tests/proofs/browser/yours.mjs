@@ -30,6 +30,10 @@ const VARIANTS = {
 const MISTAKES = [
   ['ring', RING, 'first_at(self.space.position(key))', 'first_at(0)', /misses the next point clockwise/],
   ['ring', RING, 'first_at(self.space.position(key))', 'first_at(key.saturating_add(1))', /exactly on a point/],
+  ['ring', RING, 'if self.members.contains_key(&member)', 'if false', /smaller example.*weight of fox changes/],
+  ['ring', RING, 'first_at(self.space.position(key))', 'first_at(key)', /smaller example.*task 1\.3/],
+  ['ring', RING, 'self.points.find(fresh)', 'self.points.next().filter(fresh)', /smaller example.*task 1\.4.*gives nothing/],
+  ['ring', RING, 'points.remove(&self.point(member, replica))', 'points.remove(&self.point(member, 0))', /smaller example.*owl leave/],
   ['maps', RING, 'points.remove(&self.point(member, replica))', 'points.remove(&self.point(member, 0))', /Ring: .*has left/],
   ['maps', 'hash-ring/src/rendezvous.rs', '(member, key)', '(member, key % members.len() as u64)', /Rendezvous: .*their server stays/],
   ['maps', 'hash-ring/src/maglev.rs', 'members.sort();', '', /Maglev: another order of the same servers/],
@@ -285,7 +289,8 @@ async function verdicts(run) {
       const [verdict] = await learner.runs(() => [solve(`${run.lab}/src`), save(file, old, changed)]);
       if (verdict === 'elsewhere') await learner.root.getByRole('button', { name: 'Show me' }).press('Enter');
       assert.match((await learner.verdict())[1], wanted);
-      assert.ok(await learner.find('.fg-wrong').count());
+      // A probe's example is not drawn, so nothing in the drawing may be marked for it.
+      assert.equal((await learner.find('.fg-wrong').count()) === 0, wanted.source.startsWith('smaller example'));
       await accessible(learner.page, ['navy', 'light'], run.selector);
     });
   }

@@ -21,6 +21,7 @@ import { compute, isWrong, review, tryHardCases } from './review.js';
  * @property {(result: Result<any>, settings: Settings) => Rule[]} rules The first broken one gives a part's `wrong`.
  * @property {boolean} [isFixed] Whether all right solutions have the same result. Only then it is compared with `ours`.
  * @property {Settings[]} hardCases Settings that show common mistakes. A learner's code is checked with each.
+ * @property {string[]} [probes] Parts that are not drawn. Each answers with `mistake`, a sentence or null.
  * @property {string} tries What the figure tries of a learner's code.
  */
 

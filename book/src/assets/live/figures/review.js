@@ -14,7 +14,10 @@ import { html } from '../html.js';
 /** @typedef {[unknown[] | false, string]} Rule The places that break it, and a sentence in which # is their number. */
 /** @typedef {Result<any> & {problem?: Problem, wrong: unknown[], mistake?: string}} Part */
 /** @typedef {{name: string, design: Design, engine: Engine, reference?: Engine}} Source */
-/** @typedef {{wrong?: Settings, open?: boolean}} Findings The first hard case that fails, or whether a task is open. */
+/**
+ * The first hard case that fails, whether a task is open, or what a probe has found.
+ * @typedef {{wrong?: Settings, open?: boolean, mistake?: string}} Findings
+ */
 
 /**
  * Each part is a question of its own, so an open task or an endless loop costs only that part.
@@ -44,7 +47,17 @@ export const tryHardCases = async (source, settings) => {
     if (parts.some(isWrong)) return { wrong: hard };
     open ||= parts.some((part) => part.problem);
   }
-  return { open };
+  return open ? { open } : tryProbes(source, settings);
+};
+
+/** A probe of an open task finds nothing. @type {(source: Source, settings: Settings) => Promise<Findings>} */
+const tryProbes = async ({ name, design, engine }, settings) => {
+  for (const part of design.probes ?? []) {
+    const { figure, error } = await engine.ask({ ask: 'figure', name, settings: { ...settings, part } });
+    const mistake = error?.kind === 'todo' ? undefined : (error?.message ?? Object(figure).mistake);
+    if (mistake) return { mistake };
+  }
+  return {};
 };
 
 /** @type {(design: Design, parts: Part[], findings: Findings) => [verdict: string, text: Markup]} */
@@ -53,6 +66,8 @@ export const review = (design, parts, findings) => {
   if (parts.some(isWrong)) return ['wrong', html`<p><b>✗ Your code goes wrong</b> at the red marks.</p>${mistakes}`];
   if (findings.wrong)
     return ['elsewhere', html`<p><b>✗ Your code goes wrong with other settings.</b></p><button>Show me</button>`];
+  if (findings.mistake)
+    return ['wrong', html`<p><b>✗ Your code goes wrong in a smaller example.</b></p><p>${findings.mistake}</p>`];
   if (findings.open || parts.some((part) => part.problem))
     return ['open', html`<p><b>No mistake so far,</b> but this figure needs more of your code.</p>`];
   const result = parts.every((part) => part.ours) ? 'The same as ours.' : 'Your code keeps the rules here.';

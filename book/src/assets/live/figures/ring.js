@@ -126,5 +126,6 @@ export default {
   },
   isFixed: true,
   hardCases: [1, 10].map((points) => ({ points, joined: true })),
-  tries: 'tasks 1.2 and 1.3, with equal weights',
+  probes: ['Insert', 'Clockwise', 'Walk', 'Remove', 'InsertAgain'],
+  tries: 'tasks 1.2 and 1.3, and then 1.4 and 1.5 once you have written them',
 };
