@@ -11,18 +11,8 @@ use std::path::Path;
 
 /// Returns true if every student of every shard has a result, and none needs a look.
 pub fn command(mut options: Merge) -> Result<bool, Error> {
-    let parts = &options.parts;
-    let courses = parts.iter().map(|part| Course::read(part));
-    let mut courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
-    let assignment = courses.iter().find_map(|it| it.assignment.as_deref());
-    siblings::choose(&mut options.output, assignment, &courses[0].lab)?;
-    let out = &options.output.folder;
-    let earlier = Course::earlier(out)?;
-    if let Some(earlier) = &earlier {
-        for (folder, course) in parts.iter().zip(&mut courses) {
-            refresh_roster(course, folder, earlier);
-        }
-    }
+    let (courses, earlier) = read_courses(&mut options)?;
+    let (parts, out) = (&options.parts, &options.output.folder);
     let shards = parts.iter().zip(&courses);
     let shards: Vec<Part> = shards
         .map(|(folder, course)| Part::read(folder, course))
@@ -89,6 +79,21 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
         style::put(&format!("missing: {}\n", style::visible(one)));
     }
     Ok(missing.is_empty() && is_decided)
+}
+
+/// Chooses the folder of the results. Returns the parts, and what is stored in that folder.
+fn read_courses(options: &mut Merge) -> Result<(Vec<Course>, Option<Course>), Error> {
+    let courses = options.parts.iter().map(|part| Course::read(part));
+    let mut courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
+    let assignment = courses.iter().find_map(|it| it.assignment.as_deref());
+    siblings::choose(&mut options.output, assignment, &courses[0].lab)?;
+    let earlier = Course::earlier(&options.output.folder)?;
+    if let Some(earlier) = &earlier {
+        for (folder, course) in options.parts.iter().zip(&mut courses) {
+            refresh_roster(course, folder, earlier);
+        }
+    }
+    Ok((courses, earlier))
 }
 
 /// A part that is merged again must not bring back a roster that a later run has replaced.
