@@ -279,7 +279,10 @@ impl Raft {
         // After a pause of the process, the timer can fire although a message of the leader has just
         // arrived. The leader's lease relies on it that this server starts no election then.
         let heard = (cfg.pre_vote || cfg.check_quorum) && self.hears_leader(cx);
-        let is_learner = self.membership().learners.contains(&cx.me());
+        // A server that has only been a learner starts no election by timeout.
+        let previous = self.history.previous();
+        let is_learner = self.membership().learners.contains(&cx.me())
+            && !previous.is_some_and(|it| it.voters.contains(&cx.me()));
         if self.role == Role::Leader {
         } else if heard || is_learner || !self.may_stand(cx.me()) {
             self.reset_election_timer(cx);
