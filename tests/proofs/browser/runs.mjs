@@ -56,7 +56,7 @@ async function cardsOfRuns(book) {
     }
   });
   await check('player: so does a verdict in the whole book for printing', async () => {
-    const paper = await emptyPage(book), raw = [...figures.values()].filter((html) => /trace-violation.*&#123; ?\w+:/.test(html));
+    const paper = await emptyPage(book), raw = [...figures.values()].filter((html) => /trace-violation.*\{ ?\w+:/.test(html));
     await paper.evaluate(() => (document.head.id = 'whole-book'));
     await show(paper, raw.join(''));
     const texts = await paper.locator('.trace-violation').allTextContents();
