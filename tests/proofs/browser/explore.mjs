@@ -44,7 +44,8 @@ async function click(page, what, action, how = 'click') {
 }
 
 const stateOf = (page, name) => page.locator('.le-card', { has: page.locator('h2', { hasText: name }) }).textContent();
-const drawingOf = (page, name) => page.locator('.cl-card', { has: page.locator('.cl-head b', { hasText: name }) }).textContent();
+// The player below has cards too, for the event that it shows.
+const drawingOf = (page, name) => page.locator('.cl-card:not(trace-player *)', { has: page.locator('.cl-head b', { hasText: name }) }).textContent();
 
 async function byKeyboard() {
   const page = await open();
