@@ -1,13 +1,11 @@
 //! The figures of stages 1 to 3.
 
 use hash_ring::{
-    Bounded, Maglev, Member, Overflow, Point, Ring, Space, capacity, hash_key, hash_point, jump,
-    rendezvous,
+    Bounded, Maglev, Member, Overflow, Point, Ring, Space, capacity, hash_key, jump, rendezvous,
 };
 use live::Figure;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, BTreeSet};
 use std::num::{NonZeroU8, NonZeroU32};
 
 const KEYS: u64 = 200;
@@ -45,16 +43,9 @@ fn turn(position: u64) -> f64 {
 }
 
 #[derive(Deserialize)]
-#[serde(untagged)]
-enum RingPart {
-    Probe(Probe),
-    /// `Ring` or `Modulo`.
-    Drawn(String),
-}
-
-#[derive(Deserialize)]
 struct Join {
-    part: RingPart,
+    /// `Ring`, `Modulo`, or the name of a [`probe`].
+    part: String,
     points: NonZeroU8,
     joined: bool,
 }
@@ -63,10 +54,10 @@ struct Join {
 fn ring(Join { part, points, joined }: Join) -> Value {
     let all = ["cat", "elk", "fox", "owl"].map(Member::new);
     let members = if joined { &all[..] } else { &all[..3] };
-    match part {
-        RingPart::Probe(probe) => return json!({ "mistake": probe.mistake() }),
-        RingPart::Drawn(name) if name == "Modulo" => return by_modulo(members),
-        RingPart::Drawn(_) => {}
+    match part.as_str() {
+        "Ring" => {}
+        "Modulo" => return by_modulo(members),
+        name => return json!({ "mistake": probe(name) }),
     }
     let before = ring_of(&all[..3], points);
     let after = ring_of(members, points);
@@ -98,87 +89,74 @@ fn by_modulo(members: &[Member]) -> Value {
     json!({ "servers": Value::from_iter(servers), "points": [], "keys": Value::from_iter(keys) })
 }
 
-/// A case that the large ring lacks. It is tried on the chapter's circle of 256 positions.
-#[derive(Clone, Copy, Deserialize)]
-enum Probe {
-    Insert,
-    Clockwise,
-    Walk,
-    Remove,
-    InsertAgain,
-}
-
-impl Probe {
-    fn mistake(self) -> Option<String> {
-        let [cat, elk, fox, owl] = ["cat", "elk", "fox", "owl"].map(Member::new);
-        let mut ring = Ring::new(Space::new(8), NonZeroU32::new(3).expect("it is not 0"));
-        let mut weights = BTreeMap::from([(cat, 1), (elk, 1), (fox.clone(), 2), (owl.clone(), 0)]);
-        weights.iter().for_each(|(member, weight)| ring.insert(member.clone(), *weight));
-        let after = match self {
-            Probe::Clockwise => return (0..256).find_map(|at| wrong_clockwise(&ring, at)),
-            Probe::Walk => return (0..256).find_map(|at| wrong_walk(&ring, at)),
-            Probe::Insert => "fox joins with weight 2 and owl with weight 0 (task 1.2)",
-            Probe::InsertAgain => {
-                ring.insert(fox.clone(), 1);
-                weights.insert(fox, 1);
-                "the weight of fox changes from 2 to 1 (task 1.2)"
-            }
-            Probe::Remove => {
-                if [&fox, &owl, &fox].map(|member| ring.remove(member)) != [true, true, false] {
-                    let rule = "must say whether the name was a member, even one of weight 0";
-                    return Some(format!("Ring::remove {rule} (task 1.5)."));
-                }
-                weights.retain(|member, _| ![&fox, &owl].contains(&member));
-                "fox and owl leave (task 1.5)"
-            }
-        };
-        let mut wanted = Vec::new();
-        for (member, weight) in &weights {
-            let position = |replica| ring.space().position(hash_point(member, replica));
-            wanted.extend((0..3 * weight).map(position));
-        }
-        wanted.sort();
-        let found = Vec::from_iter(ring.points().map(|point| point.position));
-        if found != wanted {
-            return Some(format!("After {after}, the points are at {found:?}, not {wanted:?}."));
-        }
-        let found = BTreeMap::from_iter(ring.members().map(|(name, it)| (name.clone(), *it)));
-        (found != weights)
-            .then(|| format!("After {after}, the members are {found:?}, not {weights:?}."))
+/// Tries a case that the large ring lacks, on the chapter's circle of 256 positions, and words its mistake.
+/// It sorts nothing and builds no map, because a page must load this code within a limit of bytes.
+fn probe(name: &str) -> Option<String> {
+    let all = ["cat", "elk", "fox", "owl"].map(Member::new);
+    let [_, _, fox, owl] = &all;
+    let mut ring = Ring::new(Space::new(8), NonZeroU32::new(3).expect("it is not 0"));
+    for (member, weight) in all.iter().zip([1, 1, 2, 0]) {
+        ring.insert(member.clone(), weight);
     }
+    let (after, weights): (_, &[u32]) = match name {
+        "Clockwise" => return (0..256).find_map(|position| wrong_order(&ring, position, false)),
+        "Walk" => return (0..256).find_map(|position| wrong_order(&ring, position, true)),
+        "Insert" => ("fox joins with weight 2 and owl with weight 0 (task 1.2)", &[1, 1, 2, 0]),
+        "InsertAgain" => {
+            ring.insert(fox.clone(), 1);
+            ("the weight of fox changes from 2 to 1 (task 1.2)", &[1, 1, 1, 0])
+        }
+        "Remove" => {
+            if !ring.remove(fox) || !ring.remove(owl) || ring.remove(fox) {
+                let rule = "must say whether the name was a member, even one of weight 0";
+                return Some(format!("Ring::remove {rule} (task 1.5)."));
+            }
+            ("fox and owl leave (task 1.5)", &[1, 1])
+        }
+        _ => panic!("no probe is called {name}"),
+    };
+    for (at, member) in all.iter().enumerate() {
+        let found = ring.points().filter(|point| point.member == *member).count();
+        let wanted = 3 * weights.get(at).unwrap_or(&0);
+        if found != wanted as usize {
+            return Some(format!("After {after}, {member} has {found} points, not {wanted}."));
+        }
+        if ring.contains(member) != (at < weights.len()) {
+            let state = if ring.contains(member) { "still a member" } else { "no member" };
+            return Some(format!("After {after}, {member} is {state}."));
+        }
+    }
+    None
 }
 
-/// A hash that has this position on the small circle, and the ring's points from there on.
-fn start_at(ring: &Ring, position: u64) -> (u64, Vec<&Point>) {
-    let mut points = Vec::from_iter(ring.points());
-    points.sort_by_key(|point| point.position < position);
-    ((position << 56) + 1, points)
-}
-
-fn wrong_clockwise(ring: &Ring, position: u64) -> Option<String> {
-    let (key, points) = start_at(ring, position);
-    let name = |point: &Point| format!("{} at {}", point.member, point.position);
-    let wrong = wrong_step(ring.clockwise(key).map(name), points.into_iter().map(name))?;
-    Some(format!("Clockwise from position {position} (task 1.3), {wrong}."))
-}
-
-fn wrong_walk(ring: &Ring, position: u64) -> Option<String> {
-    let (key, mut points) = start_at(ring, position);
-    let mut met = BTreeSet::new();
-    points.retain(|point| met.insert(&point.member));
-    let wanted = points.iter().map(|point| point.member.to_string());
-    let wrong = wrong_step(ring.walk(key).map(Member::to_string), wanted)?;
-    Some(format!("In a walk from position {position} (task 1.4), {wrong}."))
-}
-
-fn wrong_step(
-    found: impl Iterator<Item = String>,
-    wanted: impl Iterator<Item = String>,
-) -> Option<String> {
-    let end = || "nothing".to_string();
-    let steps = wanted.chain([end()]).zip(found.chain([end()]));
-    let ((wanted, found), step) = steps.zip(1..).find(|((wanted, found), _)| wanted != found)?;
-    Some(format!("step {step} gives {found}, and must give {wanted}"))
+/// Compares `walk` or `clockwise` with the ring's points from this position on.
+fn wrong_order(ring: &Ring, position: u64, is_walk: bool) -> Option<String> {
+    let name = |point: &Point| match is_walk {
+        true => point.member.to_string(),
+        false => format!("{} at {}", point.member, point.position),
+    };
+    let ahead = ring.points().filter(|point| point.position >= position);
+    let behind = ring.points().filter(|point| point.position < position);
+    let mut wanted = Vec::new();
+    for step in ahead.chain(behind).map(name) {
+        if !is_walk || !wanted.contains(&step) {
+            wanted.push(step);
+        }
+    }
+    wanted.push("nothing".into());
+    let key = (position << 56) + 1;
+    let mut points = ring.clockwise(key).map(name);
+    let mut members = ring.walk(key).map(Member::to_string);
+    for (wanted, step) in wanted.iter().zip(1..) {
+        let found = if is_walk { members.next() } else { points.next() };
+        let found = found.unwrap_or("nothing".into());
+        if found != *wanted {
+            let what = if is_walk { "A walk (task 1.4)" } else { "Going clockwise (task 1.3)" };
+            let wrong = format!("gives {found} as step {step}, not {wanted}");
+            return Some(format!("{what} from position {position} {wrong}."));
+        }
+    }
+    None
 }
 
 #[derive(Clone, Copy, Deserialize)]
