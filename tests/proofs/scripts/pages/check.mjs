@@ -36,7 +36,8 @@ const ELSEWHERE = [
   [/grading-a-class/, /\/hidden$|^tests\.(rs|toml)$/], // the instructor writes them
   [/writing-a-lab/, /restart|variants\/simple|r1-bug/], // the same
   [/clocks|when-not|kafka/, /^(badboy|doc|specifications)\/|^kafka-topics/], // files of other projects
-  [/term\.md/, /^pay\/ann\/7$/], // an idempotency key
+  [/term\.md|4-publish|six-patterns/, /^(pay\/ann\/7|point\/|six-patterns\/limit)$/], // keys
+  [/debugging/, /^tests\/mine\.rs$/], // of the labs that the page names, which a handout may lack
 ];
 
 const [runner, place, ...chosen] = process.argv.slice(2);

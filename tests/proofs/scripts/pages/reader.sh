@@ -56,8 +56,10 @@ for name in target/release/raft-server{,-lab}; do eval "$name() { knows labs/ser
 cargo() {
   [ "$1" != lab ] || { runner "${@:2}" && return; }
   is_absent "$@" && return
-  judge "" "$here/cargo" "$@"
-  local line=" $* " folders words
+  local line=" $* " refusal= folders words
+  # The page says that this feature needs the Raft lab.
+  [[ $line != *" own-raft "* || -d $WORKBOOK/labs/raft ]] || refusal="does not contain this feature"
+  judge "$refusal" "$here/cargo" "$@"
   case $line in
   " run "*" -- "*) words=${line#* -- } ;;
   *) [[ $line =~ ^\ test.*\ --test\ [^\ ]+\ ([a-z_]+) ]] && words=${BASH_REMATCH[1]} || return 0 ;;
@@ -95,7 +97,10 @@ runner() {
   "course merge "*) refusal="missing" ;;
   "update --undo "*) refusal="no update" ;;
   "shop --mine "*) refusal="needs the finished lab" ;;
+  "real shards --own-raft") refusal="the Raft lab" ;;
   esac
+  # Without a terminal, it cannot ask. With `--yes`, it would change the labs for the later pages.
+  [[ $* != short ]] || refusal="Begin?"
   # These handouts release no hunts.
   [[ ${2-} != same-invoice || ! -e $WORKBOOK/solutions/README.md ]] || refusal="\`same-invoice\`"
   judge "$refusal" "$RUNNER" "$@"
