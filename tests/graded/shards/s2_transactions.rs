@@ -8,11 +8,12 @@ use crate::support::faults::outage::judge_outages;
 use crate::support::faults::single_reads::judge_single_reads;
 use crate::support::faults::{hurried, judge_overtaking, judge_random_runs, search, tell};
 use crate::support::load::{BOTH, Load, TRANSFERS};
+use crate::support::promises::LARGEST_STATE;
 use crate::support::{ACCOUNTS, OnIdeal, add, all_servers, balances, id, read, servers, shift};
 use node::Addr;
 use shards::given::Group::{A, B, C};
 use shards::given::Ret::{Balances, Moved, Refused};
-use shards::given::{Account, GROUPS, Group, OPENING, Ret, SHARDS, ShardId, first_owner};
+use shards::given::{Account, GROUPS, Group, OPENING, REPEAT, Ret, SHARDS, ShardId, first_owner};
 use sim::{Script, Test, grade, ms};
 
 type Run = Script<OnIdeal>;
@@ -408,5 +409,50 @@ pub fn transactions_stay_within_the_budget() {
         });
         judge_costs::<OnIdeal>(t, BOTH, 30.0);
         judge_growth::<OnIdeal>(t, BOTH);
+        for shard in 0..SHARDS {
+            for moment in 0..10 {
+                play(t, |run| move_while_the_state_grows(run, shard, moment));
+            }
+        }
     });
+}
+
+/// A message can miss a moving shard even without faults. If that leaves a few bytes behind, a
+/// random run is too short to reach the limit, so we repeat one timing while the state grows.
+fn move_while_the_state_grows(run: &mut Run, shard: ShardId, moment: u64) {
+    let from = first_owner(shard);
+    let to = if from == A { B } else { A };
+    let mut before = 0;
+    for round in 1.. {
+        let start = run.now();
+        let each = |amount| Vec::from_iter((0..ACCOUNTS).map(|account| (account, amount)));
+        let deposit = add(id(0, round), &each(1));
+        let away = shift(2 * round - 1, shard, from, to);
+        ask_everywhere(run, &deposit);
+        run.run_for(ms(moment));
+        ask_everywhere(run, &away);
+        expect(run, "the move", away, Moved);
+        expect(run, "a deposit", deposit, balances(&each(OPENING + round as i64)));
+        expect(run, "the move back", shift(2 * round, shard, to, from), Moved);
+        // Leave time to resend, and start each round at the same offset from a `repeat`.
+        let mut end = start;
+        while end < run.now() + REPEAT {
+            end = end + REPEAT;
+        }
+        run.run_for(end - run.now());
+        let sizes = GROUPS.map(|group| run.view(server(group)).map_or(0, |view| view.bytes));
+        for (group, bytes) in GROUPS.into_iter().zip(sizes) {
+            let text = format!(
+                "group {group:?} has {bytes} bytes of state after {round} transactions, but the \
+                 limit is {LARGEST_STATE}. Shard {shard} moved during each one, and each left \
+                 something behind. If a confirmation misses a moving shard, is it sent again?"
+            );
+            run.expect_of("Bounded", bytes <= LARGEST_STATE, text);
+        }
+        let total: usize = sizes.iter().sum();
+        if total <= before {
+            break;
+        }
+        before = total;
+    }
 }

@@ -9,10 +9,10 @@ use crate::support::tally::Tally;
 use crate::support::{OnRaft, add, balances, group_of, groups, id, read, servers, shift};
 use node::{Addr, OpId};
 use shards::given::Group::{A, B, C};
-use shards::given::{Op, Ret};
+use shards::given::{Op, REPEAT, Ret};
 use shards::raft;
 use shards::replica::{Replica, Timer, Wire};
-use sim::{Script, Test, grade, ms};
+use sim::{Checker, Script, Step, Test, Violation, grade, ms};
 
 type Small = Replica<Tally>;
 type Run = Script<Small>;
@@ -24,6 +24,25 @@ const B1: Addr = Addr(4);
 const B2: Addr = Addr(5);
 const B3: Addr = Addr(6);
 
+/// Task 3.6, for this `snapshot_every`: no handler ends while a snapshot is due.
+#[derive(Clone, PartialEq, Eq, Hash)]
+struct SnapshotWhenDue(Option<u64>);
+
+impl Checker<Small> for SnapshotWhenDue {
+    fn after(&mut self, step: &Step<'_, Small>) -> Result<(), Violation> {
+        let (Some(every), Some(view)) = (self.0, step.stepped()) else { return Ok(()) };
+        if view.log < every {
+            return Ok(());
+        }
+        let (node, now, entries) = (step.node, step.now, view.log);
+        let text = format!(
+            "{node} at {now} has applied {entries} entries since its latest snapshot, but \
+             `compact` has to take a new one once there are at least {every}"
+        );
+        Err(Violation::new("Bounded", text).at([node]))
+    }
+}
+
 /// Groups A and B with the machine [`Tally`]. A1 leads A, and B has no leader yet. No election begins by itself.
 #[track_caller]
 fn script(t: &mut Test, snapshot_every: Option<u64>, steps: impl FnOnce(&mut Run)) {
@@ -34,7 +53,7 @@ fn script(t: &mut Test, snapshot_every: Option<u64>, steps: impl FnOnce(&mut Run
     scenario.places.retain(|place| group_of::<Small>(place.addr) != C);
     // Heartbeats would be most of the replay.
     scenario.show.dull = |msg| matches!(msg, Wire::Raft(_));
-    t.script(&scenario, (SameState::default(), Bounded), |run| {
+    t.script(&scenario, (SameState::default(), Bounded, SnapshotWhenDue(snapshot_every)), |run| {
         elect(run, A1);
         steps(run)
     });
@@ -87,6 +106,27 @@ fn sent_to_b(run: &Run, from: Addr) -> usize {
     servers::<Small>(B).into_iter().map(sent).sum()
 }
 
+/// The leader has an unconfirmed Ping for group B. `step` lets 20 ms pass, so three steps take
+/// longer than [`REPEAT`].
+#[track_caller]
+fn expect_repeats(run: &mut Run, leader: Addr, when: &str, mut step: impl FnMut(&mut Run)) {
+    for _ in 0..3 {
+        let before = sent_to_b(run, leader);
+        (0..3).for_each(|_| step(run));
+        let text = format!(
+            "{leader} didn't resend the Ping for 60 ms {when}, but a leader has to repeat its \
+             messages every {REPEAT:?}"
+        );
+        run.expect(sent_to_b(run, leader) > before, text);
+    }
+}
+
+/// The index of the last entry in the server's latest snapshot.
+fn snapshot_index(run: &Run, server: Addr) -> u64 {
+    let view = run.view(server).expect("the server is running");
+    view.applied - view.log
+}
+
 /// Explains a missing response, if the reason is that one leader has sent nothing to the other.
 #[track_caller]
 fn expect_sent(run: &mut Run, what: &str, from: Addr, to: Addr) {
@@ -109,6 +149,10 @@ pub fn the_leader_answers_and_a_follower_does_not() {
             expect_answer(run, call, balances(&[(0, 2)]), "the leader's response to a read");
             elect(run, A2);
             count(run, A2, 3..=4);
+            let call = ask(run, A1, read(id(1, 2), [0]));
+            expect_answer(run, call, Ret::TryAgain, "the former leader's response");
+            let call = ask(run, B1, read(id(1, 2), [0]));
+            expect_answer(run, call, Ret::TryAgain, "the response in a group without a leader");
         });
     });
 }
@@ -133,6 +177,16 @@ pub fn a_cut_off_leader_answers_no_read_and_no_write() {
             for call in calls {
                 expect_answer(run, call, Ret::TryAgain, "A1's response after it stepped down");
             }
+        });
+        // A1 hears of a later term, but nobody wins the election.
+        script(t, None, |run| {
+            count(run, A1, 1..=1);
+            run.isolate(A3);
+            run.cut_link(A1, A2);
+            let call = ask(run, A1, read(id(1, 1), [0]));
+            elect(run, A2);
+            let what = "A1's response after it stepped down, with no new leader yet,";
+            expect_answer(run, call, Ret::TryAgain, what);
         });
     });
 }
@@ -204,14 +258,13 @@ pub fn each_leader_repeats_what_is_unconfirmed() {
             count(run, A1, 1..=1);
             // B has no leader, so it cannot confirm.
             ask(run, A1, shift(1, 0, A, B));
-            for (leader, name) in [(A2, "A2"), (A1, "A1")] {
+            for (leader, former) in [(A2, A1), (A1, A2)] {
                 run.run_for(ms(200));
                 elect(run, leader);
-                let before = sent_to_b(run, leader);
-                run.run_for(ms(200));
-                let text =
-                    format!("{name} is the leader now, but it doesn't keep resending the Ping");
-                run.expect(sent_to_b(run, leader) >= before + 3, text);
+                let before = sent_to_b(run, former);
+                expect_repeats(run, leader, "after it was elected", |run| run.run_for(ms(20)));
+                let text = format!("{former} is no longer the leader, but it still sends the Ping");
+                run.expect_of("Budget", sent_to_b(run, former) == before, text);
             }
         });
         script(t, None, |run| {
@@ -226,6 +279,15 @@ pub fn each_leader_repeats_what_is_unconfirmed() {
                 "the response after a lost Pong and a second Ping",
             );
         });
+        script(t, None, |run| {
+            ask(run, A1, shift(1, 0, A, B));
+            let mut number = 1;
+            // Each of these brings a request, and two messages from the leader's own group.
+            expect_repeats(run, A1, "while it was committing other entries", |run| {
+                number += 1;
+                ask(run, A1, shift(number, 0, A, A));
+            });
+        });
     });
 }
 
@@ -238,7 +300,10 @@ pub fn the_log_stays_short_on_every_server() {
             count(run, A1, 21..=60);
             // Raft syncs a few times for each snapshot, and once for each entry.
             let syncs = run.count_syncs(A1);
-            let text = format!("A1 synced {syncs} times for 60 entries, which is too often");
+            let text = format!(
+                "A1 synced {syncs} times for 60 entries, so it probably takes too many snapshots. \
+                 One is due every 16 entries. Does `compact` update `compacted`?"
+            );
             run.expect_of("Budget", syncs < 100, text);
         });
         // An idle group's log grows too, because each new leader adds an entry without a command.
@@ -272,6 +337,18 @@ pub fn a_server_continues_from_a_snapshot() {
             restart(run, A);
             elect(run, A2);
             count(run, A2, 6..=7);
+        });
+        // An installed snapshot counts as the latest one.
+        script(t, Some(4), |run| {
+            count(run, A1, 1..=3);
+            run.run_for(ms(100));
+            let installed = snapshot_index(run, A2);
+            crash(run, A);
+            restart(run, A);
+            elect(run, A2);
+            let text = "A2 took a snapshot only one entry after the one that it installed. Does \
+                        `Install` update `applied` and `compacted`?";
+            run.expect_of("Budget", snapshot_index(run, A2) == installed, text);
         });
     });
 }

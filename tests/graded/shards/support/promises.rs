@@ -16,7 +16,7 @@ use sim::linear::Model;
 use sim::{Checker, Map, SimTime, Step, Violation, ms};
 
 /// In bytes.
-const LARGEST_STATE: usize = 4_000;
+pub const LARGEST_STATE: usize = 4_000;
 /// In entries.
 const LONGEST_LOG: u64 = 50;
 
