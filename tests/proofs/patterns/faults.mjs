@@ -1,12 +1,13 @@
 // node faults.mjs SYSTEM: starts the system as its page says, and causes the page's fault. `right` runs the page's program, and
-// `wrong` the same without its guarding line. Then come the signals, the faults of a long run, and a login.
+// `wrong` the same without its guarding line. Then come the signals, the faults of a long run, and a login. The page's
+// short listing runs on the same server.
 import assert from 'node:assert/strict';
 import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
-import { block, blocks, build, checkExcerpt, checkQuotes, checkSpawn, compile, excerpt, freePorts, guard } from './page.mjs';
-import { listed, moved, name, PASSWORD, read } from './page.mjs';
+import { block, blocks, build, checkExcerpt, checkQuotes, checkShortListing, checkSpawn, compile, excerpt } from './page.mjs';
+import { freePorts, guard, listed, moved, name, PASSWORD, read } from './page.mjs';
 import { folder, shell, succeeds, Terminal, until } from './terminal.mjs';
 
 const start = moved(block('sh').trim());
@@ -48,6 +49,7 @@ async function memcached(right, wrong) {
 }
 
 async function lateFill(server, right, wrong) {
+  await checkShortListing();
   for (const [run, price] of [[wrong, 10], [right, 20]]) {
     await run('set 10').ends();
     const slow = run('get');
@@ -72,6 +74,7 @@ const cli = (words, port = 6379) => shell(`redis-cli -p ${moved(`${port}`)} ${wo
 async function redis(right, wrong) {
   new Terminal(start);
   await listens(6379);
+  await checkShortListing();
   for (const run of [right, wrong]) {
     const paused = run();
     const invoice = await paused.sees(/invoice \d+/);
@@ -138,6 +141,7 @@ async function postgres(right, wrong) {
   const server = new Terminal(start, user);
   server.lastSignal = 'SIGQUIT'; // also ends its children, and frees their shared memory
   await server.sees('ready to accept connections');
+  await checkShortListing();
   await shell(moved(block('console').replace(/^cargo.*/gm, '')));
   const psql = moved('psql -XAt -h 127.0.0.1 -p 5544 -U bank -d bank_a');
   const sql = (text) => shell(`${psql} -c "${text}"`);
@@ -197,10 +201,16 @@ async function postgres(right, wrong) {
   await undone.enter();
   await undone.sees('Enter');
   await sql(`ROLLBACK PREPARED 'six-patterns-a:${id}'`);
-  assert.match(await undone.ends(), /another client has finished/);
+  assert.match(await undone.ends(1), /another client has finished[^]*someone rolled back a part/);
+  const overtaken = right('transfer', login);
+  await overtaken.enter();
+  await overtaken.sees('Enter');
+  await right('recover').ends();
+  assert.match(await overtaken.ends(), /another client has finished[^]*balances .20, 170.$/, 'a commit by `recover` is a success');
   await sql('REVOKE INSERT ON six_patterns.decisions FROM app');
   await refused(right('transfer', login), /cannot store a decision[^]*permission denied/);
   await server.kill();
+  assert.match(await right('transfer').ends(1), /cannot prepare: cannot use PostgreSQL(?![^]*recover)[^]*aborted$/, 'nothing to recover');
 }
 
 async function consul(right, wrong) {
@@ -209,6 +219,7 @@ async function consul(right, wrong) {
   const server = new Terminal(agent);
   const login = { CONSUL_HTTP_TOKEN: PASSWORD }; // ignored until the agent has ACLs
   await server.sees('Synced node info');
+  await checkShortListing();
   const backends = ['a', 'b', 'c'].map((backend) => right(`serve ${backend}`, login));
   const [before, during, after] = block('text').split('\n');
   assert.match(after, RegExp(before.replaceAll('b', '[ac]')), "only b's keys move");
@@ -232,10 +243,12 @@ async function consul(right, wrong) {
   await router.sees('keeping the last ring');
   await router.sees(before);
 
-  // The agent returns without its data, and with ACLs.
+  // The agent returns without its data, and with ACLs. The router has no token, so its list stays empty even after the backends
+  // register again. We check two rounds, because the first may have started before the list arrived.
   await server.kill();
   new Terminal(`${agent} -hcl 'acl { enabled = true, default_policy = "deny", tokens { initial_management = "${PASSWORD}" } }'`);
   await router.sees('the token lacks');
+  for (const round of [1, 2]) assert.equal(await router.sees(/^[abc -]+\n/m), `${before}\n`, `round ${round} with an empty list`);
   await refused(right('serve d'), /Permission denied/);
   await refused(right('route', { CONSUL: moved(`app:${PASSWORD}@127.0.0.1:8500`) }), /must begin with http/);
   const trusted = right('route', login);
@@ -266,6 +279,7 @@ async function etcd(right, wrong) {
   const ctl = (ports) => moved(`etcdctl --endpoints ${ports.map((port) => `127.0.0.1:${port}`)}`);
   const healthy = () => until(() => succeeds(`${ctl([2379, 22379, 32379])} endpoint health`));
   await healthy();
+  await checkShortListing();
   const [watch, late, compacted] = [right('watch'), right('watch'), right('watch')];
   for (const watcher of [watch, late, compacted]) await watcher.sees('the key is missing');
   late.signal('SIGSTOP');
@@ -367,6 +381,7 @@ async function killedConsumer(right, wrong) {
   assert.equal(await third.sees(/order-\d/), 'order-3');
   await third.stops(0);
   assert.match(await groups(), /has no active members[^]*six-patterns-orders +\d +2 /);
+  await checkShortListing(); // last, because its group has no active members either
 }
 
 async function restartWithLogin(server, right) {

@@ -15,6 +15,7 @@ const html = read(`${process.env.BOOK}/patterns/${name}.html`);
 export const blocks = (language, page = html) =>
   [...page.matchAll(`<code class="language-${language}\\b[^>]*>([^]*?)</code>`)].map((match) => textOf(match[1]));
 export const block = (language) => blocks(language)[0];
+const [shortListing, program] = blocks('rust');
 
 /** Each password of the tests contains this text. No program may print it. */
 export const PASSWORD = 'Open5esame';
@@ -34,7 +35,7 @@ export function checkExcerpt(lab) {
   const code = (text) => text.split('\n').map((line) => line.trim()).filter((line) => line && !line.startsWith('//'));
   let next = 0;
   for (const line of code(excerpt(lab, 'rust'))) {
-    next = code(block('rust')).indexOf(line, next) + 1;
+    next = code(program).indexOf(line, next) + 1;
     assert(next > 0, `the first page of ${lab} shows a line that the program lacks there: ${line}`);
   }
 }
@@ -54,7 +55,7 @@ export function checkQuotes() {
   const manifest = read('tests/patterns/Cargo.toml').replaceAll(', optional = true', '').replace(/\{ version = ("[^"]*") \}/g, '$1');
   for (const line of block('toml').split('\n')) assert(manifest.includes(line), `the package lacks ${line}`);
   for (const [, quote] of html.matchAll(/<li><code>(.*?)<\/code>/g)) {
-    assert(block('rust').includes(textOf(quote)), `the program lacks ${quote}`);
+    assert(program.includes(textOf(quote)), `the program lacks ${quote}`);
   }
 }
 
@@ -63,15 +64,23 @@ export const guard = textOf(html.match(/Without\s+the\s+line[^<]*<code>(.*?)<\/c
 
 /** Builds the program, without the one line that contains `removed`. */
 export function build(removed) {
-  const lines = moved(block('rust')).split('\n');
+  const lines = moved(program).split('\n');
   const kept = lines.filter((line) => !removed || !line.includes(removed));
   assert.equal(lines.length - kept.length, removed ? 1 : 0, `lines with ${removed}`);
   return compile(kept.join('\n'));
 }
 
+/** The listing at the top of the page prints what the page says, also when a reader runs it a second time. */
+export async function checkShortListing() {
+  const run = compile(moved(shortListing));
+  const output = textOf(html.match(/It\s+prints\s+<code>(.*?)<\/code>/)[1]);
+  assert.equal(await run().ends(), output);
+  assert.equal(await run().ends(), output);
+}
+
 /** The program also compiles as a spawned task. Clippy's `future_not_send` does not see what a generic function needs for that. */
 export function checkSpawn() {
-  const task = block('rust').replace('#[tokio::main]\nasync fn main', 'async fn task');
+  const task = program.replace('#[tokio::main]\nasync fn main', 'async fn task');
   compile(`${task}\nfn main() { tokio::spawn(task()); }`);
 }
 

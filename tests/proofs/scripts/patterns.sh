@@ -20,6 +20,6 @@ export BOOK RUSTUP_TOOLCHAIN CARGO_TARGET_DIR=$target/patterns CARGO_BUILD_BUILD
 export CARGO_PROFILE_DEV_DEBUG=false CFLAGS="-O0 -g0" CXXFLAGS="-O0 -g0"
 cargo update --quiet --manifest-path tests/patterns/Cargo.toml
 for name; do
-  cargo clippy --quiet --manifest-path tests/patterns/Cargo.toml --features "$name" -- -D warnings
+  cargo clippy --quiet --manifest-path tests/patterns/Cargo.toml --features "$name" --bin "$name" --example "$name" -- -D warnings
   node tests/proofs/patterns/faults.mjs "$name"
 done

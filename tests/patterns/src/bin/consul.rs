@@ -14,6 +14,8 @@ use xxhash_rust::xxh3::xxh3_64;
 const SERVICE: &str = "six-patterns-web";
 const CALL_TIMEOUT: Duration = Duration::from_secs(3);
 const REGISTER_INTERVAL: Duration = Duration::from_secs(5);
+/// With one point each, a backend could own most of the ring by chance. Many points even that out.
+const POINTS_PER_BACKEND: u32 = 200;
 
 /// Ctrl-C and SIGTERM cancel this token.
 static STOP: LazyLock<CancellationToken> = LazyLock::new(CancellationToken::new);
@@ -61,7 +63,7 @@ impl Ring {
             if service.address.is_empty() {
                 service.address = node.address;
             }
-            for point in 0..200 {
+            for point in 0..POINTS_PER_BACKEND {
                 // An ID is only unique on its own node, so the label includes the node.
                 let label = format!("{}/{}#{point}", node.node, service.id);
                 points.insert(xxh3_64(label.as_bytes()), service.clone());
@@ -154,6 +156,12 @@ impl Consul {
         tokio::spawn(async move {
             while !sender.is_closed() {
                 match self.healthy(index).await {
+                    // An agent that restarted without its data lists no backends until they
+                    // register again. They're still running, so we keep routing to them.
+                    Ok((ring, next)) if ring.0.is_empty() => {
+                        eprintln!("keeping the last ring, because the new one is empty");
+                        index = next;
+                    }
                     Ok((ring, next)) => {
                         sender.send_replace(ring);
                         index = next;

@@ -57,17 +57,18 @@ impl Database {
         result.context("cannot use PostgreSQL")?
     }
 
-    async fn prepare(&self, id: Uuid, change: i64) -> Result<()> {
-        let sql = "UPDATE six_patterns.account SET balance = balance + $1 WHERE balance + $1 >= 0";
+    /// Sets `txid` to PostgreSQL's number for the transaction, right before asking it to prepare.
+    /// If this call fails without setting `txid`, nothing was prepared.
+    async fn prepare(&self, id: Uuid, change: i64, txid: &mut Option<i64>) -> Result<()> {
+        let sql = "UPDATE six_patterns.account SET balance = balance + $1 WHERE balance + $1 >= 0
+            RETURNING txid_current()";
         // This statement can't take parameters. Formatting is safe, as a UUID needs no escaping.
         let prepare = format!("PREPARE TRANSACTION '{}{id}'", self.prefix);
         self.call(async |client| {
             client.batch_execute("BEGIN").await?;
-            let rows = client.execute(sql, &[&change]).await?;
-            ensure!(
-                rows == 1,
-                "the account is missing, or its balance is too low"
-            );
+            let row = client.query_opt(sql, &[&change]).await?;
+            let row = row.context("the account is missing, or its balance is too low")?;
+            *txid = Some(row.try_get(0)?);
             Ok(client.batch_execute(&prepare).await?)
         })
         .await
@@ -94,7 +95,8 @@ impl Database {
         })
     }
 
-    async fn finish(&self, id: Uuid, commit: bool) -> Result<()> {
+    /// Commits or rolls back the prepared transaction. Returns false if there isn't one.
+    async fn finish(&self, id: Uuid, commit: bool) -> Result<bool> {
         let verb = if commit { "COMMIT" } else { "ROLLBACK" };
         let sql = format!("{verb} PREPARED '{}{id}'", self.prefix);
         self.call(async |client| match client.batch_execute(&sql).await {
@@ -102,11 +104,17 @@ impl Database {
                 if commit {
                     eprintln!("another client has finished {id}. Unless by `recover`, check it");
                 }
-                Ok(())
+                Ok(false)
             }
-            result => Ok(result?),
+            result => Ok(result.map(|()| true)?),
         })
         .await
+    }
+
+    async fn has_committed(&self, txid: i64) -> Result<bool> {
+        let sql = "SELECT txid_status($1) = 'committed'";
+        self.call(async |client| Ok(client.query_one(sql, &[&txid]).await?.try_get(0)?))
+            .await
     }
 
     /// Finishes our prepared transactions. Any that have no decision in `log` are aborted.
@@ -124,7 +132,7 @@ impl Database {
             let settle = async {
                 let id = Uuid::parse_str(id)?;
                 let commit = log.decide(id, false).await?;
-                self.finish(id, commit).await.map(|()| commit)
+                self.finish(id, commit).await.map(|_| commit)
             };
             match settle.await {
                 Ok(commit) => println!("recovered {name}, committed: {commit}"),
@@ -146,8 +154,12 @@ impl Database {
 /// error or a cancellation, the outcome is unknown. To settle it, call `decide` with `false`.
 async fn transfer(log: &Database, id: Uuid, changes: &[(&Database, i64)]) -> Result<bool> {
     let mut commit = true;
-    for (database, change) in changes {
-        if let Err(error) = database.prepare(id, *change).await {
+    let mut asked = Vec::new(); // the databases that may have prepared
+    for &(database, change) in changes {
+        let mut txid = None;
+        let prepared = database.prepare(id, change, &mut txid).await;
+        asked.extend(txid.map(|txid| (database, txid)));
+        if let Err(error) = prepared {
             eprintln!("cannot prepare: {error:#}");
             commit = false;
             break;
@@ -160,11 +172,22 @@ async fn transfer(log: &Database, id: Uuid, changes: &[(&Database, i64)]) -> Res
     if commit {
         commit = log.decide(id, commit).await?;
     }
-    for (database, _) in changes {
+    let mut missing = Vec::new();
+    for (database, txid) in asked {
         pause("tell one database").await?;
-        if let Err(error) = database.finish(id, commit).await {
-            eprintln!("{id} is decided, but `recover` must finish it: {error:#}");
+        match database.finish(id, commit).await {
+            Ok(false) if commit => missing.push((database, txid)),
+            Ok(_) => {}
+            Err(error) => eprintln!("{id} is decided, but `recover` must finish it: {error:#}"),
         }
+    }
+    // `recover` may have committed these before we could, but a person may have rolled them back.
+    for (database, txid) in missing {
+        let committed = database.has_committed(txid).await;
+        ensure!(
+            committed.with_context(|| format!("the outcome of {id} is unknown"))?,
+            "someone rolled back a part of {id} after its commit: correct the balances by hand"
+        );
     }
     Ok(commit)
 }
