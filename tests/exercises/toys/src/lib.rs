@@ -7,6 +7,7 @@ mod any;
 pub mod setup;
 pub mod toy;
 
+mod billed_twice;
 mod clocks;
 mod detector;
 mod duel;
@@ -38,4 +39,6 @@ any::toys! {
     EarlyHandover: first_attempts::early_handover::Role,
     MissedDecision: first_attempts::missed_decision::Role,
     OldHandover: first_attempts::old_handover::Group,
+
+    BilledTwice: billed_twice::Role,
 }
