@@ -102,12 +102,16 @@ pub fn lend(workbook: &Workbook, lab: &Lab, steps: &[Step]) -> Result<Option<Vec
     Ok(Some(own))
 }
 
-/// Prints a note if an interrupted command has left a task open that the short course would lend.
+/// Prints a note if the lent tasks aren't the ones that the course lends, as after an interrupted
+/// command or a `git pull` that changed the steps.
 pub fn note_open_tasks(view: &Workbook) {
     for lab in &view.labs {
         let Some(own) = short::own_tasks(&view.steps, lab) else {
             continue;
         };
+        if own.iter().any(|task| lab.lent.contains(task)) {
+            return notes::say("the course has new steps: run `cargo lab short` to open them");
+        }
         let yours = learner_sources::texts(&view.lab_folder(&lab.name));
         if lending::untouched(&yours)
             .iter()

@@ -1,4 +1,5 @@
 //! Gives a lab on the short course the new release's code in its lent tasks. The merge has kept them, like every solved task.
+//! If the release has other steps, this also opens their tasks, and fills in the untouched tasks of a dropped step.
 
 use crate::plan::{Action, Plan, Step};
 use lab::archive::{File, Files};

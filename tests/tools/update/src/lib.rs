@@ -3,7 +3,7 @@
 //! The workbook's files are replaced, the learner's files stay, and files that both have changed are merged. `plan` decides
 //! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `originals` recognises the files
 //! that a release has brought, and `base` is the skeleton that the learner began with. `record` backs up each file before it
-//! changes, so that the update can be undone. `points` keeps the earned points.
+//! changes, so that the update can be undone. `points` keeps the earned points, and `short_steps` the finished steps.
 //! `starter_code` withholds new given code that does not fit the learner's types, and `lent_code` refreshes the short course.
 //! `earlier_labs` keeps the labs of a course's earlier handouts, and joins their `manifests`.
 
@@ -19,6 +19,7 @@ mod own_labs;
 mod plan;
 mod points;
 mod record;
+mod short_steps;
 mod starter_code;
 
 use lab::bundle::{self, Release};
@@ -75,13 +76,18 @@ fn command(args: &Args) -> Result<(), Error> {
         return Ok(());
     }
     let earned = points::earned(&root)?;
-    let record = records.apply(&plan, || points::keep(&root, &earned))?;
+    let steps = short_steps::Earlier::read(&root)?;
+    let record = records.apply(&plan, || {
+        points::keep(&root, &earned)?;
+        steps.keep(&root)
+    })?;
     if is_joined && plan.contains_key(manifests::LOCK_FILE) && lock_file::resolve(&root).is_err() {
         lab::notes::say(
             "cargo couldn't check Cargo.lock offline, so it will do that the next time it runs",
         );
     }
     tell(&root, &plan, &record);
+    style::put(&steps.news(&root)?);
     tell_what_is_due(&root)
 }
 

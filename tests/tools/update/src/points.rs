@@ -54,7 +54,7 @@ pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
 }
 
 /// The workbook at `root`, whose manifests may be of an earlier release.
-fn workbook(root: &Path) -> Result<Workbook, Error> {
+pub fn workbook(root: &Path) -> Result<Workbook, Error> {
     let graded = root.join("tests/graded");
     let labs = manifest::lab_names(&graded)?.into_iter();
     let labs = labs.map(|name| read_lab(&graded.join(name).join("lab.toml")));

@@ -59,6 +59,8 @@ pub fn untouched(yours: &Sources) -> Vec<String> {
 }
 
 /// The changed files, with today's code in each untouched task that is not among `own`. A lent body that the learner has changed stays.
+///
+/// A task among `own` can have our code from a release with other steps. It becomes the learner's.
 pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sources {
     let mut changed = Sources::new();
     for (path, text) in yours {
@@ -70,17 +72,24 @@ pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sourc
         let (reference, mut new) = (markers::strip(reference), text.clone());
         // From the end, so that the places of the earlier tasks stay valid.
         for task in skeleton::tasks(text).unwrap_or_default().iter().rev() {
+            let place = task.body.0..task.body.1;
+            let body = &text[place.clone()];
+            if own.contains(&task.label) {
+                if let Some(mark) = marks(body).next() {
+                    new.replace_range(place, &handed_over(body, &mark, originals, text));
+                }
+                continue;
+            }
             let (Some(open), Some(solved)) = (
                 same_body(skeleton, text, task),
                 same_body(&reference, text, task),
             ) else {
                 continue;
             };
-            let (place, ours) = (task.body.0..task.body.1, lent_code(solved));
-            let body = &text[place.clone()];
+            let ours = lent_code(solved);
             let is_due = match marks(body).next() {
                 Some(mark) => mark.hash == hash(body) && mark.hash != hash(&ours),
-                None => words(body) == words(open) && !own.contains(&task.label),
+                None => words(body) == words(open),
             };
             if is_due {
                 let mut lines = vec![format!("{MARK}{} ({})", task.label, hash(&ours))];
@@ -93,6 +102,18 @@ pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sourc
         }
     }
     changed
+}
+
+/// A lent `body` in `file` as the learner's own: open again, or without its mark if they've edited
+/// our code.
+fn handed_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str) -> String {
+    if mark.hash == hash(body) {
+        let open = open_body(originals.skeleton, mark.task, body);
+        return with_first_lines(&open, &own_comments(body, &open), file);
+    }
+    let (before, rest) = body.split_at(mark.at);
+    let line_end = rest.find(['\r', '\n']).unwrap_or(rest.len());
+    format!("{}{}", before.trim_end(), &rest[line_end..])
 }
 
 /// What [`take_back`] has made of a lab.

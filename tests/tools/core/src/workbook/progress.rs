@@ -191,7 +191,9 @@ impl Progress {
         let reached = stages.entry(stage.number()).or_default();
         reached.kept = reached.kept.max(points);
         if is_done {
-            let names = stage.tests().iter().map(|test| (test.name.clone(), true));
+            // An extra test has to stay unrecorded until it runs: see `is_unchecked`.
+            let graded = stage.tests().iter().filter(|test| test.extra.is_none());
+            let names = graded.map(|test| (test.name.clone(), true));
             reached.tests.extend(names);
         }
     }

@@ -52,7 +52,7 @@ pub fn totals(workbook: &Workbook, progress: &Progress) -> String {
     )
 }
 
-/// "short course, step 4 of 14". Away from the steps, and at the end, it counts those that are done.
+/// "short course, step 4 of 15". Away from the steps, and at the end, it counts those that are done.
 fn steps_so_far(workbook: &Workbook, progress: &Progress) -> String {
     let (steps, all) = (short::path(workbook), workbook.steps.len());
     let is_done = |(lab, stage): &&(&Lab, &Stage)| progress.is_done(&lab.name, stage);

@@ -1,0 +1,94 @@
+//! Carries a learner on the short course over to the new release's steps. A finished step stays
+//! finished, whatever tests its stage gains. `lent_code` opens the tasks of the new steps.
+
+use crate::points;
+use lab::error::Error;
+use lab_core::short::{self, Step};
+use lab_core::workbook::Workbook;
+use lab_core::workbook::points::Points;
+use lab_core::workbook::progress::Progress;
+use std::path::Path;
+
+/// The steps before the update, each with whether it's done. Empty in the full course.
+pub struct Earlier(Vec<(Step, bool)>);
+
+impl Earlier {
+    pub fn read(root: &Path) -> Result<Earlier, Error> {
+        let view = view(root)?;
+        let progress = Progress::load(&view)?.progress;
+        let path = short::path(&view);
+        let with_state = |step: &Step| {
+            let mut stages = path.iter().filter(|(lab, stage)| step.is(lab, stage));
+            let is_done = stages.any(|(lab, stage)| progress.is_done(&lab.name, stage));
+            (step.clone(), is_done)
+        };
+        Ok(Earlier(view.steps.iter().map(with_state).collect()))
+    }
+
+    /// Stores the finished steps in the progress, after the update.
+    pub fn keep(&self, root: &Path) -> Result<(), Error> {
+        if self.0.is_empty() {
+            return Ok(());
+        }
+        let view = view(root)?;
+        Progress::update(&view, |progress| {
+            for (lab, stage) in short::path(&view) {
+                let mut steps = self.0.iter();
+                if steps.any(|(step, is_done)| *is_done && step.is(lab, stage)) {
+                    progress.keep(&lab.name, stage, Points::default(), true);
+                }
+            }
+        })?;
+        Ok(())
+    }
+
+    /// What the learner has to know about the steps after the update. Empty if they're the same.
+    pub fn news(&self, root: &Path) -> Result<String, Error> {
+        if self.0.is_empty() {
+            return Ok(String::new());
+        }
+        let view = view(root)?;
+        Ok(self.new_steps(&view) + &self.abandoned_work(&view))
+    }
+
+    fn new_steps(&self, view: &Workbook) -> String {
+        let mut names = Vec::new();
+        for (number, step) in (1..).zip(&view.steps) {
+            if !self.0.iter().any(|(earlier, _)| is_same(earlier, step)) {
+                names.push(format!("{number} ({} {})", step.lab, step.stage));
+            }
+        }
+        match names.is_empty() {
+            true => String::new(),
+            false => format!("New steps in the short course: {}.\n", names.join(", ")),
+        }
+    }
+
+    /// The lab's other steps run the code of a dropped step, which the learner can no longer test.
+    fn abandoned_work(&self, view: &Workbook) -> String {
+        let mut lines = String::new();
+        for lab in &view.labs {
+            let is_abandoned = |(step, is_done): &(Step, bool)| {
+                let is_dropped = !view.steps.iter().any(|new| is_same(new, step));
+                let is_started = step.tasks.iter().any(|task| !lab.lent.contains(task));
+                step.lab == lab.name && is_dropped && is_started && !is_done
+            };
+            if !lab.lent.is_empty() && self.0.iter().any(is_abandoned) {
+                lines += &format!(
+                    "{0}: kept your unfinished code for a step that's no longer in the course.\n\
+                     If it breaks the tests, `cargo lab reset {0}` backs it up and starts over.\n",
+                    lab.name
+                );
+            }
+        }
+        lines
+    }
+}
+
+fn is_same(one: &Step, other: &Step) -> bool {
+    one.lab == other.lab && one.stage == other.stage
+}
+
+fn view(root: &Path) -> Result<Workbook, Error> {
+    short::view(points::workbook(root)?)
+}
