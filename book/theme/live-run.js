@@ -40,6 +40,8 @@
     }
 
     async connectedCallback() {
+      // The short view moves a chapter's sections, which connects their elements again.
+      if (this.dataset.state) return;
       // The recorded run is not drawn while it is unknown whether the reader will see it.
       this.say('loading', 'Loading the simulator…');
       const engine = await this.engine();

@@ -1,6 +1,7 @@
 // The short view of a chapter, and its switch. `tests/tools/figures/src/short.rs` writes the classes that it reads.
 //
-// No element moves, and only `short.css` hides any. So paper and a browser without scripts get the full chapter.
+// The page arrives in the full chapter's order, and only `short.css` hides elements, on screens. So a browser without scripts
+// gets the full chapter. So does paper, for which we restore that order.
 'use strict';
 (() => {
   if (document.getElementById('whole-book')) return;
@@ -21,6 +22,15 @@
     full: link.getAttribute('href') ?? '',
     short: end?.dataset[link.matches('.next') ? 'next' : 'previous'],
   }));
+  const fullOrder = end ? all('main > :has(~ .short-end)') : [];
+  /** The elements at which the parts start that the short view shows first. */
+  const named = (end?.dataset.order ?? '')
+    .split(' ')
+    .flatMap((id) => fullOrder.filter((element) => element.contains(document.getElementById(id))));
+  const shortOrder = reordered();
+  let order = fullOrder;
+  /** The furthest index in `shortOrder` that an address has named. */
+  let reached = 0;
   const sections = all('main > :is(h2, h3):is(.lent, .optional, .full-only)').map((heading) => ({
     heading,
     content: contentOf(heading),
@@ -28,13 +38,35 @@
     isOpen: false,
   }));
 
-  /** The elements up to the next heading of this rank or a higher one. @param {Element} heading */
+  /** The chapter's opening, the named parts, and then the others. A part ends at the next heading or named part. */
+  function reordered() {
+    const isAnchor = (/** @type {HTMLElement} */ one) => one.matches('p:has(> [id]:empty)') && !one.textContent.trim();
+    /** @type {HTMLElement[][]} */
+    const parts = [[]];
+    for (const element of fullOrder) {
+      const last = parts[parts.length - 1];
+      if (!element.matches('h2, h3') && !named.includes(element)) last.push(element);
+      // An anchor right above a heading stands for that heading's section.
+      else if (last.length > 1 && isAnchor(last[last.length - 1])) parts.push([...last.splice(-1), element]);
+      else parts.push([element]);
+    }
+    const first = named.flatMap((start) => parts.filter((part) => part.includes(start)));
+    return [...new Set([parts[0], ...first, ...parts])].flat();
+  }
+
+  /** @param {HTMLElement[]} wanted */
+  function arrange(wanted) {
+    const start = wanted.findIndex((element, index) => element !== order[index]);
+    if (start >= 0) end.before(...wanted.slice(start));
+    order = wanted;
+  }
+
+  /** The elements up to the next named part, or heading of this rank or a higher one. @param {HTMLElement} heading */
   function contentOf(heading) {
-    const limit = heading.matches('h2') ? 'h2, .short-end' : 'h2, h3, .short-end';
-    const content = [];
-    for (let next = heading.nextElementSibling; next && !next.matches(limit); next = next.nextElementSibling)
-      content.push(next);
-    return content;
+    const limit = heading.matches('h2') ? 'h2' : 'h2, h3';
+    const rest = shortOrder.slice(shortOrder.indexOf(heading) + 1);
+    const stop = rest.findIndex((element) => element.matches(limit) || named.includes(element));
+    return stop < 0 ? rest : rest.slice(0, stop);
   }
 
   /** Marks what every step leaves out: the checkpoints, and the answers to lent tasks. */
@@ -54,18 +86,25 @@
       for (const element of content) element.classList.add('folded');
       if (heading.matches('.full-only')) heading.classList.add('folded');
     }
+    // Even the next heading could give the bug away, so the page ends at the obvious version that's due.
+    const due = shortOrder.findIndex((element, index) => index >= reached && element.matches('.short-attempt'));
+    if (due >= 0) for (const element of [...shortOrder.slice(due + 1), end]) element.classList.add('folded');
     for (const link of all('.on-this-page a[href^="#"]')) {
       const heading = document.getElementById(link.getAttribute('href')?.slice(1) ?? '');
       link.closest('li')?.classList.toggle('folded', Boolean(heading?.matches('.folded')));
     }
   }
 
-  /** Opens the folds around the element that the address names, and returns that element. */
+  /** Opens the page up to the element that the address names, and the folds around it. Returns that element. */
   function openTarget() {
     const [, puzzle] = location.hash.match(/^#run\/([\w-]+)/) ?? [];
     const target = puzzle
       ? document.querySelector(`live-run[puzzle="${puzzle}"]`)
       : document.getElementById(location.hash.slice(1));
+    reached = Math.max(
+      reached,
+      shortOrder.findIndex((element) => element.contains(target)),
+    );
     for (const section of sections)
       section.isOpen ||= [section.heading, ...section.content].some((part) => part.contains(target));
     drawFolds();
@@ -75,6 +114,7 @@
   /** @param {boolean} isShort */
   function show(isShort) {
     root.classList.toggle('short', isShort);
+    arrange(isShort ? shortOrder : fullOrder);
     for (const { link, full, short } of arrows) link.setAttribute('href', (isShort && short) || full);
     for (const button of all('.short-switch button'))
       button.ariaPressed = String(isShort === (button.getAttribute('value') === 'short'));
@@ -122,6 +162,8 @@
     if (end) openTarget()?.scrollIntoView();
   });
   addEventListener('hashchange', () => end && root.matches('.short') && openTarget()?.scrollIntoView());
+  addEventListener('beforeprint', () => arrange(fullOrder));
+  addEventListener('afterprint', () => show(root.matches('.short')));
   // By this event, mdBook has added the page's own headings to the sidebar.
   addEventListener('DOMContentLoaded', drawFolds);
 

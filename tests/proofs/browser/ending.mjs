@@ -33,7 +33,7 @@ function pass(labs) {
     // The steps' extra tests, or the shop would run them first, and their calls would count as its own.
     names.push(...read('tests/graded/short-course.toml').match(/\w+_\w+/g));
     const tests = Object.fromEntries(names.map((name) => [name, true]));
-    return Object.fromEntries([1, 2, 3, 4, 5, 6].map((stage) => [stage, { tests }]));
+    return Object.fromEntries([1, 2, 3, 4, 5, 6, 10].map((stage) => [stage, { tests }]));
   };
   const reached = Object.fromEntries(labs.map((lab) => [lab, stagesOf(lab)]));
   fs.writeFileSync('.lab/progress.json', JSON.stringify({ version: 1, labs: reached, short: reached }));
@@ -82,7 +82,7 @@ await check('while a step of Raft is open, our Raft runs, and the learner gets n
 });
 
 await check('at the end, the shop calls exactly the functions that it says it calls', async () => {
-  pass(['rpc', ...LABS]);
+  pass(['rpc', 'challenges', ...LABS]);
   const { leader, lines, terminal } = await visit(otherFaults);
   must(leader.includes('Your own voting code') && terminal.includes("You've finished"), `${leader}\n${terminal}`);
   const said = lines.flatMap((line) => {

@@ -11,6 +11,15 @@ export async function shortCourse(book) {
   const visit = (name, rest = '') => page.goto(pageOf(book, name) + rest);
   const text = () => page.locator('main').innerText();
   const isInSight = (selector) => page.locator(selector).evaluate((one) => one.checkVisibility({ visibilityProperty: true }) && Math.abs(one.getBoundingClientRect().top) < 150);
+  const goOn = page.locator('.short-attempt:visible a[href^="#what-happened"]').last();
+  /** Follows the link at the end of each obvious version. */
+  async function readToTheEnd() {
+    while (!(await page.locator('.short-end').isVisible())) {
+      const next = await goOn.getAttribute('href');
+      await goOn.click();
+      await page.locator(next).waitFor();
+    }
+  }
   const runnerSays = (isShort) => page.evaluate((detail) => dispatchEvent(new CustomEvent('lab-course', { detail })), isShort);
 
   await check('short: the address of "Ten evenings" leads to the list of steps', async () => {
@@ -18,19 +27,44 @@ export async function shortCourse(book) {
     await page.goto(`${pageOf(book, 'introduction.html')}#ten-evenings`, { waitUntil: 'commit' });
     await page.waitForURL(/short-course\.html$/);
     const minutes = (await page.locator('.short-steps td:last-child').allTextContents()).map(Number);
-    assert.equal(minutes.length, 14);
-    must(Math.max(...minutes) <= 120 && minutes.reduce((sum, one) => sum + one) <= 15 * 60, `the steps take ${minutes} minutes`);
+    assert.equal(minutes.length, 15);
+    must(Math.max(...minutes) <= 120 && minutes.reduce((sum, one) => sum + one) <= 16 * 60, `the steps take ${minutes} minutes`);
   });
   await check('short: the switch works by keyboard, says which view is on, and is remembered', async () => {
     await visit('raft/1-election.html');
     const full = await text();
-    must(full.includes('Every test stops') && !full.includes('Try the obvious'), 'the page does not begin with the full view');
+    must(full.includes('Every test stops') && !full.includes('try the obvious'), 'the page does not begin with the full view');
     await page.getByRole('button', { name: 'Short course', pressed: false }).press('Enter');
     await page.reload();
     await page.getByRole('button', { name: 'Short course', pressed: true }).waitFor();
-    assert.match(await text(), /Try the obvious version first: let a candidate count every yes/);
+    assert.match(await text(), /Task 1\.6: try the obvious version first/);
+  });
+  await check('short: the page ends at each obvious version in turn, and remembers how far the reader is', async () => {
+    await visit('raft/2-replication.html');
+    const shows = async (...patterns) => Promise.all(patterns.map(async (pattern) => pattern.test(await text())));
+    const parts = [/Task 2\.2: try the obvious/, /eager truncation/, /Task 2\.7: try the obvious/, /leader's own term|leader’s own term/];
+    assert.deepEqual(await shows(...parts), [true, false, false, false]);
+    assert.doesNotMatch(await page.locator('.on-this-page').innerText(), /When may the leader|store the entries/);
+    await goOn.click();
+    await page.locator('#what-happened-2-2').waitFor();
+    await page.reload();
+    assert.deepEqual(await shows(...parts), [true, true, true, false]);
+    await readToTheEnd();
+    assert.match(await text(), /Task 2\.2: try[^]*just happened[^]*Task 2\.2: store[^]*Task 2\.7: try[^]*just happened[^]*Task 2\.7: commit/);
+  });
+  await check('short: the full view and paper get the order of the chapter back', async () => {
+    const tasks = () => page.locator('h3[id^="task-2"]').evaluateAll((all) => all.slice(0, 3).map((one) => one.id.slice(5, 7)).join());
+    assert.equal(await tasks(), '22,21,24');
+    await page.evaluate(() => dispatchEvent(new Event('beforeprint')));
+    assert.equal(await tasks(), '21,24,22');
+    await page.evaluate(() => dispatchEvent(new Event('afterprint')));
+    assert.equal(await tasks(), '22,21,24');
+    await page.getByRole('button', { name: 'Full course' }).click();
+    assert.equal(await tasks(), '21,24,22');
+    await page.getByRole('button', { name: 'Short course' }).click();
   });
   await check('short: a lent task opens by its button, and by a link', async () => {
+    await visit('raft/1-election.html', '#what-happened-1-6');
     const type = page.locator('pre', { hasText: 'pub struct RequestVote' });
     must(!(await type.isVisible()), 'it is not folded');
     await page.locator('#task-13-start-an-election').getByRole('button', { expanded: false }).press('Enter');
@@ -46,7 +80,8 @@ export async function shortCourse(book) {
     await page.goto(steps[0]);
     for (const [index, step] of steps.entries()) {
       await page.waitForURL(step);
-      assert.match(await text(), new RegExp(`Step ${index + 1} of 14`));
+      assert.match(await text(), new RegExp(`Step ${index + 1} of 15`));
+      await readToTheEnd();
       assert.doesNotMatch(await text(), FULL_ONLY);
       assert.doesNotMatch(await page.locator('.on-this-page').innerText(), FULL_ONLY);
       assert.equal(await page.locator('.nav-chapters.previous').evaluate((link) => link.href), steps[index - 1] ?? pageOf(book, 'short-course.html'));
@@ -67,7 +102,7 @@ export async function shortCourse(book) {
     await visit('raft/2-replication.html', '#task-24-answer-a-request');
     for (const isShort of [false, true]) {
       await runnerSays(isShort);
-      assert.equal(await page.getByText('Step 6 of 14').isVisible(), isShort);
+      assert.equal(await page.getByText('Step 6 of 15').isVisible(), isShort);
       must(await isInSight('#task-24-answer-a-request'), 'the anchor is lost');
     }
     must(!(await page.locator('.short-switch').isVisible()), 'the switch is still offered');

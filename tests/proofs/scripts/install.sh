@@ -154,6 +154,31 @@ with_old_task=labs/two-phase-commit/src/write_ahead_log.rs update own-field "$la
 cp -r labs/two-phase-commit "$place/updated/half-finished"
 echo "ok      own field: no line is lost"
 
+# The steps have changed since 0.5.0. That release's own commands start the course, and write the learner's tasks in these labs.
+short_course() { # NAME STEPS-THAT-STAY-DONE LAB…
+  local name said
+  begin "$place/$(awk '$2 == "0.5.0" { print $1 }' "$repository/tests/releases.txt")"
+  said=$(cargo lab short --yes 2>&1) || fail "$1: short: $said"
+  for name in "${@:3}"; do
+    said=$(cargo lab solution "$name" --write --yes 2>&1) || fail "$1: solution $name: $said"
+  done
+  write_progress 99 "${@:3}"
+  sed -i 's/"labs":/"short":/' .lab/progress.json
+  said=$("$lab" update 2>&1) || fail "$1: update: $said"
+  [[ $said == *"New steps in the short course: 7 (raft 4), 14 (message-log 6), 15 (challenges 10)."* && $said != *"unfinished code"* ]] ||
+    fail "$1: the update doesn't name exactly the new steps: $said"
+  grep -q 'todo!("task 4.5")' labs/raft/src/read_index.rs && grep -q 'todo!("task 6.4")' labs/message-log/src/work.rs ||
+    fail "$1: a new step's task isn't open"
+  ! grep -r 'todo!("task [34]' labs/message-log/src || fail "$1: a dropped step's task is still open"
+  ! grep -r 'Lent for' labs/challenges/src || fail "$1: a challenge is filled in"
+  said=$(runner list 2>&1) && [[ $(grep -c '^  done ' <<<"$said") -eq $2 && $said != *note:* ]] || fail "$1: $2 steps were done: $said"
+  echo "ok      $1: the new steps are open, and $2 steps stay done"
+}
+short_course short-half-finished 5 lock raft
+grep -rq 'Lent for the short course: task 3.2' labs/message-log/src || fail "short-half-finished: task 3.2 isn't filled in"
+short_course short-finished 11 lock raft hash-ring cache message-log two-phase-commit
+! grep -r 'Lent for the short course: task 3.2' labs/message-log/src || fail "short-finished: the learner's task 3.2 was replaced"
+
 finish_and_update() { # NAME COMMIT COMMAND…
   local name labs stages withheld points said
   mapfile -t labs < <(printf '%s\n' tests/graded/*/lab.toml | cut -d / -f 3)

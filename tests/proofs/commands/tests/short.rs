@@ -10,7 +10,7 @@ const COURSE: &str = r#"
 lab = "toy"
 stage = 1
 tasks = ["1.2"]
-obvious."1.2" = "return `left`"
+obvious."1.2" = "Return `left`."
 why.two_and_two_are_four = "`right` is lost."
 why.the_order_does_not_matter = "`right` is lost."
 why.a_three_in_front_changes_nothing = "`right` is lost."
@@ -188,6 +188,57 @@ fn an_update_refreshes_the_lent_code() {
     );
 }
 
+const NEW_STEP: &str = "[[step]]\nlab = \"toy\"\nstage = 2\ntasks = [\"2.1\"]\n";
+
+/// Updates the copy `name` to a release with this course, whose stage 1 has one more test.
+fn update(old: &Copy, name: &str, course: &str) -> String {
+    old.lab("check release --write").ends_with(0);
+    let new = Copy::of_the_workbook(&format!("{name}_new"));
+    new.write("tests/graded/short-course.toml", course);
+    let test = "\n#[test]\nfn added_later() {\n    \
+                grade(\"T-I1\", |t| t.check(toy::sum(&[1]) == 1, \"one\"));\n}\n";
+    let (tests, manifest) = ("tests/graded/toy/s1_sum.rs", "tests/graded/toy/lab.toml");
+    new.write(tests, &(new.read(tests) + test));
+    let row = "tests = [\n{ name = \"added_later\", invariant = \"T-I1\", points = 0, \
+               kind = \"unit\" },";
+    new.write(manifest, &new.read(manifest).replacen("tests = [", row, 1));
+    new.lab(&format!("update ../{name}")).ends_with(0).out
+}
+
+#[test]
+fn an_update_opens_a_new_step_and_keeps_the_finished_one() {
+    let old = finished("short_new_step");
+    let said = update(&old, "short_new_step", &format!("{COURSE}{NEW_STEP}"));
+    assert!(
+        said.contains("New steps in the short course: 2 (toy 2)."),
+        "{said}"
+    );
+    let code = old.read(LIB);
+    assert!(code.contains("todo!(\"task 2.1\")") && code.contains("right + left"));
+    old.lab("list").has("done     1  toy 1");
+    old.lab("next").has("now at toy 2");
+}
+
+#[test]
+fn an_update_keeps_unfinished_code_when_it_drops_the_step() {
+    let old = begun("short_dropped");
+    old.edit(LIB, OWN_TODO, "left + 0 * right");
+    let said = update(&old, "short_dropped", NEW_STEP);
+    assert!(said.contains("`cargo lab reset toy` backs it up"), "{said}");
+    assert!(old.read(LIB).contains("left + 0 * right"));
+    old.lab("list").has("current  1  toy 2");
+}
+
+#[test]
+fn a_new_step_from_git_is_noticed_and_opened() {
+    let copy = finished("short_pulled");
+    let course = format!("{COURSE}{NEW_STEP}");
+    copy.write("tests/graded/short-course.toml", &course);
+    copy.lab("list").has("the course has new steps");
+    copy.lab("short").ends_with(0).has("step 2 of 2");
+    assert!(copy.read(LIB).contains("todo!(\"task 2.1\")"));
+}
+
 const BORROWS: &str = r#"
 borrows.nothing_has_no_largest.title = "Zero adds nothing"
 borrows.nothing_has_no_largest.note = "Task 1.2 has to handle a zero."
@@ -328,12 +379,14 @@ mod window {
         let mut seat = Seat::of(copy.command("watch"));
         seat.wait_for(KEYS);
         copy.lab("short --yes").ends_with(0);
-        seat.wait_for("Try the obvious version first: return `left`");
+        seat.wait_for("Task 1.2: try the obvious version first");
+        seat.press(b'i');
+        seat.wait_for("Return `left`.");
+        copy.edit(LIB, OWN_TODO, "left + 0 * right");
+        seat.wait_for("In the obvious version, `right` is lost.");
         seat.press(b'i');
         seat.wait_for("Add them.");
         seat.wait_for("`left` is given.");
-        copy.edit(LIB, OWN_TODO, "left + 0 * right");
-        seat.wait_for("In the obvious version, `right` is lost.");
         copy.edit(LIB, "left + 0 * right", "right + left");
         seat.wait_for("You've finished the short course");
         copy.lab("short --leave").ends_with(0);

@@ -43,13 +43,13 @@ pub struct Step {
     pub stage: u32,
     /// The tasks that the learner writes.
     pub tasks: Vec<String>,
-    /// For a task, the tempting mistake that the learner is asked to make first.
+    /// For a task, how to write the tempting version that the learner tries first. It's Markdown.
     #[serde(default)]
     pub obvious: BTreeMap<String, String>,
     /// For a test that an obvious version fails, the cause. It continues the words "In the obvious version,".
     #[serde(default)]
     pub why: BTreeMap<String, String>,
-    /// For a task, the given and lent code that it needs.
+    /// For a task, the given and lent code that its correct version needs.
     #[serde(default)]
     pub given: BTreeMap<String, String>,
     /// The tests of later stages that the step runs too.
@@ -61,7 +61,7 @@ pub struct Step {
     /// The first and the second hint, where those of the stage speak of lent tasks.
     pub question: Option<String>,
     pub idea: Option<String>,
-    /// At a lab's last step: the address in the book of a picture that runs the learner's functions.
+    /// The address in the book of a picture that runs the learner's functions.
     pub ending: Option<String>,
     /// The keys that only the book reads and checks.
     pub book: Option<IgnoredAny>,
@@ -97,14 +97,14 @@ pub fn parse(text: &str) -> Result<Vec<Step>, Error> {
     Ok(manifest::parse::<Course>(Path::new(FILE), text)?.step)
 }
 
-/// The tasks that the learner writes in this lab. `None` if the course lends nothing there: it leaves the lab out, or takes only
-/// its first stage, whole.
+/// The tasks that the learner writes in this lab. `None` if the course lends nothing there: it
+/// leaves the lab out, takes only its first stage, whole, or the stages don't need each other.
 pub fn own_tasks(steps: &[Step], lab: &Lab) -> Option<Vec<String>> {
     let steps = steps.iter().filter(|step| step.lab == lab.name);
     let own: Vec<String> = steps.flat_map(|step| step.tasks.clone()).collect();
     let is_whole = |stage: &Stage| stage.tasks == own && !stage.has_lent_tasks;
     let is_first_stage = lab.stage(1).is_some_and(is_whole);
-    (!own.is_empty() && !is_first_stage).then_some(own)
+    (!own.is_empty() && !is_first_stage && !lab.independent).then_some(own)
 }
 
 /// The tasks that have our code in the learner's lab now.

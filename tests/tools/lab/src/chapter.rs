@@ -31,9 +31,12 @@ impl Chapter {
     /// Joins these pages of the workbook at `root`. A page that can't be read counts as empty.
     pub fn read(root: &Path, pages: &[String]) -> Chapter {
         let read = |page| fs::read_to_string(root.join(page)).unwrap_or_default();
-        Chapter(style::visible(
-            &Vec::from_iter(pages.iter().map(read)).join("\n"),
-        ))
+        Chapter::of(&Vec::from_iter(pages.iter().map(read)).join("\n"))
+    }
+
+    /// The chapter with this Markdown.
+    pub fn of(text: &str) -> Chapter {
+        Chapter(style::visible(text))
     }
 
     /// The chapter without its checkpoints, and without the words that are only for the full course.

@@ -76,6 +76,8 @@ struct Window<'w> {
     task_on_screen: Option<String>,
     /// The outcome that fills the screen, until a key or a save prints something else.
     outcome_on_screen: Option<Outcome>,
+    /// Whether the last run has a failure to fix.
+    has_failure: bool,
     /// Whether the last failure has a run that `p` can draw.
     has_picture: bool,
     /// `p` was pressed, and waits for the replay or for the book.
@@ -113,6 +115,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         untested: Untested::find(workbook, &standing::load(workbook)?),
         task_on_screen: None,
         outcome_on_screen: None,
+        has_failure: false,
         has_picture: false,
         awaits_picture: false,
         keys: interactive.then(|| Keys::listen(send.clone(), Event::Input)),
@@ -226,7 +229,7 @@ impl<'w> Window<'w> {
     {
         style::put("\n");
         self.outcome_on_screen = None;
-        (self.has_picture, self.awaits_picture) = (false, false);
+        (self.has_failure, self.has_picture, self.awaits_picture) = (false, false, false);
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
             return say(&format!("  {error}\n"));
         }
@@ -288,6 +291,7 @@ impl<'w> Window<'w> {
         // A hunt runs several stages, and shows the last one that ran.
         self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
         let outcome = Outcome { result, built };
+        self.has_failure = outcome.failure().is_some();
         self.has_picture = outcome.failure().is_some_and(|test| test.replay.is_some());
         if self.keys.is_none() {
             return self.print_outcome(&outcome);

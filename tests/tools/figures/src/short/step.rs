@@ -47,7 +47,15 @@ pub struct Step {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct View {
+    pub builds: String,
+    pub bug: String,
     pub minutes: u32,
+    #[serde(default)]
+    pub order: Vec<String>,
+    #[serde(default)]
+    pub happened: BTreeMap<String, String>,
+    #[serde(default)]
+    pub note: BTreeMap<String, String>,
     #[serde(default)]
     pub before: String,
     #[serde(default)]
@@ -97,17 +105,14 @@ impl Step {
         self.given.contains_key(task) || self.obvious.contains_key(task)
     }
 
-    /// What the learner needs for a task, whose solution is in the file `reference`.
-    pub fn advice(&self, task: &str, reference: &str) -> String {
-        let file = reference.trim_start_matches("../");
-        let file = file.replace("solutions/", "labs/");
-        let given = self.given.get(task).map_or("", String::as_str);
-        let mut advice = format!("{given} Your function is in `{file}`.");
-        if let Some(mistake) = self.obvious.get(task) {
-            advice += &format!(
-                "\n\n**Try the obvious version first:** {mistake}. Save, and watch it fail."
-            );
+    /// What the learner needs for a task, whose function is in `file`.
+    pub fn advice(&self, task: &str, file: Option<String>) -> String {
+        let mut parts = Vec::new();
+        if self.obvious.contains_key(task) {
+            parts.push("**Now fix your obvious version.**".to_string());
         }
-        advice
+        parts.extend(self.given.get(task).cloned());
+        parts.extend(file.map(|file| format!("Your function is in `{file}`.")));
+        parts.join(" ")
     }
 }

@@ -13,7 +13,7 @@ const FUNCTIONS: [(&str, &str); 6] = [
     (
         "raft",
         "Your `is_up_to_date`, `on_request_vote` and `on_vote` elect the leader. Your `store` and `advance_commit` replicate \
-         every sale.",
+         every sale, and your `confirm_reads` keeps the reads fresh.",
     ),
     (
         "two-phase-commit",
@@ -31,10 +31,7 @@ const FUNCTIONS: [(&str, &str); 6] = [
         "cache",
         "The shop doesn't call `fill`, `delete` or `write`.",
     ),
-    (
-        "message-log",
-        "The shop doesn't call `committed`, `follow` or `on_epoch_end`.",
-    ),
+    ("message-log", "The shop doesn't call `to_commit`."),
 ];
 
 /// Says which of the learner's servers the shop won't use, and how to change that. The learner needs this before the long build.

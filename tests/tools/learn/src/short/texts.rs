@@ -56,7 +56,7 @@ pub fn after_the_shop(is_finished: bool) -> String {
 
 fn onward() -> String {
     format!(
-        "  next      Design a whole system: `cargo lab goto head-count`
+        "  next      Design another system: `cargo lab goto vouchers`
             Write the tasks that we filled in: {LEAVE}
 "
     )

@@ -29,24 +29,35 @@ impl Window<'_> {
         }
     }
 
+    /// A task as the chapter has it.
+    fn task(&self, number: &str) -> Option<Task> {
+        let mut task = self.chapter().task(number)?;
+        self.add_given(&mut task);
+        Some(task)
+    }
+
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
         let reached = standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
         let fails = |test: &Test| {
             reached.tests.get(&test.name) != Some(&true) || reached.red.contains(&test.name)
         };
         let sources = learner_sources::texts(&self.workbook.lab_folder(&self.lab.name));
-        let number = first_open(self.stage, &sources, fails);
-        Ok(number.and_then(|number| self.chapter().task(number)))
+        let Some(open) = first_open(self.stage, &sources, fails) else {
+            return Ok(None);
+        };
+        Ok(match self.task_to_fix(open) {
+            Some(earlier) => self.task(earlier),
+            None => self.obvious_version(open).or_else(|| self.task(open)),
+        })
     }
 
-    /// A line for a task that turns no test green, so that the learner does not look for a mistake. On the short course, it asks
-    /// for the obvious version. Otherwise it is empty.
+    /// A line for a task that turns no test green, so that the learner does not look for a mistake. Otherwise it is empty.
     pub(super) fn outlook(&self, task: &Task) -> String {
         match self.stage.next_green_task(&task.number) {
             Some(next) => {
                 format!("  This task won't make any more tests pass yet. Task {next} will.\n")
             }
-            None => self.obvious_version(task).unwrap_or_default(),
+            None => String::new(),
         }
     }
 
@@ -56,7 +67,8 @@ impl Window<'_> {
         self.stage.number() == 1 && first.is_some_and(|lab| lab.name == self.lab.name)
     }
 
-    /// Shows the open task, unless this screen has it already. After the first stage, only its heading is shown.
+    /// Shows the open task, unless this screen has it already. After the first stage, only its heading is shown, except
+    /// in a step of the short course, because the chapter's file doesn't have the obvious version.
     pub(super) fn show_open_task(&mut self) -> Result<(), Error> {
         let Some(task) = self.open_task()? else {
             return Ok(());
@@ -65,7 +77,7 @@ impl Window<'_> {
             return Ok(());
         }
         let title = paint(Color::Bold, &task.title);
-        match self.is_first_stage() {
+        match self.is_first_stage() || short::step(self.workbook, self.lab, self.stage).is_some() {
             true => put_task(&task),
             false => say(&format!("\n  {title}\n")),
         }
@@ -76,22 +88,16 @@ impl Window<'_> {
 
     /// The key `i`: the open task, or all tasks of the stage if the window cannot tell which one is open.
     pub(super) fn show_instructions(&self) -> Result<(), Error> {
-        let (chapter, all) = (self.chapter(), self.stage.tasks.iter());
+        let all = self.stage.tasks.iter();
         let tasks: Vec<Task> = match self.open_task()? {
             Some(task) => vec![task],
-            None => all.filter_map(|number| chapter.task(number)).collect(),
+            None => all.filter_map(|number| self.task(number)).collect(),
         };
         if tasks.is_empty() {
             let page = standing::page(self.lab, self.stage);
             say(&format!("  the tasks are in {page}\n"));
         }
-        for mut task in tasks {
-            self.add_given(&mut task);
-            put_task(&task);
-            say(&self
-                .obvious_version(&task)
-                .map_or(String::new(), |line| format!("\n{line}")));
-        }
+        tasks.iter().for_each(put_task);
         self.show_keys();
         Ok(())
     }

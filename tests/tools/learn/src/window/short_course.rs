@@ -5,7 +5,7 @@ use super::{Scope, Window};
 use crate::book::State;
 use crate::short::{self as command, texts};
 use crate::untested::Untested;
-use lab::chapter::Task;
+use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::notes;
 use lab_core::report::readable::say;
@@ -86,13 +86,23 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Asks for the tempting mistake, if the open task has one.
-    pub(super) fn obvious_version(&self, task: &Task) -> Option<String> {
+    /// The obvious version of a task. It stands in for the chapter's text, which has the fix.
+    pub(super) fn obvious_version(&self, number: &str) -> Option<Task> {
         let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
-        let mistake = step.obvious.get(&task.number)?;
-        Some(format!(
-            "  Try the obvious version first: {mistake}. Save, and watch it fail.\n"
-        ))
+        let how = step.obvious.get(number)?;
+        let text = format!(
+            "### Task {number}: try the obvious version first\n{how}\n\n\
+             Save, and see what the tests say. Then read on in the book."
+        );
+        Chapter::of(&text).task(number)
+    }
+
+    /// While a test fails, the task before `open` whose obvious version has to be fixed first.
+    pub(super) fn task_to_fix(&self, open: &str) -> Option<&String> {
+        let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
+        let written = step.tasks.iter().take_while(|task| *task != open);
+        let tried = written.filter(|task| step.obvious.contains_key(*task));
+        tried.last().filter(|_| self.has_failure)
     }
 
     /// Why the step's obvious version fails this test. It is empty if the steps to look at say enough.

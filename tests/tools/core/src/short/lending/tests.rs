@@ -59,6 +59,44 @@ fn a_task_is_lent_without_its_comments_and_only_once() {
     assert_eq!(lent_from(REFERENCE, &lent), lent);
 }
 
+/// The learner's file after a release has made task 1.1 their own, and lends task 1.2.
+fn with_other_steps(yours: &str) -> String {
+    let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
+    let originals = Originals {
+        skeleton,
+        reference,
+    };
+    let changed = lend(&file(yours), &originals, &["1.1".into()]);
+    changed.into_values().next().unwrap_or(yours.to_string())
+}
+
+#[test]
+fn a_lent_task_that_joins_a_step_opens_again() {
+    let new = with_other_steps(&lent().replace("let sum", "// Mine.\n    let sum"));
+    assert!(new.contains("{\n    // Mine.\n    todo!(\"task 1.1\")\n}"));
+    assert_eq!(tasks(&file(&new)), BTreeSet::from(["1.2".to_string()]));
+    assert_eq!(with_other_steps(&new), new);
+}
+
+#[test]
+fn an_edited_task_that_joins_a_step_only_loses_its_mark() {
+    for line_end in ["\n", "\r\n"] {
+        let edited = lent().replace("left + right", "right + left");
+        let new = with_other_steps(&edited.replace('\n', line_end));
+        let body = "{\n    let sum = right + left;\n    sum\n}".replace('\n', line_end);
+        assert!(new.contains(&body), "{new}");
+    }
+}
+
+#[test]
+fn nothing_is_lent_in_the_challenges() {
+    let workbook = Workbook::at(Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")).unwrap();
+    let steps = short::steps(&workbook.root).unwrap();
+    assert!(steps.iter().any(|step| step.lab == "challenges"));
+    let challenges = workbook.lab("challenges").unwrap();
+    assert_eq!(short::own_tasks(&steps, challenges), None);
+}
+
 #[test]
 fn a_task_that_the_learner_has_begun_is_not_lent() {
     let begun = skeleton().replace("todo!(\"task 1.1\")", "let _ = left; todo!(\"task 1.1\")");
