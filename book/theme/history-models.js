@@ -9,12 +9,18 @@
  * @property {number} from
  * @property {number} to The column of the closing bracket.
  * @property {(HistoryAccess & {middle: number})[]} accesses `middle` is the place of the label, counted from `from`.
+ * @property {string} [label] The text of a bar that isn't made of reads and writes. Such a bar has no accesses.
  */
 const HistoryModels = (() => {
   /** @typedef {(a: HistoryOp, b: HistoryOp) => boolean} Before */
 
-  /** Reads lines such as `Ann  [ write x 1 ]  [ read x 0, read y 0 ]`. @param {string} text */
-  function parse(text) {
+  /**
+   * Reads lines such as `Ann  [ write x 1 ]  [ read x 0, read y 0 ]`.
+   * @param {string} text
+   * @param {boolean} hasLabels Whether the bars hold any text, which the checkers can't judge.
+   * @returns {HistoryOp[]}
+   */
+  function parse(text, hasLabels = false) {
     const ops = text
       .trimEnd()
       .split('\n')
@@ -25,7 +31,8 @@ const HistoryModels = (() => {
           client,
           from: bar.index,
           to: bar.index + bar[0].length - 1,
-          accesses: accessesOf(bar[0]),
+          accesses: hasLabels ? [] : accessesOf(bar[0]),
+          ...(hasLabels && { label: bar[0].replace(/^[-[ ]+|[-\] ]+$/g, '') }),
         }));
       });
     const writes = ops.flatMap((op) => op.accesses).filter((one) => one.write);

@@ -14,7 +14,7 @@
     parent.appendChild(Object.assign(document.createElement(tag), { className, textContent }));
   const sentence = (/** @type {HistoryOp} */ op) => {
     const accesses = op.accesses.map((one) => `${one.write ? 'writes' : 'reads'} ${one.key} = ${one.value}`);
-    return `${op.client} ${accesses.join(', ')}`;
+    return `${op.client} ${op.label ?? accesses.join(', ')}`;
   };
 
   class Picture {
@@ -37,6 +37,8 @@
         for (const { write, key, value, middle } of op.accesses)
           add(bar, 'span', '', `${write ? 'writes' : 'reads'}\n${key} = ${value}`).style.left =
             `${(100 * middle) / width}%`;
+        if (op.label) add(bar, 'span', '', op.label.replace(': ', ':\n')).style.left = '50%';
+        bar.classList.toggle('lh-open', Boolean(op.label?.endsWith('timeout')));
         return bar;
       });
       this.place();
@@ -215,7 +217,7 @@
           list = this.querySelector('ol'),
           goals = this.getAttribute('goals');
         if (this.dataset.ready || !listing) return;
-        const ops = parse(listing.textContent),
+        const ops = parse(listing.textContent, this.hasAttribute('labels')),
           box = add(this, 'div', 'lab-history');
         if (goals && list) new Puzzle(box, ops, goals.split('; '), list);
         else {

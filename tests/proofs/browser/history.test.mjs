@@ -13,7 +13,8 @@ test('each history in the book has the verdicts that its page states', () => {
   for (const page of fs.readdirSync(new URL('src', book), { recursive: true }).filter((name) => name.endsWith('.md'))) {
     const text = read(`src/${page}`);
     assert.doesNotMatch(text.replace(/<lab-history.*?<\/lab-history>/gs, ''), /^\w+ +\[[- ]*(read|write) \w+ \d/m, `${page}: put each history into a <lab-history>`);
-    for (const part of text.split(/<lab-history[ >]/).slice(1)) {
+    // The testing lab's proofs check the histories with `labels`.
+    for (const part of text.split(/<lab-history(?! labels)[ >]/).slice(1)) {
       const listing = part.match(/```text\n(.*?)```/s)[1], claims = [...part.matchAll(/<!-- checked: (.*?) -->/g)].flatMap((found) => found[1].split(', '));
       assert.ok(claims.length, `${page}: no <!-- checked: … --> follows\n${listing}`);
       for (const claim of claims) assert.ok(holds(parse(listing), claim), `${page}: "${claim}" is false for\n${listing}`);
@@ -21,6 +22,11 @@ test('each history in the book has the verdicts that its page states', () => {
     }
   }
   assert.ok(histories > 0);
+});
+
+test('with labels, a bar can hold any text', () => {
+  const ops = parse('Ann [-- add 1: timeout --]\nBob  [ list: none ]', true);
+  assert.deepEqual(ops.map((op) => [op.client, op.label, op.from]), [['Ann', 'add 1: timeout', 4], ['Bob', 'list: none', 5]]);
 });
 
 test('known histories have their known verdicts', () => {
