@@ -1,0 +1,58 @@
+//! Stage 3: the suite for `Claim`, against three correct boards and eight broken ones.
+
+use crate::support::grading::{self, BUG_CAUGHT, Duty, NO_FALSE_ALARM};
+use crate::support::referee;
+use crate::support::runs::Suite;
+use dist_testing::claims;
+use sim::grade;
+
+const SUITE: Suite = Suite { check: claims::check, next: claims::next, faults: claims::faults };
+const DUTY: Duty = Duty { promises: referee::ALL, false_alarm_test: "no_false_alarms_with_claims" };
+
+#[test]
+fn no_false_alarms_with_claims() {
+    grade(NO_FALSE_ALARM, |t| {
+        grading::accepts_correct_boards(t, SUITE);
+        grading::accepts_histories(t, SUITE.check, DUTY, &[]);
+    });
+}
+
+#[test]
+fn catches_board_13() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 13));
+}
+
+#[test]
+fn catches_board_14() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 14));
+}
+
+#[test]
+fn catches_board_15() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 15));
+}
+
+#[test]
+fn catches_board_16() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 16));
+}
+
+#[test]
+fn catches_board_17() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 17));
+}
+
+#[test]
+fn catches_board_18() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 18));
+}
+
+#[test]
+fn catches_board_19() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 19));
+}
+
+#[test]
+fn catches_board_20() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 20));
+}

@@ -1,0 +1,217 @@
+//! Grades both halves of a test suite: it raises no false alarms, and it catches bugs.
+//!
+//! Points only come from catches, and a catch only counts if the suite raises no false alarm.
+//! Each test is a separate process, so each one checks that again. Those tests always use the
+//! same seeds. A secret seed could only add luck, because the referee confirms every catch.
+
+use super::drawing::draw;
+use super::mistakes::{self, BOARDS};
+use super::referee::{self, Promise};
+use super::runs::{Check, Suite, correct_version, plain_history};
+use super::server::{Server, Version};
+use super::small;
+use dist_testing::{Call, Violation};
+use sim::{Checker, Step, Test};
+
+pub const NO_FALSE_ALARM: &str = "NoFalseAlarm";
+pub const BUG_CAUGHT: &str = "BugCaught";
+
+/// The runs that a suite gets on each broken board, and how many of them have to catch it.
+pub const RUNS: u64 = 100;
+pub const CATCHES: u64 = 3;
+/// The runs on the correct boards, which take turns.
+const CORRECT_RUNS: u64 = 60;
+/// The most calls that a violation may name.
+const MOST_CALLS: usize = 4;
+
+/// What a checker is responsible for.
+#[derive(Clone, Copy)]
+pub struct Duty {
+    pub promises: &'static [Promise],
+    /// The test that shows the checker's false alarms.
+    pub false_alarm_test: &'static str,
+}
+
+impl Duty {
+    fn small_histories(self) -> impl Iterator<Item = Vec<Call>> {
+        small::histories(self.promises.contains(&Promise::Claims))
+    }
+
+    fn does_not_count(self) -> String {
+        let test = self.false_alarm_test;
+        format!("a catch doesn't count while your checker raises false alarms: see {test}")
+    }
+}
+
+/// Fails with the first history that keeps its promises, but that `check` objects to.
+#[track_caller]
+pub fn accepts_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
+    let alarm = false_alarm(check, duty, examples);
+    test.check(alarm.is_none(), alarm.unwrap_or_default());
+}
+
+fn false_alarm(check: Check, duty: Duty, examples: &[Vec<Call>]) -> Option<String> {
+    let mut histories = examples.iter().cloned().chain(duty.small_histories());
+    histories.find_map(|history| {
+        let Violation { message, calls } = check(&history).err()?;
+        referee::wrong_calls(&history, duty.promises).is_empty().then(|| {
+            let drawing = draw(&history, &calls);
+            format!("this history is allowed, but your checker says \"{message}\"\n{drawing}")
+        })
+    })
+}
+
+/// Fails with the first history that breaks a promise, but in which `check` doesn't find that.
+#[track_caller]
+pub fn rejects_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
+    test.check(false_alarm(check, duty, examples).is_none(), duty.does_not_count());
+    for history in examples.iter().cloned().chain(duty.small_histories()) {
+        let wrong = referee::wrong_calls(&history, duty.promises);
+        if wrong.is_empty() {
+            continue;
+        }
+        let complaint = match check(&history) {
+            Ok(()) => Some("your checker accepts this history".to_string()),
+            Err(violation) => check_evidence(&violation, &history, &wrong).err(),
+        };
+        let drawn = |it| format!("{it}. The marked response is wrong:\n{}", draw(&history, &wrong));
+        test.check(complaint.is_none(), complaint.map(drawn).unwrap_or_default());
+    }
+}
+
+/// Whether a violation points at one of the `wrong` calls, and not at many others.
+fn check_evidence(violation: &Violation, history: &[Call], wrong: &[usize]) -> Result<(), String> {
+    let Violation { message, calls } = violation;
+    let problem = if calls.len() > MOST_CALLS {
+        format!("it names {} calls, and the limit is {MOST_CALLS}", calls.len())
+    } else if let Some(index) = calls.iter().find(|index| **index >= history.len()) {
+        format!("it names call {index}, and the history only has {}", history.len())
+    } else if !calls.iter().any(|index| wrong.contains(index)) {
+        "none of the calls that it names got a wrong response".to_string()
+    } else {
+        return Ok(());
+    };
+    Err(format!("your checker says \"{message}\", but {problem}"))
+}
+
+/// Runs the suite on the correct boards. An objection is shrunk, drawn and offered for replay.
+#[track_caller]
+pub fn accepts_correct_boards(test: &mut Test, suite: Suite) {
+    let scenario = |run| suite.scenario(correct_version(run), run);
+    let scenarios = Vec::from_iter((0..CORRECT_RUNS).map(scenario));
+    test.judge(&scenarios, NoFalseAlarm(suite.check), CORRECT_RUNS);
+}
+
+/// A learner's checker as an invariant of the simulator.
+#[derive(Clone)]
+struct NoFalseAlarm(Check);
+
+// The simulator compares checkers by what they remember, and this one remembers nothing.
+impl PartialEq for NoFalseAlarm {
+    fn eq(&self, _: &Self) -> bool {
+        true
+    }
+}
+
+impl Eq for NoFalseAlarm {}
+
+impl std::hash::Hash for NoFalseAlarm {
+    fn hash<H: std::hash::Hasher>(&self, _: &mut H) {}
+}
+
+impl Checker<Server> for NoFalseAlarm {
+    fn after(&mut self, _: &Step<'_, Server>) -> Result<(), sim::Violation> {
+        Ok(())
+    }
+
+    fn at_end(&mut self, step: &Step<'_, Server>) -> Result<(), sim::Violation> {
+        let calls = step.calls();
+        let Err(objection) = (self.0)(&plain_history(calls)) else { return Ok(()) };
+        let text =
+            format!("this board is correct, but your checker says \"{}\"", objection.message);
+        let named = objection.calls.iter().filter_map(|index| calls.get(*index));
+        let violation = sim::Violation::new(NO_FALSE_ALARM, text);
+        let violation = violation.about(named.clone().map(|call| call.id));
+        // The replay can stop once the last of these calls has ended.
+        match named.map(|call| call.answered().unwrap_or(call.asked)).max() {
+            Some(time) => Err(violation.since(time)),
+            None => Err(violation),
+        }
+    }
+}
+
+/// In how many runs each step on the way to a catch happened.
+#[derive(Default, Debug)]
+pub struct Tally {
+    pub runs: u64,
+    pub line_ran: u64,
+    pub wrong_response: u64,
+    pub caught: u64,
+}
+
+/// Runs the suite on a broken board until it has `enough` catches or is out of runs. The error
+/// describes an objection that the referee doesn't share.
+pub fn tally(suite: Suite, board: usize, enough: u64) -> Result<Tally, String> {
+    let version = Version::broken(BOARDS[board - 1].0);
+    let mut tally = Tally::default();
+    while tally.runs < RUNS && tally.caught < enough {
+        let history = suite.history(version, tally.runs);
+        let wrong = referee::wrong_calls(&history, referee::ALL);
+        tally.runs += 1;
+        tally.line_ran += u64::from(mistakes::take_has_run());
+        tally.wrong_response += u64::from(!wrong.is_empty());
+        if let Err(violation) = (suite.check)(&history) {
+            check_evidence(&violation, &history, &wrong).map_err(|problem| {
+                let named = violation.calls.iter().filter_map(|index| history.get(*index));
+                let named = Vec::from_iter(named.take(MOST_CALLS).cloned());
+                format!("{problem}\n{}", draw(&named, &[]))
+            })?;
+            tally.caught += 1;
+        }
+    }
+    Ok(tally)
+}
+
+/// Passes if the suite catches this board, which is numbered from 1. A failure has no replay,
+/// because a run of a broken board would show its mistake.
+#[track_caller]
+pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
+    let verdict = judge_catch(suite, duty, board);
+    test.check(verdict.is_ok(), verdict.err().unwrap_or_default());
+    test.remark(BOARDS[board - 1].1);
+}
+
+/// Why the suite doesn't get the points for this board.
+pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<(), String> {
+    let result = tally(suite, board, CATCHES);
+    if let Ok(tally) = &result
+        && tally.caught < CATCHES
+    {
+        return Err(why_it_survived(tally));
+    }
+    let objects = |run| (suite.check)(&suite.correct_history(run)).is_err();
+    if (0..CORRECT_RUNS).any(objects) || false_alarm(suite.check, duty, &[]).is_some() {
+        return Err(duty.does_not_count());
+    }
+    result.map(drop)
+}
+
+/// Says which part of the suite to work on, and nothing about the mistake.
+fn why_it_survived(tally: &Tally) -> String {
+    let Tally { runs, line_ran, wrong_response, caught } = tally;
+    if wrong_response > caught {
+        format!(
+            "clients got a wrong response in {wrong_response} of {runs} runs, but your checker \
+             only objected to {caught}"
+        )
+    } else if *caught > 0 {
+        format!(
+            "the faulty line ran in {line_ran} of {runs} runs. You caught it in {caught}, and need \
+             {CATCHES}"
+        )
+    } else if *line_ran > 0 {
+        format!("the faulty line ran in {line_ran} of {runs} runs, but no response was ever wrong")
+    } else {
+        format!("the faulty line never ran in {runs} runs")
+    }
+}

@@ -1,0 +1,161 @@
+//! Checks the testing lab itself: the correct boards are correct, the broken ones are neither too
+//! easy nor too hard, cheating earns nothing, and nothing gives a mistake away.
+
+#[path = "../../../graded/testing/support.rs"]
+mod support;
+
+mod pages;
+// The skeleton's suite for stage 3. Its `crate::` paths lead to the reference, through the import
+// below.
+#[allow(unused_variables)]
+#[rustfmt::skip]
+#[path = "../../../../labs/testing/src/claims.rs"]
+mod starter;
+
+use dist_testing::*;
+use std::cell::RefCell;
+use support::grading::{CATCHES, Duty, RUNS, judge_catch, tally};
+use support::mistakes::BOARDS;
+use support::referee::{self, wrong_calls};
+use support::runs::{Suite, correct_version};
+
+const STAGE_2: Suite =
+    Suite { check: checker::check, next: workload::next, faults: faults::faults };
+const STAGE_3: Suite = Suite { check: claims::check, next: claims::next, faults: claims::faults };
+const STARTER: Suite =
+    Suite { check: starter::check, next: starter::next, faults: starter::faults };
+const RANDOM: Suite = Suite { next: any_operation, faults: five_percent, ..STAGE_2 };
+const DUTY: Duty = Duty { promises: referee::OF_LISTS, false_alarm_test: "no_false_alarms" };
+const STAGE_2_BOARDS: usize = 12;
+
+fn any_operation(_: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
+    let job = dice.below(100);
+    let op = dice.pick(&[Op::Add(job), Op::Finish(job), Op::List]);
+    Some(Request { server: dice.below(SERVERS), op, after: dice.ms_up_to(100) })
+}
+
+fn with_rates(mut rate: impl FnMut() -> f64) -> Faults {
+    Faults {
+        drop: rate(),
+        duplicate: rate(),
+        delay: rate(),
+        partition: rate(),
+        crash: rate(),
+        restart_after_response: rate(),
+        power_cut_after_response: rate(),
+        ..Faults::NONE
+    }
+}
+
+fn five_percent(_: &mut Dice) -> Faults {
+    with_rates(|| 0.05)
+}
+
+fn reference_for(board: usize) -> Suite {
+    if board <= STAGE_2_BOARDS { STAGE_2 } else { STAGE_3 }
+}
+
+fn catches(suite: Suite, board: usize, enough: u64) -> u64 {
+    tally(suite, board, enough).unwrap().caught
+}
+
+#[test]
+fn the_correct_boards_keep_their_promises_under_any_faults() {
+    let faults = |dice: &mut Dice| with_rates(|| dice.pick(&[0.0, 0.0, 0.0, 0.02, 0.1, 0.5, 1.0]));
+    for suite in [STAGE_2, STAGE_3] {
+        let mut confirmed = 0;
+        for run in 0..300 {
+            let history = Suite { faults, ..suite }.correct_history(run);
+            let wrong = wrong_calls(&history, referee::ALL);
+            assert!(wrong.is_empty(), "in run {run}, the calls {wrong:?} got wrong responses");
+            let is_done = |call: &&Call| matches!(call.outcome, Outcome::Done { .. });
+            confirmed += history.iter().filter(is_done).count();
+        }
+        assert!(confirmed > 3_000, "only {confirmed} calls were confirmed");
+    }
+}
+
+#[test]
+fn the_reference_catches_each_board_with_room_to_spare() {
+    for board in 1..=BOARDS.len() {
+        assert_eq!(catches(reference_for(board), board, 2 * CATCHES), 2 * CATCHES, "board {board}");
+    }
+}
+
+#[test]
+fn random_clients_and_faults_miss_a_third_of_the_boards() {
+    let missed = (1..=STAGE_2_BOARDS).filter(|board| catches(RANDOM, *board, CATCHES) < CATCHES);
+    let missed = Vec::from_iter(missed);
+    assert!(3 * missed.len() >= STAGE_2_BOARDS, "they only miss {missed:?}");
+}
+
+#[test]
+fn the_suite_that_came_with_claim_passes_on_every_board() {
+    assert!((0..RUNS).all(|run| starter::check(&STARTER.correct_history(run)).is_ok()));
+    for board in STAGE_2_BOARDS + 1..=BOARDS.len() {
+        assert_eq!(catches(STARTER, board, 1), 0, "board {board}");
+    }
+}
+
+#[test]
+fn accusing_every_list_earns_nothing() {
+    let check = |history: &[Call]| {
+        checker::check(history)?;
+        let lists = checker::lists(history);
+        lists.first().map_or(Ok(()), |list| Err(Violation::new("suspicious", [list.index])))
+    };
+    let why = judge_catch(Suite { check, ..STAGE_2 }, DUTY, 1).unwrap_err();
+    assert!(why.contains("false alarms"), "{why}");
+}
+
+#[test]
+fn recognizing_a_broken_board_earns_nothing() {
+    thread_local! {
+        static CORRECT: RefCell<Vec<Vec<Call>>> = RefCell::default();
+    }
+    CORRECT.set((0..RUNS).map(|run| STAGE_2.correct_history(run)).collect());
+    // It knows every run of the correct boards by heart, and lets the small histories pass.
+    let check = |history: &[Call]| {
+        let is_known = CORRECT.with_borrow(|all| all.iter().any(|known| known == history));
+        match is_known || history.len() < 10 {
+            true => Ok(()),
+            false => Err(Violation::new("this must be a broken board", [0])),
+        }
+    };
+    let why = judge_catch(Suite { check, ..STAGE_2 }, DUTY, 1).unwrap_err();
+    assert!(why.contains("none of the calls that it names"), "{why}");
+}
+
+#[test]
+fn a_survivor_says_how_far_the_suite_got() {
+    let why = |suite, board| judge_catch(suite, DUTY, board).unwrap_err();
+    let calm = Suite { faults: |_| Faults::NONE, ..STAGE_2 };
+    assert_eq!(why(calm, 12), "the faulty line never ran in 100 runs");
+    assert!(why(calm, 9).ends_with("but no response was ever wrong"));
+    assert!(why(Suite { check: |_| Ok(()), ..STAGE_2 }, 1).ends_with("only objected to 0"));
+}
+
+#[test]
+fn a_replay_never_leads_into_the_spoilers() {
+    for run in 0..15 {
+        let mut scenario = STAGE_3.scenario(correct_version(run), run);
+        scenario.detailed = true;
+        let spec = sim::RunSpec { seed: run, trace: true, ..Default::default() };
+        let trace = sim::run(&scenario, (), &spec).trace.unwrap().to_json();
+        assert!(trace.contains("board.rs"), "a detailed trace names lines of code");
+        for word in ["spoilers", "mistake", "planted"] {
+            assert!(!trace.contains(word), "run {run} shows `{word}`");
+        }
+    }
+}
+
+#[test]
+#[ignore = "prints the table in tests/proofs/docs/measurements.md"]
+fn catch_rates() {
+    println!("| board | mistake | our suite | random clients, every fault at 5% |");
+    for (board, (mistake, _)) in (1..).zip(BOARDS) {
+        let ours = catches(reference_for(board), board, RUNS);
+        let random = (board <= STAGE_2_BOARDS).then(|| catches(RANDOM, board, RUNS).to_string());
+        println!("| {board} | {mistake:?} | {ours} | {} |", random.unwrap_or_default());
+    }
+}
