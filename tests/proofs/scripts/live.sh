@@ -13,7 +13,7 @@ trap '[ -z "$server" ] || kill "$server" 2>/dev/null || true; rm -rf "$work"' EX
 
 rustup target list --installed | grep -qx wasm32-unknown-unknown || rustup target add wasm32-unknown-unknown
 (cd "$browser" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
-# Outside of the clone, because `course.sh` has compiled this command here.
+# Run this outside the clone, so that this script and `course.sh` share one build of the command.
 cargo --quiet lab course handout "$work/handout" lock challenges capstone --hints 1 --yes
 reset_clone
 enter_clone
