@@ -99,8 +99,8 @@ fn probe(name: &str) -> Option<String> {
         ring.insert(member.clone(), weight);
     }
     let (after, weights): (_, &[u32]) = match name {
-        "Clockwise" => return (0..256).find_map(|position| wrong_order(&ring, position, false)),
-        "Walk" => return (0..256).find_map(|position| wrong_order(&ring, position, true)),
+        "Clockwise" => return (0..256).find_map(|position| wrong_clockwise(&ring, position)),
+        "Walk" => return (0..256).find_map(|position| wrong_walk(&ring, position)),
         "Insert" => ("fox joins with weight 2 and owl with weight 0 (task 1.2)", &[1, 1, 2, 0]),
         "InsertAgain" => {
             ring.insert(fox.clone(), 1);
@@ -129,34 +129,46 @@ fn probe(name: &str) -> Option<String> {
     None
 }
 
-/// Compares `walk` or `clockwise` with the ring's points from this position on.
-fn wrong_order(ring: &Ring, position: u64, is_walk: bool) -> Option<String> {
-    let name = |point: &Point| match is_walk {
-        true => point.member.to_string(),
-        false => format!("{} at {}", point.member, point.position),
-    };
-    let ahead = ring.points().filter(|point| point.position >= position);
-    let behind = ring.points().filter(|point| point.position < position);
+/// Compares `clockwise` with the ring's points from this position on.
+fn wrong_clockwise(ring: &Ring, position: u64) -> Option<String> {
+    let name = |point: &Point| format!("{} at {}", point.member, point.position);
+    let wanted = points_from(ring, position).map(name).collect();
+    let wrong = first_difference(ring.clockwise(key_at(position)).map(name), wanted)?;
+    Some(format!("Going clockwise (task 1.3) from position {position} {wrong}."))
+}
+
+/// Compares `walk` with the members that the ring's points belong to, from this position on.
+fn wrong_walk(ring: &Ring, position: u64) -> Option<String> {
     let mut wanted = Vec::new();
-    for step in ahead.chain(behind).map(name) {
-        if !is_walk || !wanted.contains(&step) {
-            wanted.push(step);
+    for member in points_from(ring, position).map(|point| point.member.to_string()) {
+        if !wanted.contains(&member) {
+            wanted.push(member);
         }
     }
+    let wrong = first_difference(ring.walk(key_at(position)).map(Member::to_string), wanted)?;
+    Some(format!("A walk (task 1.4) from position {position} {wrong}."))
+}
+
+/// The hash of a key at one of the small ring's 256 positions.
+fn key_at(position: u64) -> u64 {
+    (position << 56) + 1
+}
+
+fn points_from(ring: &Ring, position: u64) -> impl Iterator<Item = &Point> {
+    let ahead = ring.points().filter(move |point| point.position >= position);
+    ahead.chain(ring.points().filter(move |point| point.position < position))
+}
+
+/// `found` has to end where `wanted` does. It's a learner's iterator, so it may never end.
+fn first_difference(
+    mut found: impl Iterator<Item = String>,
+    mut wanted: Vec<String>,
+) -> Option<String> {
     wanted.push("nothing".into());
-    let key = (position << 56) + 1;
-    let mut points = ring.clockwise(key).map(name);
-    let mut members = ring.walk(key).map(Member::to_string);
-    for (wanted, step) in wanted.iter().zip(1..) {
-        let found = if is_walk { members.next() } else { points.next() };
-        let found = found.unwrap_or("nothing".into());
-        if found != *wanted {
-            let what = if is_walk { "A walk (task 1.4)" } else { "Going clockwise (task 1.3)" };
-            let wrong = format!("gives {found} as step {step}, not {wanted}");
-            return Some(format!("{what} from position {position} {wrong}."));
-        }
-    }
-    None
+    wanted.iter().zip(1..).find_map(|(wanted, step)| {
+        let found = found.next().unwrap_or("nothing".into());
+        (found != *wanted).then(|| format!("gives {found} as step {step}, not {wanted}"))
+    })
 }
 
 #[derive(Clone, Copy, Deserialize)]
