@@ -60,8 +60,12 @@
     }
   };
 
-  /** Names the broken invariant, and puts the records in its reason into words. @param {HTMLElement} figure */
-  const wordVerdict = (figure, lab = figure.dataset.trace?.split('/')[0] ?? '') => {
+  /**
+   * Names the broken invariant, and puts the records in its reason into words.
+   * @param {HTMLElement} figure
+   * @param {string} lab
+   */
+  const wordVerdict = (figure, lab) => {
     const [verdict, reason] = figure.querySelector('.trace-violation')?.childNodes ?? [];
     if (verdict) verdict.textContent = TraceRun.named(verdict.textContent ?? '');
     if (reason) reason.textContent = TraceLabs.withoutRecords(lab, reason.textContent ?? '');
@@ -74,7 +78,8 @@
     connectedCallback() {
       if (document.getElementById('whole-book')) {
         this.dataset.ready = 'list';
-        for (const figure of all(this, '.trace')) wordVerdict(figure);
+        // The whole book doesn't load the traces, but a trace's path starts with its lab.
+        for (const figure of all(this, '.trace')) wordVerdict(figure, figure.dataset.trace?.split('/')[0] ?? '');
       }
       if (this.dataset.ready) return;
       this.dataset.ready = 'far';
