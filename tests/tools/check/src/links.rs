@@ -133,11 +133,13 @@ pub fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
         let path = parts.next().unwrap_or(include);
         // A bug's page is included from a line below its front matter, which Markdown would take for a heading.
         let first: usize = parts.next().and_then(|it| it.parse().ok()).unwrap_or(1);
+        let last = parts.next().and_then(|it| it.parse().ok());
         let file = page.parent().unwrap_or(page).join(path);
         if path.ends_with(".md") && file.is_file() {
             whole.push('\n');
             let text = read_page(&file)?;
-            whole.extend(text.split_inclusive('\n').skip(first.saturating_sub(1)));
+            let lines = text.split_inclusive('\n').take(last.unwrap_or(usize::MAX));
+            whole.extend(lines.skip(first.saturating_sub(1)));
         }
     }
     Ok(anchors::of_page(&whole))
