@@ -2,7 +2,7 @@
 
 use crate::support::budget::{judge_costs, judge_growth};
 use crate::support::client::{ask_everywhere, crash, expect, expect_independent, expect_to_wait};
-use crate::support::client::{play, restart, serve_crowd};
+use crate::support::client::{overdraw_each, play, restart, serve_crowd, use_large_numbers};
 use crate::support::faults::crowd::judge_crowd;
 use crate::support::faults::outage::judge_outages;
 use crate::support::faults::{hurried, judge_random_runs, search, tell};
@@ -26,6 +26,8 @@ pub fn each_group_serves_its_shards() {
             expect(run, "a read", read(id(0, 4), [1, 5]), balances(&[(1, 70), (5, 130)]));
             expect(run, "a withdrawal", add(id(0, 5), &[(4_000, -100)]), balances(&[(4_000, 0)]));
         });
+        play(t, |run: &mut Run| overdraw_each(run, [0, 4, 8]));
+        play(t, |run: &mut Run| use_large_numbers(run, [0, 4], |_| ()));
     });
 }
 
@@ -102,6 +104,12 @@ pub fn a_shard_moves_with_its_balances() {
                 read(id(0, 3), [4]),
                 balances(&[(4, 110)]),
             );
+        });
+        play(t, |run: &mut Run| {
+            use_large_numbers(run, [0, 4], |run| {
+                move_shard(run, 1, 0, A, B);
+                move_shard(run, 1 << 40, 0, B, C);
+            });
         });
     });
 }

@@ -2,7 +2,8 @@
 
 use crate::support::budget::{judge_costs, judge_growth};
 use crate::support::client::{ask_everywhere, attempt, crash, expect, expect_independent};
-use crate::support::client::{expect_to_wait, play, restart, serve_crowd};
+use crate::support::client::{expect_to_wait, overdraw_each, play, restart};
+use crate::support::client::{serve_crowd, use_large_numbers};
 use crate::support::faults::crowd::judge_crowd;
 use crate::support::faults::outage::judge_outages;
 use crate::support::faults::single_reads::judge_single_reads;
@@ -61,6 +62,7 @@ pub fn a_transfer_crosses_the_groups() {
             let all = audit(ACCOUNTS, &[(0, 70), (1, 130), (3, 90), (4, 110)]);
             expect(run, "an audit", read(id(0, 3), 0..ACCOUNTS), all);
         });
+        script(t, |run| use_large_numbers(run, [0, 1], |_| ()));
     });
 }
 
@@ -74,6 +76,10 @@ pub fn one_negative_balance_refuses_the_whole_transaction() {
                 expect(run, "a read after the overdraft", read(id(1, number), 0..3), audit(3, &[]));
             }
         });
+        // Two of the accounts share a shard, which is the transaction's lowest or its highest.
+        for accounts in [[0, 1, 4], [0, 1, 5]] {
+            script(t, |run| overdraw_each(run, accounts));
+        }
     });
 }
 

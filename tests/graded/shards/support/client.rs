@@ -3,7 +3,7 @@
 #![allow(dead_code)] // each stage uses a part of this file
 
 use super::promises::{OneOwner, SameState};
-use super::support::{Server, add, all_servers, describe, groups, id, servers};
+use super::support::{Server, add, all_servers, balances, describe, groups, id, read, servers};
 use shards::given::{Account, Group, OPENING, Op, Ret};
 use sim::{Script, Test, ms};
 use std::time::Duration;
@@ -129,4 +129,34 @@ pub fn crash<N: Server>(run: &mut Script<N>, group: Group) {
 
 pub fn restart<N: Server>(run: &mut Script<N>, group: Group) {
     servers::<N>(group).into_iter().for_each(|server| run.restart(server));
+}
+
+/// Takes money from all three accounts at once. Each account in turn is the only one that's short.
+#[track_caller]
+pub fn overdraw_each<N: Server>(run: &mut Script<N>, accounts: [Account; 3]) {
+    for (number, short) in (1..).zip(accounts) {
+        let amounts = accounts.map(|it| (it, if it == short { -OPENING - 1 } else { -10 }));
+        expect(run, "a withdrawal that's 1 too large", add(id(0, number), &amounts), Ret::Refused);
+    }
+    let all = add(id(0, 4), &accounts.map(|it| (it, -OPENING)));
+    expect(run, "a withdrawal of everything", all, balances(&accounts.map(|it| (it, 0))));
+}
+
+/// Uses amounts, accounts and IDs that a narrower integer would cut off, before and after `meanwhile`.
+#[track_caller]
+pub fn use_large_numbers<N: Server>(
+    run: &mut Script<N>,
+    [payer, low]: [Account; 2],
+    meanwhile: fn(&mut Script<N>),
+) {
+    let (large, number, high) = ((1 << 60) + 1, 1 << 40, low + (1 << 16));
+    let deposit = add(id(0, 1), &[(payer, large)]);
+    expect(run, "a large deposit", deposit, balances(&[(payer, OPENING + large)]));
+    let transfer = add(id(0, number), &[(payer, -OPENING - large), (high, OPENING + large)]);
+    let after = [(payer, 0), (high, 2 * OPENING + large)];
+    expect(run, "a large transfer", transfer.clone(), balances(&after));
+    meanwhile(run);
+    let all = balances(&[after[0], after[1], (low, OPENING)]);
+    expect(run, "another client's read", read(id(1 << 16, 1), [payer, low, high]), all);
+    expect(run, "the retry of the large transfer", transfer, balances(&after));
 }
