@@ -1,6 +1,6 @@
 //! Shards move between ideal groups. Each operation stays within one shard.
 
-use crate::support::budget::{judge_costs, judge_growth};
+use crate::support::budget::{judge_costs, judge_growth, repeat_while_the_state_grows};
 use crate::support::client::{ask_everywhere, crash, expect, expect_independent, expect_to_wait};
 use crate::support::client::{overdraw_each, play, restart, serve_crowd, use_large_numbers};
 use crate::support::faults::crowd::judge_crowd;
@@ -212,5 +212,12 @@ pub fn moves_stay_within_the_budget() {
     grade("Budget", |t| {
         judge_costs::<OnIdeal>(t, MOVES, 10.0);
         judge_growth::<OnIdeal>(t, MOVES);
+        play(t, |run: &mut Run| {
+            let advice = "What does a group keep of a move that's finished?";
+            repeat_while_the_state_grows(run, "moves there and back", advice, |run, round| {
+                move_shard(run, 2 * round - 1, 0, A, B);
+                move_shard(run, 2 * round, 0, B, A);
+            });
+        });
     });
 }

@@ -1,6 +1,6 @@
 //! Transactions across ideal groups.
 
-use crate::support::budget::{judge_costs, judge_growth};
+use crate::support::budget::{judge_costs, judge_growth, repeat_while_the_state_grows};
 use crate::support::client::{ask_everywhere, attempt, crash, expect, expect_independent};
 use crate::support::client::{expect_to_wait, overdraw_each, play, restart};
 use crate::support::client::{serve_crowd, use_large_numbers};
@@ -9,7 +9,6 @@ use crate::support::faults::outage::judge_outages;
 use crate::support::faults::single_reads::judge_single_reads;
 use crate::support::faults::{hurried, judge_overtaking, judge_random_runs, search, tell};
 use crate::support::load::{BOTH, Load, TRANSFERS};
-use crate::support::promises::LARGEST_STATE;
 use crate::support::{ACCOUNTS, OnIdeal, add, all_servers, balances, id, read, servers, shift};
 use node::Addr;
 use shards::given::Group::{A, B, C};
@@ -423,13 +422,15 @@ pub fn transactions_stay_within_the_budget() {
     });
 }
 
-/// A message can miss a moving shard even without faults. If that leaves a few bytes behind, a
-/// random run is too short to reach the limit, so we repeat one timing while the state grows.
+/// A message can miss a moving shard even without faults, and that mustn't leave anything behind.
 fn move_while_the_state_grows(run: &mut Run, shard: ShardId, moment: u64) {
     let from = first_owner(shard);
     let to = if from == A { B } else { A };
-    let mut before = 0;
-    for round in 1.. {
+    let advice = format!(
+        "Shard {shard} moved during each one, and each left something behind. If a confirmation \
+         misses a moving shard, is it sent again?"
+    );
+    repeat_while_the_state_grows(run, "transactions", &advice, |run, round| {
         let start = run.now();
         let each = |amount| Vec::from_iter((0..ACCOUNTS).map(|account| (account, amount)));
         let deposit = add(id(0, round), &each(1));
@@ -446,19 +447,5 @@ fn move_while_the_state_grows(run: &mut Run, shard: ShardId, moment: u64) {
             end = end + REPEAT;
         }
         run.run_for(end - run.now());
-        let sizes = GROUPS.map(|group| run.view(server(group)).map_or(0, |view| view.bytes));
-        for (group, bytes) in GROUPS.into_iter().zip(sizes) {
-            let text = format!(
-                "group {group:?} has {bytes} bytes of state after {round} transactions, but the \
-                 limit is {LARGEST_STATE}. Shard {shard} moved during each one, and each left \
-                 something behind. If a confirmation misses a moving shard, is it sent again?"
-            );
-            run.expect_of("Bounded", bytes <= LARGEST_STATE, text);
-        }
-        let total: usize = sizes.iter().sum();
-        if total <= before {
-            break;
-        }
-        before = total;
-    }
+    });
 }
