@@ -202,7 +202,8 @@ fn update(old: &Copy, name: &str, course: &str) -> String {
     let row = "tests = [\n{ name = \"added_later\", invariant = \"T-I1\", points = 0, \
                kind = \"unit\" },";
     new.write(manifest, &new.read(manifest).replacen("tests = [", row, 1));
-    new.lab(&format!("update ../{name}")).ends_with(0).out
+    let updated = new.lab(&format!("update ../{name}"));
+    updated.ends_with(0).out.clone()
 }
 
 #[test]
@@ -369,6 +370,7 @@ mod window {
         seat.answer("y");
         seat.wait_for("short course, 1 of 1 steps done");
         seat.wait_for("`cargo lab shop`");
+        seat.wait_for("`cargo lab goto testing`");
     }
 
     #[test]
@@ -391,5 +393,65 @@ mod window {
         seat.wait_for("You've finished the short course");
         copy.lab("short --leave").ends_with(0);
         seat.wait_for("0 of 3 stages done · 0/45 points");
+    }
+
+    const TWO_OBVIOUS: &str = r#"
+[[step]]
+lab = "toy"
+stage = 1
+tasks = ["1.1", "1.2"]
+obvious."1.1" = "Count the numbers."
+obvious."1.2" = "Return `left`."
+"#;
+
+    #[test]
+    fn it_asks_for_the_second_obvious_version_once_the_first_is_fixed() {
+        let copy = Copy::of_the_workbook("short_two_obvious");
+        copy.write("tests/graded/short-course.toml", TWO_OBVIOUS);
+        // We don't fill in anything for a step that takes a lab's whole first stage.
+        let given = "/// What is given stays.";
+        for file in [LIB, "solutions/toy/src/lib.rs"] {
+            copy.edit(file, given, "/// **Task 1.3**: a word.");
+        }
+        copy.edit(LIB, "\"given\"", "todo!(\"task 1.3\")");
+        copy.edit("tests/graded/toy/lab.toml", "\"1.2\"]", "\"1.2\", \"1.3\"]");
+        let chapter = "### Task 1.1: sum\nAdd them all.\n### Task 1.2: add\nAdd both.\n";
+        copy.write("book/src/toy/1-sum.md", chapter);
+        copy.lab("short --yes").ends_with(0);
+
+        let mut seat = Seat::of(copy.command("watch"));
+        seat.wait_for("Task 1.1: try the obvious version first");
+        seat.wait_for(KEYS);
+        copy.edit(LIB, "todo!(\"task 1.1\")", "numbers.len() as u64");
+        seat.wait_for("FAILED");
+        let mut shown = seat.wait_for(KEYS);
+        seat.press(b'i');
+        shown += &seat.wait_for("Add them all.");
+        shown += &seat.wait_for(KEYS);
+        assert!(!shown.contains("Task 1.2"), "{shown}");
+
+        let fixed = "numbers.iter().fold(0, |a, b| add(a, *b))";
+        copy.edit(LIB, "numbers.len() as u64", fixed);
+        seat.wait_for("Task 1.2: try the obvious version first");
+    }
+
+    #[test]
+    fn a_finished_step_offers_an_open_one_that_comes_before_it() {
+        let copy = finished("short_earlier");
+        let course = format!("{NEW_STEP}{COURSE}");
+        copy.write("tests/graded/short-course.toml", &course);
+        copy.lab("short").ends_with(0);
+        copy.lab("goto toy 1").ends_with(0);
+        let mut seat = Seat::of(copy.command("watch"));
+        seat.wait_for("next      toy 2");
+        assert!(!seat.wait_for(KEYS).contains("earlier"));
+        drop(seat);
+
+        // With a later step to do, `n` goes forward.
+        let later = "[[step]]\nlab = \"nasty\"\nstage = 1\ntasks = []\n";
+        copy.write("tests/graded/short-course.toml", &(course + later));
+        let mut seat = Seat::of(copy.command("watch"));
+        seat.wait_for("next      nasty 1");
+        seat.wait_for("You haven't done step 1 yet: `cargo lab goto toy 2`");
     }
 }

@@ -34,6 +34,18 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
     text
 }
 
+/// Offers the first open step unless it's `next`. The learner skipped it, or an update added it.
+pub fn earlier_step(workbook: &Workbook, progress: &Progress, next: &Stage) -> String {
+    let mut steps = (1..).zip(short::path(workbook));
+    match steps.find(|(_, (lab, stage))| !progress.is_done(&lab.name, stage)) {
+        Some((number, (lab, stage))) if !std::ptr::eq(stage, next) => {
+            let command = format!("`cargo lab goto {} {}`", lab.name, stage.number());
+            format!("  earlier   You haven't done step {number} yet: {command}\n")
+        }
+        _ => String::new(),
+    }
+}
+
 const FINISHED: &str = "You've finished the short course.";
 
 /// What a learner can do when every step is done.
@@ -57,6 +69,7 @@ pub fn after_the_shop(is_finished: bool) -> String {
 fn onward() -> String {
     format!(
         "  next      Design another system: `cargo lab goto vouchers`
+            Write tests that find the bugs in our code: `cargo lab goto testing`
             Write the tasks that we filled in: {LEAVE}
 "
     )

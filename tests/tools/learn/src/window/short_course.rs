@@ -126,7 +126,10 @@ impl<'w> Window<'w> {
             text += &format!("  see       Your code at work: {book}{picture}\n");
         }
         match standing::following(self.workbook, progress, self.lab, self.stage) {
-            Some((lab, stage)) => text + &self.next_line(lab, stage),
+            Some((lab, stage)) => {
+                let earlier = texts::earlier_step(self.workbook, progress, stage);
+                text + &self.next_line(lab, stage) + &earlier
+            }
             None => text + &texts::ways_onward(),
         }
     }
