@@ -129,9 +129,19 @@
     }
   }
 
+  /** mdBook lists the page's headings in the sidebar when it gets this event, in the order they have then. */
+  function listHeadingsAgain() {
+    const [list] = all('.on-this-page');
+    if (!end || !list) return;
+    list.remove();
+    document.dispatchEvent(new Event('DOMContentLoaded'));
+    drawFolds();
+  }
+
   /** @param {boolean} isShort */
   function choose(isShort) {
     show(isShort);
+    listHeadingsAgain();
     try {
       localStorage.setItem(SETTING, isShort ? 'on' : 'off');
     } catch {

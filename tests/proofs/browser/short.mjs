@@ -45,12 +45,15 @@ export async function shortCourse(book) {
     const parts = [/Task 2\.2: try the obvious/, /eager truncation/, /Task 2\.7: try the obvious/, /leader's own term|leader’s own term/];
     assert.deepEqual(await shows(...parts), [true, false, false, false]);
     assert.doesNotMatch(await page.locator('.on-this-page').innerText(), /When may the leader|store the entries/);
+    const nextStep = page.locator('.mobile-nav-chapters.next');
+    must(!(await nextStep.isVisible()), 'the next step is offered in the middle of this one');
     await goOn.click();
     await page.locator('#what-happened-2-2').waitFor();
     await page.reload();
     assert.deepEqual(await shows(...parts), [true, true, true, false]);
     await readToTheEnd();
     assert.match(await text(), /Task 2\.2: try[^]*just happened[^]*Task 2\.2: store[^]*Task 2\.7: try[^]*just happened[^]*Task 2\.7: commit/);
+    must(await nextStep.isVisible(), 'the next step is not offered at the end');
   });
   await check('short: the full view and paper get the order of the chapter back', async () => {
     const tasks = () => page.locator('h3[id^="task-2"]').evaluateAll((all) => all.slice(0, 3).map((one) => one.id.slice(5, 7)).join());
@@ -61,7 +64,14 @@ export async function shortCourse(book) {
     assert.equal(await tasks(), '22,21,24');
     await page.getByRole('button', { name: 'Full course' }).click();
     assert.equal(await tasks(), '21,24,22');
+  });
+  await check('short: the sidebar lists the headings in the order of the view', async () => {
+    const listed = () => page.locator('.on-this-page a[href^="#"]').evaluateAll((all) => all.map((one) => one.hash.slice(1)));
+    const headings = () => page.locator('main > :is(h2, h3)').evaluateAll((all) => all.map((one) => one.id));
+    assert.deepEqual(await listed(), await headings());
     await page.getByRole('button', { name: 'Short course' }).click();
+    assert.deepEqual(await listed(), await headings());
+    assert.doesNotMatch(await page.locator('.on-this-page').innerText(), FULL_ONLY);
   });
   await check('short: a lent task opens by its button, and by a link', async () => {
     await visit('raft/1-election.html', '#what-happened-1-6');
