@@ -110,10 +110,12 @@ runner() {
 }
 
 # The progress of a learner who has passed every test of these labs up to this stage, caught every bug, and read each first hint.
+# A lab that's given as LAB:STAGE ends at that stage instead.
 write_progress() { # STAGE LAB…
-  local name labs=()
-  for name in "${@:2}"; do
-    labs+=("\"$name\": {$(awk -F '"' -v last="$1" '
+  local word name last labs=()
+  for word in "${@:2}"; do
+    IFS=: read -r name last <<<"$word"
+    labs+=("\"$name\": {$(awk -F '"' -v last="${last:-$1}" '
       function passed(test) { if (stage <= last) tests[stage] = tests[stage] (tests[stage] ? "," : "") "\"" test "\": true" }
       FILENAME ~ /toml$/ && /^number = / { stage = substr($0, 10) + 0 }
       FILENAME ~ /toml$/ && (/^ *\{ name = / || previous == "[[stage.test]]") { passed($2) }
@@ -155,12 +157,12 @@ cp -r labs/two-phase-commit "$place/updated/half-finished"
 echo "ok      own field: no line is lost"
 
 # The steps have changed since 0.5.0. That release's own commands start the course, and write the learner's tasks in these labs.
-short_course() { # NAME STEPS-THAT-STAY-DONE LAB…
+short_course() { # NAME STEPS-THAT-STAY-DONE LAB:LAST-STAGE…
   local name said
   begin "$place/$(awk '$2 == "0.5.0" { print $1 }' "$repository/tests/releases.txt")"
   said=$(cargo lab short --yes 2>&1) || fail "$1: short: $said"
   for name in "${@:3}"; do
-    said=$(cargo lab solution "$name" --write --yes 2>&1) || fail "$1: solution $name: $said"
+    said=$(cargo lab solution "${name%:*}" --write --yes 2>&1) || fail "$1: solution $name: $said"
   done
   write_progress 99 "${@:3}"
   sed -i 's/"labs":/"short":/' .lab/progress.json
@@ -174,9 +176,9 @@ short_course() { # NAME STEPS-THAT-STAY-DONE LAB…
   said=$(runner list 2>&1) && [[ $(grep -c '^  done ' <<<"$said") -eq $2 && $said != *note:* ]] || fail "$1: $2 steps were done: $said"
   echo "ok      $1: the new steps are open, and $2 steps stay done"
 }
-short_course short-half-finished 5 lock raft
+short_course short-half-finished 5 lock:3 raft:2
 grep -rq 'Lent for the short course: task 3.2' labs/message-log/src || fail "short-half-finished: task 3.2 isn't filled in"
-short_course short-finished 11 lock raft hash-ring cache message-log two-phase-commit
+short_course short-finished 11 lock:3 raft:2 hash-ring:6 cache:4 message-log:4 two-phase-commit:3
 ! grep -r 'Lent for the short course: task 3.2' labs/message-log/src || fail "short-finished: the learner's task 3.2 was replaced"
 
 finish_and_update() { # NAME COMMIT COMMAND…
