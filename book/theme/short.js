@@ -1,7 +1,7 @@
 // The short view of a chapter, and its switch. `tests/tools/figures/src/short.rs` writes the classes that it reads.
 //
-// The page arrives in the full chapter's order, and only `short.css` hides elements, on screens. So a browser without scripts
-// gets the full chapter. So does paper, for which we restore that order.
+// The page arrives in the full chapter's order, and only `short.css` hides elements, on screens. So a browser without
+// scripts gets the full chapter. So does paper, for which we restore that order.
 'use strict';
 (() => {
   if (document.getElementById('whole-book')) return;
