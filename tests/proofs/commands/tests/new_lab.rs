@@ -68,12 +68,6 @@ fn an_own_lab_survives_an_update() {
         "# The labs",
         "[New](toy/README.md)\n\n# The labs",
     );
-    let same_name = with_own_lab("own_lab_same");
-    same_name.edit("tests/graded/my-lab/lab.toml", "My lab", "Our lab");
-    same_name
-        .lab("update ../own_lab_old")
-        .ends_with(2)
-        .has("rename yours");
     // Also when the instructor has listed the lab's files as released.
     old.lab("check release --write").ends_with(0);
     new.lab("update ../own_lab_old")
@@ -83,4 +77,34 @@ fn an_own_lab_survives_an_update() {
     old.lab("check generated").ends_with(0).has("my-lab");
     old.lab("check links").ends_with(0);
     assert!(old.path("tests/graded/my-lab/bugs/R1.md").is_file());
+}
+
+#[test]
+fn an_own_lab_keeps_its_name_when_a_release_adds_a_lab_with_that_name() {
+    const MANIFEST: &str = "tests/graded/my-lab/lab.toml";
+    let new = with_own_lab("same_name_new");
+    let other_tests = new.read(MANIFEST).replace("{ name = \"", "{ name = \"our_");
+    new.write(MANIFEST, &other_tests);
+    new.write("book/src/my-lab/ours.md", "# Ours\n");
+    new.write("book/src/news.md", "# News\n");
+    for is_listed in [false, true] {
+        let name = format!("same_name_{is_listed}");
+        let old = with_own_lab(&name);
+        if is_listed {
+            old.lab("check release --write").ends_with(0);
+        }
+        old.edit("labs/my-lab/src/lib.rs", "todo!(\"task 1.2\")", "my_work()");
+        let files = [MANIFEST, "labs/my-lab/src/lib.rs"];
+        let before = files.map(|file| old.read(file));
+        // The second update must still know whose lab it is.
+        for _ in 0..2 {
+            new.lab(&format!("update ../{name}"))
+                .ends_with(0)
+                .has("keeping your own lab `my-lab`");
+            assert_eq!(files.map(|file| old.read(file)), before);
+            assert!(!old.path("book/src/my-lab/ours.md").exists());
+        }
+        assert!(old.path("book/src/news.md").is_file());
+        old.lab("check generated").ends_with(0).has("my-lab");
+    }
 }

@@ -67,7 +67,7 @@ fn command(args: &Args) -> Result<(), Error> {
         take_back_half(&records, &record)?;
     }
     let (kept_labs, is_joined) = earlier_labs::add(&root, &mut release)?;
-    let mut plan = plan::of(&root, &release)?;
+    let mut plan = plan::of(&root, &mut release)?;
     earlier_labs::leave_work(&mut plan, &kept_labs);
     earlier_labs::overlook_lock_file(&root, &mut plan, is_joined);
     if plan.values().all(|step| step.did == plan::Action::Kept) {

@@ -1,54 +1,59 @@
 //! The labs that an instructor has added to a workbook. An update leaves their files alone, and keeps them in the book's contents.
 
 use crate::plan::{Action, Step};
+use crate::points;
 use lab::bundle::Release;
 use lab::error::Error;
+use lab::file_list;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{self, Lab};
 use lab_core::workbook::{LAB_PLACES, checksums};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
 pub struct OwnLabs(Vec<String>);
 
 impl OwnLabs {
-    /// Finds the added labs. `listed` are the files of the workbook's release. A handout has none, because its course chooses the labs.
+    /// Finds the added labs. If the release has another lab under one of their names, it's taken out of the release, because the
+    /// students' work and results are stored under that name.
+    ///
+    /// `listed` are the files of the workbook's release. A handout has no added labs, because its course chooses the labs.
     pub fn of(
         root: &Path,
-        release: &Release,
+        release: &mut Release,
         listed: &BTreeMap<String, String>,
     ) -> Result<OwnLabs, Error> {
-        let mut own = Vec::new();
+        let mut own = OwnLabs(Vec::new());
         if checksums::is_handed_out(root) {
-            return Ok(OwnLabs(own));
+            return Ok(own);
         }
         for name in manifest::lab_names(&root.join("tests/graded"))? {
             let path = format!("tests/graded/{name}/lab.toml");
-            let is_listed = listed.is_empty() || listed.contains_key(&path);
-            match release.files.get(&path) {
-                None => own.push(name),
-                Some(new)
-                    if !is_listed
-                        && fs::read(root.join(&path)).is_ok_and(|old| old != new.bytes) =>
-                {
-                    return Err(Error::Usage(format!(
-                        "you added a lab `{name}`, but the new release has a lab with the same name: rename yours and update again"
-                    )));
-                }
-                Some(_) => {}
+            let Some(new) = release.files.get(&path) else {
+                own.0.push(name);
+                continue;
+            };
+            let is_added = !listed.is_empty()
+                && !listed.contains_key(&path)
+                && fs::read(root.join(&path)).is_ok_and(|old| old != new.bytes);
+            // An instructor lists their own lab before handing it out, so the list alone can't tell.
+            if is_added || share_no_test(root, &path, &new.bytes)? {
+                lab::notes::say(&format!(
+                    "keeping your own lab `{name}`, so the release's lab with that name isn't added. To use ours, create a second workbook with `lab new`"
+                ));
+                release.labs.remove(&name);
+                release.files.retain(|path, _| !is_of(&name, path));
+                file_list::add(&mut release.files);
+                own.0.push(name);
             }
         }
-        Ok(OwnLabs(own))
+        Ok(own)
     }
 
     /// Whether the file belongs to one of these labs.
     pub fn have(&self, path: &str) -> bool {
-        let is_of = |lab: &String| {
-            let mut places = LAB_PLACES.iter();
-            places.any(|place| path.starts_with(&format!("{place}/{lab}/")))
-        };
-        self.0.iter().any(is_of)
+        self.0.iter().any(|lab| is_of(lab, path))
     }
 
     /// The release's table of contents with these labs in it; `None` if there are none.
@@ -81,4 +86,24 @@ impl OwnLabs {
             _ => Step::new(Action::Merged, Some(file)).because(note),
         }))
     }
+}
+
+fn is_of(lab: &str, path: &str) -> bool {
+    let mut places = LAB_PLACES.iter();
+    places.any(|place| path.starts_with(&format!("{place}/{lab}/")))
+}
+
+/// Whether the `lab.toml` at `path` and the release's describe different labs. A test's name never changes, so two versions of one lab
+/// always have some in common.
+fn share_no_test(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> {
+    let names = |lab: Lab| {
+        let tests = lab.stages.iter().flat_map(|stage| stage.tests());
+        BTreeSet::from_iter(tests.map(|test| test.name.clone()))
+    };
+    let old = names(points::read_lab(&root.join(path))?);
+    let new = names(manifest::parse(
+        Path::new(path),
+        &String::from_utf8_lossy(new),
+    )?);
+    Ok(!old.is_empty() && old.is_disjoint(&new))
 }

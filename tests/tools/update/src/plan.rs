@@ -60,9 +60,10 @@ impl Step {
     }
 }
 
-pub fn of(root: &Path, release: &Release) -> Result<Plan, Error> {
+pub fn of(root: &Path, release: &mut Release) -> Result<Plan, Error> {
     let originals = Originals::of(root, release)?;
     let own_labs = OwnLabs::of(root, release, &originals.baseline.hashes)?;
+    let release = &*release;
     let mut plan = Plan::new();
     let ours = |path: &String| !release.is_learners(path) && !own_labs.have(path);
     for (path, file) in release.files.iter().filter(|(path, _)| ours(path)) {

@@ -69,7 +69,7 @@ pub fn workbook(root: &Path) -> Result<Workbook, Error> {
 }
 
 /// Reads a `lab.toml` of any release. The first release called a stage's list of tests `test`.
-fn read_lab(file: &Path) -> Result<Lab, Error> {
+pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
     let told = |message: &str| Error::Manifest {
         file: file.to_path_buf(),
