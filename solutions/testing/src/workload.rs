@@ -24,6 +24,8 @@ struct Style {
     size: Size,
     pace: Pace,
     first_job: Job,
+    /// The percentage of calls that are lists.
+    lists: u32,
     /// The percentage of writes that pick one of a few jobs, whatever state that job is in.
     careless: u32,
 }
@@ -59,6 +61,7 @@ impl Style {
             size: run.pick(&[Size::Small, Size::Growing, Size::Waves]),
             pace: run.pick(&paces),
             first_job: run.pick(&[0, Job::MAX - 1_000]),
+            lists: run.pick(&[5, 30, 50]),
             careless: run.pick(&[0, 0, 40]),
         }
     }
@@ -66,7 +69,7 @@ impl Style {
 
 fn choose_op(turn: &Turn<'_>, style: &Style, dice: &mut Dice) -> Op {
     // Damage only counts once a list shows it, so the lists go on after the faults have ended.
-    if dice.percent(30) || turn.now > FAULTS_END + ms(300) {
+    if dice.percent(style.lists) || turn.now > FAULTS_END + ms(300) {
         return Op::List;
     }
     if dice.percent(style.careless) {

@@ -1,8 +1,9 @@
 //! Stage 1: the checker. Each promise is tried on a few drawn histories, and then on thousands of
-//! small random ones. The referee says which of them break it.
+//! random ones. The referee says which of them break it.
 
+use crate::support::checkers::{self, Duty};
 use crate::support::drawing::parse;
-use crate::support::grading::{self, BUG_CAUGHT, Duty, NO_FALSE_ALARM};
+use crate::support::grading::{self, BUG_CAUGHT, NO_FALSE_ALARM};
 use crate::support::referee::Promise;
 use crate::support::runs::Suite;
 use dist_testing::{Call, Dice, Faults, Op, Request, Turn, checker};
@@ -78,42 +79,42 @@ fn examples() -> Vec<Vec<Call>> {
 #[test]
 fn no_phantom_raises_no_false_alarm() {
     grade(NO_FALSE_ALARM, |t| {
-        grading::accepts_histories(t, checker::no_phantom, NO_PHANTOM, &examples());
+        checkers::accepts_histories(t, checker::no_phantom, NO_PHANTOM, &examples());
     });
 }
 
 #[test]
 fn no_phantom_catches_every_violation() {
     grade(BUG_CAUGHT, |t| {
-        grading::rejects_histories(t, checker::no_phantom, NO_PHANTOM, &examples());
+        checkers::rejects_histories(t, checker::no_phantom, NO_PHANTOM, &examples());
     });
 }
 
 #[test]
 fn no_comeback_raises_no_false_alarm() {
     grade(NO_FALSE_ALARM, |t| {
-        grading::accepts_histories(t, checker::no_comeback, NO_COMEBACK, &examples());
+        checkers::accepts_histories(t, checker::no_comeback, NO_COMEBACK, &examples());
     });
 }
 
 #[test]
 fn no_comeback_catches_every_violation() {
     grade(BUG_CAUGHT, |t| {
-        grading::rejects_histories(t, checker::no_comeback, NO_COMEBACK, &examples());
+        checkers::rejects_histories(t, checker::no_comeback, NO_COMEBACK, &examples());
     });
 }
 
 #[test]
 fn no_loss_raises_no_false_alarm() {
     grade(NO_FALSE_ALARM, |t| {
-        grading::accepts_histories(t, checker::no_loss, NO_LOSS, &examples());
+        checkers::accepts_histories(t, checker::no_loss, NO_LOSS, &examples());
     });
 }
 
 #[test]
 fn no_loss_catches_every_violation() {
     grade(BUG_CAUGHT, |t| {
-        grading::rejects_histories(t, checker::no_loss, NO_LOSS, &examples());
+        checkers::rejects_histories(t, checker::no_loss, NO_LOSS, &examples());
     });
 }
 

@@ -1,6 +1,7 @@
-//! Stage 2: the workload and the faults, against three correct boards and twelve broken ones.
+//! Stage 2: the workload and the faults, against three correct boards and fourteen broken ones.
 
-use crate::support::grading::{self, BUG_CAUGHT, Duty, NO_FALSE_ALARM};
+use crate::support::checkers::{self, Duty};
+use crate::support::grading::{self, BUG_CAUGHT, NO_FALSE_ALARM};
 use crate::support::referee;
 use crate::support::runs::Suite;
 use dist_testing::{checker, faults, workload};
@@ -13,7 +14,7 @@ const DUTY: Duty = Duty { promises: referee::OF_LISTS, false_alarm_test: "no_fal
 fn no_false_alarms() {
     grade(NO_FALSE_ALARM, |t| {
         grading::accepts_correct_boards(t, SUITE);
-        grading::accepts_histories(t, SUITE.check, DUTY, &[]);
+        checkers::accepts_histories(t, SUITE.check, DUTY, &[]);
     });
 }
 
@@ -75,4 +76,14 @@ fn catches_board_11() {
 #[test]
 fn catches_board_12() {
     grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 12));
+}
+
+#[test]
+fn catches_board_13() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 13));
+}
+
+#[test]
+fn catches_board_14() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 14));
 }

@@ -1,6 +1,7 @@
-//! Stage 3: the suite for `Claim`, against three correct boards and eight broken ones.
+//! Stage 3: the suite for `Claim`, against three correct boards and nine broken ones.
 
-use crate::support::grading::{self, BUG_CAUGHT, Duty, NO_FALSE_ALARM};
+use crate::support::checkers::{self, Duty};
+use crate::support::grading::{self, BUG_CAUGHT, NO_FALSE_ALARM};
 use crate::support::referee;
 use crate::support::runs::Suite;
 use dist_testing::claims;
@@ -13,18 +14,8 @@ const DUTY: Duty = Duty { promises: referee::ALL, false_alarm_test: "no_false_al
 fn no_false_alarms_with_claims() {
     grade(NO_FALSE_ALARM, |t| {
         grading::accepts_correct_boards(t, SUITE);
-        grading::accepts_histories(t, SUITE.check, DUTY, &[]);
+        checkers::accepts_histories(t, SUITE.check, DUTY, &[]);
     });
-}
-
-#[test]
-fn catches_board_13() {
-    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 13));
-}
-
-#[test]
-fn catches_board_14() {
-    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 14));
 }
 
 #[test]
@@ -55,4 +46,24 @@ fn catches_board_19() {
 #[test]
 fn catches_board_20() {
     grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 20));
+}
+
+#[test]
+fn catches_board_21() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 21));
+}
+
+#[test]
+fn catches_board_22() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 22));
+}
+
+#[test]
+fn catches_board_23() {
+    grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 23));
+}
+
+#[test]
+fn the_checker_misses_nothing() {
+    grade(BUG_CAUGHT, |t| grading::misses_nothing(t, SUITE, DUTY, 15..=23));
 }

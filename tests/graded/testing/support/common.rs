@@ -9,6 +9,8 @@
 //! 4. `grading` counts an objection as a catch if `spoilers::referee` agrees with it, and if the
 //!    same suite raises no false alarm.
 //!
+//! `checkers` tests a checker without any runs, on the made-up histories from `small` and `long`.
+//!
 //! **If you're working on the lab, stay out of `common/spoilers`.** It has the answers.
 
 // Each stage's program uses only a part of this module.
@@ -16,12 +18,20 @@
 
 #[path = "common/board.rs"]
 pub mod board;
+#[path = "common/checkers.rs"]
+pub mod checkers;
 #[path = "common/drawing.rs"]
 pub mod drawing;
 #[path = "common/grading.rs"]
 pub mod grading;
+#[path = "common/spoilers/lessons.rs"]
+pub mod lessons;
+#[path = "common/long.rs"]
+pub mod long;
 #[path = "common/spoilers/mistakes.rs"]
 pub mod mistakes;
+#[path = "common/spoilers/notes.rs"]
+pub mod notes;
 #[path = "common/spoilers/referee.rs"]
 pub mod referee;
 #[path = "common/runs.rs"]
@@ -30,3 +40,5 @@ pub mod runs;
 pub mod server;
 #[path = "common/small.rs"]
 pub mod small;
+#[path = "common/timeline.rs"]
+pub mod timeline;

@@ -4,6 +4,7 @@
 #[path = "../../../graded/testing/support.rs"]
 mod support;
 
+mod model;
 mod pages;
 // The skeleton's suite for stage 3. Its `crate::` paths lead to the reference, through the import
 // below.
@@ -14,8 +15,10 @@ mod starter;
 
 use dist_testing::*;
 use std::cell::RefCell;
-use support::grading::{CATCHES, Duty, RUNS, judge_catch, tally};
-use support::mistakes::BOARDS;
+use support::checkers::Duty;
+use support::grading::{CATCHES, RUNS, judge_catch, tally};
+use support::lessons::BOARDS;
+use support::long;
 use support::referee::{self, wrong_calls};
 use support::runs::{Suite, correct_version};
 
@@ -26,7 +29,7 @@ const STARTER: Suite =
     Suite { check: starter::check, next: starter::next, faults: starter::faults };
 const RANDOM: Suite = Suite { next: any_operation, faults: five_percent, ..STAGE_2 };
 const DUTY: Duty = Duty { promises: referee::OF_LISTS, false_alarm_test: "no_false_alarms" };
-const STAGE_2_BOARDS: usize = 12;
+const STAGE_2_BOARDS: usize = 14;
 
 fn any_operation(_: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
     let job = dice.below(100);
@@ -73,6 +76,14 @@ fn the_correct_boards_keep_their_promises_under_any_faults() {
         }
         assert!(confirmed > 3_000, "only {confirmed} calls were confirmed");
     }
+}
+
+#[test]
+fn each_long_history_that_breaks_a_promise_is_a_changed_copy() {
+    let breaks = |history: Vec<Call>| !wrong_calls(&history, referee::ALL).is_empty();
+    let broken = Vec::from_iter(long::histories(true).map(breaks));
+    assert!(broken.iter().step_by(1 + long::COPIES).all(|original| !original));
+    assert!(broken.iter().filter(|it| **it).count() > 100);
 }
 
 #[test]
@@ -130,8 +141,8 @@ fn recognizing_a_broken_board_earns_nothing() {
 fn a_survivor_says_how_far_the_suite_got() {
     let why = |suite, board| judge_catch(suite, DUTY, board).unwrap_err();
     let calm = Suite { faults: |_| Faults::NONE, ..STAGE_2 };
-    assert_eq!(why(calm, 12), "the faulty line never ran in 100 runs");
-    assert!(why(calm, 9).ends_with("but no response was ever wrong"));
+    assert_eq!(why(calm, 14), "the faulty line never ran in 100 runs");
+    assert!(why(calm, 11).ends_with("but no response was ever wrong"));
     assert!(why(Suite { check: |_| Ok(()), ..STAGE_2 }, 1).ends_with("only objected to 0"));
 }
 

@@ -1,4 +1,4 @@
-//! The histories in the lab's chapters mean what the chapters say.
+//! The histories and the model in the lab's chapters mean what the chapters say.
 
 use crate::support::drawing::parse;
 use crate::support::referee::{ALL, wrong_calls};
@@ -27,4 +27,12 @@ fn each_history_breaks_the_promises_that_its_comment_names() {
         let verdict = if broken.is_empty() { "nothing".to_string() } else { broken.join(", ") };
         assert_eq!(verdict, between(part, "<!-- breaks: ", " -->"), "\n{drawing}");
     }
+}
+
+#[test]
+fn the_model_on_the_last_page_is_the_one_that_we_compile() {
+    let page = include_str!("../../../../book/src/testing/at-work.md");
+    let squeezed = |code: &str| String::from_iter(code.split_whitespace());
+    let listing = squeezed(between(page, "```rust,ignore\n", "```"));
+    assert!(squeezed(include_str!("model.rs")).contains(&listing));
 }

@@ -9,6 +9,8 @@
 use dist_testing::{Call, Job, Op, Outcome};
 
 pub const CLIENTS: [&str; 4] = ["Ann", "Bob", "Cem", "Dee"];
+/// A longer history doesn't fit in a terminal.
+const MOST_ROWS: usize = 8;
 
 /// Reads a drawing. Dashes can pad a bar. It panics if the drawing is malformed.
 pub fn parse(drawing: &str) -> Vec<Call> {
@@ -56,6 +58,12 @@ fn parse_label(label: &str, end: u64) -> Option<(Op, Outcome)> {
 
 /// Draws one row per call, as the simulator's reports do, and marks the calls in `marked`.
 pub fn draw(history: &[Call], marked: &[usize]) -> String {
+    if history.len() > MOST_ROWS {
+        let shown = marked.iter().filter_map(|index| history.get(*index)).take(MOST_ROWS);
+        let shown = Vec::from_iter(shown.cloned());
+        let (rows, length) = (draw(&shown, &Vec::from_iter(0..shown.len())), history.len());
+        return format!("{rows}\n  The history has {length} calls, and the others aren't shown.");
+    }
     let ends = history.iter().filter_map(end_of);
     let moments: Vec<u64> = history.iter().map(|call| call.start).chain(ends).collect();
     let column = |moment: u64| 2 * moments.iter().filter(|other| **other < moment).count();

@@ -4,14 +4,14 @@
 //! Each test is a separate process, so each one checks that again. Those tests always use the
 //! same seeds. A secret seed could only add luck, because the referee confirms every catch.
 
+use super::checkers::{Duty, MOST_CALLS, check_evidence, rejects_histories};
 use super::drawing::draw;
-use super::mistakes::{self, BOARDS};
-use super::referee::{self, Promise};
+use super::lessons::BOARDS;
 use super::runs::{Check, Suite, correct_version, plain_history};
 use super::server::{Server, Version};
-use super::small;
-use dist_testing::{Call, Violation};
+use super::{notes, referee};
 use sim::{Checker, Step, Test};
+use std::ops::RangeInclusive;
 
 pub const NO_FALSE_ALARM: &str = "NoFalseAlarm";
 pub const BUG_CAUGHT: &str = "BugCaught";
@@ -20,79 +20,7 @@ pub const BUG_CAUGHT: &str = "BugCaught";
 pub const RUNS: u64 = 100;
 pub const CATCHES: u64 = 3;
 /// The runs on the correct boards, which take turns.
-const CORRECT_RUNS: u64 = 60;
-/// The most calls that a violation may name.
-const MOST_CALLS: usize = 4;
-
-/// What a checker is responsible for.
-#[derive(Clone, Copy)]
-pub struct Duty {
-    pub promises: &'static [Promise],
-    /// The test that shows the checker's false alarms.
-    pub false_alarm_test: &'static str,
-}
-
-impl Duty {
-    fn small_histories(self) -> impl Iterator<Item = Vec<Call>> {
-        small::histories(self.promises.contains(&Promise::Claims))
-    }
-
-    fn does_not_count(self) -> String {
-        let test = self.false_alarm_test;
-        format!("a catch doesn't count while your checker raises false alarms: see {test}")
-    }
-}
-
-/// Fails with the first history that keeps its promises, but that `check` objects to.
-#[track_caller]
-pub fn accepts_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
-    let alarm = false_alarm(check, duty, examples);
-    test.check(alarm.is_none(), alarm.unwrap_or_default());
-}
-
-fn false_alarm(check: Check, duty: Duty, examples: &[Vec<Call>]) -> Option<String> {
-    let mut histories = examples.iter().cloned().chain(duty.small_histories());
-    histories.find_map(|history| {
-        let Violation { message, calls } = check(&history).err()?;
-        referee::wrong_calls(&history, duty.promises).is_empty().then(|| {
-            let drawing = draw(&history, &calls);
-            format!("this history is allowed, but your checker says \"{message}\"\n{drawing}")
-        })
-    })
-}
-
-/// Fails with the first history that breaks a promise, but in which `check` doesn't find that.
-#[track_caller]
-pub fn rejects_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
-    test.check(false_alarm(check, duty, examples).is_none(), duty.does_not_count());
-    for history in examples.iter().cloned().chain(duty.small_histories()) {
-        let wrong = referee::wrong_calls(&history, duty.promises);
-        if wrong.is_empty() {
-            continue;
-        }
-        let complaint = match check(&history) {
-            Ok(()) => Some("your checker accepts this history".to_string()),
-            Err(violation) => check_evidence(&violation, &history, &wrong).err(),
-        };
-        let drawn = |it| format!("{it}. The marked response is wrong:\n{}", draw(&history, &wrong));
-        test.check(complaint.is_none(), complaint.map(drawn).unwrap_or_default());
-    }
-}
-
-/// Whether a violation points at one of the `wrong` calls, and not at many others.
-fn check_evidence(violation: &Violation, history: &[Call], wrong: &[usize]) -> Result<(), String> {
-    let Violation { message, calls } = violation;
-    let problem = if calls.len() > MOST_CALLS {
-        format!("it names {} calls, and the limit is {MOST_CALLS}", calls.len())
-    } else if let Some(index) = calls.iter().find(|index| **index >= history.len()) {
-        format!("it names call {index}, and the history only has {}", history.len())
-    } else if !calls.iter().any(|index| wrong.contains(index)) {
-        "none of the calls that it names got a wrong response".to_string()
-    } else {
-        return Ok(());
-    };
-    Err(format!("your checker says \"{message}\", but {problem}"))
-}
+const CORRECT_RUNS: u64 = 30;
 
 /// Runs the suite on the correct boards. An objection is shrunk, drawn and offered for replay.
 #[track_caller]
@@ -158,7 +86,7 @@ pub fn tally(suite: Suite, board: usize, enough: u64) -> Result<Tally, String> {
         let history = suite.history(version, tally.runs);
         let wrong = referee::wrong_calls(&history, referee::ALL);
         tally.runs += 1;
-        tally.line_ran += u64::from(mistakes::take_has_run());
+        tally.line_ran += u64::from(notes::take().faulty_line_ran);
         tally.wrong_response += u64::from(!wrong.is_empty());
         if let Err(violation) = (suite.check)(&history) {
             check_evidence(&violation, &history, &wrong).map_err(|problem| {
@@ -181,6 +109,20 @@ pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     test.remark(BOARDS[board - 1].1);
 }
 
+/// Passes if the checker finds every violation in the made-up histories. One that it misses could
+/// give away a board's mistake, so it's only drawn once the suite catches all of `boards`.
+#[track_caller]
+pub fn misses_nothing(test: &mut Test, suite: Suite, duty: Duty, boards: RangeInclusive<usize>) {
+    let misses = duty.histories(&[]).any(|history| duty.miss(suite.check, &history).is_some());
+    let is_caught = |board| tally(suite, board, CATCHES).is_ok_and(|it| it.caught == CATCHES);
+    test.check(
+        !misses || boards.into_iter().all(is_caught),
+        "your checker misses some wrong responses. Once you've caught every board, this test \
+         shows you one",
+    );
+    rejects_histories(test, suite.check, duty, &[]);
+}
+
 /// Why the suite doesn't get the points for this board.
 pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<(), String> {
     let result = tally(suite, board, CATCHES);
@@ -190,7 +132,8 @@ pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<(), String>
         return Err(why_it_survived(tally));
     }
     let objects = |run| (suite.check)(&suite.correct_history(run)).is_err();
-    if (0..CORRECT_RUNS).any(objects) || false_alarm(suite.check, duty, &[]).is_some() {
+    let is_false_alarm = |history: Vec<_>| duty.false_alarm(suite.check, &history).is_some();
+    if (0..CORRECT_RUNS).any(objects) || duty.small_histories().any(is_false_alarm) {
         return Err(duty.does_not_count());
     }
     result.map(drop)

@@ -4,7 +4,8 @@
 //! enters the code in `spoilers`, and why only its replica is printed.
 
 use super::board::{Design, Msg, Replica, Resend, Response};
-use super::mistakes::{Mistake, Planted};
+use super::lessons::Mistake;
+use super::mistakes::Planted;
 use dist_testing::Op;
 use node::{Addr, Ctx, LocalTime, Node, OpId};
 use std::fmt;
@@ -49,8 +50,8 @@ impl Node for Server {
     type View = ();
 
     fn boot(cx: &mut Cx<'_>) -> Self {
-        let mut replica = Replica::boot(cx);
-        let planted = cx.cfg().mistake.map(|mistake| Planted::boot(cx, &mut replica, mistake));
+        let replica = Replica::boot(cx);
+        let planted = cx.cfg().mistake.map(|mistake| Planted::boot(cx, &replica, mistake));
         Server { replica, planted }
     }
 

@@ -1,10 +1,10 @@
-//! Each run follows one of five plans.
+//! Each run follows one of six plans.
 
 use crate::{Dice, Op, Request, SERVERS, Turn, ms};
 
 pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
     let mut run = turn.run;
-    let (plan, base) = (run.below(5), run.below(u32::MAX - 10_000));
+    let (plan, base) = (run.below(6), run.below(u32::MAX - 10_000));
     let own = |nth| base + 100 * turn.client + nth;
     let cycle = [Op::Add(own(turn.nth / 3)), Op::List, Op::Finish(own(turn.nth / 3))];
     let cycle = cycle[turn.nth as usize % 3];
@@ -34,6 +34,8 @@ pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
             after = if turn.nth == 4 { ms(1_400) } else { after };
             cycle
         }
+        // Nobody looks for a while.
+        4 if turn.nth % 15 < 13 => Op::Add(own(turn.nth)),
         _ => cycle,
     };
     Some(Request { server, op, after })

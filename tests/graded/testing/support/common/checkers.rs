@@ -1,0 +1,125 @@
+//! Grades a checker by itself, by comparing it with the referee on made-up histories.
+
+use super::drawing::draw;
+use super::long::{self, job_of};
+use super::referee::{self, Promise};
+use super::runs::Check;
+use super::small;
+use dist_testing::{Call, Job, Outcome, Violation};
+use sim::Test;
+use std::collections::BTreeSet;
+
+/// The most calls that a violation may name.
+pub const MOST_CALLS: usize = 4;
+
+/// What a checker is responsible for.
+#[derive(Clone, Copy)]
+pub struct Duty {
+    pub promises: &'static [Promise],
+    /// The test that shows the checker's false alarms.
+    pub false_alarm_test: &'static str,
+}
+
+impl Duty {
+    pub fn small_histories(self) -> impl Iterator<Item = Vec<Call>> {
+        small::histories(self.promises.contains(&Promise::Claims))
+    }
+
+    pub fn histories(self, examples: &[Vec<Call>]) -> impl Iterator<Item = Vec<Call>> {
+        let long = long::histories(self.promises.contains(&Promise::Claims));
+        examples.iter().cloned().chain(self.small_histories()).chain(long)
+    }
+
+    pub fn does_not_count(self) -> String {
+        let test = self.false_alarm_test;
+        format!("a catch doesn't count while your checker raises false alarms: see {test}")
+    }
+
+    /// Describes the false alarm, if `check` raises one about this history.
+    pub fn false_alarm(self, check: Check, history: &[Call]) -> Option<String> {
+        let Violation { message, calls } = check(history).err()?;
+        referee::wrong_calls(history, self.promises).is_empty().then(|| {
+            let drawing = draw(history, &calls);
+            format!("this history is allowed, but your checker says \"{message}\"\n{drawing}")
+        })
+    }
+
+    /// Describes the wrong response, if the history has one and `check` doesn't find it.
+    pub fn miss(self, check: Check, history: &[Call]) -> Option<String> {
+        let wrong = referee::wrong_calls(history, self.promises);
+        if wrong.is_empty() {
+            return None;
+        }
+        let complaint = match check(history) {
+            Ok(()) => "your checker accepts this history".to_string(),
+            Err(violation) => check_evidence(&violation, history, &wrong).err()?,
+        };
+        Some(format!("{complaint}. The marked response is wrong:\n{}", draw(history, &wrong)))
+    }
+}
+
+/// Fails with the first history that keeps its promises, but that `check` objects to.
+#[track_caller]
+pub fn accepts_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
+    let alarm = first(duty.histories(examples), &|history| duty.false_alarm(check, history));
+    test.check(alarm.is_none(), alarm.unwrap_or_default());
+}
+
+/// Fails with the first history that breaks a promise, but in which `check` doesn't find that.
+#[track_caller]
+pub fn rejects_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
+    let is_fair = duty.histories(examples).all(|it| duty.false_alarm(check, &it).is_none());
+    test.check(is_fair, duty.does_not_count());
+    let miss = first(duty.histories(examples), &|history| duty.miss(check, history));
+    test.check(miss.is_none(), miss.unwrap_or_default());
+}
+
+/// Whether a violation points at one of the `wrong` calls, and not at many others.
+pub fn check_evidence(
+    violation: &Violation,
+    history: &[Call],
+    wrong: &[usize],
+) -> Result<(), String> {
+    let Violation { message, calls } = violation;
+    let problem = if calls.len() > MOST_CALLS {
+        format!("it names {} calls, and the limit is {MOST_CALLS}", calls.len())
+    } else if let Some(index) = calls.iter().find(|index| **index >= history.len()) {
+        format!("it names call {index}, and the history only has {}", history.len())
+    } else if !calls.iter().any(|index| wrong.contains(index)) {
+        "none of the calls that it names got a wrong response".to_string()
+    } else {
+        return Ok(());
+    };
+    Err(format!("your checker says \"{message}\", but {problem}"))
+}
+
+/// The first complaint about one of the histories, without the jobs and calls that it doesn't need.
+fn first(
+    mut histories: impl Iterator<Item = Vec<Call>>,
+    complaint: &dyn Fn(&[Call]) -> Option<String>,
+) -> Option<String> {
+    let mut history = histories.find(|history| complaint(history).is_some())?;
+    for job in BTreeSet::from_iter(history.iter().filter_map(job_of)) {
+        let shorter = without_job(&history, job);
+        if complaint(&shorter).is_some() {
+            history = shorter;
+        }
+    }
+    for index in (0..history.len()).rev() {
+        let call = history.remove(index);
+        if complaint(&history).is_none() {
+            history.insert(index, call);
+        }
+    }
+    complaint(&history)
+}
+
+fn without_job(history: &[Call], job: Job) -> Vec<Call> {
+    let mut rest = Vec::from_iter(history.iter().filter(|it| job_of(it) != Some(job)).cloned());
+    for call in &mut rest {
+        if let Outcome::Listed { jobs, .. } = &mut call.outcome {
+            jobs.retain(|other| *other != job);
+        }
+    }
+    rest
+}
