@@ -7,7 +7,7 @@ use dist_testing::{Call, Op, Outcome};
 const MOST_CALLS: u64 = 6;
 const PER_LENGTH: u64 = 2_000;
 
-/// The same histories every time, shortest first. They're about jobs 1 and 2, and their responses
+/// The same histories every time, shortest first. They're about jobs 0 and 1, and their responses
 /// are random, so many of them break a promise.
 pub fn histories(with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
     (0..MOST_CALLS * PER_LENGTH).map(move |seed| {
@@ -22,7 +22,7 @@ pub fn histories(with_claims: bool) -> impl Iterator<Item = Vec<Call>> {
 }
 
 fn op(with_claims: bool, rolls: &mut Rolls) -> Op {
-    let job = if rolls.below(4) == 0 { 2 } else { 1 };
+    let job = if rolls.below(4) == 0 { 0 } else { 1 };
     match rolls.below(if with_claims { 9 } else { 5 }) {
         0 | 1 => Op::Add(job),
         2 => Op::Finish(job),
@@ -35,7 +35,7 @@ fn outcome(op: Op, end: u64, rolls: &mut Rolls) -> Outcome {
     match (op, rolls.below(6)) {
         (_, 0) => Outcome::Unknown,
         (Op::List, _) => {
-            let lists: [&[u32]; 6] = [&[], &[], &[1], &[1], &[2], &[1, 2]];
+            let lists: [&[u32]; 6] = [&[], &[], &[1], &[1], &[0], &[0, 1]];
             Outcome::Listed { jobs: lists[rolls.below(6) as usize].to_vec(), end }
         }
         (Op::Add(_), 1) | (Op::Claim(_), 1 | 2) => Outcome::Rejected { end },
