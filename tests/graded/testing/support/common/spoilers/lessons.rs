@@ -31,7 +31,7 @@ pub enum Mistake {
 
 /// Board 1 comes first. Each has the lesson that the learner reads after catching it.
 pub const BOARDS: [(Mistake, &str); 23] = [
-    (ListsLocally, "Server 2 answers a List from its own copy. Ask every server."),
+    (ListsLocally, "Server 2 only lists the jobs that were added there. Ask every server."),
     (AddRevives, "Adding a finished job again brings it back. Try repeating a value."),
     (StoresRejected, "A full board stores the job that it rejects. Test the error paths."),
     (IgnoresEarlyFinish, "It ignores a Finish that comes before the Add. Try the wrong order."),

@@ -19,6 +19,8 @@ pub struct Planted {
     mistake: Mistake,
     booted: LocalTime,
     last_query: LocalTime,
+    /// The jobs that clients have asked this server to add.
+    added_here: Vec<Job>,
     /// The most open jobs that this server has had since it was last empty.
     peak: usize,
     /// When this server gave each of its votes.
@@ -40,6 +42,7 @@ impl Planted {
             mistake,
             booted: cx.now(),
             last_query: cx.now(),
+            added_here: Vec::new(),
             peak: 0,
             voted_at: Vec::new(),
             catching_up_with: others.collect(),
@@ -71,7 +74,12 @@ impl Planted {
         }
         match (self.mistake, op) {
             (ListsLocally, Op::List) if faulty_if(cx.me() == SERVERS[2]) => {
-                cx.ret(call, Response::Listed(replica.open.iter().copied().collect()));
+                let jobs = replica.open.iter().filter(|job| self.added_here.contains(job));
+                cx.ret(call, Response::Listed(jobs.copied().collect()));
+            }
+            (ListsLocally, Op::Add(job)) => {
+                self.added_here.push(job);
+                replica.on_op(cx, call, worker, op);
             }
             (StoresRejected, Op::Add(job)) if faulty_if(replica.is_full()) => {
                 replica.apply(cx, &Query::Store(Jobs { open: vec![job], finished: vec![] }));
