@@ -89,6 +89,23 @@ fn the_commands_speak_only_of_the_learners_tasks() {
 }
 
 #[test]
+fn our_solution_leaves_a_file_alone_that_has_none_of_the_learners_tasks() {
+    let copy = with_course(Copy::of_the_workbook("short_whole_file"));
+    let files = "\"1.2\"]\nfiles = [\"src/lib.rs\"";
+    let both = format!("{files}, \"src/more.rs\"");
+    copy.edit("tests/graded/toy/lab.toml", files, &both);
+    let skeleton = "//! More.\n";
+    let solution = format!("{skeleton}// lab: yours\npub struct More;\n");
+    copy.write("solutions/toy/src/more.rs", &solution);
+    copy.write("labs/toy/src/more.rs", skeleton);
+    copy.lab("short --yes").ends_with(0);
+    let lent = copy.read("labs/toy/src/more.rs");
+    let said = copy.lab("solution toy --write --yes");
+    assert!(!said.ends_with(0).out.contains("more.rs"));
+    assert_eq!(copy.read("labs/toy/src/more.rs"), lent);
+}
+
+#[test]
 fn lent_code_earns_no_points_in_any_report() {
     let copy = finished("short_points");
     copy.lab("next").has("You've finished the short course");

@@ -54,7 +54,12 @@ impl<'w> Reference<'w> {
 
     /// The stage's files with markers. The files of a variant fit only each other, so the next stage replaces them all.
     pub fn whole_files(&self, stage: &Stage) -> BTreeSet<PathBuf> {
-        let mut files: BTreeSet<PathBuf> = stage.files.iter().map(PathBuf::from).collect();
+        // In a step of the short course, the other files only have our code.
+        let named = match stage.has_lent_tasks {
+            true => &stage.own_files,
+            false => &stage.files,
+        };
+        let mut files: BTreeSet<PathBuf> = named.iter().map(PathBuf::from).collect();
         for (_, variant) in self.after_stage.range(stage.number() - 1..=stage.number()) {
             files.extend(variant.keys().cloned());
         }
