@@ -54,9 +54,10 @@ impl Checker<Server> for NoFalseAlarm {
 
     fn at_end(&mut self, step: &Step<'_, Server>) -> Result<(), sim::Violation> {
         let calls = step.calls();
-        let Err(objection) = (self.0)(&plain_history(calls)) else { return Ok(()) };
-        let text =
-            format!("this board is correct, but your checker says \"{}\"", objection.message);
+        let history = plain_history(calls);
+        let Err(objection) = (self.0)(&history) else { return Ok(()) };
+        let (message, drawing) = (&objection.message, draw(&history, &objection.calls));
+        let text = format!("this board is correct, but your checker says \"{message}\"\n{drawing}");
         let named = objection.calls.iter().filter_map(|index| calls.get(*index));
         let violation = sim::Violation::new(NO_FALSE_ALARM, text);
         let violation = violation.about(named.clone().map(|call| call.id));

@@ -17,7 +17,13 @@ const ROWS: usize = 24;
 pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
     let word = paint(Color::Red, test.word());
     layout.add_prose(Part::Top, &format!("  {word} {}\n", test.shown()));
-    layout.add_prose(Part::Verdict, &indented(&screen::verdict(test)));
+    let verdict = screen::verdict(test);
+    // Without an explanation, the other lines are a panic's text or a list of faults.
+    let is_drawn = test.verdict == Verdict::Failed && test.explanation.is_some();
+    let parts = verdict.split_once('\n').filter(|_| is_drawn);
+    let (sentence, drawing) = parts.unwrap_or((&verdict, ""));
+    layout.add_prose(Part::Verdict, &indented(sentence));
+    layout.add_prose(Part::Drawing, &indented(drawing));
     if let Some(place) = &test.location
         && test.verdict == Verdict::Panicked
         && !test.message.contains(place)

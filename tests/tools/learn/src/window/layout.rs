@@ -20,6 +20,8 @@ pub enum Part {
     Tests,
     /// The compiler's error, the failure, or what a finished stage has achieved.
     Verdict,
+    /// What a test has drawn below its failure, such as a history.
+    Drawing,
     Backtrace,
     /// The steps to look at.
     LookAt,
@@ -43,12 +45,13 @@ const BOOK_LABEL: &str = "  book";
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 26] = [
+const URGENCY: [(Part, usize); 28] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
     (Part::Verdict, 5),
     (Part::Next, ALL),
+    (Part::Drawing, 9),
     (Part::LookAt, ALL),
     (Part::Hints, 3),
     (Part::Backtrace, 4),
@@ -61,6 +64,7 @@ const URGENCY: [(Part, usize); 26] = [
     (Part::Advice, 1),
     (Part::Questions, 5),
     (Part::Verdict, ALL),
+    (Part::Drawing, ALL),
     (Part::Hints, ALL),
     (Part::Tests, 4),
     (Part::Printed, 4),
@@ -181,6 +185,15 @@ fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
 #[cfg(test)]
 mod tests {
     use super::{Layout, Part};
+
+    #[test]
+    fn a_drawing_gets_its_rows_before_the_steps_to_look_at() {
+        let mut layout = Layout::new(40);
+        layout.add_prose(Part::Drawing, "[=] Ann\n  [=] Bob\n");
+        layout.add_prose(Part::LookAt, "#1\n#2\n#3\n");
+        let screen = "[=] Ann\n  [=] Bob\n#1\n    … 2 more lines\n";
+        assert_eq!(layout.render(4), screen);
+    }
 
     #[test]
     fn the_steps_to_look_at_get_their_rows_before_the_book_the_files_and_the_advice() {
