@@ -45,6 +45,13 @@ fn a_detour_skips_no_lab() {
     assert_eq!(next_after(&[("lock", 5), ("challenges", 3)]), "hash-ring 1");
 }
 
+#[test]
+fn the_shop_leads_to_the_warm_up_if_it_was_the_first_lab() {
+    assert_eq!(next_after(&[("capstone", 1)]), "capstone 2");
+    assert_eq!(next_after(&[("capstone", 6)]), "rpc 1");
+    assert_eq!(next_after(&[("raft", 1), ("capstone", 6)]), "shards 1");
+}
+
 /// The book's build fails for a type that the source lacks.
 #[test]
 fn each_first_task_shows_its_given_types() {

@@ -56,6 +56,14 @@ fn assert_screen(name: &str, screen: &str) {
     settings.bind(|| insta::assert_snapshot!(name, screen));
 }
 
+/// The book's port and its progress differ from run to run.
+fn without_address(screen: &str) -> String {
+    let book = screen
+        .lines()
+        .find(|line| line.contains("http://127.0.0.1:"));
+    screen.replace(book.expect("the book's address"), "  book      [address]")
+}
+
 /// Does the first stage with a typo, a panic and the planned bug on the way, and compares each screen with its snapshot.
 fn do_the_first_stage(laptop: &Laptop) {
     let mut window = Terminal::start(laptop.cargo_lab("watch"));
@@ -96,12 +104,7 @@ fn first_stage_begins_with_its_header_and_its_whole_task() {
     let laptop = Laptop::with_settings(&[("RUST_BACKTRACE", "1")]);
     let mut window = Terminal::start(laptop.cargo_lab("--no-open"));
     let screen = window.window_with("3 to do");
-    // The book's port and its progress differ from run to run.
-    let book = screen
-        .lines()
-        .find(|line| line.contains("http://127.0.0.1:"));
-    let screen = screen.replace(book.expect("the book's address"), "  book      [address]");
-    assert_screen("first-screen", &screen);
+    assert_screen("first-screen", &without_address(&screen));
 }
 
 #[test]
@@ -135,6 +138,15 @@ fn first_stage_sends_no_escape_code_to_a_dumb_terminal() {
     let (_, ours) = sent.split_once("Distributed systems").unwrap();
     assert!(!ours.contains('\x1b'), "{ours:?}");
     assert_screen("test-1-skeleton", &Terminal::run(laptop.cargo_lab("test")));
+}
+
+#[test]
+#[ignore = "compiles the real runner and the capstone"]
+fn the_shop_begins_with_its_header_and_its_whole_task() {
+    let laptop = Laptop::with_settings(&[]);
+    Terminal::run(laptop.cargo_lab("goto capstone"));
+    let screen = Terminal::start(laptop.cargo_lab("--no-open")).window_with("7 to do");
+    assert_screen("first-screen-of-the-shop", &without_address(&screen));
 }
 
 #[test]

@@ -143,6 +143,16 @@ impl Task {
         }
         format!("{}\n", shown.trim_end())
     }
+
+    /// The same as [`Task::shown`], but without the gaps between paragraphs if they would make it
+    /// longer than `rows`.
+    pub fn shown_for(&self, width: usize, rows: usize) -> String {
+        let whole = self.shown(width);
+        match whole.lines().count() <= rows {
+            true => whole,
+            false => whole.replace("\n\n", "\n"),
+        }
+    }
 }
 
 fn heading(line: &str) -> Option<&str> {

@@ -15,7 +15,11 @@ use std::process::Command;
 /// `std` cannot ask for the width of the terminal, and few terminals are narrower than this.
 const NARROW: usize = 80;
 
-/// Runs the build, and returns the command that starts the program. For the window, it first shows where the learner is.
+/// What's left of 24 rows between the position and the progress of the build.
+const TASK_ROWS: usize = 18;
+
+/// Runs the build, and returns the command that starts the program. For the window and for a new
+/// learner's `goto`, it first shows where the learner is.
 pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
     let has_book = line.command.name.is_empty();
     let page = has_book
@@ -23,7 +27,9 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
         .flatten();
     let address = page.as_ref().map(WaitingPage::address);
     if has_book || line.command.name == "watch" {
-        show_position(root, address.as_deref());
+        show_position(root, Position::current(root), address.as_deref());
+    } else if let Some(position) = chosen_start(root, line) {
+        show_position(root, Some(position), None);
     }
     let opened = address
         .filter(|address| !line.flag("no-open") && style::interactive() && browser::open(address));
@@ -50,22 +56,34 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
     Ok(command)
 }
 
-fn show_position(root: &Path, address: Option<&str>) {
+fn is_new(root: &Path) -> bool {
+    !root.join(".lab/progress.json").exists()
+}
+
+/// The stage at which `goto LAB` starts a new learner.
+fn chosen_start(root: &Path, line: &CommandLine) -> Option<Position> {
+    match line.words.as_slice() {
+        [lab] if line.command.name == "goto" && is_new(root) => Position::of(root, lab, 1),
+        _ => None,
+    }
+}
+
+fn show_position(root: &Path, position: Option<Position>, address: Option<&str>) {
     let mut text = format!("{}\n", paint(Color::Bold, "Distributed systems patterns"));
     if let Some(address) = address {
         text += &format!("  book      building; for now, read the chapter at {address}\n");
     }
-    if let Some(position) = Position::current(root) {
+    if let Some(position) = position {
         let chapter = style::visible(&position.chapter());
         text += &format!(
             "  stage     {} {}\n  read      {chapter}\n",
             position.lab, position.stage
         );
         // A new learner can begin while the runner is built.
-        if !root.join(".lab/progress.json").exists()
+        if is_new(root)
             && let Some(task) = Chapter::read(root, &[position.chapter()]).task("1.1")
         {
-            text += &format!("{}\n", task.shown(NARROW));
+            text += &format!("{}\n", task.shown_for(NARROW, TASK_ROWS));
         }
     }
     style::put(&text);

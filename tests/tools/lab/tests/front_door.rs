@@ -149,6 +149,20 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
 }
 
 #[test]
+fn a_new_learner_who_chooses_a_lab_sees_its_first_task_during_the_build() {
+    let workbook = Workbook::new("door_goto");
+    workbook.write("book/src/toy/1-sum.md", "### Task 1.1: add\nAdd them up.\n");
+    workbook.write("tests/graded/toy/lab.toml", "[[stage]]\nslug = \"sum\"\n");
+    let (_, out, _) = workbook.without_cargo("goto toy");
+    let wanted = "  read      book/src/toy/1-sum.md\n\n  Task 1.1: add\n  Add them up.\n";
+    assert!(out.contains(wanted), "{out}");
+
+    // With progress, `goto` may lead to a later stage.
+    workbook.write(".lab/progress.json", r#"{"version": 1}"#);
+    assert_eq!(workbook.without_cargo("goto toy").1, "");
+}
+
+#[test]
 fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it() {
     let workbook = Workbook::new("door_first_screen");
     workbook.write(

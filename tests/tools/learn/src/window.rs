@@ -198,7 +198,7 @@ impl<'w> Window<'w> {
         'w: 's,
     {
         self.show_place()?;
-        if self.is_first_stage() {
+        if self.is_way_in() {
             self.show_open_task()?;
         }
         self.start_run(scope);

@@ -64,6 +64,9 @@ fn steps_so_far(workbook: &Workbook, progress: &Progress) -> String {
     }
 }
 
+/// The lab that the book offers as a second way into the course, besides the first lab.
+pub const SHOP: &str = "capstone";
+
 /// The order of the labs before `lab.toml` stated it. A learner who began in this order, and never chose a stage, goes on in it.
 const EARLIER_ORDER: [&str; 6] = [
     "hash-ring",
@@ -119,6 +122,9 @@ fn path<'w>(workbook: &'w Workbook, labs: &[&'w Lab]) -> Vec<(&'w Lab, &'w Stage
 ///
 /// A finished challenge leads back to the end of the lab that has offered it. A stage with `before` that was finished early leads
 /// to the end of its own lab, so that the learner skips no lab in between.
+///
+/// Someone who has only done the shop goes from its last stage to the first lab, because the labs
+/// after the shop assume the ones before it.
 pub fn following<'w>(
     workbook: &'w Workbook,
     progress: &Progress,
@@ -134,6 +140,11 @@ pub fn following<'w>(
         // The stage lies beside the short course.
         return all.iter().find(is_open).copied();
     };
+    let ends_the_shop = lab.name == SHOP && lab.stage(stage.number() + 1).is_none();
+    let mut elsewhere = all.iter().filter(|(lab, _)| lab.name != SHOP);
+    if ends_the_shop && elsewhere.all(|stage| is_open(&stage)) {
+        return all.iter().find(is_open).copied();
+    }
     let end_of = |name: &String| {
         all.iter()
             .rposition(|(l, s)| l.name == *name && s.before.is_none())

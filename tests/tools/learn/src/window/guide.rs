@@ -2,7 +2,7 @@
 
 use super::Window;
 use crate::hunt::overview;
-use crate::real;
+use crate::{real, terminal};
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::skeleton::Sources;
@@ -18,6 +18,9 @@ use lab_core::workbook::standing;
 
 /// A task's prose is hard to read in longer lines.
 const WIDEST: usize = 100;
+
+/// The rows around a task while the tests are built: the header above, and the progress below.
+const ROWS_AROUND: usize = 9;
 
 impl Window<'_> {
     fn chapter(&self) -> Chapter {
@@ -61,14 +64,21 @@ impl Window<'_> {
         }
     }
 
-    /// Whether this is the stage with which a workbook begins. Its learner has no book yet, so the window shows whole tasks.
+    /// Whether this is the stage with which a workbook begins.
     pub(super) fn is_first_stage(&self) -> bool {
         let first = self.workbook.labs.first();
         self.stage.number() == 1 && first.is_some_and(|lab| lab.name == self.lab.name)
     }
 
-    /// Shows the open task, unless this screen has it already. After the first stage, only its heading is shown, except
-    /// in a step of the short course, because the chapter's file doesn't have the obvious version.
+    /// Whether a newcomer may start at this stage. They have no book yet, so the window shows
+    /// whole tasks.
+    pub(super) fn is_way_in(&self) -> bool {
+        self.is_first_stage() || (self.lab.name == standing::SHOP && self.stage.number() == 1)
+    }
+
+    /// Shows the open task, unless this screen has it already. After a newcomer's first stage, only
+    /// its heading is shown, except in a step of the short course, because the chapter's file
+    /// doesn't have the obvious version.
     pub(super) fn show_open_task(&mut self) -> Result<(), Error> {
         let Some(task) = self.open_task()? else {
             return Ok(());
@@ -77,8 +87,12 @@ impl Window<'_> {
             return Ok(());
         }
         let title = paint(Color::Bold, &task.title);
-        match self.is_first_stage() || short::step(self.workbook, self.lab, self.stage).is_some() {
-            true => put_task(&task),
+        let rows = match self.keys {
+            Some(_) => terminal::height().saturating_sub(ROWS_AROUND),
+            None => usize::MAX,
+        };
+        match self.is_way_in() || short::step(self.workbook, self.lab, self.stage).is_some() {
+            true => style::put(&task.shown_for(task_width(), rows)),
             false => say(&format!("\n  {title}\n")),
         }
         say(&self.outlook(&task));
@@ -222,24 +236,22 @@ fn first_open<'s>(
 }
 
 fn put_task(task: &Task) {
-    style::put(&task_text(task));
+    style::put(&task.shown(task_width()));
 }
 
-/// The task in at most `rows` rows: whole, or without the gaps between its paragraphs. Otherwise, only its heading.
-pub(super) fn task_within(task: &Task, rows: usize) -> String {
-    let whole = task_text(task);
-    let compact = whole.replace("\n\n", "\n");
-    let fitting = [whole, compact]
-        .into_iter()
-        .find(|text| text.lines().count() <= rows);
-    fitting.unwrap_or_else(|| {
-        let title = paint(Color::Bold, &task.title);
-        readable::fit(&format!("\n  {title} (press i to read it)\n"))
-    })
+/// The whole task, if it fits in `rows` rows.
+pub(super) fn task_within(task: &Task, rows: usize) -> Option<String> {
+    Some(task.shown_for(task_width(), rows)).filter(|text| text.lines().count() <= rows)
 }
 
-fn task_text(task: &Task) -> String {
-    task.shown(readable::width().min(WIDEST))
+/// What the screen shows of a task that doesn't fit.
+pub(super) fn task_heading(task: &Task) -> String {
+    let title = paint(Color::Bold, &task.title);
+    readable::fit(&format!("\n  {title} (press i to read it)\n"))
+}
+
+fn task_width() -> usize {
+    readable::width().min(WIDEST)
 }
 
 #[cfg(test)]

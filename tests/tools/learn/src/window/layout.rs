@@ -138,6 +138,15 @@ impl Layout {
         self.parts.contains_key(&part)
     }
 
+    pub fn remove(&mut self, part: Part) {
+        self.parts.remove(&part);
+    }
+
+    /// The number of rows that this part would take.
+    pub fn rows(&self, part: Part) -> usize {
+        self.parts.get(&part).map_or(0, Vec::len)
+    }
+
     /// The number of rows that all parts together would take.
     pub fn height(&self) -> usize {
         self.parts.values().map(Vec::len).sum()
@@ -147,7 +156,7 @@ impl Layout {
     pub fn render(&self, mut room: usize) -> String {
         let mut shares = BTreeMap::new();
         for (part, most) in URGENCY {
-            let wanted = self.parts.get(&part).map_or(0, Vec::len).min(most);
+            let wanted = self.rows(part).min(most);
             let share = shares.entry(part).or_insert(0);
             let more = room.min(wanted - *share);
             *share += more;

@@ -34,6 +34,10 @@ impl Outcome {
         regressions::most_telling(slice::from_ref(&self.result)).map(|(_, test)| test)
     }
 
+    fn is_all_to_do(&self) -> bool {
+        self.result.all().all(|test| test.verdict == Verdict::Todo)
+    }
+
     fn is_built(&self) -> bool {
         self.result.count(Verdict::NotBuilt) == 0
     }
@@ -101,7 +105,7 @@ impl Window<'_> {
             }
             // A step asks for one obvious version at a time.
             if outcome.failure().is_none() || !self.stage.has_lent_tasks {
-                self.add_task(layout, room)?;
+                self.add_task(layout, outcome, room)?;
             }
         }
         if layout.has(Part::Tests) && layout.height() > room {
@@ -131,17 +135,25 @@ impl Window<'_> {
         common_mistakes::lines(self.workbook, self.lab, &[self.stage], &outcome.built)
     }
 
-    /// Adds the open task's heading. A learner in the first stage has no book yet, and gets the whole task if it fits.
-    fn add_task(&self, layout: &mut Layout, room: usize) -> Result<(), Error> {
+    /// Adds the open task's heading. A newcomer has no book yet, and gets the whole task if it fits.
+    fn add_task(&self, layout: &mut Layout, outcome: &Outcome, room: usize) -> Result<(), Error> {
         let Some(task) = self.open_task()? else {
             return Ok(());
         };
         layout.add_prose(Part::Outlook, &self.outlook(&task));
-        let free_rows = match self.is_first_stage() {
-            true => room.saturating_sub(layout.height()),
-            false => 0,
+        let whole = |other_rows| {
+            guide::task_within(&task, room.saturating_sub(other_rows)).filter(|_| self.is_way_in())
         };
-        layout.add_verbatim(Part::Task, &guide::task_within(&task, free_rows));
+        let mut text = whole(layout.height());
+        // A list of nothing but to-dos says little more than the summary, so it makes room.
+        if text.is_none() && outcome.is_all_to_do() {
+            text = whole(layout.height() - layout.rows(Part::Tests));
+            if text.is_some() {
+                layout.remove(Part::Tests);
+            }
+        }
+        let text = text.unwrap_or_else(|| guide::task_heading(&task));
+        layout.add_verbatim(Part::Task, &text);
         Ok(())
     }
 }
