@@ -6,8 +6,8 @@ import { execSync } from 'node:child_process';
 import { once } from 'node:events';
 import fs from 'node:fs';
 import net from 'node:net';
-import { block, blocks, build, checkExcerpt, checkQuotes, checkShortListing, checkSpawn, compile, excerpt } from './page.mjs';
-import { freePorts, guard, listed, moved, name, PASSWORD, read } from './page.mjs';
+import { block, blocks, build, buildShortListing, buildWithReplacement, checkExcerpt, checkQuotes, checkShortListing } from './page.mjs';
+import { checkSpawn, compile, excerpt, freePorts, guard, listed, moved, name, PASSWORD, read } from './page.mjs';
 import { folder, shell, succeeds, Terminal, until } from './terminal.mjs';
 
 const start = moved(block('sh').trim());
@@ -31,6 +31,7 @@ async function ourServer(port) {
 }
 
 async function memcached(right, wrong) {
+  await twoServers();
   const server = new Terminal(start);
   await listens(11211);
   await lateFill(server, right, wrong);
@@ -48,8 +49,23 @@ async function memcached(right, wrong) {
   await refused(right('get', { MEMCACHED: moved(`app:${PASSWORD}@127.0.0.1:11211`) }), /cannot log in/);
 }
 
+/** With the page's change, clients agree on a key's server, whichever one is first in their list. */
+async function twoServers() {
+  const run = buildWithReplacement();
+  const servers = [start, start.replace(moved('11211'), moved('11212'))].map((command) => new Terminal(command));
+  await Promise.all([listens(11211), listens(11212)]);
+  const addresses = [moved('127.0.0.1:11211'), moved('127.0.0.1:11212')];
+  const [one, other] = [addresses, addresses.toReversed()].map((list) => ({ MEMCACHED: list.join(',') }));
+  for (const price of [30, 40]) {
+    await run(`set ${price}`, other).ends();
+    assert.match(await run('get', one).ends(), RegExp(`read the database[^]*the price is ${price}$`));
+    assert.equal(await run('get', other).ends(), `the price is ${price}`);
+  }
+  for (const server of servers) await server.kill();
+}
+
 async function lateFill(server, right, wrong) {
-  await checkShortListing();
+  await checkShortListing(listing);
   for (const [run, price] of [[wrong, 10], [right, 20]]) {
     await run('set 10').ends();
     const slow = run('get');
@@ -74,7 +90,7 @@ const cli = (words, port = 6379) => shell(`redis-cli -p ${moved(`${port}`)} ${wo
 async function redis(right, wrong) {
   new Terminal(start);
   await listens(6379);
-  await checkShortListing();
+  await checkShortListing(listing);
   for (const run of [right, wrong]) {
     const paused = run();
     const invoice = await paused.sees(/invoice \d+/);
@@ -141,7 +157,7 @@ async function postgres(right, wrong) {
   const server = new Terminal(start, user);
   server.lastSignal = 'SIGQUIT'; // also ends its children, and frees their shared memory
   await server.sees('ready to accept connections');
-  await checkShortListing();
+  await checkShortListing(listing);
   await shell(moved(block('console').replace(/^cargo.*/gm, '')));
   const psql = moved('psql -XAt -h 127.0.0.1 -p 5544 -U bank -d bank_a');
   const sql = (text) => shell(`${psql} -c "${text}"`);
@@ -219,7 +235,7 @@ async function consul(right, wrong) {
   const server = new Terminal(agent);
   const login = { CONSUL_HTTP_TOKEN: PASSWORD }; // ignored until the agent has ACLs
   await server.sees('Synced node info');
-  await checkShortListing();
+  await checkShortListing(listing);
   const backends = ['a', 'b', 'c'].map((backend) => right(`serve ${backend}`, login));
   const [before, during, after] = block('text').split('\n');
   assert.match(after, RegExp(before.replaceAll('b', '[ac]')), "only b's keys move");
@@ -263,14 +279,14 @@ async function consul(right, wrong) {
   assert.deepEqual(Object.keys(await call('agent/services')), ['six-patterns-web-a', 'six-patterns-web-c']);
   assert.doesNotMatch(await trusted.sees(RegExp(`[^]*?${after}`)), /-/, 'no request fails during a clean stop');
 
-  // Only the entries of three other nodes remain. They have the same ID, and one lacks its port.
-  for (const [index, port] of [ours[0].Port, ours[2].Port, undefined].entries()) {
+  // Only the entries of four other nodes remain. They have the same ID. One lacks its port, and one has an impossible port.
+  for (const [index, port] of [ours[0].Port, ours[2].Port, undefined, 70000].entries()) {
     const entry = { Node: `node-${index}`, Address: '127.0.0.1', Service: { Service: Name, Port: port } };
     await call('catalog/register', { method: 'PUT', body: JSON.stringify(entry) });
   }
   for (const id of [ours[0].ID, ours[2].ID]) await call(`agent/service/maintenance/${id}?enable=true`, { method: 'PUT' });
-  await until(async () => (await call(`health/service/${Name}?passing`)).length === 3);
-  await right('route', login).sees(/^skipping .*Port.*\n(?=.*a)(?=.*c)[ac ]+\n/);
+  await until(async () => (await call(`health/service/${Name}?passing`)).length === 4);
+  await right('route', login).sees(/^skipping .*no port\nskipping .*70000.*\n(?=.*a)(?=.*c)[ac ]+\n/);
 }
 
 async function etcd(right, wrong) {
@@ -279,7 +295,7 @@ async function etcd(right, wrong) {
   const ctl = (ports) => moved(`etcdctl --endpoints ${ports.map((port) => `127.0.0.1:${port}`)}`);
   const healthy = () => until(() => succeeds(`${ctl([2379, 22379, 32379])} endpoint health`));
   await healthy();
-  await checkShortListing();
+  await checkShortListing(listing);
   const [watch, late, compacted] = [right('watch'), right('watch'), right('watch')];
   for (const watcher of [watch, late, compacted]) await watcher.sees('the key is missing');
   late.signal('SIGSTOP');
@@ -381,7 +397,7 @@ async function killedConsumer(right, wrong) {
   assert.equal(await third.sees(/order-\d/), 'order-3');
   await third.stops(0);
   assert.match(await groups(), /has no active members[^]*six-patterns-orders +\d +2 /);
-  await checkShortListing(); // last, because its group has no active members either
+  await checkShortListing(listing); // last, because its group has no active members either
 }
 
 async function restartWithLogin(server, right) {
@@ -441,6 +457,7 @@ if (name !== 'postgres') checkExcerpt(lab); // that one is SQL, which runs above
 checkSpawn();
 const right = build();
 const wrong = build(guard);
+const listing = buildShortListing();
 assert.match(await right(command).ends(1), RegExp(`cannot use ${name}`, 'i'), 'with a silent server');
 freePorts();
 assert.match(await right(command).ends(1), RegExp(`cannot use ${name}`, 'i'), 'without a server');

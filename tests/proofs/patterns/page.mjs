@@ -42,7 +42,7 @@ export function checkExcerpt(lab) {
 
 // Each port of the pages is replaced by a free one. Until `freePorts`, it accepts connections and never answers.
 const silent = new Map();
-for (const port of [2379, 2380, 22379, 22380, 32379, 32380, 5544, 6379, 6380, 6381, 8300, 8301, 8500, 9092, 9093, 9094, 11211]) {
+for (const port of [2379, 2380, 22379, 22380, 32379, 32380, 5544, 6379, 6380, 6381, 8300, 8301, 8500, 9092, 9093, 9094, 11211, 11212]) {
   const server = net.createServer({ pauseOnConnect: true }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   silent.set(`${port}`, { server, port: server.address().port });
@@ -70,9 +70,18 @@ export function build(removed) {
   return compile(kept.join('\n'));
 }
 
-/** The listing at the top of the page prints what the page says, also when a reader runs it a second time. */
-export async function checkShortListing() {
-  const run = compile(moved(shortListing));
+/** Builds the program with the change that the page describes as "replace `this` with `that`". */
+export function buildWithReplacement() {
+  const [, before, after] = html.match(/replace\s+<code>(.*?)<\/code>\s+with\s+<code>(.*?)<\/code>/).map(textOf);
+  assert(program.includes(before), `the program lacks ${before}`);
+  return compile(moved(program).replace(before, after));
+}
+
+/** Builds the listing at the top of the page. */
+export const buildShortListing = () => compile(moved(shortListing));
+
+/** That listing prints what the page says, also when a reader runs it a second time. */
+export async function checkShortListing(run) {
   const output = textOf(html.match(/It\s+prints\s+<code>(.*?)<\/code>/)[1]);
   assert.equal(await run().ends(), output);
   assert.equal(await run().ends(), output);

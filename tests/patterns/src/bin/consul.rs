@@ -40,6 +40,8 @@ struct Backend {
     #[serde(rename = "ID")]
     id: String,
     address: String,
+    /// If the backend didn't register a port, Consul sends 0 or nothing, depending on its version.
+    #[serde(default)]
     port: u16,
 }
 
@@ -51,7 +53,7 @@ impl Ring {
     fn new(entries: &[serde_json::Value]) -> Self {
         let mut points = BTreeMap::new();
         for entry in entries {
-            // Skip a bad registration, such as one without a port, and keep the other backends.
+            // Skip a bad registration, and keep the other backends.
             let Entry { node, mut service } = match Entry::deserialize(entry) {
                 Ok(entry) => entry,
                 Err(error) => {
@@ -59,6 +61,10 @@ impl Ring {
                     continue;
                 }
             };
+            if service.port == 0 {
+                eprintln!("skipping {:?}: it has no port", service.id);
+                continue;
+            }
             // If a backend didn't register an address, use its node's address.
             if service.address.is_empty() {
                 service.address = node.address;
