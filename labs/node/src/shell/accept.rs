@@ -65,13 +65,16 @@ pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
 pub struct SpareFiles {
     /// Whether the last client was turned away, which means that the operator already knows.
     are_missing: bool,
+    /// The lowest of the descriptors that we keep spare, or 0 if we haven't found enough.
+    #[cfg(unix)]
+    first: i32,
 }
 
 impl SpareFiles {
-    /// Whether the process can keep `client`, and still open 32 more files. If it can't, this says
-    /// so on standard error, and the caller should close the connection.
+    /// Whether the process can keep `client`, and still have 32 descriptors for its own files. If
+    /// it can't, this says so on standard error, and the caller should close the connection.
     pub fn allow(&mut self, client: &TcpStream) -> bool {
-        let are_missing = !can_open(32, client);
+        let are_missing = !self.are_left_by(client);
         if are_missing && !self.are_missing {
             eprintln!(
                 "turning away new clients, because this process is running out of open files: \
@@ -81,19 +84,27 @@ impl SpareFiles {
         self.are_missing = are_missing;
         !are_missing
     }
-}
 
-#[cfg(unix)]
-fn can_open(files: usize, any: &TcpStream) -> bool {
-    use std::os::fd::AsFd;
-    let copies = (0..files).map(|_| any.as_fd().try_clone_to_owned());
-    copies.collect::<io::Result<Vec<_>>>().is_ok()
-}
+    /// A new file always gets the lowest free descriptor. So we look ahead for free ones, keep the
+    /// highest of them spare, and only look again when a client gets one of those.
+    #[cfg(unix)]
+    fn are_left_by(&mut self, client: &TcpStream) -> bool {
+        use std::os::fd::{AsFd, AsRawFd};
+        const SPARE: usize = 32;
+        if client.as_raw_fd() >= self.first {
+            let copies = (0..2 * SPARE).map_while(|_| client.as_fd().try_clone_to_owned().ok());
+            let free = Vec::from_iter(copies);
+            let spare = free.last_chunk::<SPARE>();
+            self.first = spare.map_or(0, |spare| spare[0].as_raw_fd());
+        }
+        self.first > 0
+    }
 
-/// Windows doesn't have a limit that a server would reach.
-#[cfg(not(unix))]
-fn can_open(_files: usize, _any: &TcpStream) -> bool {
-    true
+    /// Windows doesn't have a limit that a server would reach.
+    #[cfg(not(unix))]
+    fn are_left_by(&mut self, _client: &TcpStream) -> bool {
+        true
+    }
 }
 
 async fn keep_trying<T, F: Future<Output = io::Result<T>>>(mut accept: impl FnMut() -> F) -> T {
@@ -124,5 +135,20 @@ mod tests {
         });
         assert_eq!(accepted.await, "a client");
         assert_eq!((tries, started.elapsed()), (4, 3 * super::NO_SOCKETS));
+    }
+
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn it_only_looks_for_spare_files_when_a_client_has_reached_them() {
+        use std::os::fd::AsRawFd;
+        let listener = super::listen("127.0.0.1:0").await.unwrap();
+        let client = super::TcpStream::connect(listener.local_addr().unwrap());
+        let client = client.await.unwrap();
+        for (ahead, looks) in [(1, false), (0, true)] {
+            let (are_missing, first) = (false, client.as_raw_fd() + ahead);
+            let mut spare = super::SpareFiles { are_missing, first };
+            assert!(spare.allow(&client));
+            assert_eq!(spare.first != first, looks);
+        }
     }
 }

@@ -8,6 +8,7 @@ use crate::driver::{Effect, Input};
 use crate::{Node, OpId};
 use std::path::PathBuf;
 use std::rc::Rc;
+use tokio::time::Instant;
 
 /// Bytes of writes without a `sync` that are kept back before the disk gets them anyway.
 const MAX_UNSYNCED: usize = 1 << 20;
@@ -125,6 +126,7 @@ impl<N: Node> Machine<N> {
         self.unsynced_bytes = 0;
         self.appended = 0;
         self.in_batch = true;
+        self.batch_started = Instant::now();
         Some(Batch { steps, release })
     }
 

@@ -24,6 +24,9 @@ pub type Route<N> = Box<dyn Fn(<N as Node>::Msg)>;
 /// See [`Shell::room`](super::Shell::room).
 const MAX_APPENDED: usize = 64 << 20;
 
+/// A disk that takes this long for one batch counts as hung.
+const HUNG_AFTER: Duration = Duration::from_secs(10);
+
 /// Which tasks a step has given work to.
 #[derive(Default)]
 pub(super) struct Wants {
@@ -56,6 +59,8 @@ pub(super) struct Machine<N: Node> {
     pub(super) writes: Vec<Step>,
     pub(super) unsynced_bytes: usize,
     pub(super) in_batch: bool,
+    /// When the disk started its last batch.
+    pub(super) batch_started: Instant,
     /// Inputs that the node gave itself; they have no turn inside the handler that made them.
     pub(super) later: VecDeque<InputOf<N>>,
     pub(super) waiters: HashMap<OpId, SharedSlot<N::Ret>>,
@@ -103,6 +108,7 @@ impl<N: Node> Machine<N> {
             writes: Vec::new(),
             unsynced_bytes: 0,
             in_batch: false,
+            batch_started: booted,
             later: VecDeque::new(),
             waiters: HashMap::new(),
             next_op: 0,
@@ -190,7 +196,7 @@ impl<N: Node> Machine<N> {
         for effect in effects.drain(..) {
             if self.queue.is_empty() && !self.in_batch {
                 self.execute(effect);
-            } else {
+            } else if !self.is_dropped(&effect, now) {
                 if let Effect::Disk {
                     op: DiskOp::Append(bytes),
                     ..
@@ -206,6 +212,14 @@ impl<N: Node> Machine<N> {
         }
         self.out.effects = effects;
         self.wants.disk |= !self.queue.is_empty() && !self.in_batch;
+    }
+
+    /// Timers keep firing while the disk hangs, so heartbeats and retries would pile up behind it
+    /// without a limit. We drop them, as the network might have.
+    fn is_dropped(&self, effect: &Effect<N::Msg, N::Ret>, now: Instant) -> bool {
+        let is_hung = self.in_batch && now >= self.batch_started + HUNG_AFTER;
+        let is_peer = |to: &Addr| *to != self.me && !self.routes.contains_key(to);
+        is_hung && matches!(effect, Effect::Send { to, .. } if is_peer(to))
     }
 
     /// Stops the node: nothing is handled and nothing leaves any more.

@@ -13,6 +13,7 @@
 //! effects queue up behind. When the fsync is done, *all* that queued up meanwhile goes to the
 //! disk as one batch: this is group commit, and nothing leaves before what it depends on is
 //! durable. A failed write, a failed fsync and a full disk stop the node; nothing is tried again.
+//! Once a batch has taken 10 s, new messages for other processes are dropped until it's done.
 //!
 //! After a failed fsync, restarting the process is not enough. Linux can keep the unwritten data in
 //! its page cache and mark it as clean. The next process then reads it and syncs without an error, but

@@ -1,7 +1,7 @@
 //! Messages between nodes over TCP.
 
-use crate::local;
-use crate::toy::{Hello, Op, Toy, boot};
+use crate::toy::{Hello, Op, Toy, boot, on_disk};
+use crate::{folder, local};
 use node::Addr;
 use node::shell::{Shell, ShellConfig};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
@@ -233,4 +233,44 @@ fn a_peer_that_hung_up_only_once_gets_the_new_hello() {
         next_frame(&mut welcome(&listener).await).await;
         assert!(old.read_u8().await.is_err(), "it's closed unused");
     });
+}
+
+#[test]
+fn messages_for_peers_do_not_pile_up_behind_a_hung_disk() {
+    let folder = folder();
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime.enable_all().max_blocking_threads(1).build();
+    tokio::task::LocalSet::new().block_on(&runtime.expect("starts"), async {
+        let (listener, socket) = listener().await;
+        let (mut config, two) = (on_disk(folder.path()), node_at(2, &[]));
+        config.peers.insert(Addr(2), socket);
+        let (one, serving) = (boot(config).expect("boots"), two.clone());
+        // The disk needs the only thread, so it's stuck until we let go.
+        let (unblock, blocked) = std::sync::mpsc::channel();
+        let blocker = tokio::task::spawn_blocking(move || blocked.recv());
+        let ask = |op| drop(one.ask(op).expect("it runs"));
+        ask(Op::Append(0));
+        // The sync leaves the queue when the disk takes its batch.
+        until(|| is_ready(one.room(2))).await;
+        ask(Op::Greet(Addr(2), 1));
+        tokio::time::pause();
+        tokio::time::advance(std::time::Duration::from_secs(10)).await;
+        tokio::time::resume();
+        ask(Op::Greet(Addr(2), 2));
+        ask(Op::Greet(Addr(0), 2));
+        unblock.send(()).expect("it waits");
+        blocker.await.expect("no panic").expect("it was told");
+        assert_eq!(one.call(Op::Echo(0)).await, Ok(0));
+        ask(Op::Greet(Addr(2), 3));
+
+        tokio::task::spawn_local(async move { serving.listen(listener, MAX_FRAME).await });
+        until(|| two.view().heard.contains(&(Addr(0), 3))).await;
+        assert_eq!(two.view().heard, [(Addr(0), 1), (Addr(0), 3)]);
+        until(|| one.view().heard == [(Addr(0), 2)]).await;
+    });
+}
+
+fn is_ready(future: impl Future) -> bool {
+    let mut cx = std::task::Context::from_waker(std::task::Waker::noop());
+    std::pin::pin!(future).poll(&mut cx).is_ready()
 }
