@@ -18,6 +18,8 @@ mod asks;
 mod commands;
 mod founding;
 mod groups;
+#[path = "../../inner_raft.rs"]
+mod inner_raft;
 mod replaced;
 mod waiting;
 
@@ -39,13 +41,13 @@ use waiting::Waiting;
 pub const LOGS: Addr = Addr(0);
 
 /// The files that a broker of any release keeps in its own directory.
-pub const FILES: &[&str] = &["raft/vote", "raft/log", "raft/snapshot"];
+pub const FILES: &[&str] = &[inner_raft::VOTE, inner_raft::LOG, inner_raft::SNAPSHOT];
 
 /// How often a broker sends a heartbeat, and looks for what waits too long.
 const TICK: Duration = Duration::from_millis(100);
 
 const RAFT: Role<Broker, Raft> = Role {
-    dir: "raft/",
+    dir: inner_raft::DIR,
     cfg: |config| &config.raft,
     msg: Msg::Raft,
     timer: Clock::Raft,

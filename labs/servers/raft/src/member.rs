@@ -29,6 +29,8 @@
 mod asks;
 mod founding;
 mod gathered;
+#[path = "../../inner_raft.rs"]
+pub(super) mod inner_raft;
 mod lessor;
 mod members;
 mod requests;
@@ -62,19 +64,17 @@ const TICK: Duration = Duration::from_millis(250);
 pub(super) const BOOT_FILE: &str = "boot";
 /// The voters of this member's first start.
 pub(super) const VOTERS_FILE: &str = "voters";
-/// The folder of Raft's files.
-pub(super) const RAFT_DIR: &str = "raft/";
 /// The files that a member of any release keeps in its data directory.
 pub(super) const FILES: &[&str] = &[
     BOOT_FILE,
     VOTERS_FILE,
-    "raft/vote",
-    "raft/log",
-    "raft/snapshot",
+    inner_raft::VOTE,
+    inner_raft::LOG,
+    inner_raft::SNAPSHOT,
 ];
 
 const RAFT: Role<EtcdNode, Raft> = Role {
-    dir: RAFT_DIR,
+    dir: inner_raft::DIR,
     cfg: |config| &config.raft,
     msg: Msg::Raft,
     timer: Timer::Raft,
@@ -208,6 +208,7 @@ impl Node for EtcdNode {
             }
             Timer::Tick => {
                 turn.cx.set_timer(Timer::Tick, TICK);
+                turn.found();
                 turn.look_after_writes();
                 turn.look_after_asks();
                 turn.expire_leases();

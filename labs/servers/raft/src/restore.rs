@@ -8,10 +8,11 @@
 //! the cluster's number comes from the file ([`Store::fits_backup`]). The first leader draws the
 //! lower half, because two restores from the same file are still two different clusters.
 
-use super::member::{BOOT_FILE, FILES, RAFT_DIR};
+use super::member::inner_raft::{SNAPSHOT, VOTE};
+use super::member::{BOOT_FILE, FILES};
 use super::net::NetConfig;
 use super::store::Store;
-use dist_raft::{Index, Membership, SNAPSHOT_FILE, Snapshot, Term, VOTE_FILE};
+use dist_raft::{Index, Membership, Snapshot, Term};
 use node::shell::{Shell, ShellConfig, ShellError};
 use node::{Addr, Ctx, LocalTime, Node, OpId, save};
 use sha2::{Digest, Sha256};
@@ -121,12 +122,10 @@ impl Node for FirstFiles {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let snapshot = cx.cfg().clone();
-        let vote = format!("{RAFT_DIR}{VOTE_FILE}");
-        save(&mut cx.disk(), &vote, &(snapshot.term, None::<Addr>));
-        cx.disk().sync(&vote);
-        let file = format!("{RAFT_DIR}{SNAPSHOT_FILE}");
-        save(&mut cx.disk(), &file, &Some(snapshot));
-        cx.disk().sync(&file);
+        save(&mut cx.disk(), VOTE, &(snapshot.term, None::<Addr>));
+        cx.disk().sync(VOTE);
+        save(&mut cx.disk(), SNAPSHOT, &Some(snapshot));
+        cx.disk().sync(SNAPSHOT);
         FirstFiles
     }
 

@@ -8,7 +8,7 @@
 //! the ID then proves that it's final, and a log without such a command has nothing to lose.
 
 use super::commands::decode;
-use super::{Broker, Msg};
+use super::{Broker, Msg, inner_raft};
 use crate::cluster::State;
 use dist_raft::Payload;
 use node::shell::{ClusterMember, ClusterNumber};
@@ -20,11 +20,7 @@ impl ClusterMember for Broker {
     }
 
     fn wants_to_lead(msg: &Msg) -> bool {
-        use dist_raft::Msg::{AppendEntries, InstallSnapshot, PreVote, RequestVote};
-        matches!(
-            msg,
-            Msg::Raft(PreVote(_) | RequestVote(_) | AppendEntries(_) | InstallSnapshot(_))
-        )
+        matches!(msg, Msg::Raft(msg) if inner_raft::wants_to_lead(msg))
     }
 }
 

@@ -9,9 +9,9 @@
 
 use super::super::command::{Command, decode};
 use super::super::message::Msg;
-use super::EtcdNode;
 use super::turn::Turn;
-use dist_raft::{self as raft, Entry, Payload};
+use super::{EtcdNode, inner_raft};
+use dist_raft::{Entry, Payload};
 use node::Node;
 use node::shell::{ClusterMember, ClusterNumber};
 
@@ -21,11 +21,7 @@ impl ClusterMember for EtcdNode {
     }
 
     fn wants_to_lead(msg: &Msg) -> bool {
-        use raft::Msg::{AppendEntries, InstallSnapshot, PreVote, RequestVote};
-        matches!(
-            msg,
-            Msg::Raft(PreVote(_) | RequestVote(_) | AppendEntries(_) | InstallSnapshot(_))
-        )
+        matches!(msg, Msg::Raft(msg) if inner_raft::wants_to_lead(msg))
     }
 
     fn conflict(&self, other: u64) -> Option<u64> {
@@ -51,7 +47,8 @@ impl Turn<'_, '_> {
         }
     }
 
-    /// A new leader proposes a number if its log doesn't have one.
+    /// A leader proposes a number if its log doesn't have one. Raft rejects the proposal during a
+    /// leadership transfer, which may then fail, so the leader tries again on every tick.
     pub fn found(&mut self) {
         self.review_number();
         if self.node.mine && self.node.number == ClusterNumber::Unknown {

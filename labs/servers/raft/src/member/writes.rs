@@ -204,7 +204,7 @@ impl Turn<'_, '_> {
         let number = self.node.writes.next;
         let envelope = self.envelope(vec![(number, command)]);
         self.node.writes.next += 1;
-        // It only fails if this member doesn't lead anymore.
+        // If Raft rejects it, the command isn't in the log, which is where the caller looks.
         let _accepted = self.ask_raft_now(raft::Op::Propose(encode(&[envelope]).into()));
     }
 
