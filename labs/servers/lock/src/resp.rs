@@ -110,7 +110,7 @@ pub struct Replies {
     pub session: Session,
     /// Whether the client asked to close the connection.
     pub close: bool,
-    /// What is left to run when these have been written: they had become too long to go on.
+    /// What is left to run when these have been written, after long replies or a wait for a lock.
     pub rest: Option<Box<Batch>>,
 }
 
@@ -196,7 +196,7 @@ impl Node for RespServer {
 
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, batch: Batch) {
         let mut turn = Turn::new(self, cx);
-        turn.run(id, batch, Vec::new());
+        turn.run(id, batch);
         turn.finish();
     }
 
@@ -217,12 +217,9 @@ impl Node for RespServer {
 }
 
 impl Turn<'_, '_> {
-    /// Runs a batch; its replies stand behind those that there are already.
-    fn run(&mut self, op: OpId, mut batch: Batch, bytes: Vec<u8>) {
-        let mut replies = Replies {
-            bytes,
-            ..Replies::default()
-        };
+    /// Runs a batch until it ends, a command has to wait, or the replies are long enough to send.
+    fn run(&mut self, op: OpId, mut batch: Batch) {
+        let mut replies = Replies::default();
         while let Some(command) = batch.commands.get(batch.from) {
             let mut client = Client {
                 id: batch.client,
@@ -258,14 +255,20 @@ impl Turn<'_, '_> {
         self.ret(op, replies, true);
     }
 
-    /// A request that waited has its answer: its batch goes on.
+    /// Replies to a request that waited, and gives the rest of its batch back to the connection. One
+    /// step can wake thousands of clients, and their commands must each wait for room.
     fn go_on(&mut self, number: u64, reply: Reply) {
-        let Some(mut waiting) = self.server.waiting.remove(&number) else {
+        let Some(Waiting { op, mut batch, .. }) = self.server.waiting.remove(&number) else {
             return;
         };
-        let mut bytes = Vec::new();
-        locks::acquired(reply).encode(waiting.batch.session.protocol, &mut bytes);
-        waiting.batch.from += 1;
-        self.run(waiting.op, waiting.batch, bytes);
+        let mut replies = Replies::default();
+        locks::acquired(reply).encode(batch.session.protocol, &mut replies.bytes);
+        batch.from += 1;
+        if batch.from < batch.commands.len() {
+            replies.rest = Some(Box::new(batch));
+        } else {
+            replies.session = batch.session;
+        }
+        self.ret(op, replies, true);
     }
 }

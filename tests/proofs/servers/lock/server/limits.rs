@@ -187,3 +187,41 @@ fn commands_stop_running_when_too_many_replies_wait_for_the_disk() {
         assert!((60..=64).contains(&early), "{early} replies of 512 KiB");
     });
 }
+
+#[test]
+fn pipelines_that_wake_up_together_wait_for_the_disk_too() {
+    let folder = folder();
+    let mut runtime = tokio::runtime::Builder::new_current_thread();
+    let runtime = runtime.enable_all().start_paused(true);
+    let runtime = runtime.max_blocking_threads(1).build().expect("starts");
+    LocalSet::new().block_on(&runtime, async {
+        let server = durable(&folder);
+        let mut holder = connect(&server);
+        assert_eq!(holder.ask("LOCK.ACQUIRE l holder PX 900000").await, int(1));
+        let set = format!("SET big {} EX 1000", "x".repeat(MAX_BULK));
+        assert_eq!(holder.ask(&set).await, ok());
+        let mut waiters = Vec::new();
+        for n in 0..100 {
+            let mut waiter = connect(&server);
+            let acquire = format!("LOCK.ACQUIRE l {n} PX 1 WAIT 100000");
+            for command in [&acquire, "TTL big", "GET big"] {
+                waiter.send(command).await;
+            }
+            waiters.push(waiter);
+        }
+        pass(Duration::from_millis(1)).await;
+        let (unblock, blocked) = std::sync::mpsc::channel();
+        let blocker = spawn_blocking(move || blocked.recv());
+        holder.send("SET k v").await;
+        // All the waits end while the disk is stuck.
+        for _ in 0..500 {
+            tokio::time::advance(Duration::from_secs(1)).await;
+        }
+        unblock.send(()).expect("it waits");
+        blocker.await.expect("no panic").expect("it was told");
+        for mut waiter in waiters {
+            assert_eq!(waiter.reply().await, Some(Frame::Null));
+            assert_eq!(waiter.reply().await, Some(int(500)), "it ran afterward");
+        }
+    });
+}
