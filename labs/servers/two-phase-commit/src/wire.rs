@@ -30,12 +30,22 @@ pub use reply::{Column, Reply, Status};
 pub use report::Report;
 pub use request::{Request, Target};
 
+use bytes::BytesMut;
 use std::fmt;
 use std::io;
 
 /// A buffer that has held more bytes than this isn't used again. Otherwise a session would keep the memory for its longest
 /// message until it ends.
-pub const LARGE: usize = 1 << 20;
+const LARGE: usize = 1 << 20;
+
+/// Empties a buffer for outgoing messages, and frees its memory if it has grown large.
+pub fn release(buffer: &mut BytesMut) {
+    buffer.clear();
+    // `capacity` leaves out the room of the bytes that were sent from the front.
+    if buffer.try_reclaim(LARGE + 1) {
+        *buffer = BytesMut::new();
+    }
+}
 
 /// How a value is written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -5,7 +5,7 @@ use super::net::{Shared, Ticket};
 use super::session::Session;
 use super::settings::Settings;
 use super::transaction::Transaction;
-use crate::wire::{LARGE, Message, Opening, Reader, Reply, Report, Startup, Status, WireError};
+use crate::wire::{Message, Opening, Reader, Reply, Report, Startup, Status, WireError, release};
 use bytes::BytesMut;
 use std::io;
 use std::rc::Rc;
@@ -44,15 +44,11 @@ impl<W: AsyncWrite + Unpin> Output<W> {
 
     /// Sends what is there.
     pub async fn send(&mut self) {
-        let is_large = self.bytes.len() > LARGE;
         while !self.bytes.is_empty() && !self.broken {
             let sent = timeout(self.patience, self.to.write_buf(&mut self.bytes)).await;
             self.broken = !matches!(sent, Ok(Ok(1..)));
         }
-        self.bytes.clear();
-        if is_large {
-            self.bytes = BytesMut::new();
-        }
+        release(&mut self.bytes);
     }
 }
 

@@ -198,6 +198,8 @@ fn is_same(name: &str, wanted: &str, value: &str) -> bool {
             matches!(plain(wanted).as_str(), "utf8" | "unicode" | "sql_ascii")
         }
         "DateStyle" => plain(wanted).starts_with("iso"),
+        _ if value == "on" => matches!(plain(wanted).as_str(), "on" | "true" | "yes" | "1"),
+        _ if value == "off" => matches!(plain(wanted).as_str(), "off" | "false" | "no" | "0"),
         _ => plain(wanted) == plain(value),
     }
 }
@@ -214,6 +216,7 @@ fn duration(text: &str) -> Option<Duration> {
         "s" => 1000,
         "min" => 60_000,
         "h" => 3_600_000,
+        "d" => 86_400_000,
         _ => return None,
     };
     number.checked_mul(unit).map(Duration::from_millis)

@@ -1,7 +1,7 @@
 //! [`Client`]: the connection to an application.
 
 use super::Shared;
-use crate::wire::{LARGE, Message, Opening, Reader, Reply, Report, WireError};
+use crate::wire::{Message, Opening, Reader, Reply, Report, WireError, release};
 use bytes::BytesMut;
 use node::shell::ShellError;
 use std::rc::Rc;
@@ -112,16 +112,13 @@ impl Client {
 
     /// Sends what has been added.
     pub async fn flush(&mut self) -> Result<(), End> {
-        let is_large = self.out.len() > LARGE;
         while !self.out.is_empty() {
             match timeout(PATIENCE, self.stream.write_buf(&mut self.out)).await {
                 Ok(Ok(1..)) => {}
                 _gone_or_too_slow => return Err(End::Gone),
             }
         }
-        if is_large {
-            self.out = BytesMut::new();
-        }
+        release(&mut self.out);
         Ok(())
     }
 

@@ -17,6 +17,8 @@ const FILE: &str = "identity";
 pub const LOG: &str = "log";
 /// An empty file, which says that the file of decisions has been created. Without it, that file may still be missing.
 const HAS_DECISIONS: &str = "has-decisions";
+/// An empty file, which says that the coordinator keeps the number of its last start in [`EPOCH_FILE`].
+const HAS_EPOCH: &str = "has-epoch";
 
 /// The coordinator's name, and the numbers of its participants.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -46,6 +48,7 @@ impl Identity {
             return Err(ShellError::Open(lost, why.into()));
         }
         create_decisions(dir).map_err(cannot)?;
+        note_epoch(dir)?;
         let found = match fs::read_to_string(dir.join(FILE)) {
             Ok(text) => Identity::read(&text)
                 .ok_or_else(|| cannot(io::Error::other("it is damaged: restore only this file, from a copy that lists all \
@@ -102,7 +105,10 @@ fn lost_part(dir: &Path) -> Option<PathBuf> {
         .map(|file| file.len())
         .ok();
     let (is_created, has_decided) = (dir.join(HAS_DECISIONS).exists(), length > Some(0));
-    // The file with the number of the last start has a name that the learner may choose.
+    if dir.join(HAS_EPOCH).exists() && !log.join(EPOCH_FILE).exists() {
+        return Some(log.join(EPOCH_FILE));
+    }
+    // A learner may have chosen another name for the file with the number of the last start.
     let mut files = fs::read_dir(&log).into_iter().flatten().flatten();
     let has_epoch =
         files.any(|file| file.file_name() != DECISION_FILE && file.file_name() != "lock~");
@@ -124,6 +130,18 @@ fn create_decisions(dir: &Path) -> io::Result<()> {
     sync_path(&log)?;
     sync_path(dir)?;
     File::create(dir.join(HAS_DECISIONS)).map(|_| ())
+}
+
+/// If the coordinator has written [`EPOCH_FILE`], remembers that, so that its loss can be noticed.
+pub fn note_epoch(dir: &Path) -> Result<(), ShellError> {
+    let (log, mark) = (dir.join(LOG), dir.join(HAS_EPOCH));
+    if mark.exists() || !log.join(EPOCH_FILE).exists() {
+        return Ok(());
+    }
+    // Otherwise a power cut could keep the mark and lose the file.
+    let noted = sync_path(&log).and_then(|()| File::create(&mark));
+    let noted = noted.and_then(|_| sync_path(dir));
+    noted.map_err(|why| ShellError::Open(mark, why.to_string()))
 }
 
 impl Default for Identity {

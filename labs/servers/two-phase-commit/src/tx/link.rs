@@ -4,7 +4,7 @@ mod password;
 
 use super::participant::Participant;
 use crate::wire::{
-    LARGE, Message, Opening, Reader, Reply, Report, Request, Startup, Status, Target, WireError,
+    Message, Opening, Reader, Reply, Report, Request, Startup, Status, Target, WireError, release,
 };
 use bytes::BytesMut;
 use std::collections::BTreeMap;
@@ -183,16 +183,13 @@ impl Link {
 
     /// Sends what has been added. It reads meanwhile, because a participant that cannot send its notices reads nothing.
     pub async fn flush(&mut self) -> Result<(), Report> {
-        let is_large = self.out.len() > LARGE;
         let (mut from, mut to) = self.stream.split();
         let why = loop {
             tokio::select! {
                 biased;
                 sent = to.write_all_buf(&mut self.out) => match sent {
                     Ok(()) => {
-                        if is_large {
-                            self.out = BytesMut::new();
-                        }
+                        release(&mut self.out);
                         return Ok(());
                     }
                     Err(why) => break WireError::Io(why),

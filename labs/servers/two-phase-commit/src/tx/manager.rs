@@ -22,7 +22,7 @@ mod queue;
 
 pub use commit::Decided;
 
-use super::identity::{Identity, LOG};
+use super::identity::{Identity, LOG, note_epoch};
 use super::participant::Participant;
 use agents::{Agents, serve_driver};
 use dist_commit::{
@@ -31,9 +31,9 @@ use dist_commit::{
 };
 use node::Addr;
 use node::shell::{FolderLock, Route, Shell, ShellConfig, ShellError};
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::collections::VecDeque;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
@@ -81,6 +81,8 @@ pub struct Manager {
     /// Transactions that have begun and that no session has taken. To begin one can take as long as a forced write, because
     /// the coordinator's answer waits for what it writes at that time.
     begun: RefCell<VecDeque<(Gid, Instant)>>,
+    /// The data directory, until the first transaction has begun.
+    first_use: Cell<Option<PathBuf>>,
     _lock: Option<FolderLock>,
 }
 
@@ -141,6 +143,7 @@ impl Manager {
             agents,
             owner,
             begun: RefCell::default(),
+            first_use: Cell::new(data.map(Path::to_path_buf)),
             _lock: lock,
         };
         let manager = Rc::new(manager);
@@ -176,7 +179,12 @@ impl Manager {
     }
 
     async fn begin_next(&self) -> Result<Gid, ShellError> {
-        match self.coordinator.call(Op::Begin).await? {
+        let begun = self.coordinator.call(Op::Begin).await?;
+        // The coordinator only responds once the number of this start is on disk.
+        if let Some(dir) = self.first_use.take() {
+            note_epoch(&dir)?;
+        }
+        match begun {
             Ret::Begun(gid) => Ok(gid),
             other => Err(ShellError::Panicked(format!(
                 "the coordinator answers \"begin\" with {other:?}"

@@ -337,3 +337,23 @@ fn a_result_has_at_most_as_many_columns_as_in_postgresql() {
         assert_eq!(client.ask(&squared).await, "ERROR 54011 | idle");
     });
 }
+
+#[test]
+fn a_setting_can_be_spelled_in_several_ways() {
+    paused(async {
+        let server = server();
+        let mut client = connect(&server).await;
+        for (setting, reply) in [
+            ("lock_timeout = '1d'", "SET"),
+            ("lock_timeout = '1w'", "ERROR 22023"),
+            ("default_transaction_read_only = false", "SET"),
+            ("default_transaction_read_only = 0", "SET"),
+            ("default_transaction_read_only = true", "ERROR 0A000"),
+            ("standard_conforming_strings = true", "SET"),
+            ("standard_conforming_strings = false", "ERROR 0A000"),
+        ] {
+            let replied = client.ask(&format!("set {setting}")).await;
+            assert_eq!(replied, format!("{reply} | idle"), "{setting}");
+        }
+    });
+}

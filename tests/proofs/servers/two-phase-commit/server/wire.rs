@@ -1,9 +1,9 @@
 //! Bytes to messages, wherever the bytes are cut, and messages to bytes.
 
-use bytes::{BufMut, BytesMut};
+use bytes::{Buf, BufMut, BytesMut};
 use tx_server::wire::{
     Column, Format, Message, Opening, Reader, Reply, Report, Request, Startup, Status, Target,
-    WireError, oid,
+    WireError, oid, release,
 };
 
 const LIMIT: usize = 1000;
@@ -194,4 +194,14 @@ async fn a_stream_ends_between_two_messages_or_is_cut() {
     assert!(reader.next_message(&mut source).await.unwrap().is_none());
     let cut = reader.next_message(&mut &bytes[..3]).await;
     assert!(matches!(cut, Err(WireError::Cut)));
+}
+
+#[test]
+fn only_a_small_buffer_is_kept_after_its_bytes_are_sent() {
+    for (length, is_kept) in [(1 << 10, true), (2 << 20, false)] {
+        let mut buffer = BytesMut::zeroed(length);
+        buffer.advance(length);
+        release(&mut buffer);
+        assert_eq!(buffer.try_reclaim(length), is_kept, "{length} bytes");
+    }
 }

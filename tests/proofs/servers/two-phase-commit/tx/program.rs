@@ -192,6 +192,7 @@ fn it_does_not_start_without_a_part_of_its_folder() {
     program.client().run(&format!("{FROM_ALICE}; {TO_BOB}"));
     drop(program);
     let (data, away) = (folder.path().join("data"), folder.path().join("away"));
+    std::fs::write(data.join("log/notes"), "somebody else's").expect("can be written");
     for part in ["log", "log/decisions", "log/epoch", "identity"] {
         std::fs::rename(data.join(part), &away).expect("it is there");
         let mut started = Program::start(&folder, &databases.places);
