@@ -143,6 +143,7 @@ async fn talk(stream: Patient<TcpStream>, head_timeout: Duration, exchange: Rc<E
         .timer(TokioTimer::new())
         .header_read_timeout(head_timeout)
         .max_buf_size(MAX_HEAD)
+        .max_header_size(MAX_HEAD)
         .max_headers(MAX_FIELDS)
         .serve_connection(TokioIo::new(stream), service);
     let mut connection = pin!(connection);

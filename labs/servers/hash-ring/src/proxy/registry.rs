@@ -6,6 +6,7 @@ use hash_ring::{Index, Instance, Known, Member, Msg, Reply, Request, Service, St
 use node::shell::{Route, Shell, ShellConfig, ShellError};
 use node::{Addr, Node};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -167,11 +168,11 @@ fn read(told: Result<Told, ClientError>) -> Result<Reply, String> {
         };
         return Err(format!("{} {}{hint}", told.status, told.text().trim()));
     }
-    let no_list = || "its answer is not a list of instances".to_string();
-    let answer = serde_json::from_slice(&told.body).map_err(|_| no_list())?;
+    let entries = serde_json::from_slice(&told.body);
+    let entries = entries.map_err(|_| "its answer is not a list of instances")?;
     Ok(Reply::Instances {
         index: Index(told.index.unwrap_or(0)),
-        list: list(&answer).ok_or_else(no_list)?,
+        list: by_id(entries),
     })
 }
 
@@ -182,27 +183,48 @@ fn read(told: Result<Told, ClientError>) -> Result<Reply, String> {
 /// before it. An instance without a valid port has port 0 and weight 0: it is in the list, but gets
 /// no requests.
 pub fn list(answer: &Value) -> Option<Vec<Known>> {
-    let entries = answer.as_array()?;
-    let mut times = BTreeMap::new();
-    for entry in entries {
-        *times.entry(entry["Service"]["ID"].as_str()?).or_insert(0) += 1;
-    }
-    let known = entries.iter().map(|entry| {
-        let id = entry["Service"]["ID"].as_str()?;
-        let node = entry["Node"]["Node"].as_str().unwrap_or_default();
-        let id = if times[id] > 1 {
-            format!("{node}/{id}")
-        } else {
-            id.to_string()
-        };
-        known(entry, &id)
-    });
-    let mut list = known.collect::<Option<Vec<Known>>>()?;
-    list.sort_by(|one, other| one.instance.id.cmp(&other.instance.id));
-    Some(list)
+    Vec::deserialize(answer).ok().map(by_id)
 }
 
-fn known(entry: &Value, id: &str) -> Option<Known> {
+/// One element of the registry's list. A [`Value`] takes about ten times as much memory as its
+/// text, so we convert each element as soon as it's parsed.
+#[derive(Deserialize)]
+#[serde(try_from = "Value")]
+struct Entry {
+    node: String,
+    known: Known,
+}
+
+impl TryFrom<Value> for Entry {
+    type Error = &'static str;
+
+    fn try_from(entry: Value) -> Result<Entry, Self::Error> {
+        Ok(Entry {
+            node: entry["Node"]["Node"].as_str().unwrap_or_default().into(),
+            known: known(&entry).ok_or("it isn't an instance")?,
+        })
+    }
+}
+
+/// Makes the IDs unique, and sorts the instances by them.
+fn by_id(entries: Vec<Entry>) -> Vec<Known> {
+    let mut times = BTreeMap::new();
+    for entry in &entries {
+        *times.entry(entry.known.instance.id.clone()).or_insert(0) += 1;
+    }
+    let mut list = Vec::with_capacity(entries.len());
+    for Entry { node, mut known } in entries {
+        let id = &mut known.instance.id;
+        if times[&*id] > 1 {
+            *id = Member::new(format!("{node}/{}", id.as_str()));
+        }
+        list.push(known);
+    }
+    list.sort_by(|one, other| one.instance.id.cmp(&other.instance.id));
+    list
+}
+
+fn known(entry: &Value) -> Option<Known> {
     let service = &entry["Service"];
     let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
     let number = |value: &Value| Index(value.as_u64().unwrap_or(0));
@@ -220,7 +242,7 @@ fn known(entry: &Value, id: &str) -> Option<Known> {
         _ => service["Weights"]["Passing"].as_u64().unwrap_or(1),
     };
     let instance = Instance {
-        id: Member::new(id),
+        id: Member::new(service["ID"].as_str()?),
         service: Service::new(service["Service"].as_str()?),
         host,
         port,

@@ -113,3 +113,17 @@ fn large_request_bodies_wait_for_room() {
         }
     });
 }
+
+#[test]
+fn a_header_can_have_exactly_64_kib() {
+    with(NetConfig::default(), |address| async move {
+        let start = "GET /v1/status/leader HTTP/1.1\r\nHost: consul\r\nA: ";
+        for (length, status) in [(64 << 10, " 200 "), ((64 << 10) + 1, " 431 ")] {
+            let request = format!("{start}{}\r\n\r\n", "b".repeat(length - start.len() - 4));
+            let mut stream = TcpStream::connect(&address).await.expect("connects");
+            stream.write_all(request.as_bytes()).await.expect("written");
+            let head = head(&mut stream).await.expect("a head");
+            assert!(head.contains(status), "{length}: {head}");
+        }
+    });
+}
