@@ -13,7 +13,8 @@
 //! repeated commit. We notice this from a missing log, or from an account whose writer we never saw
 //! commit. Such a bank confirms every commit of a transaction from before its restart.
 //!
-//! A commit can go unnoticed if it left nothing in the accounts, for example because it only read.
+//! A commit that isn't replayed can go unnoticed if it left nothing in the accounts, because it only
+//! read or its accounts were closed. The bank then replies "aborted" if that commit is repeated.
 
 use crate::account::Statement;
 use crate::names::{Decision, Gid};
@@ -85,6 +86,9 @@ pub(crate) struct Begun {
     /// During recovery: the accounts' writers that were restored and not replayed.
     #[serde(skip)]
     restored: BTreeSet<Gid>,
+    /// The value of `started` in [`BEGUN_FILE`].
+    #[serde(skip)]
+    on_disk: Newest,
 }
 
 /// Always true, so that [`crate::Accounts`] equal their copy in a checkpoint.
@@ -123,6 +127,7 @@ impl Begun {
 
     /// After recovery, adds what was `stored` before the crash.
     fn merge(&mut self, stored: Begun) {
+        self.on_disk = stored.started.clone();
         let restored = std::mem::take(&mut self.restored);
         let is_news = |gid: &Gid| !stored.started.covers(*gid) || stored.only_worked.contains(*gid);
         self.misses_commits |= stored.misses_commits || restored.iter().any(is_news);
@@ -185,15 +190,16 @@ impl Participant {
 
     /// Makes sure that not even a crash lets a copy of its work start `gid` again. Costs one forced
     /// write, unless the file already has the transaction.
-    pub(crate) fn never_start_again(&self, cx: &mut Ctx<'_, Self>, gid: Gid) {
-        let stored: Begun = load(&cx.disk(), BEGUN_FILE).unwrap_or_default();
-        if !stored.started.contains(gid) {
+    pub(crate) fn never_start_again(&mut self, cx: &mut Ctx<'_, Self>, gid: Gid) {
+        if !self.accounts.begun.on_disk.contains(gid) {
             self.store_begun(cx);
         }
     }
 
-    pub(crate) fn store_begun(&self, cx: &mut Ctx<'_, Self>) {
-        save(&mut cx.disk(), BEGUN_FILE, &self.accounts.begun);
+    pub(crate) fn store_begun(&mut self, cx: &mut Ctx<'_, Self>) {
+        let begun = &mut self.accounts.begun;
+        begun.on_disk = begun.started.clone();
+        save(&mut cx.disk(), BEGUN_FILE, begun);
         cx.disk().sync(BEGUN_FILE);
     }
 

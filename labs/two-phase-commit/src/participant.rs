@@ -80,7 +80,8 @@ pub struct Participant {
     pub(crate) accounts: Accounts,
     /// The transactions that have done work here and haven't ended here yet.
     pub(crate) branches: BTreeMap<Gid, Branch>,
-    /// Work that is waiting for a lock, in the order it arrived (stage 4).
+    /// Work that is waiting for a lock, in the order it arrived (stage 4). It has no limit of its
+    /// own, because a server already limits its clients, and a copy of a request isn't added.
     pub(crate) waiting: Vec<Waiting>,
 }
 
@@ -165,5 +166,7 @@ impl Participant {
         for (account, balance) in &branch.writes {
             self.accounts.commit(account, *balance, gid);
         }
+        // If the transaction only read, this is the only way to recognize a repeated commit.
+        self.accounts.begun.note_commit(gid, None);
     }
 }

@@ -66,7 +66,8 @@ pub struct Coordinator {
     pub(crate) epoch: u32,
     /// The number of the latest transaction in this epoch.
     pub(crate) seq: u32,
-    /// The transactions that haven't been decided yet.
+    /// The transactions that haven't been decided yet. Each one has a timeout, but it's up to the
+    /// clients to limit how many they start.
     pub(crate) undecided: BTreeMap<Gid, Undecided>,
     /// The committed transactions, each with the participants that may not know about the commit
     /// yet.

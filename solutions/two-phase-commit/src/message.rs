@@ -77,6 +77,9 @@ pub enum Reply {
     /// The transaction has ended here, and a crash won't undo that. From stage 3 on, a one-phase
     /// commit gets [`Decision::Abort`] if the bank gave up on the work or lost it in a crash, as
     /// long as it isn't older than the bank's newest 1,000 transactions from that coordinator.
+    ///
+    /// If a bank's recovery doesn't replay a commit that only read, a repeated commit gets `Abort`
+    /// too. That's harmless, because both decisions leave the accounts as they are.
     Finished(Decision),
 }
 

@@ -181,6 +181,20 @@ fn a_one_phase_commit_of_lost_work_is_not_confirmed() {
     });
 }
 
+#[test]
+fn a_one_phase_commit_that_only_read_is_confirmed_again_after_a_restart() {
+    grade("F-I4 ClientTruth", |t| {
+        for log_limit in [1 << 20, 0] {
+            t.script(&reordering(log_limit), (), |w| {
+                does(w, tx(1), 1, &[on(A, 1, Action::Read)]);
+                commits(w, A, tx(1));
+                restarts(w, A);
+                commits(w, A, tx(1));
+            });
+        }
+    });
+}
+
 /// A learner's bank may write a checkpoint whenever it likes, and the provided code then doesn't
 /// hear about the commits in it. We get the same disk by putting an old `begun` file back.
 #[test]
