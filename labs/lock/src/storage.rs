@@ -47,7 +47,8 @@ pub struct Queued {
     pub cell: Cell,
 }
 
-/// Storage with a slow device. Writes wait in a queue and take effect one at a time.
+/// Storage with a slow device. Writes wait in a queue and take effect one at a time. The
+/// queue has no limit, because this node only exists to show what happens to a delayed write.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Storage {
     cells: BTreeMap<Name, Cell>,

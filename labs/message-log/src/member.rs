@@ -66,7 +66,8 @@ pub struct Member {
     id: Option<MemberId>,
     generation: Generation,
     work: Work,
-    /// Records that were fetched and not handed over, in the order of their offsets.
+    /// Records that were fetched and not handed over, in the order of their offsets. A partition
+    /// is only fetched when its buffer is empty, so each buffer holds at most one response.
     buffers: BTreeMap<TopicPartition, VecDeque<Consumed>>,
     /// The partition that the next poll starts with.
     turn: u32,

@@ -40,6 +40,8 @@ pub struct Replica {
     pub(crate) partition: Partition,
     pub(crate) duty: Duty,
     pub(crate) progress: Progress,
+    /// The requests that wait for a commit or for records. They have no limit in bytes, because
+    /// they're small: a waiting producer's records are already in the log.
     pub(crate) waiting: Vec<Waiting>,
     /// The incarnation number of this start. Only a response with this number clears `register`,
     /// because a response to an earlier start may still be in flight.

@@ -72,7 +72,8 @@ pub struct Raft {
 
     /// On a leader: the number of the last round of heartbeats, see [`Raft::begin_round`].
     pub(crate) round: u64,
-    /// On a leader: the reads that wait for a round.
+    /// On a leader: the reads that wait for a round. Raft never rejects a read or a proposal for
+    /// lack of memory, so the application has to limit how many of them are in progress.
     pub(crate) reads: Vec<WaitingRead>,
     /// On a leader: the membership change that isn't committed yet.
     pub(crate) change: Option<PendingChange>,

@@ -16,6 +16,8 @@ pub struct FlightId(u64);
 ///
 /// Invariants: every flight in `open` is also in `waiting`, and each key has at most one open
 /// flight. A flight that's no longer open keeps its waiting readers, but doesn't get new ones.
+///
+/// Each read in progress has one waiting reader, so it's up to the application to limit them.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Flights<W> {
     last: u64,

@@ -16,7 +16,7 @@ pub use sessions::{Session, Sessions};
 pub use snapshot::SNAPSHOT_FILE;
 
 use crate::Member;
-use crate::instance::{AgentName, By, CheckSpec, Instance, Service, SessionId, SessionSpec};
+use crate::instance::{By, CheckSpec, Instance, Service, SessionId, SessionSpec};
 use crate::message::{Index, Msg, Reply, Request, RequestId, Timer};
 use crate::numbers::Numbers;
 use crate::view::{CatalogView, KnownView};
@@ -24,6 +24,7 @@ use node::{Addr, Ctx, LocalTime, Node, OpId};
 use session_file::SavedSessions;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
+use tombstones::Tombstones;
 
 /// The configuration of a [`Catalog`].
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -70,6 +71,7 @@ pub struct Catalog {
     /// entry.
     pub(crate) indexes: BTreeMap<Service, Index>,
     /// The waiting queries (stage 5). Each one is stored under the number in its [`Timer::Hold`].
+    /// Only their time limits keep them from piling up, so a server has to limit their number.
     pub(crate) held: BTreeMap<u64, Held>,
     /// The number to use for the next query that has to wait.
     pub(crate) next_held: u64,
@@ -78,7 +80,7 @@ pub struct Catalog {
     /// The sessions as they are on disk.
     saved_sessions: SavedSessions,
     /// The tombstone of each agent for each instance. See `catalog/tombstones.rs`.
-    tombstones: BTreeMap<(Member, AgentName), Tombstone>,
+    tombstones: Tombstones,
     numbers: Numbers,
     /// The operations that are notified when sessions end.
     listeners: BTreeSet<OpId>,
@@ -329,7 +331,7 @@ impl Node for Catalog {
             next_held: 0,
             sessions: Sessions::default(),
             saved_sessions: SavedSessions::default(),
-            tombstones: BTreeMap::new(),
+            tombstones: Tombstones::default(),
             numbers: Numbers::boot(cx),
             listeners: BTreeSet::new(),
             sweep_at: None,

@@ -23,6 +23,9 @@ pub struct Waiter {
 
 /// A server's queues, one for each lock that clients are waiting for. If nobody is waiting for a
 /// lock, the lock doesn't have an entry here.
+///
+/// [`crate::ServerConfig::max_waiters`] limits the number of waiters. Their size depends on the
+/// names and owners, so whoever accepts the requests has to limit those.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct WaitQueue {
     queues: BTreeMap<Name, VecDeque<Waiter>>,

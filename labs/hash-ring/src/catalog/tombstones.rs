@@ -5,12 +5,55 @@
 //! calls `Entries`, it puts the caller's tombstone into `gone`, and afterward it takes back
 //! whatever is there.
 
-use super::{Catalog, Registration};
+use super::{Catalog, Registration, Tombstone};
 use crate::Member;
-use crate::instance::{By, CheckSpec, Instance, Service};
+use crate::instance::{AgentName, By, CheckSpec, Instance, Service};
 use crate::message::Index;
 use node::{Ctx, LocalTime};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+/// An instance, and an agent that has had it.
+type Key = (Member, AgentName);
+
+/// The tombstone of each agent for each instance.
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
+pub(super) struct Tombstones {
+    all: BTreeMap<Key, Tombstone>,
+    /// The same keys, oldest first, so that forgetting doesn't have to go through all of them.
+    by_age: BTreeSet<(LocalTime, Key)>,
+}
+
+impl Tombstones {
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&Member, &Tombstone)> {
+        self.all.iter().map(|((id, _), tombstone)| (id, tombstone))
+    }
+
+    /// Adds a tombstone. If it replaces one from the same agent, the later incarnation counts.
+    pub(super) fn add(&mut self, id: Member, mut tombstone: Tombstone) {
+        let key = (id, tombstone.agent.clone());
+        if let Some(older) = self.take(&key) {
+            tombstone.incarnation = tombstone.incarnation.max(older.incarnation);
+        }
+        self.by_age.insert((tombstone.since, key.clone()));
+        self.all.insert(key, tombstone);
+    }
+
+    fn take(&mut self, key: &Key) -> Option<Tombstone> {
+        let tombstone = self.all.remove(key)?;
+        self.by_age.remove(&(tombstone.since, key.clone()));
+        Some(tombstone)
+    }
+
+    fn forget(&mut self, now: LocalTime, age: Duration) {
+        while let Some((since, key)) = self.by_age.first()
+            && *since + age <= now
+        {
+            self.all.remove(key);
+            self.by_age.pop_first();
+        }
+    }
+}
 
 impl Catalog {
     /// Like `Entries::register`. If an agent loses the instance, the catalog keeps a tombstone for
@@ -65,8 +108,7 @@ impl Catalog {
 
     /// Removes the tombstones that are older than [`super::CatalogConfig::forget_after`].
     pub(super) fn forget_tombstones(&mut self, cx: &Ctx<'_, Self>) {
-        let (now, age) = (cx.now(), cx.cfg().forget_after);
-        self.tombstones.retain(|_, it| now < it.since + age);
+        self.tombstones.forget(cx.now(), cx.cfg().forget_after);
     }
 
     /// If `by` has a tombstone for `id`, moves it into `gone`.
@@ -74,7 +116,7 @@ impl Catalog {
         // Sweeps forget them too, but a registry without any deadline never sweeps.
         self.forget_tombstones(cx);
         if let By::Agent(agent, _) = by
-            && let Some(tombstone) = self.tombstones.remove(&(id.clone(), agent.clone()))
+            && let Some(tombstone) = self.tombstones.take(&(id.clone(), agent.clone()))
         {
             self.entries.gone.insert(id.clone(), tombstone);
         }
@@ -82,12 +124,8 @@ impl Catalog {
 
     /// Moves all tombstones out of `gone`.
     fn take_back_tombstones(&mut self) {
-        for (id, mut tombstone) in std::mem::take(&mut self.entries.gone) {
-            let key = (id, tombstone.agent.clone());
-            if let Some(older) = self.tombstones.get(&key) {
-                tombstone.incarnation = tombstone.incarnation.max(older.incarnation);
-            }
-            self.tombstones.insert(key, tombstone);
+        for (id, tombstone) in std::mem::take(&mut self.entries.gone) {
+            self.tombstones.add(id, tombstone);
         }
     }
 }

@@ -143,19 +143,19 @@ impl<M: Machine> Node for Replica<M> {
 /// Clients and groups resend until they get a reply. If a slow or cut-off leader logged every copy,
 /// its log would grow without limit, and it would later have to apply and answer each of them.
 fn reason_to_drop(raft: &raft::View, command: &Command) -> Option<&'static str> {
-    let uncommitted = raft
-        .entries()
-        .filter(|(index, _)| *index > raft.commit_index);
-    let commands = uncommitted.filter_map(|(_, entry)| match &entry.payload {
+    if !raft.leads() {
+        return None;
+    }
+    let uncommitted = raft.last_index() - raft.commit_index;
+    let uncommitted = raft.log.iter().rev().take(uncommitted as usize);
+    let commands = uncommitted.filter_map(|entry| match &entry.payload {
         Payload::Command(command) => Some(command),
         _ => None,
     });
     let backlog = Vec::from_iter(commands);
     let bytes: usize = backlog.iter().map(|it| it.bytes().len()).sum();
     let is_behind = backlog.len() >= BEHIND_COMMANDS || bytes >= BEHIND_BYTES;
-    if !raft.leads() {
-        None
-    } else if is_behind && backlog.contains(&command) {
+    if is_behind && backlog.contains(&command) {
         Some("the same command is already waiting to be committed")
     } else if bytes >= FULL_BYTES {
         Some("too many commands are waiting to be committed")

@@ -70,7 +70,7 @@ impl Catalog {
             indexes: self.indexes.clone(),
             entries: self.entries.all.values().map(Saved::of).collect(),
             gone: gone
-                .map(|((id, _), t)| (id.clone(), (t.agent.clone(), t.incarnation)))
+                .map(|(id, t)| (id.clone(), (t.agent.clone(), t.incarnation)))
                 .collect(),
         };
         save(&mut cx.disk(), SNAPSHOT_FILE, &snapshot);
@@ -91,13 +91,12 @@ impl Catalog {
         }
         let since = now;
         for (id, (agent, incarnation)) in snapshot.gone {
-            let key = (id, agent.clone());
             let tombstone = Tombstone {
                 agent,
                 incarnation,
                 since,
             };
-            self.tombstones.insert(key, tombstone);
+            self.tombstones.add(id, tombstone);
         }
         self.entries = entries;
     }

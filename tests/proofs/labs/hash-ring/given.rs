@@ -100,9 +100,12 @@ fn a_registry_without_any_deadline_forgets_its_tombstones() {
             Op::Ask(Request::Register { instance: instance(WEB1), check: None, by: by() });
         let deregister = Op::Ask(Request::Deregister { id: id(WEB1), by: by() });
         told(w, REGISTRY, register.clone(), Reply::Done, "web-1 starts");
-        told(w, REGISTRY, deregister, Reply::Done, "web-1 ends");
+        told(w, REGISTRY, deregister.clone(), Reply::Done, "web-1 ends");
         w.run_for(ms(400));
         told(w, REGISTRY, register.clone(), Reply::Gone(Incarnation(1)), "the tombstone is young");
+        told(w, REGISTRY, deregister, Reply::Unknown, "a copy renews the tombstone");
+        w.run_for(ms(400));
+        told(w, REGISTRY, register.clone(), Reply::Gone(Incarnation(1)), "it's still young");
         w.run_for(ms(200));
         told(w, REGISTRY, register, Reply::Done, "the tombstone has expired");
     });
