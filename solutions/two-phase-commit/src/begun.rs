@@ -13,8 +13,8 @@
 //! repeated commit. We notice this from a missing log, or from an account whose writer we never saw
 //! commit. Such a bank confirms every commit of a transaction from before its restart.
 //!
-//! A commit that isn't replayed can go unnoticed if it left nothing in the accounts, because it only
-//! read or its accounts were closed. The bank then replies "aborted" if that commit is repeated.
+//! A commit that isn't replayed can go unnoticed if it left nothing in the accounts, because it
+//! only read or its accounts were closed. The bank then replies "aborted" if it's repeated.
 
 use crate::account::Statement;
 use crate::names::{Decision, Gid};

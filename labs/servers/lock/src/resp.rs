@@ -255,8 +255,8 @@ impl Turn<'_, '_> {
         self.ret(op, replies, true);
     }
 
-    /// Replies to a request that waited, and gives the rest of its batch back to the connection. One
-    /// step can wake thousands of clients, and their commands must each wait for room.
+    /// Replies to a request that waited, and gives the rest of its batch back to the connection.
+    /// One step can wake thousands of clients, and their commands must each wait for room.
     fn go_on(&mut self, number: u64, reply: Reply) {
         let Some(Waiting { op, mut batch, .. }) = self.server.waiting.remove(&number) else {
             return;

@@ -17,7 +17,7 @@ const FILE: &str = "identity";
 pub const LOG: &str = "log";
 /// An empty file, which says that the file of decisions has been created. Without it, that file may still be missing.
 const HAS_DECISIONS: &str = "has-decisions";
-/// An empty file, which says that the coordinator keeps the number of its last start in [`EPOCH_FILE`].
+/// An empty file, which says that the coordinator uses [`EPOCH_FILE`].
 const HAS_EPOCH: &str = "has-epoch";
 
 /// The coordinator's name, and the numbers of its participants.
