@@ -322,7 +322,7 @@ fn the_window_leads_from_the_report_to_the_story() {
     seat.send("which rustc\n");
     seat.wait_for("ignored pasted text");
     seat.press(b'h');
-    seat.wait_for("H1 is free.");
+    seat.wait_for("Hint 1 is free.");
     seat.answer("y");
     seat.wait_for("H1  Which input?");
     fix(&copy);

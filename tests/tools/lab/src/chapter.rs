@@ -98,7 +98,7 @@ impl Chapter {
                 blocks.push(Block::Prose(place_of_types(types)));
             } else if let Some(task) = text.strip_prefix("{{#signature ") {
                 let file = learners_file(task.split(' ').next().unwrap_or(task));
-                blocks.push(Block::Verbatim(format!("(See {file}.)")));
+                blocks.push(Block::Verbatim(format!("(The code is in {file}.)")));
             } else if text.starts_with("{{#") {
                 blocks.push(Block::Verbatim("(See the book for this part.)".into()));
             } else if text.starts_with('|') {
@@ -254,7 +254,7 @@ mod tests {
     fn a_signature_is_replaced_by_the_learners_file() {
         let text = "### Task 1.1: add\n{{#signature ../../solutions/a/src/b.rs 1.1}}\n";
         let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
-        assert!(shown.ends_with(" (See labs/a/src/b.rs.)\n"), "{shown}");
+        assert!(shown.ends_with(" (The code is in labs/a/src/b.rs.)\n"), "{shown}");
     }
 
     #[test]

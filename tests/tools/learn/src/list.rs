@@ -6,6 +6,7 @@ use crate::short::texts;
 use crate::untested::Untested;
 use lab::error::Error;
 use lab::style::{self, Color, paint};
+use lab_core::report::readable::say;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::{Lab, OWN_TESTS_PERCENT, Stage};
@@ -121,7 +122,7 @@ fn line(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage, here
 /// The first stage after the current one that is not done; from the end it starts over.
 pub fn next(workbook: &Workbook) -> Result<(), Error> {
     match advance(workbook)? {
-        Some(line) => style::put(&format!("{line}\n")),
+        Some(line) => say(&format!("{line}\n")),
         None if !workbook.steps.is_empty() => style::put(&texts::ways_onward()),
         None => {
             let totals = totals(workbook, &load(workbook)?);
@@ -157,7 +158,7 @@ pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
             .or(lab.stages.first())
             .ok_or_else(|| Error::Usage(format!("the lab `{name}` has no stages yet")))?,
     };
-    style::put(&format!("{}\n", go(workbook, lab, stage)?));
+    say(&format!("{}\n", go(workbook, lab, stage)?));
     Ok(())
 }
 

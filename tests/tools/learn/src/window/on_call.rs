@@ -35,7 +35,7 @@ impl Window<'_> {
         if level > hunt.hints.len() {
             return self.show_hint_in_hunt();
         }
-        self.ask(&format!("H{level} is free. Show it?"), Action::HintInHunt);
+        self.ask(&format!("Hint {level} is free. Show it?"), Action::HintInHunt);
         Ok(())
     }
 

@@ -99,7 +99,7 @@ impl<'w> Window<'w> {
             return self.show_hint(level);
         }
         let cost = hint::cost(&progress, lab, stage, level);
-        let cost = cost.unwrap_or_else(|| format!("H{level} is free"));
+        let cost = cost.unwrap_or_else(|| format!("Hint {level} is free"));
         self.ask(&format!("{cost}. Show it?"), Action::Hint { level });
         Ok(())
     }
