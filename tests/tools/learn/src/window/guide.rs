@@ -170,7 +170,8 @@ impl Window<'_> {
             None => "Run `cargo lab next` to go there",
         };
         let (name, number, title) = (&lab.name, stage.number(), &stage.title);
-        format!("  next      {name} {number}: {title}. {how}.\n")
+        let period = if title.ends_with(['?', '!']) { "" } else { "." };
+        format!("  next      {name} {number}: {title}{period} {how}.\n")
     }
 
     /// Says why `next` passes over the following stage of this lab.

@@ -34,6 +34,8 @@ pub enum Part {
     Hints,
     /// How to see more of a failure.
     Advice,
+    /// What the tests that passed have to say, below a failure.
+    Lessons,
     Next,
     Task,
     /// Which task turns a test green, if the open one does not.
@@ -45,7 +47,7 @@ const BOOK_LABEL: &str = "  book";
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 28] = [
+const URGENCY: [(Part, usize); 29] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
@@ -74,6 +76,7 @@ const URGENCY: [(Part, usize); 28] = [
     (Part::Backtrace, ALL),
     (Part::Remarks, ALL),
     (Part::Printed, ALL),
+    (Part::Lessons, ALL),
 ];
 
 pub struct Layout {

@@ -100,6 +100,7 @@ impl Window<'_> {
                 Some(test) => {
                     add_failure(layout, self.lab, self.stage, test);
                     layout.add_prose(Part::Hints, &self.why_obvious_fails(test));
+                    layout.add_prose(Part::Lessons, &lessons(&outcome.result));
                 }
                 None => add_tests(layout, &outcome.result),
             }
@@ -196,6 +197,19 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     for test in listed.tests.iter().rev() {
         add_printed(layout, test);
     }
+}
+
+/// The first line of each passed test's remark. Later tests come first, because the end may be cut.
+fn lessons(result: &StageResult) -> String {
+    let passed = result
+        .tests
+        .iter()
+        .filter(|it| it.verdict == Verdict::Passed);
+    let remarks = Vec::from_iter(passed.rev().map(screen::remarks));
+    // A longer remark is a chart, whose first line makes no sense alone.
+    let short = remarks.iter().filter(|remark| remark.lines().count() <= 2);
+    let lines = short.filter_map(|remark| remark.lines().next());
+    lines.map(|line| format!("  ok  {line}\n")).collect()
 }
 
 /// Consecutive equal lines appear once.
