@@ -1,6 +1,6 @@
 //! Stage 2: what the clients do.
 
-use crate::{Call, Dice, FAULTS_END, Job, MAX_TURNS, Op, Outcome, Request, SERVERS, Turn, ms};
+use crate::{Call, Dice, Job, MAX_TURNS, Op, Outcome, RUN_END, Request, SERVERS, Turn, ms};
 
 /// **Task 2.1** (the workload): returns this client's next request, or `None` if the client is
 /// done for this run. It's called again when the request gets a response or times out, which

@@ -46,7 +46,8 @@ pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
     let (lifetime, in_step) = (run.pick(&[100, 400, 3_000]), run.percent(50));
     // All the workers go after the same few jobs, and move on to new ones as time passes.
     let now = turn.now.as_millis() as u32;
-    let job = now / lifetime * 2 + dice.below(2);
+    let nth = now / lifetime * 2 + dice.below(2);
+    let job = run.pick(&[nth, Job::MAX - nth]);
     let op = match dice.below(100) {
         0..25 => Op::Add(job),
         25..75 => Op::Claim(job),

@@ -17,14 +17,22 @@ pub fn faults(dice: &mut Dice) -> Faults {
             ..Faults::NONE
         },
         Faults {
-            partition: 0.2,
-            partition_for: ms(400)..ms(1_500),
+            partition: 0.3,
+            partition_for: ms(200)..ms(2_000),
             ..Faults::NONE
         },
         Faults {
             crash: 0.05,
             power_cut_after_response: 0.05,
             down_for: ms(1)..ms(50),
+            ..Faults::NONE
+        },
+        // Both of these can outlast a client's timeout.
+        Faults {
+            crash: 0.1,
+            down_for: ms(100)..ms(1_000),
+            delay: 0.2,
+            delay_by: ms(100)..ms(800),
             ..Faults::NONE
         },
         // Messages from before a restart arrive after it.

@@ -1,6 +1,6 @@
 //! Stage 2: what the clients do.
 
-use crate::{Call, Dice, FAULTS_END, Job, MAX_TURNS, Op, Outcome, Request, SERVERS, Turn, ms};
+use crate::{Call, Dice, Job, MAX_TURNS, Op, Outcome, RUN_END, Request, SERVERS, Turn, ms};
 // lab: yours
 use std::time::Duration;
 
@@ -23,11 +23,14 @@ pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
 struct Style {
     size: Size,
     pace: Pace,
-    first_job: Job,
+    /// Whether the IDs count down from the largest one, instead of up from 0.
+    counts_down: bool,
     /// The percentage of calls that are lists.
     lists: u32,
-    /// The percentage of writes that pick one of a few jobs, whatever state that job is in.
+    /// The percentage of writes that pick a job without regard to its state.
     careless: u32,
+    /// Whether a client repeats a call that timed out.
+    retries: bool,
 }
 
 /// How the number of open jobs develops.
@@ -60,20 +63,40 @@ impl Style {
         Style {
             size: run.pick(&[Size::Small, Size::Growing, Size::Waves]),
             pace: run.pick(&paces),
-            first_job: run.pick(&[0, Job::MAX - 1_000]),
+            counts_down: run.percent(50),
             lists: run.pick(&[5, 30, 50]),
             careless: run.pick(&[0, 0, 40]),
+            retries: run.percent(30),
+        }
+    }
+
+    fn job(&self, nth: u32) -> Job {
+        if self.counts_down {
+            Job::MAX - nth
+        } else {
+            nth
         }
     }
 }
 
 fn choose_op(turn: &Turn<'_>, style: &Style, dice: &mut Dice) -> Op {
-    // Damage only counts once a list shows it, so the lists go on after the faults have ended.
-    if dice.percent(style.lists) || turn.now > FAULTS_END + ms(300) {
+    // Damage only counts once a list shows it, so a run ends with lists.
+    if dice.percent(style.lists) || turn.now > RUN_END - ms(300) {
         return Op::List;
     }
+    let previous = turn.history.iter().rfind(|call| call.client == turn.client);
+    if let Some(call) = previous
+        && style.retries
+        && call.outcome == Outcome::Unknown
+    {
+        return call.op;
+    }
     if dice.percent(style.careless) {
-        let job = style.first_job + dice.below(10);
+        // The latest call may have been rejected, or may still be in progress.
+        let job = match turn.history.last().map(|call| call.op) {
+            Some(Op::Add(job) | Op::Finish(job)) if dice.percent(50) => job,
+            _ => style.job(dice.below(10)),
+        };
         return dice.pick(&[Op::Add(job), Op::Finish(job)]);
     }
     let adds = match style.size {
@@ -85,7 +108,7 @@ fn choose_op(turn: &Turn<'_>, style: &Style, dice: &mut Dice) -> Op {
     let open = open_jobs(turn.history);
     if open.is_empty() || dice.percent(adds) {
         // A new ID each time, because a second `Add` would cover up the loss of the first.
-        Op::Add(style.first_job + turn.client * MAX_TURNS + turn.nth)
+        Op::Add(style.job(turn.client * MAX_TURNS + turn.nth))
     } else {
         Op::Finish(dice.pick(&open))
     }

@@ -18,7 +18,7 @@ const NO_COMEBACK: Duty = Duty {
 const NO_LOSS: Duty =
     Duty { promises: &[Promise::NoLoss], false_alarm_test: "no_loss_raises_no_false_alarm" };
 
-const DRAWINGS: [&str; 20] = [
+const DRAWINGS: [&str; 24] = [
     "Ann [ add 1 ]
      Bob                [ list: 1 ]",
     "Ann [ add 1 ]
@@ -59,6 +59,11 @@ const DRAWINGS: [&str; 20] = [
      Bob           [ add 1 ] [ list: none ]",
     "Ann [ add 1 ] [------------------ finish 1 ------------------]
      Bob                    [ finish 1 ] [ list: 1 ]",
+    // The three promises say nothing about a claim, so it neither adds a job nor finishes one.
+    "Ann [ claim 1 ] [ list: none ]",
+    "Ann [ claim 1 ] [ list: 1 ]",
+    "Ann [ add 1 ] [ claim 1 ] [ list: 1 ]",
+    "Ann [ add 1 ] [ claim 1 ] [ list: none ]",
 ];
 
 /// The drawings, and then a few long histories with one job too many or too few in a list.

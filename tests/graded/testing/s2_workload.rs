@@ -1,7 +1,7 @@
 //! Stage 2: the workload and the faults, against three correct boards and fourteen broken ones.
 
 use crate::support::checkers::{self, Duty};
-use crate::support::grading::{self, BUG_CAUGHT, NO_FALSE_ALARM};
+use crate::support::grading::{self, BUG_CAUGHT, COVERAGE, NO_FALSE_ALARM};
 use crate::support::referee;
 use crate::support::runs::Suite;
 use dist_testing::{checker, faults, workload};
@@ -86,4 +86,9 @@ fn catches_board_13() {
 #[test]
 fn catches_board_14() {
     grade(BUG_CAUGHT, |t| grading::catches(t, SUITE, DUTY, 14));
+}
+
+#[test]
+fn the_runs_reach_every_situation() {
+    grade(COVERAGE, |t| grading::reaches_everything(t, SUITE, DUTY, 1..=14));
 }

@@ -1,7 +1,7 @@
 //! Stage 3: the suite for `Claim`, against three correct boards and nine broken ones.
 
 use crate::support::checkers::{self, Duty};
-use crate::support::grading::{self, BUG_CAUGHT, NO_FALSE_ALARM};
+use crate::support::grading::{self, BUG_CAUGHT, COVERAGE, NO_FALSE_ALARM};
 use crate::support::referee;
 use crate::support::runs::Suite;
 use dist_testing::claims;
@@ -66,4 +66,9 @@ fn catches_board_23() {
 #[test]
 fn the_checker_misses_nothing() {
     grade(BUG_CAUGHT, |t| grading::misses_nothing(t, SUITE, DUTY, 15..=23));
+}
+
+#[test]
+fn the_claims_reach_every_situation() {
+    grade(COVERAGE, |t| grading::reaches_everything(t, SUITE, DUTY, 15..=23));
 }

@@ -10,6 +10,7 @@
 //!    same suite raises no false alarm.
 //!
 //! `checkers` tests a checker without any runs, on the made-up histories from `small` and `long`.
+//! `spoilers::situations` tests a workload and its faults without a checker, on the correct boards.
 //!
 //! **If you're working on the lab, stay out of `common/spoilers`.** It has the answers.
 
@@ -38,6 +39,8 @@ pub mod referee;
 pub mod runs;
 #[path = "common/server.rs"]
 pub mod server;
+#[path = "common/spoilers/situations.rs"]
+pub mod situations;
 #[path = "common/small.rs"]
 pub mod small;
 #[path = "common/timeline.rs"]

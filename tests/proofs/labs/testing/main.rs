@@ -16,11 +16,13 @@ mod starter;
 use dist_testing::*;
 use std::cell::RefCell;
 use support::checkers::Duty;
-use support::grading::{CATCHES, RUNS, judge_catch, tally};
+use support::drawing::{draw, parse};
+use support::grading::{CATCHES, PLENTY, RUNS, Tally, gaps, judge_catch, margin, tally};
 use support::lessons::BOARDS;
 use support::long;
 use support::referee::{self, wrong_calls};
 use support::runs::{Suite, correct_version};
+use support::situations::rare;
 
 const STAGE_2: Suite =
     Suite { check: checker::check, next: workload::next, faults: faults::faults };
@@ -89,7 +91,7 @@ fn each_long_history_that_breaks_a_promise_is_a_changed_copy() {
 #[test]
 fn the_reference_catches_each_board_with_room_to_spare() {
     for board in 1..=BOARDS.len() {
-        assert_eq!(catches(reference_for(board), board, 2 * CATCHES), 2 * CATCHES, "board {board}");
+        assert_eq!(catches(reference_for(board), board, PLENTY), PLENTY, "board {board}");
     }
 }
 
@@ -144,6 +146,42 @@ fn a_survivor_says_how_far_the_suite_got() {
     assert_eq!(why(calm, 14), "the faulty line never ran in 100 runs");
     assert!(why(calm, 11).ends_with("but no response was ever wrong"));
     assert!(why(Suite { check: |_| Ok(()), ..STAGE_2 }, 1).ends_with("only objected to 0"));
+}
+
+#[test]
+fn a_catch_says_when_it_was_close() {
+    let plenty = margin(&judge_catch(STAGE_2, DUTY, 1).unwrap());
+    assert!(plenty.starts_with("Caught in 8 of the first "), "{plenty}");
+    let close = margin(&Tally { runs: RUNS, caught: CATCHES, ..Tally::default() });
+    assert!(close.starts_with("Caught in only 3 of 100 runs."), "{close}");
+}
+
+#[test]
+fn the_reference_reaches_each_situation_with_room_to_spare() {
+    for (suite, with_claims) in [(STAGE_2, false), (STAGE_3, true)] {
+        let rare = rare(suite, with_claims, RUNS, 2 * CATCHES);
+        let rare = Vec::from_iter(rare.iter().map(|it| (it.kind, it.situation, it.runs)));
+        assert!(rare.is_empty(), "{rare:?}");
+    }
+}
+
+#[test]
+fn a_missing_situation_is_only_named_once_the_boards_are_caught() {
+    let faults = |dice: &mut Dice| Faults { duplicate: 0.0, ..faults::faults(dice) };
+    let gaps = |boards| gaps(Suite { faults, ..STAGE_2 }, DUTY, boards).unwrap();
+    let named = "never: `Add` or `Finish` or `List` in a run with `duplicate` at 0.01 or more";
+    assert!(gaps(1..=1).contains(named));
+    // This board needs duplicates.
+    assert!(gaps(13..=13).ends_with("this test names them"));
+}
+
+#[test]
+fn an_excerpt_shows_the_calls_about_the_same_job() {
+    let others = String::from_iter((2..10).map(|job| format!("[ add {job} ] ")));
+    let history = parse(&format!("Ann {others}[ add 1 ] [ list: 1 ]"));
+    let drawing = draw(&history, &[9]);
+    assert!(drawing.contains("Add(1) → Done") && !drawing.contains("Add(2)"), "{drawing}");
+    assert!(drawing.ends_with("8, including 0 about these jobs."), "{drawing}");
 }
 
 #[test]

@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub const SERVERS: [Addr; 3] = [Addr(0), Addr(1), Addr(2)];
 const MAJORITY: usize = 2;
-const CAPACITY: usize = 12;
+pub const CAPACITY: usize = 12;
 
 /// The files on a server's disk. Each one is a log of records.
 pub const ADDED: &str = "added";

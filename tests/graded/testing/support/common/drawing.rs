@@ -6,6 +6,7 @@
 //! Cem                 [ list: 1 ]                     [ list: none ]
 //! ```
 
+use super::long::job_of;
 use dist_testing::{Call, Job, Op, Outcome};
 
 pub const CLIENTS: [&str; 4] = ["Ann", "Bob", "Cem", "Dee"];
@@ -59,10 +60,7 @@ fn parse_label(label: &str, end: u64) -> Option<(Op, Outcome)> {
 /// Draws one row per call, as the simulator's reports do, and marks the calls in `marked`.
 pub fn draw(history: &[Call], marked: &[usize]) -> String {
     if history.len() > MOST_ROWS {
-        let shown = marked.iter().filter_map(|index| history.get(*index)).take(MOST_ROWS);
-        let shown = Vec::from_iter(shown.cloned());
-        let (rows, length) = (draw(&shown, &Vec::from_iter(0..shown.len())), history.len());
-        return format!("{rows}\n  The history has {length} calls, and the others aren't shown.");
+        return draw_excerpt(history, marked);
     }
     let ends = history.iter().filter_map(end_of);
     let moments: Vec<u64> = history.iter().map(|call| call.start).chain(ends).collect();
@@ -87,7 +85,32 @@ pub fn draw(history: &[Call], marked: &[usize]) -> String {
     Vec::from_iter(history.iter().enumerate().map(row)).join("\n")
 }
 
-fn end_of(call: &Call) -> Option<u64> {
+/// Draws the marked calls, and as many calls about the same jobs as there's room for.
+fn draw_excerpt(history: &[Call], marked: &[usize]) -> String {
+    let named = Vec::from_iter(marked.iter().filter_map(|index| history.get(*index)));
+    let written = Vec::from_iter(named.iter().filter_map(|call| job_of(call)));
+    let listed = Vec::from_iter(named.iter().flat_map(|call| match &call.outcome {
+        Outcome::Listed { jobs, .. } => jobs.clone(),
+        _ => Vec::new(),
+    }));
+    let rank = |index: &usize| match job_of(&history[*index]) {
+        _ if marked.contains(index) => Some(0),
+        Some(job) if written.contains(&job) => Some(1),
+        Some(job) if listed.contains(&job) => Some(2),
+        _ => None,
+    };
+    let mut shown = Vec::from_iter((0..history.len()).filter(|index| rank(index).is_some()));
+    shown.sort_by_key(rank);
+    let related = shown.len().saturating_sub(MOST_ROWS);
+    shown.truncate(MOST_ROWS);
+    shown.sort_unstable();
+    let calls = Vec::from_iter(shown.iter().map(|index| history[*index].clone()));
+    let marks = Vec::from_iter((0..shown.len()).filter(|row| marked.contains(&shown[*row])));
+    let (rows, hidden) = (draw(&calls, &marks), history.len() - shown.len());
+    format!("{rows}\n  Calls that aren't shown: {hidden}, including {related} about these jobs.")
+}
+
+pub fn end_of(call: &Call) -> Option<u64> {
     match call.outcome {
         Outcome::Done { end } | Outcome::Rejected { end } | Outcome::Listed { end, .. } => {
             Some(end)

@@ -7,18 +7,25 @@
 use super::checkers::{Duty, MOST_CALLS, check_evidence, rejects_histories};
 use super::drawing::draw;
 use super::lessons::BOARDS;
+use super::referee::Promise;
 use super::runs::{Check, Suite, correct_version, plain_history};
 use super::server::{Server, Version};
+use super::situations::{self, Reach};
 use super::{notes, referee};
 use sim::{Checker, Step, Test};
 use std::ops::RangeInclusive;
 
 pub const NO_FALSE_ALARM: &str = "NoFalseAlarm";
 pub const BUG_CAUGHT: &str = "BugCaught";
+pub const COVERAGE: &str = "Coverage";
 
 /// The runs that a suite gets on each broken board, and how many of them have to catch it.
 pub const RUNS: u64 = 100;
 pub const CATCHES: u64 = 3;
+/// With this many catches, a harmless change to the suite is unlikely to lose the board.
+pub const PLENTY: u64 = 8;
+/// If a faulty line runs in fewer runs than this, the suite only gets there by accident.
+const RARELY: u64 = 10;
 /// The runs on the correct boards, which take turns.
 const CORRECT_RUNS: u64 = 30;
 
@@ -106,8 +113,22 @@ pub fn tally(suite: Suite, board: usize, enough: u64) -> Result<Tally, String> {
 #[track_caller]
 pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
     let verdict = judge_catch(suite, duty, board);
-    test.check(verdict.is_ok(), verdict.err().unwrap_or_default());
-    test.remark(BOARDS[board - 1].1);
+    test.check(verdict.is_ok(), verdict.as_ref().err().map_or("", String::as_str));
+    if let Ok(tally) = verdict {
+        test.remark(BOARDS[board - 1].1);
+        test.remark(margin(&tally));
+    }
+}
+
+/// Says how safe a catch is.
+pub fn margin(&Tally { runs, caught, .. }: &Tally) -> String {
+    if caught >= PLENTY {
+        return format!("Caught in {caught} of the first {runs} runs.");
+    }
+    format!(
+        "Caught in only {caught} of {runs} runs. You need {CATCHES}, so any change to your tests \
+         could lose this board."
+    )
 }
 
 /// Passes if the checker finds every violation in the made-up histories. One that it misses could
@@ -115,18 +136,61 @@ pub fn catches(test: &mut Test, suite: Suite, duty: Duty, board: usize) {
 #[track_caller]
 pub fn misses_nothing(test: &mut Test, suite: Suite, duty: Duty, boards: RangeInclusive<usize>) {
     let misses = duty.histories(&[]).any(|history| duty.miss(suite.check, &history).is_some());
-    let is_caught = |board| tally(suite, board, CATCHES).is_ok_and(|it| it.caught == CATCHES);
     test.check(
-        !misses || boards.into_iter().all(is_caught),
+        !misses || catches_all(suite, boards),
         "your checker misses some wrong responses. Once you've caught every board, this test \
          shows you one",
     );
     rejects_histories(test, suite.check, duty, &[]);
 }
 
-/// Why the suite doesn't get the points for this board.
-pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<(), String> {
-    let result = tally(suite, board, CATCHES);
+/// Passes if the runs get into every situation. A missing one could give away a board's mistake,
+/// so it's only named once the suite catches all of `boards`.
+#[track_caller]
+pub fn reaches_everything(
+    test: &mut Test,
+    suite: Suite,
+    duty: Duty,
+    boards: RangeInclusive<usize>,
+) {
+    let gaps = gaps(suite, duty, boards);
+    test.check(gaps.is_none(), gaps.unwrap_or_default());
+}
+
+/// Describes what the runs rarely or never reach, with one line per situation.
+pub fn gaps(suite: Suite, duty: Duty, boards: RangeInclusive<usize>) -> Option<String> {
+    let rare = situations::rare(suite, duty.promises.contains(&Promise::Claims), RUNS, CATCHES);
+    if rare.is_empty() {
+        return None;
+    }
+    if !catches_all(suite, boards) {
+        let text = "your runs leave some situations untested. Once you've caught every board, \
+                    this test names them";
+        return Some(text.to_string());
+    }
+    let line = |same: &[Reach]| {
+        let kinds = Vec::from_iter(same.iter().map(|reach| format!("`{:?}`", reach.kind)));
+        let how_often = match same[0].runs {
+            0 => "never".to_string(),
+            runs => format!("only in {runs}"),
+        };
+        format!("\n  {how_often}: {} {}", kinds.join(" or "), same[0].situation)
+    };
+    let lines = rare.chunk_by(|a, b| (a.situation, a.runs) == (b.situation, b.runs)).map(line);
+    Some(format!(
+        "each of these calls has to happen in {CATCHES} of {RUNS} runs, with a successful `List` \
+         later in the run:{}",
+        String::from_iter(lines)
+    ))
+}
+
+fn catches_all(suite: Suite, mut boards: RangeInclusive<usize>) -> bool {
+    boards.all(|board| tally(suite, board, CATCHES).is_ok_and(|it| it.caught == CATCHES))
+}
+
+/// The tally of a board that's caught, or why the suite doesn't get the points for it.
+pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<Tally, String> {
+    let result = tally(suite, board, PLENTY);
     if let Ok(tally) = &result
         && tally.caught < CATCHES
     {
@@ -137,7 +201,7 @@ pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<(), String>
     if (0..CORRECT_RUNS).any(objects) || duty.small_histories().any(is_false_alarm) {
         return Err(duty.does_not_count());
     }
-    result.map(drop)
+    result
 }
 
 /// Says which part of the suite to work on, and nothing about the mistake.
@@ -153,6 +217,8 @@ fn why_it_survived(tally: &Tally) -> String {
             "the faulty line ran in {line_ran} of {runs} runs. You caught it in {caught}, and need \
              {CATCHES}"
         )
+    } else if (1..RARELY).contains(line_ran) {
+        format!("the faulty line rarely ran: in {line_ran} of {runs} runs, with no wrong response")
     } else if *line_ran > 0 {
         format!("the faulty line ran in {line_ran} of {runs} runs, but no response was ever wrong")
     } else {

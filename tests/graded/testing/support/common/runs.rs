@@ -9,7 +9,7 @@ use std::time::Duration;
 
 // The tests keep their own copies of the limits in `given.rs`, which a learner could edit.
 const MAX_TURNS: u64 = 60;
-const FAULTS_END: Duration = ms(2_000);
+pub const FAULTS_END: Duration = ms(2_000);
 const RUN_END: Duration = ms(3_000);
 /// It's long enough for the last call to time out.
 const LAST_RESPONSE: Duration = ms(400);
@@ -24,26 +24,48 @@ pub struct Suite {
     pub faults: fn(&mut Dice) -> Faults,
 }
 
+/// What happened in one run.
+pub struct Run {
+    pub history: Vec<Call>,
+    /// For each call, the server that it went to.
+    pub servers: Vec<u32>,
+    /// For each call, when it started.
+    pub times: Vec<Duration>,
+    pub faults: Faults,
+}
+
 impl Suite {
     /// The history of run number `run` on a correct board. The three correct boards take turns.
     pub fn correct_history(self, run: u64) -> Vec<Call> {
         self.history(correct_version(run), run)
     }
 
-    /// The history of run number `run`. That number is also the seed, under every seed key.
     pub fn history(self, version: Version, run: u64) -> Vec<Call> {
+        self.run(version, run).history
+    }
+
+    /// Makes run number `run`. That number is also the seed, under every seed key.
+    pub fn run(self, version: Version, run: u64) -> Run {
         let spec = RunSpec { seed: run, ..RunSpec::default() };
         let outcome = sim::run(&self.scenario(version, run), (), &spec);
         if let Some(failure) = outcome.failure {
             panic!("run {run} stopped early: {}", failure.violation.message);
         }
-        plain_history(&outcome.calls)
+        Run {
+            history: plain_history(&outcome.calls),
+            servers: outcome.calls.iter().map(|call| call.node.0).collect(),
+            times: outcome.calls.iter().map(|call| call.asked.since(SimTime(0))).collect(),
+            faults: self.faults_of(run),
+        }
+    }
+
+    fn faults_of(self, run: u64) -> Faults {
+        (self.faults)(&mut Dice::new(Draw::new(run, 1).bits()))
     }
 
     /// Each run needs its own scenario, because a scenario has one fixed set of fault rates.
     pub fn scenario(self, version: Version, run: u64) -> Scenario<Server> {
-        let dice = |purpose| Dice::new(Draw::new(run, purpose).bits());
-        let (run_dice, mut fault_dice) = (dice(0), dice(1));
+        let run_dice = Dice::new(Draw::new(run, 0).bits());
         let mut scenario = Scenario::<Server>::new("testing").showing_fields();
         scenario.show.op = |(_, op)| format!("{op:?}");
         for server in SERVERS {
@@ -56,7 +78,7 @@ impl Suite {
             // One try per call. `patience` would instead make a client wait for a crashed server.
             .retrying(Retries { most: 1, ..Retries::new(|_| false) })
             .success(|response| *response != Response::Rejected)
-            .with_faults(simulated((self.faults)(&mut fault_dice)))
+            .with_faults(simulated(self.faults_of(run)))
             .lasting(FAULTS_END, RUN_END - FAULTS_END + LAST_RESPONSE)
             .asking_after_faults(RUN_END - FAULTS_END)
     }

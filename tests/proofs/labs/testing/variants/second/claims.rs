@@ -29,7 +29,11 @@ pub fn check(history: &[Call]) -> Result<(), Violation> {
 
 pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
     let now = turn.now.as_millis() as u32;
-    let job = if dice.percent(30) { dice.below(now / 200 + 3) } else { now / 200 };
+    let mut run = turn.run;
+    // At the faster pace, jobs pile up until the board is full.
+    let newest = now / run.pick(&[200, 200, 60]);
+    let job = if dice.percent(30) { dice.below(newest + 3) } else { newest };
+    let job = run.pick(&[job, u32::MAX - job]);
     let (add, claim) = (Op::Add(job), Op::Claim(job));
     let op = dice.pick(&[add, add, add, claim, claim, claim, claim, Op::Finish(job), Op::List]);
     Some(Request { server: dice.below(SERVERS), op, after: ms((60 - now % 60).into()) })

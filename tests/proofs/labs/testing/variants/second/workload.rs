@@ -13,6 +13,7 @@ pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
         // Anything, on a few jobs.
         0 => {
             let job = turn.nth / 10 * 5 + dice.below(5);
+            let job = run.pick(&[job, u32::MAX - job]);
             dice.pick(&[Op::Add(job), Op::Finish(job), Op::List])
         }
         // Overfill the board, empty it, and start over.
@@ -34,7 +35,8 @@ pub fn next(turn: &Turn<'_>, dice: &mut Dice) -> Option<Request> {
             after = if turn.nth == 4 { ms(1_400) } else { after };
             cycle
         }
-        // Nobody looks for a while.
+        // Nobody looks for a while. The last job probably doesn't fit, so it gets a second try.
+        4 if turn.nth % 15 == 12 => Op::Add(own(turn.nth - 1)),
         4 if turn.nth % 15 < 13 => Op::Add(own(turn.nth)),
         _ => cycle,
     };
