@@ -6,12 +6,13 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-/// The first task of these stages computes with plain numbers, or the page gives its code.
-const NEED_NO_TYPES: [(&str, u32); 4] = [
+/// The first task of these stages computes with plain numbers, only uses types from earlier stages, or the page gives its code.
+const NEED_NO_TYPES: [(&str, u32); 5] = [
     ("rpc", 1),
     ("hash-ring", 1),
     ("hash-ring", 3),
     ("message-log", 2),
+    ("testing", 3),
 ];
 
 fn workbook() -> Workbook {
