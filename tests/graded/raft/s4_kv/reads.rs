@@ -289,17 +289,27 @@ fn a_leader_that_was_replaced_answers_no_read() {
             append_at(w, S2, 2, 1, "b ");
             let read = w.op(S1, get("x"));
             let more = w.op(S1, get("x"));
+            let expect_silence = |w: &mut sim::Script<Kv>| {
+                let told = [read, more].into_iter().find_map(|id| w.answer(id).cloned());
+                let told = told.map(|ret| match ret {
+                    KvRet::Value(value) => shown(&value),
+                    other => shown(&other),
+                });
+                let text = format!(
+                    "S1 answered a read with {}, although S2 had replaced it and committed a newer \
+                     value. S1 is cut off, so its reads have to wait",
+                    told.as_deref().unwrap_or_default()
+                );
+                w.expect(told.is_none(), text);
+            };
+            // Checking twice ends a failed run at the step that answered.
+            expect_silence(w);
             w.release(S2, S1);
             w.release(S3, S1);
             w.run_for(MOMENT);
             w.fire(S1, &HEARTBEAT);
             w.run_for(MOMENT);
-            let told = (w.answer(read).cloned(), w.answer(more).cloned());
-            w.same(
-                told,
-                (None, None),
-                "the replies to two reads at S1, which was cut off after S2 became the leader",
-            );
+            expect_silence(w);
             w.heal();
             beat(w, S2);
             for id in [read, more] {
