@@ -254,7 +254,10 @@ mod tests {
     fn a_signature_is_replaced_by_the_learners_file() {
         let text = "### Task 1.1: add\n{{#signature ../../solutions/a/src/b.rs 1.1}}\n";
         let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
-        assert!(shown.ends_with(" (The code is in labs/a/src/b.rs.)\n"), "{shown}");
+        assert!(
+            shown.ends_with(" (The code is in labs/a/src/b.rs.)\n"),
+            "{shown}"
+        );
     }
 
     #[test]

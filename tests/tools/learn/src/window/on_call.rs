@@ -35,7 +35,10 @@ impl Window<'_> {
         if level > hunt.hints.len() {
             return self.show_hint_in_hunt();
         }
-        self.ask(&format!("Hint {level} is free. Show it?"), Action::HintInHunt);
+        self.ask(
+            &format!("Hint {level} is free. Show it?"),
+            Action::HintInHunt,
+        );
         Ok(())
     }
 
