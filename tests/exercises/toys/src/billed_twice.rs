@@ -64,7 +64,7 @@ impl Toy for Role {
         match (self, msg) {
             (Role::Log { committed: 0 }, Msg::Poll) => cx.send(&[from], Msg::Order(ORDER)),
             (Role::Consumer { status }, Msg::Order(id)) => {
-                *status = "billing";
+                *status = "sending the bill";
                 cx.send(&[BILLING], Msg::Bill(id));
             }
             (Role::Billing { checks_ids, bills }, Msg::Bill(id)) => {

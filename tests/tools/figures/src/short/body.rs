@@ -157,7 +157,7 @@ impl<'t> Body<'t> {
         }
         let (id, next) = (box_id("obvious", task), box_id("what-happened", task));
         text += &format!(
-            "Save, and read what `cargo lab` says. Can you work out what went wrong?\n\n\
+            "Save, and read why the test failed. How would you fix it?\n\n\
              **[I've run it. What happened?](#{next})**"
         );
         let attempt = format!("id=\"{id}\" class=\"short-only short-attempt\"");

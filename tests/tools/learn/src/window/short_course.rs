@@ -36,7 +36,7 @@ impl<'w> Window<'w> {
         if self.short_offer(&progress)?.is_empty() {
             self.show_keys();
         } else {
-            let text = "This writes our code into most of the labs. Start the short course?";
+            let text = "This fills in most tasks, until you switch back. Start the short course?";
             self.ask(text, Action::BeginShortCourse);
         }
         Ok(())
@@ -92,7 +92,8 @@ impl<'w> Window<'w> {
         let how = step.obvious.get(number)?;
         let text = format!(
             "### Task {number}: try the obvious version first\n{how}\n\n\
-             Save, and see what the tests say. Then read on in the book."
+             Leave the doc comment for later, because it describes the finished version. Save, see \
+             what the tests say, and then read on in the book."
         );
         Chapter::of(&text).task(number)
     }
