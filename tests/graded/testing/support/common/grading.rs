@@ -135,9 +135,11 @@ pub fn margin(&Tally { runs, caught, .. }: &Tally) -> String {
 /// give away a board's mistake, so it's only drawn once the suite catches all of `boards`.
 #[track_caller]
 pub fn misses_nothing(test: &mut Test, suite: Suite, duty: Duty, boards: RangeInclusive<usize>) {
+    // A false alarm can hide a wrong response in the same history, so it has to be fixed first.
+    let is_fair = || duty.histories(&[]).all(|it| duty.false_alarm(suite.check, &it).is_none());
     let misses = duty.histories(&[]).any(|history| duty.miss(suite.check, &history).is_some());
     test.check(
-        !misses || catches_all(suite, boards),
+        !misses || !is_fair() || catches_all(suite, boards),
         "your checker misses some wrong responses. Once you've caught every board, this test \
          shows you one",
     );

@@ -38,7 +38,9 @@ const SITUATIONS: &[Row] = &[
     (ANY, "that succeeds", |it| has_succeeded(it.call())),
     (&[Add, Claim], "that's rejected", |it| is_rejected(it.call())),
     (ANY, "that times out", |it| has_timed_out(it.call())),
-    (WRITES, "that a client retries after a timeout", |it| it.is_retry()),
+    (WRITES, "that a client retries after a timeout", |it| it.repeats(has_timed_out)),
+    (&[Claim], "that a client retries after a rejection", |it| it.repeats(is_rejected)),
+    (WRITES, "that a client repeats at another server", |it| it.repeats_elsewhere()),
 
     (WRITES, "of job 0", |it| job_of(it.call()) == Some(0)),
     (WRITES, "of job `u32::MAX`", |it| job_of(it.call()) == Some(Job::MAX)),
@@ -183,9 +185,18 @@ impl Moment<'_> {
         self.is_open() && self.confirmed(Claim).any(is_holder)
     }
 
-    fn is_retry(&self) -> bool {
-        let mut same_calls = self.earlier(kind_of(self.call()));
-        same_calls.rfind(|it| it.client == self.call().client).is_some_and(has_timed_out)
+    /// The index of the last time that this client asked for the same thing.
+    fn last_attempt(&self) -> Option<usize> {
+        let (call, mut earlier) = (self.call(), self.run.history[..self.index].iter());
+        earlier.rposition(|it| it.client == call.client && it.op == call.op)
+    }
+
+    fn repeats(&self, ended: fn(&Call) -> bool) -> bool {
+        self.last_attempt().is_some_and(|last| ended(&self.run.history[last]))
+    }
+
+    fn repeats_elsewhere(&self) -> bool {
+        self.last_attempt().is_some_and(|last| self.run.servers[last] != self.server())
     }
 
     /// A list is about every job.
