@@ -44,6 +44,11 @@ impl Duty {
         })
     }
 
+    /// Whether `check` accepts every allowed history, among the examples and the made-up ones.
+    pub fn is_fair(self, check: Check, examples: &[Vec<Call>]) -> bool {
+        self.histories(examples).all(|it| self.false_alarm(check, &it).is_none())
+    }
+
     /// Describes the wrong response, if the history has one and `check` doesn't find it.
     pub fn miss(self, check: Check, history: &[Call]) -> Option<String> {
         let wrong = referee::wrong_calls(history, self.promises);
@@ -68,8 +73,7 @@ pub fn accepts_histories(test: &mut Test, check: Check, duty: Duty, examples: &[
 /// Fails with the first history that breaks a promise, but in which `check` doesn't find that.
 #[track_caller]
 pub fn rejects_histories(test: &mut Test, check: Check, duty: Duty, examples: &[Vec<Call>]) {
-    let is_fair = duty.histories(examples).all(|it| duty.false_alarm(check, &it).is_none());
-    test.check(is_fair, duty.does_not_count());
+    test.check(duty.is_fair(check, examples), duty.does_not_count());
     let miss = first(duty.histories(examples), &|history| duty.miss(check, history));
     test.check(miss.is_none(), miss.unwrap_or_default());
 }

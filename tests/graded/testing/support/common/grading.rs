@@ -1,6 +1,6 @@
 //! Grades both halves of a test suite: it raises no false alarms, and it catches bugs.
 //!
-//! Points only come from catches, and a catch only counts if the suite raises no false alarm.
+//! Most points come from catches, and a catch only counts if the suite raises no false alarm.
 //! Each test is a separate process, so each one checks that again. Those tests always use the
 //! same seeds. A secret seed could only add luck, because the referee confirms every catch.
 
@@ -135,11 +135,10 @@ pub fn margin(&Tally { runs, caught, .. }: &Tally) -> String {
 /// give away a board's mistake, so it's only drawn once the suite catches all of `boards`.
 #[track_caller]
 pub fn misses_nothing(test: &mut Test, suite: Suite, duty: Duty, boards: RangeInclusive<usize>) {
-    // A false alarm can hide a wrong response in the same history, so it has to be fixed first.
-    let is_fair = || duty.histories(&[]).all(|it| duty.false_alarm(suite.check, &it).is_none());
     let misses = duty.histories(&[]).any(|history| duty.miss(suite.check, &history).is_some());
+    // A false alarm can hide a wrong response in the same history, so it has to be fixed first.
     test.check(
-        !misses || !is_fair() || catches_all(suite, boards),
+        !misses || !duty.is_fair(suite.check, &[]) || catches_all(suite, boards),
         "your checker misses some wrong responses. Once you've caught every board, this test \
          shows you one",
     );
