@@ -15,5 +15,5 @@ fn main() -> ExitCode {
 
 #[cfg(unix)]
 fn main() -> ExitCode {
-    cluster::main("The reference's", clients::ALL)
+    cluster::main("Our", clients::ALL)
 }

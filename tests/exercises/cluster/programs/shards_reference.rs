@@ -15,5 +15,5 @@ fn main() -> ExitCode {
 
 #[cfg(unix)]
 fn main() -> ExitCode {
-    cluster::main("The reference's", &[cluster::Entry::of::<bank::Shards>()])
+    cluster::main("Our", &[cluster::Entry::of::<bank::Shards>()])
 }

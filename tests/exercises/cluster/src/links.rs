@@ -25,6 +25,9 @@ const OLDEST: Duration = ms(700);
 const STALL: Duration = ms(200);
 /// Further messages on one link are lost.
 const IN_FLIGHT: usize = 4096;
+/// Starts a connection that carries nothing but messages. A node first tries a hello that asks for receipts, and falls back to this one
+/// if we hang up. We don't need receipts, because the links' faults happen in here and never stall a socket.
+const PLAIN_HELLO: &[u8] = b"ndw1";
 
 /// The state of both directions between two nodes.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -57,6 +60,9 @@ pub async fn serve(cluster: Rc<Cluster>, to: Addr, listener: TcpListener) {
 async fn receive(cluster: Rc<Cluster>, to: Addr, stream: TcpStream) -> io::Result<()> {
     let (mut reader, mut hello) = (BufReader::new(stream), [0; 8]);
     reader.read_exact(&mut hello).await?;
+    if !hello.starts_with(PLAIN_HELLO) {
+        return Ok(());
+    }
     let [_, _, _, _, from @ ..] = hello;
     let (from, (queue, frames)) = (Addr(u32::from_le_bytes(from)), mpsc::channel(IN_FLIGHT));
     spawn_local(deliver(cluster.clone(), to, hello, frames));
