@@ -34,7 +34,7 @@ const SIDE_PANELS = ['offers', 'step', 'source', 'state'].map(
 const FRAME = html`<div class="rp-top"></div><div class="rp-status" role="status"></div>
 <div class="rp-run">
   <div class="rp-tools"><input type="search" name="only" aria-label="Show only the steps that mention this"
-      placeholder="Only steps that mention …">
+      placeholder="Filter the steps">
     <label><input type="checkbox" name="whole"> Every step</label>${DETAILS_CHECKBOX}
     <form hidden><input name="save" aria-label="Name of the test"
       placeholder="name_of_a_test" required><button>Keep as a test</button></form></div>
