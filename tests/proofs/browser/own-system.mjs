@@ -41,7 +41,8 @@ await check('of three real servers, two still know a score when the first is kil
 });
 await check('a real clock in any module fails `cargo test`, but not its name in a comment or a string', async () => {
   fs.mkdirSync('src/lease');
-  fs.writeFileSync('src/lease/timer.rs', '// Instant\nconst A: &str = "Instant";\nuse std::time::Instant as Clock;\n');
+  // Without the `allow`, the compiler's warnings would name these lines too.
+  fs.writeFileSync('src/lease/timer.rs', '#![allow(unused)] // Instant\nconst A: &str = "Instant";\nuse std::time::Instant as Clock;\n');
   // Until a `mod` line names the file, it's only a leftover.
   await cargo('test', '--test', 'clocks').ends(0, '1 passed');
   const library = fs.readFileSync('src/lib.rs', 'utf8');
