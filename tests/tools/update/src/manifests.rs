@@ -67,49 +67,104 @@ pub fn workspace(
 }
 
 /// A `Cargo.lock` with the packages of both, so that the kept labs keep the versions of their crates.
+///
+/// Cargo doesn't allow two compatible versions of a crate, such as 1.0.1 and 1.0.2, so in that case we take the one from `new`.
 pub fn lock_file(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut lock: Table = parse(path, new)?;
-    let mut all = locked(&lock);
-    for (id, package) in locked(&parse(path, old)?) {
-        unite(all.entry(id).or_insert_with(|| package.clone()), &package);
+    let mut all = BTreeMap::new();
+    for file in [&lock, &parse(path, old)?] {
+        let packages = file.get("package").and_then(Value::as_array);
+        add_packages(&mut all, packages.map_or(&[], Vec::as_slice));
     }
     lock.insert("package".into(), Value::Array(all.into_values().collect()));
     Ok(lock.to_string())
 }
 
-/// The packages by their ids. A crate's id has its version, also among the dependencies, because the other file may have a second one.
-fn locked(lock: &Table) -> BTreeMap<String, Value> {
-    let field = |package: &Value, key| {
-        package
-            .get(key)
-            .and_then(Value::as_str)
-            .unwrap_or_default()
-            .to_string()
-    };
-    let id = |package: &Value| match package.get("source") {
-        Some(_) => format!("{} {}", field(package, "name"), field(package, "version")),
-        None => field(package, "name"),
-    };
-    let mut packages = lock
-        .get("package")
-        .and_then(Value::as_array)
-        .cloned()
-        .unwrap_or_default();
-    let ids: BTreeMap<String, String> = packages
-        .iter()
-        .map(|it| (field(it, "name"), id(it)))
-        .collect();
-    for package in &mut packages {
-        for dependency in package
+/// Adds one file's packages to `all`, by [`series`]. A package that's already there only gains dependencies.
+fn add_packages(all: &mut BTreeMap<String, Value>, packages: &[Value]) {
+    // A file only gives a dependency's version if it has two of them, and the other file may bring a second one.
+    let mut ids = BTreeMap::new();
+    for package in packages {
+        let chosen = id(all.get(&series(package)).unwrap_or(package));
+        ids.insert(field(package, "name").to_string(), chosen.clone());
+        ids.insert(id(package), chosen);
+    }
+    for package in packages {
+        let mut package = package.clone();
+        let dependencies = package
             .get_mut("dependencies")
-            .and_then(Value::as_array_mut)
-            .into_iter()
-            .flatten()
-        {
+            .and_then(Value::as_array_mut);
+        for dependency in dependencies.into_iter().flatten() {
             if let Some(id) = dependency.as_str().and_then(|name| ids.get(name)) {
                 *dependency = id.clone().into();
             }
         }
+        let entry = all.entry(series(&package));
+        unite(entry.or_insert_with(|| package.clone()), &package);
     }
-    packages.into_iter().map(|it| (id(&it), it)).collect()
+}
+
+fn field<'a>(package: &'a Value, key: &str) -> &'a str {
+    package.get(key).and_then(Value::as_str).unwrap_or_default()
+}
+
+/// How a list of dependencies names this package: `serde 1.0.2` for a downloaded crate, and `node` for one of ours.
+fn id(package: &Value) -> String {
+    match package.get("source") {
+        Some(_) => format!("{} {}", field(package, "name"), field(package, "version")),
+        None => field(package, "name").to_string(),
+    }
+}
+
+/// What all compatible versions of this package have in common, such as `serde 1` or `rand 0.9`.
+fn series(package: &Value) -> String {
+    let id = id(package);
+    let Some((name, version)) = id.split_once(' ') else {
+        return id;
+    };
+    let zeros = version.split('.').take_while(|part| *part == "0").count();
+    let parts = Vec::from_iter(version.split('.').take(zeros + 1));
+    format!("{name} {}", parts.join("."))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A lock file with our package `lab`, which depends on each of these crates.
+    fn lock(lab: &str, crates: &[(&str, &str)]) -> String {
+        let names = Vec::from_iter(crates.iter().map(|(name, _)| name));
+        let mut text = format!("[[package]]\nname = {lab:?}\ndependencies = {names:?}\n");
+        for (name, version) in crates {
+            text += &format!(
+                "[[package]]\nname = {name:?}\nversion = {version:?}\nsource = \"registry\"\n"
+            );
+        }
+        text
+    }
+
+    #[test]
+    fn a_kept_lab_moves_to_the_new_version_of_a_crate_only_if_that_is_compatible() {
+        let old = [("lz4", "0.1.5"), ("rand", "0.8.1"), ("serde", "1.0.1")];
+        let new = [("rand", "0.9.0"), ("serde", "1.2.0")];
+        let (old, new) = (lock("kept", &old), lock("due", &new));
+        let joined = lock_file(Path::new(LOCK_FILE), &old, &new).expect("both files are TOML");
+        let joined: Table = joined.parse().expect("the result is TOML");
+        let packages = joined["package"].as_array().expect("it has packages");
+        assert_eq!(
+            Vec::from_iter(packages.iter().map(id)),
+            [
+                "due",
+                "kept",
+                "lz4 0.1.5",
+                "rand 0.8.1",
+                "rand 0.9.0",
+                "serde 1.2.0"
+            ]
+        );
+        assert_eq!(
+            packages[1]["dependencies"],
+            Value::from(vec!["lz4 0.1.5", "rand 0.8.1", "serde 1.2.0"])
+        );
+    }
 }
