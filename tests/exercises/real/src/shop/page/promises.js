@@ -34,8 +34,8 @@ export function drawPromises({ findings, tally, selling }) {
     setText(
       note,
       findings.settled
-        ? 'The shop is idle, so “in the end” is checked too.'
-        : '“In the end” is checked after six seconds with no orders or faults.',
+        ? 'The shop is idle, so we also check that it has caught up.'
+        : 'After six seconds with no orders or faults, we check that the shop has caught up.',
     );
 }
 
