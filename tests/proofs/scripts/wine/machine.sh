@@ -30,7 +30,8 @@ prepare_machine() {
   export WINEPREFIX=$cache/$1/prefix
   local drive=$WINEPREFIX/drive_c toolchain
   local system=$drive/windows/system32
-  toolchain=$(rustc --version | cut -d ' ' -f 2)-$target
+  toolchain=${WINDOWS_RUST:-$(rustc --version | cut -d ' ' -f 2)}-$target
+  echo "wine: the Windows toolchain is $toolchain"
   mkdir -p "$WINEPREFIX"
   exec 9>"$cache/$1/lock"
   flock 9
