@@ -6,8 +6,9 @@ use lab::error::Error;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Each release adds a line to this file.
-const RELEASES: &str = "tests/releases.txt";
+/// Each release replaces this file, and nothing else changes it. `tests/releases.txt` wouldn't do, because an older commit can
+/// be added to it at any time.
+const LAST_RELEASE: &str = "tests/last-release.sha256";
 
 /// The commit that `named` means. Without a name, it is the remembered candidate while that one is
 /// valid, and otherwise `HEAD`.
@@ -25,8 +26,8 @@ pub fn find(root: &Path, named: Option<&str>) -> Result<String, Error> {
 
 /// What has changed since the last release, if there was one.
 pub fn unreleased(root: &Path) -> Result<Option<Changes>, Error> {
-    // The commit that adds the release's line also raises the version, which isn't a change to test.
-    let base = git::last_change(root, RELEASES)?;
+    // The commit that replaces the file also raises the version, which isn't a change to test.
+    let base = git::last_change(root, LAST_RELEASE)?;
     base.map(|commit| Changes::since(root, &commit)).transpose()
 }
 
@@ -43,7 +44,7 @@ fn check(root: &Path, revision: &str) -> Result<String, &'static str> {
         return Err("it is not in the history of HEAD");
     }
     // Otherwise the next release would count the passes of the last one.
-    if git::content(root, &commit, RELEASES) != git::content(root, "HEAD", RELEASES) {
+    if git::content(root, &commit, LAST_RELEASE) != git::content(root, "HEAD", LAST_RELEASE) {
         return Err("a release has been made since");
     }
     Ok(commit)

@@ -24,6 +24,12 @@ fn commit_file(repository: &Repository, path: &str, text: &str) {
     repository.commit();
 }
 
+/// Commits the lists that `cargo lab release` leaves behind.
+fn release(repository: &Repository) {
+    repository.write("tests/releases.txt", "0123abcd 1.0.0\n");
+    commit_file(repository, "tests/last-release.sha256", "0123  a.rs\n");
+}
+
 /// Runs the jobs of a release, which must all pass. Returns the names of those that it has started.
 #[track_caller]
 fn started(repository: &Repository, options: &str) -> String {
@@ -88,7 +94,7 @@ fn a_pass_before_the_candidate_or_on_another_branch_does_not_count() {
 fn a_candidate_ends_with_its_release() {
     let repository = with_b("");
     assert_eq!(started(&repository, "--candidate HEAD"), "a b c");
-    commit_file(&repository, "tests/releases.txt", "0123abcd 1.0.0");
+    release(&repository);
     assert_eq!(started(&repository, ""), "a b c");
     repository.expect("--release --candidate HEAD~", 2, "a release has been made");
 }
@@ -119,7 +125,7 @@ fn after_a_release() -> Repository {
     repository.write(FILE, WITH_WEEKLY_JOBS);
     repository.write("a.rs", "");
     repository.write(history::FILE, "a 0123abcd 2020-02-03 7\n");
-    commit_file(&repository, "tests/releases.txt", "0123abcd 1.0.0");
+    release(&repository);
     repository
 }
 
@@ -130,6 +136,16 @@ fn a_release_needs_the_required_jobs_and_those_about_its_changes() {
     commit_file(&repository, "b.rs", "");
     assert_eq!(started(&repository, ""), "quick required b");
     assert_eq!(started(&repository, "--all"), "a c");
+}
+
+#[test]
+fn listing_an_older_commit_as_released_forgets_no_change_and_no_pass() {
+    let repository = after_a_release();
+    commit_file(&repository, "b.rs", "");
+    repository.jobs("required", 0);
+    let both = "0123abcd 1.0.0\n4567cdef 1.0.1\n";
+    commit_file(&repository, "tests/releases.txt", both);
+    assert_eq!(started(&repository, "--candidate HEAD~"), "quick b");
 }
 
 #[test]
