@@ -22,7 +22,8 @@ stop_machine() {
 
 # Starts PROGRAM in a console of 100 × 40, which is not the size that the runner assumes if it cannot ask.
 open_console() {
-  terminal new-session -d -x 100 -y 40 bash "$helpers/run.sh" "$@"
+  # Without `stty`, the Linux terminal would turn Ctrl-Z into a signal, and the Windows program would never see that key.
+  terminal new-session -d -x 100 -y 40 bash -c 'stty susp undef && exec bash "$@"' console "$helpers/run.sh" "$@"
 }
 
 # Prepares the machine NAME: the toolchain, the crates, and what wine lacks. One script at a time uses a machine.
