@@ -165,15 +165,26 @@ try_commands() {
   exits 1 cargo lab test rpc 1
   has '3 to do'
   lacks 'grade on Linux|graded.rpc.\.\.'
-  exits 0 cargo lab doctor
-  has '[0-9]+ MiB free'
-  lacks 'apt |brew '
+  try_doctor
   refuses real rpc
   refuses real capstone
   refuses real challenges 4
   refuses shop
   try_update
   try_new_system
+}
+
+try_doctor() {
+  if [ -z "${WINDOWS_RUST-}" ] || grep -qF "\"$WINDOWS_RUST\"" rust-toolchain.toml; then
+    exits 0 cargo lab doctor
+  else
+    # The toolchain isn't the pinned one, and that has to be the only complaint.
+    exits 3 cargo lab doctor
+    has "MISSING +toolchain +rustc $WINDOWS_RUST "
+    [ "$(grep -c MISSING <<<"$seen")" = 1 ] || fail "more than the toolchain is missing"
+  fi
+  has '[0-9]+ MiB free'
+  lacks 'apt |brew '
 }
 
 refuses() {
