@@ -119,6 +119,8 @@ fn accusing_every_list_earns_nothing() {
     };
     let why = judge_catch(Suite { check, ..STAGE_2 }, DUTY, 1).unwrap_err();
     assert!(why.contains("false alarms"), "{why}");
+    let why = gaps(Suite { check, ..STAGE_2 }, DUTY, 1..=STAGE_2_BOARDS).unwrap();
+    assert!(why.contains("false alarms"), "{why}");
 }
 
 #[test]

@@ -32,7 +32,7 @@ impl Duty {
 
     pub fn does_not_count(self) -> String {
         let test = self.false_alarm_test;
-        format!("a catch doesn't count while your checker raises false alarms: see {test}")
+        format!("this test doesn't count while your checker raises false alarms: see {test}")
     }
 
     /// Describes the false alarm, if `check` raises one about this history.

@@ -158,8 +158,12 @@ pub fn reaches_everything(
     test.check(gaps.is_none(), gaps.unwrap_or_default());
 }
 
-/// Describes what the runs rarely or never reach, with one line per situation.
+/// Describes what the runs rarely or never reach, with one line per situation. Reaching a
+/// situation is no use to a checker that objects to correct runs, so that's reported first.
 pub fn gaps(suite: Suite, duty: Duty, boards: RangeInclusive<usize>) -> Option<String> {
+    if raises_false_alarm(suite, duty) {
+        return Some(duty.does_not_count());
+    }
     let rare = situations::rare(suite, duty.promises.contains(&Promise::Claims), RUNS, CATCHES);
     if rare.is_empty() {
         return None;
@@ -197,12 +201,16 @@ pub fn judge_catch(suite: Suite, duty: Duty, board: usize) -> Result<Tally, Stri
     {
         return Err(why_it_survived(tally));
     }
-    let objects = |run| (suite.check)(&suite.correct_history(run)).is_err();
-    let is_false_alarm = |history: Vec<_>| duty.false_alarm(suite.check, &history).is_some();
-    if (0..CORRECT_RUNS).any(objects) || duty.small_histories().any(is_false_alarm) {
+    if raises_false_alarm(suite, duty) {
         return Err(duty.does_not_count());
     }
     result
+}
+
+fn raises_false_alarm(suite: Suite, duty: Duty) -> bool {
+    let objects = |run| (suite.check)(&suite.correct_history(run)).is_err();
+    let is_false_alarm = |history: Vec<_>| duty.false_alarm(suite.check, &history).is_some();
+    (0..CORRECT_RUNS).any(objects) || duty.small_histories().any(is_false_alarm)
 }
 
 /// Says which part of the suite to work on, and nothing about the mistake.
