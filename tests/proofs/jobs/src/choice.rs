@@ -83,6 +83,8 @@ fn reason_in_pull_request(changes: &Changes, job: &Job) -> Option<String> {
 fn reason_in_release(changes: Option<&Changes>, job: &Job) -> Option<String> {
     match changes {
         _ if matches!(job.kind, Kind::Gate | Kind::Occasional) => None,
+        // Without a subject, it isn't about any of the changes, even if its row is new.
+        Some(_) if job.kind != Kind::Quick && !job.required && job.subject.is_empty() => None,
         Some(changes) if !job.required => reason_in_pull_request(changes, job),
         _ => Some("every release needs it".into()),
     }

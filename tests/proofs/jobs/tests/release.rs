@@ -139,6 +139,17 @@ fn a_release_needs_the_required_jobs_and_those_about_its_changes() {
 }
 
 #[test]
+fn a_new_job_without_a_subject_is_left_to_the_weekly_run() {
+    let repository = after_a_release();
+    let new = r#"job = [
+    { name = "links", kind = "full", about = "", run = ["true"] },
+    { name = "d", kind = "full", about = "", run = ["true"], subject = ["d.rs"] },"#;
+    commit_file(&repository, FILE, &WITH_WEEKLY_JOBS.replace("job = [", new));
+    assert_eq!(started(&repository, ""), "d quick required");
+    repository.expect("--release", 0, "links has no recorded pass");
+}
+
+#[test]
 fn listing_an_older_commit_as_released_forgets_no_change_and_no_pass() {
     let repository = after_a_release();
     commit_file(&repository, "b.rs", "");
