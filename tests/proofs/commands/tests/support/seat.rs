@@ -104,7 +104,10 @@ impl Seat {
 
     /// Waits for a question in `cargo lab`, and types up to three letters and Enter.
     pub fn answer(&mut self, answer: &str) {
-        self.wait_for("[y/N] ");
+        let shown = self.wait_for("[y/N] ");
+        // A question that wraps is left on the screen once more for each letter.
+        let (_, row) = shown.rsplit_once("\x1b[K").unwrap();
+        assert!(row.len() + "yes".len() < 80, "`{row}` is too long");
         for (at, key) in answer.bytes().enumerate() {
             self.press(key);
             self.wait_for(&format!("[y/N] {}", &answer[..=at]));
