@@ -53,6 +53,12 @@ impl Position {
     }
 }
 
+/// Whether the learner was on the short course when the runner last stored its results.
+pub fn is_on_short_course(root: &Path) -> bool {
+    let json = fs::read_to_string(root.join(".lab/results.json")).unwrap_or_default();
+    String::from_iter(json.split_whitespace()).contains(r#""short":true"#)
+}
+
 /// The field `current` of a stored file: `{"lab": "lock", "stage": 2}`.
 fn stored(json: &str) -> Option<(String, u32)> {
     let json: String = json.split_whitespace().collect();

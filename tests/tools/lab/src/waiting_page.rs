@@ -5,7 +5,7 @@
 //! answers instead, the page opens the chapter there.
 
 use crate::html::escape;
-use crate::position::Position;
+use crate::position::{self, Position};
 use std::fs;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpListener, TcpStream};
@@ -155,12 +155,20 @@ fn page(root: &Path, progress: &str) -> String {
         .as_ref()
         .map_or("README.md".into(), Position::chapter);
     let in_book = address_in_book(position.as_ref());
-    let text = fs::read_to_string(root.join(&chapter)).unwrap_or_default();
-    let [progress, chapter, in_book, text] = [progress, &chapter, &in_book, &text].map(escape);
+    // On the short course, the learner has to meet the bug before the chapter explains it.
+    let (advice, text) = match position::is_on_short_course(root) {
+        true => ("press i in the terminal to read your task".into(), None),
+        false => (
+            format!("here's the text of {chapter}"),
+            fs::read_to_string(root.join(&chapter)).ok(),
+        ),
+    };
+    let text = text.unwrap_or_default();
+    let [progress, advice, in_book, text] = [progress, &advice, &in_book, &text].map(escape);
     format!(
         include_str!("waiting_page.html"),
         progress = progress,
-        chapter = chapter,
+        advice = advice,
         in_book = in_book,
         text = text
     )

@@ -227,6 +227,9 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         r#"{"version": 1, "current": {"lab": "toy", "stage": 1}}"#,
     );
     assert!(progress().contains("\r\n\r\n/toy/1-sum.html\n"));
+    workbook.write(".lab/results.json", r#"{"version": 1, "short": true}"#);
+    let page = get("/", address);
+    assert!(page.contains("press i") && page.contains("<pre></pre>"));
     assert!(get("/", "example.org").starts_with("HTTP/1.1 403"));
     drop(gate);
     assert_eq!(lines.next().unwrap(), "lab-learn got --port 0");

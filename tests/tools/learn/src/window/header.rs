@@ -77,6 +77,9 @@ impl Window<'_> {
                 format!("{address}{}{beside}", self.page())
             }
             Some(State::Failed(why)) => why.clone(),
+            _ if !self.workbook.steps.is_empty() => {
+                "building; for now, press i to read your task".into()
+            }
             _ => match self.waiting_address() {
                 Some(address) if self.workbook.hunt.is_none() => {
                     format!("building; for now, read the chapter at {address}")
