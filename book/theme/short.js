@@ -29,7 +29,7 @@
     .flatMap((id) => fullOrder.filter((element) => element.contains(document.getElementById(id))));
   const shortOrder = reordered();
   let order = fullOrder;
-  /** The furthest index in `shortOrder` that an address has named. */
+  /** How far into `shortOrder` the reader has come. */
   let reached = 0;
   const sections = all('main > :is(h2, h3):is(.lent, .optional, .full-only)').map((heading) => ({
     heading,
@@ -170,6 +170,11 @@
     if (isShort === root.matches('.short')) return;
     choose(isShort);
     if (end) openTarget()?.scrollIntoView();
+  });
+  // Once the step's tests pass, the rest of the page has nothing left to give away.
+  addEventListener('lab-stage-done', () => {
+    reached = shortOrder.length;
+    drawFolds();
   });
   addEventListener('hashchange', () => end && root.matches('.short') && openTarget()?.scrollIntoView());
   addEventListener('beforeprint', () => arrange(fullOrder));

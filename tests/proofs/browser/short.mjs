@@ -55,6 +55,12 @@ export async function shortCourse(book) {
     assert.match(await text(), /Task 2\.2: try[^]*just happened[^]*Task 2\.2: store[^]*Task 2\.7: try[^]*just happened[^]*Task 2\.7: commit/);
     must(await nextStep.isVisible(), 'the next step is not offered at the end');
   });
+  await check('short: a step that the runner reports as done is open to its end', async () => {
+    await visit('raft/2-replication.html');
+    must(!(await page.locator('.short-end').isVisible()), 'the page is already open');
+    await page.evaluate(() => dispatchEvent(new Event('lab-stage-done')));
+    must(await page.locator('.short-end').isVisible(), 'the page still ends at the obvious version');
+  });
   await check('short: the full view and paper get the order of the chapter back', async () => {
     const tasks = () => page.locator('h3[id^="task-2"]').evaluateAll((all) => all.slice(0, 3).map((one) => one.id.slice(5, 7)).join());
     assert.equal(await tasks(), '22,21,24');

@@ -80,6 +80,8 @@
     markMap(all.done || [], all.current);
     if (lobby) return summary(all.short ? undefined : (all.labs || []).find((o) => o.lab === lobby));
     if (!here) return;
+    const isHere = (/** @type {Place} */ one) => one.lab === here.lab && one.stage === here.stage;
+    if (all.done?.some(isHere)) dispatchEvent(new Event('lab-stage-done'));
     place(here, all.current);
     const lab = (all.labs || []).find((o) => o.lab === here.lab);
     const stage =
@@ -105,7 +107,6 @@
     box.classList.toggle('ls-green', green);
     // The learner's own tests add points; the graded ones alone open the stage's hints.
     const graded = tests.filter((t) => !t.name.startsWith('mine::'));
-    const isHere = (/** @type {Place} */ one) => one.lab === here.lab && one.stage === stage.stage;
     done = all.done ? all.done.some(isHere) : graded.length > 0 && graded.every((t) => t.verdict === 'passed');
     free = Boolean(all.free_hints);
     if (!button.dataset.sure) button.textContent = label();
