@@ -9,7 +9,7 @@ import { THEMES, check, finish, must, open } from './harness.mjs';
 import { fallbacks, loading, survival } from './live/delivery.mjs';
 import { drawsFigure } from './live/figures.mjs';
 import { links, otherReaders, reacts, timeAndKeys } from './live/pictures.mjs';
-import { helps, solves, tellsItsStory } from './live/puzzles.mjs';
+import { helps, saysWhatIsLeft, solves, tellsItsStory } from './live/puzzles.mjs';
 import { liveRuns, serve } from './live/site.mjs';
 import { playsToy, toyFallbacks } from './live/toys.mjs';
 
@@ -33,6 +33,7 @@ for (const run of figures) await drawsFigure(site.url(run.page), run);
 const page = await open('about:blank', { reducedMotion: 'reduce', viewport: { width: 800, height: 900 } });
 for (const run of puzzles) await solves(page, site.url(run.page), run);
 for (const run of puzzles) await tellsItsStory(site.url(run.page), run);
+for (const run of puzzles) await saysWhatIsLeft(site.url(run.page), run);
 if (puzzles.length) await helps(site.url(puzzles[0].page), puzzles[0]);
 for (const run of toys) await playsToy(page, site.url(run.page), run);
 if (toys.length) await toyFallbacks(given.site, toys);

@@ -1,5 +1,5 @@
 // The frame of a puzzle: its goal, a hint, "Show me", and then the same moves without the bug.
-/** @import {About, Puzzle, Run, Scene, Story} from './types.js' */
+/** @import {About, Frame, Puzzle, Run, Scene, Story} from './types.js' */
 /** @import {Picture, Setting} from './picture.js' */
 import { clicked, html, patch } from './html.js';
 import { icon } from './icons.js';
@@ -8,6 +8,13 @@ import { clock, kindOfMove, shortName, timeOf } from './moves.js';
 /** @type {(command: string, name: string, label: string, main?: boolean) => import('./html.js').Markup} */
 export const button = (command, name, label, main) =>
   html`<button type="button" data-do="${command}" class="${main && 'lv-main'}">${icon(name)}${label}</button>`;
+
+/** A fault that's still in effect. Ending it is often the last move of a solution. @param {Frame} frame */
+const looseEnd = ({ messages, nodes }) => {
+  if (messages.some(({ state }) => state === 'held')) return 'A message is still being held.';
+  const stopped = nodes.find(({ state }) => state === 'down' || state === 'paused');
+  return stopped && `${stopped.name[0].toUpperCase()}${stopped.name.slice(1)} is still ${stopped.state}.`;
+};
 
 /** @implements {Setting} */
 export class PuzzleSetting {
@@ -192,7 +199,7 @@ This breaks the invariant <i>${shortName(invariant)}</i>. ${lesson}</p>`;
     if (playback.ended) return ['missed', html`<p>The run ended before you reached the goal. ${holds}</p>${again}`];
     if (shown) return ['showing', caption ?? html`<p>Here’s one solution.</p>`];
     if (frame.now > puzzle.until) {
-      const advice = html`<p>You haven’t reached the goal yet. Try another move, or start over.</p>`;
+      const advice = html`<p>You haven’t reached the goal yet. ${looseEnd(frame)} Try another move, or start over.</p>`;
       return ['open', html`${caption ?? advice}${again}`];
     }
     const [next] = this.movesLeft(run),

@@ -51,6 +51,25 @@ export function solves(page, url, run) {
   });
 }
 
+// How many moves of the solution the reader makes before getting stuck, and what the puzzle has to say then.
+const STUCK = {
+  'late-write': [1, 'A message is still being held.'],
+  'broken-promise': [1, 'Bank A is still down.'],
+  'figure-8': [2, 'Click S3, and fire its election timer.'],
+};
+
+export async function saysWhatIsLeft(url, run) {
+  if (!STUCK[run.puzzle]) return;
+  const [made, advice] = STUCK[run.puzzle];
+  await check(`${run.lab}, ${run.puzzle}: a reader who stops short of the goal is told what's left`, async () => {
+    const reader = await Reader.at(url, run), { solution } = await puzzleOf(reader.page, run);
+    await play(reader, solution.slice(0, made));
+    await reader.press('Play');
+    await reader.find('.lv-outcome').getByText(advice).waitFor();
+    await reader.close();
+  });
+}
+
 // The buttons of a guided puzzle, and a part of each caption that they must lead through.
 const STORIES = {
   invoice: [['Pause machine A', 'Resume machine A'], ['holds the lock', 'is frozen', 'has expired', 'still due', 'B sent invoice 4711', 'still acts as the holder']],

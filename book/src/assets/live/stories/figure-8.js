@@ -2,6 +2,7 @@
 /** @import {Drawing, Node, Snapshot, Story} from '../types.js' */
 import { html } from '../html.js';
 import { chip, nothing } from '../labs/parts.js';
+import { timeOf } from '../moves.js';
 
 /** @type {(node: Node) => number[]} */
 const termsOf = ({ view }) => (view?.log ?? []).map((/** @type {string} */ entry) => parseInt(entry.slice(1), 10));
@@ -29,15 +30,18 @@ const adapt = (raft) => ({
 });
 
 /** @type {Story['caption']} */
-const caption = ({ nodes }) => {
+const caption = ({ nodes, run, now }) => {
   const [s1, s2, s3] = nodes,
     { role, current_term: term } = s3.view;
   if (nodes.map(termsOf).join(' ') !== '2 2 3' || s2.state !== 'up') return undefined;
   if (s3.state === 'down')
     return s1.state === 'down' ? 'S2 still has e2, but S3 has a rival entry, e3.' : 'Is e2 safe, even if S1 crashes?';
   if (role === 'Leader') return 'S3 is the leader and will replace e2 with e3.';
-  if (role !== 'Candidate') return 'S3 is back. It has e3, but not e2.';
-  if (term < 5) return 'Term 4 already had a leader, so nobody votes for S3.';
+  // No timer fires by itself here, so a reader who left the story's buttons has to fire one.
+  const willFire = run.moves.some((move) => move.includes(' fire 3') && timeOf(move) > now);
+  const advice = willFire ? '' : ' Click S3, and fire its election timer.';
+  if (role !== 'Candidate') return `S3 is back. It has e3, but not e2.${advice}`;
+  if (term < 5) return `Term 4 already had a leader, so nobody votes for S3.${advice}`;
   return `S3 retries in term ${term}. Its e3 is newer than e2, so S2 may vote for it.`;
 };
 
