@@ -105,6 +105,8 @@ export default {
   legend: (frame) =>
     html`${logLegend(start(frame), {
       position: 'offset',
+      // A consumer commits offsets, so the word would have two meanings next to a group.
+      filled: isReplicated(frame) ? 'committed' : 'readable',
       mark: 'high watermark',
       more: isReplicated(frame) ? 'Numbers are leader epochs.' : 'Each number is an order.',
     })}${newestCall(frame)}`,

@@ -107,14 +107,14 @@ export const logRow = (entryAt, { start, uncommitted, unit, spoken }) => {
 
 /**
  * The positions below the rows of logs, and what the cells mean.
- * @type {(start: number, words: {position: string, mark: string, more: string}) => Markup}
+ * @type {(start: number, words: {position: string, filled: string, mark: string, more: string}) => Markup}
  */
 export const logLegend = (start, words) => {
   const positions = Array.from({ length: WINDOW }, (_, i) => html`<span>${start + i}</span>`);
-  const committed = html`<span><i class="cl-entry cl-hue1 cl-committed"></i>committed</span>`;
+  const filled = html`<span><i class="cl-entry cl-hue1 cl-committed"></i>${words.filled}</span>`;
   const axis = html`<span>${words.position}</span><div class="cl-log">${positions}</div>`;
   return html`<div class="cl-axis" aria-hidden="true">${axis}</div>
-<p class="cl-key">${committed}<span><i class="cl-entry cl-hue1"></i>not yet</span>
+<p class="cl-key">${filled}<span><i class="cl-entry cl-hue1"></i>not yet</span>
 <span><b></b>${words.mark}</span><span>${words.more}</span></p>`;
 };
 

@@ -5,7 +5,12 @@ import { calls, logLegend, logRow, newestCall, nothing, timer, windowStart } fro
 
 /** @type {Record<string, string>} */
 const ROLES = { Follower: 'follower', PreCandidate: 'pre-vote', Candidate: 'candidate', Leader: 'leader' };
-const LEGEND = { position: 'index', mark: 'commit index', more: 'Numbers are terms. A ring is an election timer.' },
+const LEGEND = {
+    position: 'index',
+    filled: 'committed',
+    mark: 'commit index',
+    more: 'Numbers are terms. A ring is an election timer.',
+  },
   WITHOUT_RINGS = { ...LEGEND, more: 'Numbers are terms.' };
 
 /** A server of the store has a Raft inside. @type {(node: Node) => any} */

@@ -23,11 +23,14 @@ const coordinator = (node, frame) => {
       const word = vote ? ({ No: 'no', Yes: 'yes' }[String(vote)] ?? 'read') : '?';
       return html`<span class="cl-vote${vote && ` cl-vote-${vote}`}">${letter(id)} ${word}</span>`;
     });
+  // While the node waits for its disk, its view is from before the last vote.
+  const progress = (/** @type {any} */ one) =>
+    node.state === 'syncing' ? nothing('deciding') : html`${nothing('votes')}${votes(one)}`;
   const rows = [
     ...committed.map((/** @type {any} */ one) =>
       line(transaction(one.gid, 'cl-filled'), html`<b>commit</b> → ${one.unacknowledged.map(letter).join(', ')}`),
     ),
-    ...undecided.map((/** @type {any} */ one) => line(transaction(one.gid), html`${nothing('votes')}${votes(one)}`)),
+    ...undecided.map((/** @type {any} */ one) => line(transaction(one.gid), progress(one))),
   ];
   return {
     icon: 'flag',
