@@ -103,8 +103,9 @@ fn follower_case(
     let sent = follower.hear(S1, msg);
     let (after, proven) = figure_2(log, leader, prev, n);
     let case = || {
+        let noun = if n == 1 { "entry" } else { "entries" };
         format!(
-            "a follower with log {log:?} receives {n} entries after index {prev} from a leader \
+            "a follower with log {log:?} receives {n} {noun} after index {prev} from a leader \
              with log {leader:?} and commit index {commit}"
         )
     };
