@@ -125,6 +125,7 @@ fn answer_text(reply: &GroupReply) -> String {
         }
         GroupReply::Joined { generation, .. } => format!("joined · generation {generation}"),
         GroupReply::Synced { .. } => "your partitions".into(),
+        GroupReply::Offsets(offsets) if offsets.is_empty() => "none yet".into(),
         GroupReply::Offsets(offsets) => {
             let offsets: Vec<_> = offsets.iter().map(|(p, o)| format!("{p} → {o}")).collect();
             format!("committed: {}", offsets.join(", "))
