@@ -5,7 +5,7 @@ use crate::chapter::Chapter;
 use crate::command_line::CommandLine;
 use crate::commands::Program;
 use crate::error::Error;
-use crate::position::Position;
+use crate::position::{self, Position};
 use crate::program::Build;
 use crate::style::{self, Color, paint};
 use crate::waiting_page::{OPENED, WaitingPage};
@@ -27,7 +27,11 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
         .flatten();
     let address = page.as_ref().map(WaitingPage::address);
     if has_book || line.command.name == "watch" {
-        show_position(root, Position::current(root), address.as_deref());
+        match position::is_on_short_course(root) {
+            // The full chapter would give the step's bug away.
+            true => show_position(root, None, None),
+            false => show_position(root, Position::current(root), address.as_deref()),
+        }
     } else if let Some(position) = chosen_start(root, line) {
         show_position(root, Some(position), None);
     }

@@ -157,7 +157,10 @@ fn page(root: &Path, progress: &str) -> String {
     let in_book = address_in_book(position.as_ref());
     // On the short course, the learner has to meet the bug before the chapter explains it.
     let (advice, text) = match position::is_on_short_course(root) {
-        true => ("press i in the terminal to read your task".into(), None),
+        true => (
+            "watch the terminal. Once it shows your step, press i there to read your task".into(),
+            None,
+        ),
         false => (
             format!("here's the text of {chapter}"),
             fs::read_to_string(root.join(&chapter)).ok(),
