@@ -25,7 +25,7 @@ const coordinator = (node, frame) => {
     });
   // While the node waits for its disk, its view is from before the last vote.
   const progress = (/** @type {any} */ one) =>
-    node.state === 'syncing' ? nothing('deciding') : html`${nothing('votes')}${votes(one)}`;
+    node.state === 'syncing' ? nothing('in progress') : html`${nothing('votes')}${votes(one)}`;
   const rows = [
     ...committed.map((/** @type {any} */ one) =>
       line(transaction(one.gid, 'cl-filled'), html`<b>commit</b> → ${one.unacknowledged.map(letter).join(', ')}`),

@@ -36,7 +36,7 @@ impl<'w> Window<'w> {
         if self.short_offer(&progress)?.is_empty() {
             self.show_keys();
         } else {
-            let text = "This fills in most tasks until you switch back. Go ahead?";
+            let text = "Start the short course? It fills in most tasks for now.";
             self.ask(text, Action::BeginShortCourse);
         }
         Ok(())

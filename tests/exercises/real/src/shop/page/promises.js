@@ -35,7 +35,7 @@ export function drawPromises({ findings, tally, selling }) {
       note,
       findings.settled
         ? 'The shop is idle, so we also check that it has caught up.'
-        : 'Once every process has been running for six seconds without an order, we check that the shop has caught up.',
+        : 'After six seconds with no orders and no process killed or paused, we check that the shop has caught up.',
     );
 }
 
