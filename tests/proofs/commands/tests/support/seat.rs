@@ -106,7 +106,7 @@ impl Seat {
     pub fn answer(&mut self, answer: &str) {
         let shown = self.wait_for("[y/N] ");
         // A question that wraps is left on the screen once more for each letter.
-        let (_, row) = shown.rsplit_once("\x1b[K").unwrap();
+        let row = shown.rsplit("\x1b[K").next().unwrap();
         assert!(row.len() + "yes".len() < 80, "`{row}` is too long");
         for (at, key) in answer.bytes().enumerate() {
             self.press(key);
