@@ -130,7 +130,7 @@ fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result
 fn list(workbook: &Workbook, lab: &Lab, file: &str) -> Result<Vec<Mutant>, Error> {
     let missing = |why: &str| {
         Error::Environment(format!(
-            "cargo-mutants finds no changes ({why}): install it with `cargo install cargo-mutants`"
+            "cargo-mutants didn't list any changes ({why}). If it isn't installed, `cargo jobs --missing mutants` shows how to install it"
         ))
     };
     let output = cargo::cargo()
