@@ -36,8 +36,9 @@ Or run nothing, and print this of the chosen jobs, or of all:
   --inputs       the files that they are about, which are not all that they read
   --missing      how to install what they lack: `apt PACKAGES` or `sh COMMAND`
 
-Or update tests/proofs/job-times.txt from this clone's passes:
-  --write-times
+Or copy passes between this clone and tests/proofs/job-times.txt:
+  --write-times  update that file from this clone's passes
+  --read-times   take its passes for the jobs that this clone hasn't run
 
 Exit code: 0 all passed, 1 a job failed, 2 wrong usage, 3 a job did not run.
 ";
@@ -51,6 +52,7 @@ pub enum Action {
     Inputs,
     Missing,
     WriteTimes,
+    ReadTimes,
     Help,
 }
 
@@ -97,6 +99,7 @@ impl Args {
                 Long("inputs") => args.action = Action::Inputs,
                 Long("missing") => args.action = Action::Missing,
                 Long("write-times") => args.action = Action::WriteTimes,
+                Long("read-times") => args.action = Action::ReadTimes,
                 Long("help") | Short('h') => args.action = Action::Help,
                 _ => return Err(argument.unexpected()),
             }

@@ -1,7 +1,7 @@
 //! What has changed since a commit, and which jobs are about it.
 
 use crate::git;
-use crate::table::{self, Job, Table};
+use crate::table::{Job, Table};
 use lab::error::Error;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -17,8 +17,7 @@ impl Changes {
     /// Compares the working tree with `commit`.
     pub fn since(root: &Path, commit: &str) -> Result<Changes, Error> {
         let files = git::changed(root, commit)?;
-        let text = git::content(root, commit, table::FILE).unwrap_or_default();
-        let earlier = Table::parse(&String::from_utf8_lossy(&text)).unwrap_or_default();
+        let earlier = Table::at(root, commit);
         Ok(Changes { files, earlier })
     }
 

@@ -46,6 +46,24 @@ impl History {
     }
 }
 
+/// Copies the committed passes into this clone's records, and returns how many it copied.
+///
+/// It skips jobs that this clone has started itself, and passes at commits that it doesn't have.
+pub fn restore(root: &Path, passes: &Passes) -> Result<usize, Error> {
+    let mut count = 0;
+    for (name, pass) in committed(root)? {
+        // We record the job as it was defined then, so the pass won't count if its row has changed.
+        let table = Table::at(root, &pass.commit);
+        if let Some(job) = table.job(&name)
+            && !passes.has_record(job)
+        {
+            passes.insert(job, &pass)?;
+            count += 1;
+        }
+    }
+    Ok(count)
+}
+
 fn committed(root: &Path) -> Result<BTreeMap<String, Pass>, Error> {
     let path = root.join(FILE);
     let text = match fs::read_to_string(&path) {

@@ -7,7 +7,7 @@ mod report;
 use args::{Action, Args};
 use lab::error::{self, Error};
 use lab::style::put;
-use lab_jobs::history::History;
+use lab_jobs::history::{self, History};
 use lab_jobs::machine::Machine;
 use lab_jobs::passes::{Passes, Tested};
 use lab_jobs::run::{Runner, Verdict};
@@ -38,6 +38,10 @@ fn execute(args: &Args) -> Result<u8, Error> {
     match args.action {
         Action::Run => code = run(args, &table, &machine, &passes, &jobs)?,
         Action::WriteTimes => History::read(&root, &table, &passes)?.write(&root)?,
+        Action::ReadTimes => {
+            let count = history::restore(&root, &passes)?;
+            put(&format!("passes taken from {}: {count}\n", history::FILE));
+        }
         Action::Help => put(args::HELP),
         Action::Names => jobs.iter().for_each(|job| put(&format!("{}\n", job.name))),
         Action::Missing => print_missing(&table, &machine, &jobs),

@@ -5,7 +5,7 @@ use crate::table::Job;
 use lab::error::Error;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::{env, fmt, fs, io};
+use std::{env, fmt, fs};
 
 /// What a run of jobs tests.
 #[derive(PartialEq, Eq)]
@@ -79,6 +79,7 @@ pub struct Passes {
     pub candidate: Option<String>,
     root: PathBuf,
     /// Has a file for each job that has passed: a line with the [`Pass`], and then the job's row.
+    /// The file is empty if the job's last run didn't pass.
     folder: PathBuf,
 }
 
@@ -127,14 +128,17 @@ impl Passes {
         let Tested::Commit(commit) = &self.tested else {
             return Ok(());
         };
-        fs::create_dir_all(&self.folder).map_err(Error::file("create", &self.folder))?;
-        let path = self.folder.join(&job.name);
         let pass = Pass {
             commit: commit.clone(),
             date: today()?,
             seconds,
         };
-        fs::write(&path, format!("{pass}\n{}", row(job))).map_err(Error::file("write", &path))
+        self.insert(job, &pass)
+    }
+
+    /// Makes `pass` the job's last pass.
+    pub fn insert(&self, job: &Job, pass: &Pass) -> Result<(), Error> {
+        self.write(job, &format!("{pass}\n{}", row(job)))
     }
 
     /// Deletes the job's pass, if the run tests a commit.
@@ -142,11 +146,13 @@ impl Passes {
         let Tested::Commit(_) = self.tested else {
             return Ok(());
         };
-        let path = self.folder.join(&job.name);
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-            result => result.map_err(Error::file("remove", &path)),
-        }
+        // The file stays. Otherwise `--read-times` would hide a failure behind an older pass.
+        self.write(job, "")
+    }
+
+    /// Whether this clone has a record of the job, even of a run that failed or was stopped.
+    pub fn has_record(&self, job: &Job) -> bool {
+        self.folder.join(&job.name).exists()
     }
 
     /// The job's recorded pass, whether or not it counts. `None` if the record is missing, incomplete, or for another row.
@@ -154,6 +160,12 @@ impl Passes {
         let text = fs::read_to_string(self.folder.join(&job.name)).ok()?;
         let (pass, recorded_row) = text.split_once('\n')?;
         Pass::parse(pass).filter(|_| recorded_row == row(job))
+    }
+
+    fn write(&self, job: &Job, text: &str) -> Result<(), Error> {
+        fs::create_dir_all(&self.folder).map_err(Error::file("create", &self.folder))?;
+        let path = self.folder.join(&job.name);
+        fs::write(&path, text).map_err(Error::file("write", &path))
     }
 }
 

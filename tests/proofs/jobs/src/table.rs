@@ -1,5 +1,6 @@
 //! Reads the job table.
 
+use crate::git;
 use lab::error::Error;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -100,6 +101,12 @@ impl Table {
         let path = root.join(FILE);
         let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
         Table::parse(&text).map_err(|why| Error::Usage(format!("{FILE}: {why}")))
+    }
+
+    /// The table as of `commit`. It's empty if git doesn't have it, or if it can't be parsed.
+    pub fn at(root: &Path, commit: &str) -> Table {
+        let text = git::content(root, commit, FILE).unwrap_or_default();
+        Table::parse(&String::from_utf8_lossy(&text)).unwrap_or_default()
     }
 
     /// The table in `text`, or what is wrong with it.

@@ -3,6 +3,7 @@
 use crate::repository::Repository;
 use lab_jobs::history;
 use lab_jobs::table::FILE;
+use std::fs;
 
 const TABLE: &str = r#"job = [
     { name = "{}", each = ["a", "b", "c"], kind = "full", required = true, about = "", run = ["sh {}.sh"], subject = ["{}.sh"] },
@@ -111,6 +112,55 @@ fn a_pass_with_uncommitted_changes_or_settings_does_not_count() {
         repository.expect(&format!("{setting} --release"), 3, "is set");
     }
     assert_eq!(started(&repository, ""), "a b c");
+}
+
+/// Passes every job at the tag `candidate` and commits the times. Then it deletes the records,
+/// which a new clone wouldn't have. From then on, `b` fails if `target/broken` exists.
+fn with_only_committed_passes() -> Repository {
+    let repository = with_b("test ! -e target/broken");
+    repository.git("tag --no-sign candidate");
+    assert_eq!(started(&repository, ""), "a b c");
+    repository.jobs("--write-times", 0);
+    repository.commit();
+    fs::remove_dir_all(repository.root().join(".git/jobs-passed")).unwrap();
+    repository
+}
+
+#[test]
+fn committed_passes_do_not_count_until_they_are_read() {
+    let repository = with_only_committed_passes();
+    assert_eq!(started(&repository, "--candidate candidate"), "a b c");
+}
+
+#[test]
+fn a_restored_pass_counts_unless_its_subject_changed_or_the_candidate_is_later() {
+    let repository = with_only_committed_passes();
+    commit_file(&repository, "c.sh", "true");
+    repository.expect("--read-times", 0, "job-times.txt: 3");
+    assert_eq!(started(&repository, "--candidate candidate"), "c");
+    assert_eq!(started(&repository, "--candidate HEAD"), "a b");
+}
+
+#[test]
+fn a_restored_pass_does_not_count_for_a_changed_row() {
+    let repository = with_only_committed_passes();
+    commit_file(&repository, FILE, &TABLE.replace("sh {}", "sh -e {}"));
+    repository.jobs("--read-times", 0);
+    assert_eq!(started(&repository, "--candidate candidate"), "a b c");
+}
+
+#[test]
+fn reading_the_times_does_not_hide_a_failure() {
+    let repository = with_only_committed_passes();
+    repository.write("target/broken", "");
+    repository.jobs("b", 1);
+    repository.expect("--read-times", 0, "job-times.txt: 2");
+    repository.expect("--release --candidate candidate", 1, "2 passed, 1 failed");
+}
+
+#[test]
+fn a_pass_at_an_unknown_commit_is_not_restored() {
+    after_a_release().expect("--read-times", 0, "job-times.txt: 0");
 }
 
 const WITH_WEEKLY_JOBS: &str = r#"job = [
