@@ -1,19 +1,11 @@
 //! People keep links to the book and commands that name a test, so the anchors and the test names of a release have to stay.
 
-use crate::support::Said;
+use crate::release::git_in;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Stage;
 use lab_core::workbook::verdict::as_name;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::process::Command;
-
-fn git(folder: &Path, arguments: &[&str]) -> String {
-    let mut git = Command::new("git");
-    let said = Said::of(git.current_dir(folder).args(arguments).output().unwrap());
-    said.ends_with(0);
-    said.out
-}
 
 fn root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..")
@@ -28,8 +20,8 @@ fn last_release(name: &str) -> PathBuf {
         fs::remove_dir_all(&released).unwrap();
     }
     let place = released.to_str().unwrap();
-    git(&root(), &["clone", "--shared", "--no-checkout", ".", place]);
-    git(&released, &["checkout", commit]);
+    git_in(&root(), &["clone", "--shared", "--no-checkout", ".", place]);
+    git_in(&released, &["checkout", commit]);
     released
 }
 
@@ -37,7 +29,7 @@ fn last_release(name: &str) -> PathBuf {
 #[ignore = "needs the repository's history"]
 fn each_anchor_of_the_last_release_is_still_on_its_page() {
     let released = last_release("released-anchors");
-    let pages = git(
+    let pages = git_in(
         &released,
         &["ls-files", "book/src/*.md", ":!book/src/assets"],
     );

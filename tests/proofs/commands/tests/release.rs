@@ -2,6 +2,7 @@
 
 use crate::support::Copy;
 use std::fs;
+use std::path::Path;
 use std::process::Command;
 
 const OLD_FILES: [&str; 4] = [
@@ -12,8 +13,12 @@ const OLD_FILES: [&str; 4] = [
 ];
 
 pub fn git(copy: &Copy, words: &[&str]) -> String {
+    git_in(&copy.root, words)
+}
+
+pub fn git_in(folder: &Path, words: &[&str]) -> String {
     let output = Command::new("git")
-        .current_dir(&copy.root)
+        .current_dir(folder)
         .args(["-c", "user.name=A", "-c", "user.email=a@example.org"])
         .args(words)
         .output()
