@@ -172,7 +172,7 @@ fn p_opens_the_failure_in_the_book() {
     seat.wait_for("/replay.html   (open it in a browser)");
     assert!(copy.read(".lab/traces/last.json").contains("T-I2 Order"));
     seat.press(b'q');
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
 }
 
 #[test]

@@ -126,7 +126,7 @@ fn a_second_computer_says_how_to_get_the_points_back_until_they_are_back() {
     let mut seat = crate::support::seat::Seat::of(copy.command("watch"));
     assert!(seat.wait_for("q quit").contains(ADVICE));
     seat.press(b'q');
-    assert!(seat.child.wait().unwrap().success());
+    assert!(seat.wait_for_exit().success());
     copy.lab("list").has(ADVICE);
     copy.lab("grade toy");
     assert!(!copy.lab("list").has("2 of 3 stages").out.contains(ADVICE));

@@ -48,7 +48,7 @@ fn a_learner_saves_asks_goes_on_and_quits() {
     seat.wait_for("10 of 10 points");
     assert!(!seat.is_as_before(), "keys come one by one");
     seat.press(b'q');
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
     assert!(seat.is_as_before(), "the terminal is mended");
 }
 
@@ -82,7 +82,7 @@ fn ctrl_c_ends_with_130_also_during_a_test_and_leaves_nothing_running() {
         let _ = seat.screen.recv_timeout(Duration::from_millis(20));
     }
     seat.press(3);
-    assert_eq!(seat.child.wait().unwrap().code(), Some(130));
+    assert_eq!(seat.wait_for_exit().code(), Some(130));
     assert!(seat.is_as_before());
     assert!(!is_testing(&copy));
 }
@@ -113,7 +113,7 @@ fn what_does_not_compile_gets_the_compilers_words_and_ours_below() {
     copy.write("labs/toy/src/lib.rs", &good);
     seat.wait_for("4 tests: 4 passed");
     seat.press(b'q');
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
 }
 
 #[test]
@@ -149,12 +149,12 @@ fn the_book_is_built_beside_the_tests_and_ends_with_the_runner() {
     let shown = other.wait_for("/toy/1-sum.html");
     assert!(!shown.contains(&address), "{shown}");
     other.press(b'q');
-    assert_eq!(other.child.wait().unwrap().code(), Some(0));
+    assert_eq!(other.wait_for_exit().code(), Some(0));
     seat.press(b'b');
     seat.wait_for(&format!("{address}/toy/1-sum.html"));
     assert!(std::net::TcpStream::connect(&address).is_ok());
     seat.press(b'q');
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
     assert!(
         std::net::TcpStream::connect(&address).is_err(),
         "the book is still served"

@@ -299,7 +299,7 @@ fn a_finished_stage_offers_its_hunt() {
     let mut seat = crate::support::seat::Seat::of(copy.command("watch"));
     assert!(seat.wait_for("q quit").contains("cargo lab hunt odd-bill"));
     seat.press(b'q');
-    assert!(seat.child.wait().unwrap().success());
+    assert!(seat.wait_for_exit().success());
 }
 
 #[cfg(unix)]
@@ -330,5 +330,5 @@ fn the_window_leads_from_the_report_to_the_story() {
     seat.press(b'l');
     assert!(seat.wait_for("warm-winter").contains("solved"));
     seat.press(b'q');
-    assert!(seat.child.wait().unwrap().success());
+    assert!(seat.wait_for_exit().success());
 }

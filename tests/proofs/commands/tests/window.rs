@@ -44,7 +44,7 @@ fn goto_moves_an_open_workbook_and_it_says_so() {
     let next = seat.wait_for(END);
     assert!(!next.contains("moved"), "{next}");
     seat.press(b'q');
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
 }
 
 #[test]
@@ -61,7 +61,7 @@ fn what_was_said_of_damage_stands_on_each_screen() {
         assert!(screen.contains(said), "{screen}");
         seat.press(key);
     }
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
 }
 
 #[test]
@@ -88,6 +88,6 @@ fn the_history_stays_and_ctrl_s_and_ctrl_z_do_what_they_should() {
     assert!(!seat.has_flow_control(), "keys come one by one again");
     let ctrl_d = 4;
     seat.press(ctrl_d);
-    assert_eq!(seat.child.wait().unwrap().code(), Some(0));
+    assert_eq!(seat.wait_for_exit().code(), Some(0));
     assert!(seat.is_as_before());
 }

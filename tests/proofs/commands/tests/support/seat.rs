@@ -6,9 +6,9 @@ use std::fs::File;
 use std::io::{Read, Write};
 use std::os::unix::ffi::OsStrExt;
 use std::os::unix::process::CommandExt;
-use std::process::{Child, Command, Stdio};
+use std::process::{Child, Command, ExitStatus, Stdio};
 use std::sync::mpsc::Receiver;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 /// The last line of a screen that waits for a key.
 pub const KEYS: &str = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
@@ -80,10 +80,24 @@ impl Seat {
         }
     }
 
+    /// Waits for the program to exit. Panics with its unread output if it's still running after [`PATIENCE`].
+    pub fn wait_for_exit(&mut self) -> ExitStatus {
+        let start = Instant::now();
+        loop {
+            if let Some(status) = self.child.try_wait().unwrap() {
+                return status;
+            }
+            assert!(start.elapsed() < PATIENCE, "no exit after {}", self.seen);
+            if let Ok(more) = self.screen.recv_timeout(Duration::from_millis(20)) {
+                self.seen.push_str(&more);
+            }
+        }
+    }
+
     /// All that the program still writes before it ends.
     pub fn wait_for_the_end(&mut self) -> String {
         const END: &str = "[the program has ended]";
-        self.child.wait().unwrap();
+        self.wait_for_exit();
         self.terminal.write_all(END.as_bytes()).unwrap();
         self.wait_for(END).replace(END, "")
     }
