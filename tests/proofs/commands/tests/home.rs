@@ -150,6 +150,8 @@ fn the_book_is_built_beside_the_tests_and_ends_with_the_runner() {
     assert!(!shown.contains(&address), "{shown}");
     other.press(b'q');
     assert_eq!(other.wait_for_exit().code(), Some(0));
+    // If the book was ready before the tests, their screen repeats its address, which would pass for the answer to `b`.
+    seat.wait_for(KEYS);
     seat.press(b'b');
     seat.wait_for(&format!("{address}/toy/1-sum.html"));
     assert!(std::net::TcpStream::connect(&address).is_ok());
