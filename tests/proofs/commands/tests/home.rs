@@ -3,13 +3,9 @@
 #![cfg(unix)]
 
 use crate::support::Copy;
-#[cfg(target_os = "linux")]
-use crate::support::seat::PATIENCE;
 use crate::support::seat::{KEYS, Seat};
 use std::io::{BufRead, BufReader};
 use std::process::Stdio;
-#[cfg(target_os = "linux")]
-use std::time::Duration;
 
 #[test]
 fn a_learner_saves_asks_goes_on_and_quits() {
@@ -76,11 +72,7 @@ fn ctrl_c_ends_with_130_also_during_a_test_and_leaves_nothing_running() {
     let mut seat = Seat::of(copy.command("watch"));
     seat.wait_for("Compiling");
     // Only the tests that never end are still there after a while; any of them will do.
-    let start = std::time::Instant::now();
-    while !is_testing(&copy) {
-        assert!(start.elapsed() < PATIENCE);
-        let _ = seat.screen.recv_timeout(Duration::from_millis(20));
-    }
+    seat.wait_until("running test", |_| is_testing(&copy).then_some(()));
     seat.press(3);
     assert_eq!(seat.wait_for_exit().code(), Some(130));
     assert!(seat.is_as_before());

@@ -18,7 +18,7 @@ pub const ROWS: u16 = 24;
 /// The runner at a terminal of its own.
 pub struct Seat {
     keys: File,
-    pub screen: Receiver<String>,
+    screen: Receiver<String>,
     terminal: File,
     pub child: Child,
     seen: String,
@@ -80,18 +80,22 @@ impl Seat {
         }
     }
 
-    /// Waits for the program to exit. Panics with its unread output if it's still running after [`PATIENCE`].
-    pub fn wait_for_exit(&mut self) -> ExitStatus {
+    /// Polls until `poll` returns a value. After [`PATIENCE`], it panics with `what` and the unread output.
+    pub fn wait_until<T>(&mut self, what: &str, poll: impl Fn(&mut Child) -> Option<T>) -> T {
         let start = Instant::now();
         loop {
-            if let Some(status) = self.child.try_wait().unwrap() {
-                return status;
+            if let Some(value) = poll(&mut self.child) {
+                return value;
             }
-            assert!(start.elapsed() < PATIENCE, "no exit after {}", self.seen);
+            assert!(start.elapsed() < PATIENCE, "no {what} after {}", self.seen);
             if let Ok(more) = self.screen.recv_timeout(Duration::from_millis(20)) {
                 self.seen.push_str(&more);
             }
         }
+    }
+
+    pub fn wait_for_exit(&mut self) -> ExitStatus {
+        self.wait_until("exit", |child| child.try_wait().unwrap())
     }
 
     /// All that the program still writes before it ends.
