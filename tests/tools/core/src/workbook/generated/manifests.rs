@@ -20,9 +20,6 @@ unused_must_use = \"warn\"
 
 [lints.clippy]
 todo = \"allow\"
-
-[lints.cargo]
-unused_dependencies = \"allow\"
 ";
 
 /// The feature behind which a lab has its servers.
