@@ -250,8 +250,9 @@ impl Server {
 impl Primary {
     /// Answers the operations that every backup has.
     fn release(&mut self, cx: &mut Ctx<'_, Server>) {
-        let is_safe = |held: &mut Held| self.acked.values().all(|it| *it > Some(held.index));
-        while let Some(held) = self.held.pop_front_if(is_safe) {
+        let is_safe = |held: &&Held| self.acked.values().all(|it| *it > Some(held.index));
+        let safe = self.held.iter().take_while(is_safe).count();
+        for held in self.held.drain(..safe) {
             cx.ret(held.id, held.ret);
         }
     }

@@ -31,7 +31,10 @@ impl Lease {
     /// is returned only once, because this call forgets it and all earlier rounds.
     pub fn sent_at(&mut self, round: u64) -> Option<LocalTime> {
         let mut sent = None;
-        while let Some((_, at)) = self.rounds.pop_front_if(|(r, _)| *r <= round) {
+        while let Some(&(oldest, at)) = self.rounds.front()
+            && oldest <= round
+        {
+            self.rounds.pop_front();
             sent = Some(at);
         }
         sent

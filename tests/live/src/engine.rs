@@ -212,7 +212,9 @@ impl Engine {
         if self.worlds.len() == WORLDS {
             self.worlds.remove(0);
         }
-        Ok(&mut *self.worlds.push_mut(world).session)
+        let index = self.worlds.len();
+        self.worlds.push(world);
+        Ok(&mut *self.worlds[index].session)
     }
 
     /// A new session of a run that is not recorded, before its first move.

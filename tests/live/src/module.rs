@@ -42,7 +42,8 @@ pub fn length() -> usize {
 fn report_panics() {
     sim::steered::install_panic_hook();
     std::panic::set_hook(Box::new(|panic| {
-        let problem = engine::panicked(panic.payload_as_str().unwrap_or_default());
+        let message = sim::internal::panic::message(panic.payload());
+        let problem = engine::panicked(message.unwrap_or_default());
         BUFFER.set(engine::text(&Answer::Error(problem)).into_bytes());
     }));
 }

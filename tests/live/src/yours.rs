@@ -31,8 +31,9 @@ pub fn main(lab: Lab, running: fn() -> u64, watch: fn()) -> io::Result<()> {
 fn record_panics(running: fn() -> u64) {
     sim::steered::install_panic_hook();
     panic::set_hook(Box::new(move |info| {
+        let message = sim::internal::panic::message(info.payload());
         let panic = sim::Panic {
-            message: info.payload_as_str().unwrap_or("no message").to_owned(),
+            message: message.unwrap_or("no message").to_owned(),
             location: info
                 .location()
                 .map(|at| format!("{}:{}", at.file(), at.line())),

@@ -105,6 +105,8 @@ pub mod grade;
 pub mod history;
 #[doc(hidden)]
 pub mod interactive;
+#[doc(hidden)]
+pub mod internal;
 pub mod judge;
 #[doc(hidden)]
 pub mod key;

@@ -224,12 +224,6 @@ pub(crate) fn tidy(place: String) -> String {
 const LONGEST: usize = 8 * 1024;
 
 fn text(payload: &(dyn std::any::Any + Send)) -> String {
-    let text = if let Some(s) = payload.downcast_ref::<&str>() {
-        (*s).to_string()
-    } else if let Some(s) = payload.downcast_ref::<String>() {
-        s.clone()
-    } else {
-        "a panic without a message".to_string()
-    };
-    cut(text, LONGEST)
+    let text = crate::internal::panic::message(payload).unwrap_or("a panic without a message");
+    cut(text.to_string(), LONGEST)
 }

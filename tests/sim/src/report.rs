@@ -2,6 +2,7 @@
 
 mod lists;
 
+use crate::internal::text::floor_char_boundary;
 use crate::key::{FaultKey, mix, parse_keys, print_keys};
 use crate::protocol::{Record, Verdict};
 use crate::scenario::{Scenario, Takeover};
@@ -21,7 +22,7 @@ const HANDLER_SECONDS: u64 = 10;
 pub(crate) fn cut(mut text: String, most: usize) -> String {
     let all = text.len();
     if all > most {
-        text.truncate(text.floor_char_boundary(most));
+        text.truncate(floor_char_boundary(&text, most));
         text += &format!(" … (truncated from {all} bytes)");
     }
     text

@@ -2,6 +2,7 @@
 
 use super::format::{Change, Detail, Splice};
 use super::parts::{Parts, entry, parts};
+use crate::internal::text::{ceil_char_boundary, floor_char_boundary};
 use std::collections::BTreeMap;
 
 /// A value of at most this number of bytes is shown whole, and not by its parts.
@@ -70,14 +71,10 @@ fn splice(offset: usize, old: &str, new: &str, found: &mut Vec<Splice>) {
         }
         found.truncate(before);
     }
-    let head = old.floor_char_boundary(
-        old.bytes()
-            .zip(new.bytes())
-            .take_while(|(a, b)| a == b)
-            .count(),
-    );
+    let starts = old.bytes().zip(new.bytes());
+    let head = floor_char_boundary(old, starts.take_while(|(a, b)| a == b).count());
     let ends = old[head..].bytes().rev().zip(new[head..].bytes().rev());
-    let end = old.ceil_char_boundary(old.len() - ends.take_while(|(a, b)| a == b).count());
+    let end = ceil_char_boundary(old, old.len() - ends.take_while(|(a, b)| a == b).count());
     let inserted = &new[head..new.len() - (old.len() - end)];
     found.push(Splice(offset + head, end - head, inserted.to_string()));
 }
@@ -85,10 +82,10 @@ fn splice(offset: usize, old: &str, new: &str, found: &mut Vec<Splice>) {
 pub(crate) fn change(path: &str, was: Option<&str>, now: Option<&str>) -> Change {
     let bounded = |text: &str| match text.len() > LONGEST {
         true => {
-            let end = text.ceil_char_boundary(text.len() - LONGEST / 2);
+            let end = ceil_char_boundary(text, text.len() - LONGEST / 2);
             format!(
                 "{} … {}",
-                &text[..text.floor_char_boundary(LONGEST / 2)],
+                &text[..floor_char_boundary(text, LONGEST / 2)],
                 &text[end..]
             )
         }

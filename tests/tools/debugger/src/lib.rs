@@ -19,8 +19,10 @@
 //! - Nothing here knows a lab or a design. The values of a design are known only by their `Debug` text.
 //! - What the simulator has done is read from typed fields and from [`Facts`], so its sentences can be reworded. Only `legacy.rs`
 //!   reads sentences, in files that have no facts.
-//! - A learner's first result waits for this crate. So it does not depend on the simulator, and compiles six of its files instead.
+//! - A learner's first result waits for this crate. So it does not depend on the simulator, and compiles seven of its files instead.
 
+#[path = "../../../sim/src/internal/text.rs"]
+mod boundaries;
 #[path = "../../../sim/src/trace/duration.rs"]
 mod duration;
 #[path = "../../../sim/src/trace/facts.rs"]

@@ -312,7 +312,9 @@ fn shortened(output: &str, longest: usize) -> String {
     if output.len() <= longest {
         return output.into();
     }
-    let end = output.floor_char_boundary(longest);
+    let end = (0..=longest)
+        .rfind(|&end| output.is_char_boundary(end))
+        .unwrap_or(0);
     let (kept, all) = (&output[..end], output.len());
     format!("{kept} ... (captured {end} of {all} bytes)")
 }

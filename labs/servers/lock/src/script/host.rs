@@ -83,7 +83,8 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
         for word in words {
             line.extend([" ", &word]);
             if line.len() > MAX_LOG_LINE {
-                line.truncate(line.floor_char_boundary(MAX_LOG_LINE));
+                let end = (0..=MAX_LOG_LINE).rfind(|&end| line.is_char_boundary(end));
+                line.truncate(end.unwrap_or(0));
                 break;
             }
         }

@@ -125,7 +125,9 @@ fn note_panics() {
             let file = place.file().rsplit("../").next().unwrap_or_default();
             format!("{file}:{}", place.line())
         });
-        let message = panic.payload_as_str().unwrap_or("a panic");
+        let formatted = panic.payload().downcast_ref::<String>().map(String::as_str);
+        let literal = panic.payload().downcast_ref::<&str>().copied();
+        let message = formatted.or(literal).unwrap_or("a panic");
         let line = format!("{PANIC}{}: {message}", place.unwrap_or_default()).replace('\n', " ");
         let mut last = locked(&LAST_PANIC);
         if *last != line {

@@ -307,8 +307,10 @@ impl<'s> Run<'s> {
             });
             self.strike();
             let now = self.now();
-            let woken: Vec<_> = self.wake.extract_if(.., |_, at| *at <= now).collect();
-            for (addr, _) in woken {
+            let due = self.wake.iter().filter(|(_, at)| **at <= now);
+            let woken: Vec<_> = due.map(|(addr, _)| *addr).collect();
+            self.wake.retain(|_, at| *at > now);
+            for addr in woken {
                 self.resume(addr);
                 self.restart(addr);
             }

@@ -178,9 +178,16 @@ fn copy(from: &Path, to: &Path) {
 /// The names of the files that the compiler wrote in a profile's directory, such as `target/debug`.
 pub fn compiled_files(profile: &Path) -> Vec<String> {
     let paths = |folder: PathBuf| fs::read_dir(folder).unwrap().map(|it| it.unwrap().path());
-    // Cargo gives each compilation its own directory, `build/PACKAGE/HASH/out`.
-    let units = paths(profile.join("build")).flat_map(paths);
-    let outputs = units.map(|unit| unit.join("out")).filter(|it| it.is_dir());
+    // Older cargos put them all in `deps`. Newer ones use `build/PACKAGE/HASH/out`.
+    let outputs: Vec<PathBuf> = if profile.join("deps").is_dir() {
+        vec![profile.join("deps")]
+    } else {
+        let units = paths(profile.join("build")).flat_map(paths);
+        units
+            .map(|unit| unit.join("out"))
+            .filter(|out| out.is_dir())
+            .collect()
+    };
     let name = |file: PathBuf| file.file_name().unwrap().to_str().unwrap().to_string();
-    outputs.flat_map(paths).map(name).collect()
+    outputs.into_iter().flat_map(paths).map(name).collect()
 }

@@ -169,8 +169,9 @@ impl Server {
     fn on_move(&mut self, cx: &mut Ctx<'_, Self>, epoch: u32, members: Vec<Addr>) {
         if epoch > self.state.epoch {
             let me = cx.me();
-            let leaves = |slot: &Slot, _: &mut Shard| owner(*slot, &members) != me;
-            self.state.frozen = self.state.shards.extract_if(.., leaves).collect();
+            let leaves = |(slot, _): &(Slot, Shard)| owner(*slot, &members) != me;
+            let shards = std::mem::take(&mut self.state.shards);
+            (self.state.frozen, self.state.shards) = shards.into_iter().partition(leaves);
             self.state.epoch = epoch;
             self.state.members = members;
             self.save(cx);

@@ -66,9 +66,10 @@ impl Desk {
             Phase::Booked => Ret::Booked,
             Phase::Cancelling | Phase::Cancelled => Ret::Refused,
         };
-        for (id, _) in self.customers.extract_if(.., |_, wanted| *wanted == trip) {
-            cx.ret(id, ret);
+        for (id, _) in self.customers.iter().filter(|(_, wanted)| **wanted == trip) {
+            cx.ret(*id, ret);
         }
+        self.customers.retain(|_, wanted| *wanted != trip);
     }
 
     /// Begins the work that the trip's phase needs, in place of any earlier work.

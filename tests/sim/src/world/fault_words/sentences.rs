@@ -2,6 +2,7 @@
 
 use super::cuts::Link;
 use super::{InjectedFault, Sequel};
+use crate::internal::text::floor_char_boundary;
 use crate::key::{FaultKind, Tag};
 use crate::time::micros;
 use crate::trace::duration::duration_text;
@@ -265,7 +266,7 @@ impl Lines {
         let text = match label.len() {
             0 => crate::trace::UNLABELLED_MESSAGE.to_string(),
             1..=LONGEST => label,
-            _ => format!("{}…", &label[..label.floor_char_boundary(LONGEST)]),
+            _ => format!("{}…", &label[..floor_char_boundary(&label, LONGEST)]),
         };
         let sender = self.name(sent.n);
         let receiver = self.name(sent.to.unwrap_or_default());

@@ -40,17 +40,18 @@ impl Plan<'_> {
             sequence: latest.unwrap_or_default(),
             is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
         };
-        match stored {
-            _ if self.options.replace => {}
-            Ok(ref old) if store.is_reassigned(old, &arrival) => {
-                selection.doubt = Some(REASSIGNED.into())
+        let stored = match stored {
+            Ok(old) if !self.options.replace => {
+                if store.is_reassigned(&old, &arrival) {
+                    selection.doubt = Some(REASSIGNED.into());
+                } else if let Some(why) = store.reason_to_keep(&old, &arrival) {
+                    course.kept.insert(student.name.clone());
+                    return Step::Keep(old, why);
+                }
+                Ok(old)
             }
-            Ok(old) if let Some(why) = store.reason_to_keep(&old, &arrival) => {
-                course.kept.insert(student.name.clone());
-                return Step::Keep(old, why);
-            }
-            _ => {}
-        }
+            other => other,
+        };
         let had_uploads = stored.as_ref().is_ok_and(|old| !old.uploads.is_empty());
         if latest.is_none() && (self.options.replace || had_uploads) {
             course.handed_in.remove(&student.name);

@@ -1,5 +1,6 @@
 //! Cuts long values down to what matters. All widths are in bytes.
 
+use crate::boundaries::{ceil_char_boundary, floor_char_boundary};
 use crate::format::Change;
 use crate::parts::{entry, parts};
 
@@ -50,8 +51,8 @@ fn without_middle(text: &str, width: usize) -> String {
     if text.len() <= width {
         return text.to_string();
     }
-    let start = &text[..text.floor_char_boundary(width * 2 / 3)];
-    let end = &text[text.ceil_char_boundary(text.len() - width / 3)..];
+    let start = &text[..floor_char_boundary(text, width * 2 / 3)];
+    let end = &text[ceil_char_boundary(text, text.len() - width / 3)..];
     format!("{start} … {end}")
 }
 

@@ -264,9 +264,10 @@ impl Registrar {
             let name = proposal.name;
             self.owners.insert(name, owner);
             self.proposals.retain(|_, it| it.name != name);
-            for (id, _) in self.waiting.extract_if(.., |_, it| *it == name) {
-                cx.ret(id, Ret::Owner(owner));
+            for (id, _) in self.waiting.iter().filter(|(_, wanted)| **wanted == name) {
+                cx.ret(*id, Ret::Owner(owner));
             }
+            self.waiting.retain(|_, wanted| *wanted != name);
             return;
         }
         // A vote of the fast path can have won only if every acceptor has cast it.
