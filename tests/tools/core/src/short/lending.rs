@@ -14,6 +14,12 @@ use std::ops::Range;
 const MARK: &str = "// Lent for the short course: task ";
 const HASH_DIGITS: usize = 6;
 
+/// The tokens that rustfmt adds or removes. An editor may run it on each save, with any settings.
+const LAYOUT: [&str; 4] = ["{", "}", ",", ";"];
+
+/// The tokens that the hash in a mark from release 0.6 or earlier leaves out.
+const EARLIER_LAYOUT: [&str; 3] = ["{", "}", ","];
+
 /// What a lab is lent from.
 pub struct Originals<'s> {
     pub skeleton: &'s Sources,
@@ -26,6 +32,13 @@ struct Mark<'t> {
     at: usize,
     task: &'t str,
     hash: &'t str,
+}
+
+impl Mark<'_> {
+    /// Whether `body` has the code that this mark was written for.
+    fn matches(&self, body: &str) -> bool {
+        self.hash == hash(body) || self.hash == hash_without(body, &EARLIER_LAYOUT)
+    }
 }
 
 fn marks(text: &str) -> impl Iterator<Item = Mark<'_>> {
@@ -88,7 +101,7 @@ pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sourc
             };
             let ours = lent_code(solved);
             let is_due = match marks(body).next() {
-                Some(mark) => mark.hash == hash(body) && mark.hash != hash(&ours),
+                Some(mark) => mark.matches(body) && !mark.matches(&ours),
                 None => words(body) == words(open),
             };
             if is_due {
@@ -107,7 +120,7 @@ pub fn lend(yours: &Sources, originals: &Originals<'_>, own: &[String]) -> Sourc
 /// A lent `body` in `file` as the learner's own: open again, or without its mark if they've edited
 /// our code.
 fn handed_over(body: &str, mark: &Mark<'_>, originals: &Originals<'_>, file: &str) -> String {
-    if mark.hash == hash(body) {
+    if mark.matches(body) {
         let open = open_body(originals.skeleton, mark.task, body);
         return with_first_lines(&open, &own_comments(body, &open), file);
     }
@@ -137,7 +150,7 @@ pub fn take_back(yours: &Sources, originals: &Originals<'_>) -> Result<TakenBack
             })?;
             let body = &new[place.clone()];
             let open = open_body(originals.skeleton, mark.task, body);
-            let lines = if mark.hash == hash(body) {
+            let lines = if mark.matches(body) {
                 own_comments(body, &open)
             } else {
                 taken.edited.insert(mark.task.to_string());
@@ -184,10 +197,14 @@ fn lent_code(body: &str) -> String {
     code[FUNCTION.len()..].to_string()
 }
 
-/// Of the code alone. It ignores what rustfmt adds or removes, because an editor may format the file on each save.
+/// The hash of the code in `body`, without the [`LAYOUT`].
 fn hash(body: &str) -> String {
+    hash_without(body, &LAYOUT)
+}
+
+fn hash_without(body: &str, ignored: &[&str]) -> String {
     let mut words = words(body);
-    words.retain(|word| !["{", "}", ","].contains(word));
+    words.retain(|word| !ignored.contains(word));
     sha256::hex(words.join(" ").as_bytes())[..HASH_DIGITS].to_string()
 }
 

@@ -59,6 +59,21 @@ fn a_task_is_lent_without_its_comments_and_only_once() {
     assert_eq!(lent_from(REFERENCE, &lent), lent);
 }
 
+#[test]
+fn a_semicolon_that_rustfmt_adds_is_no_edit() {
+    let reference = REFERENCE.replace("    sum\n", "    return sum\n");
+    let formatted = lent_from(&reference, &skeleton()).replace("return sum", "return sum;");
+    assert_eq!(taken_back(&formatted), Ok(skeleton()));
+}
+
+#[test]
+fn a_mark_from_release_0_6_still_matches_its_code() {
+    let lent = lent();
+    let hash = marks(&lent).next().unwrap().hash;
+    assert_ne!(hash, "36f7dc");
+    assert_eq!(taken_back(&lent.replace(hash, "36f7dc")), Ok(skeleton()));
+}
+
 /// The learner's file after a release has made task 1.1 their own, and lends task 1.2.
 fn with_other_steps(yours: &str) -> String {
     let (skeleton, reference) = (&file(&skeleton()), &file(REFERENCE));
