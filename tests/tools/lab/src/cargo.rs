@@ -39,6 +39,13 @@ pub fn command() -> Command {
     command
 }
 
+/// The middle number of the installed Rust's version, such as 95 for 1.95.0.
+pub fn minor_version() -> Option<u32> {
+    let output = command().arg("--version").output().ok()?;
+    let text = String::from_utf8_lossy(&output.stdout);
+    text.split('.').nth(1)?.parse().ok()
+}
+
 /// Makes cargo draw its progress bar into a pipe, for [`follow`].
 pub fn with_progress(command: &mut Command) {
     command

@@ -13,6 +13,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use std::fs;
 use std::path::Path;
+use std::sync::LazyLock;
 use toml::{Table, Value, toml};
 
 /// The package and the binary of a program.
@@ -54,12 +55,7 @@ pub fn write_root(
     of_simulator.retain(|name, settings| name != "*" && settings.get("debug").is_none());
     profiles.extend(of_simulator);
     // The dependencies and the package's fields are copied wholesale, so each program uses only some of them.
-    let lints = toml! {
-        [cargo]
-        unused_dependencies = "allow"
-        unused_workspace_dependencies = "allow"
-        unused_workspace_package_fields = "allow"
-    };
+    let lints = allow_unused_entries();
     // A run must be the same on both platforms, so both check for overflows, and neither has debug assertions.
     let manifest = toml! {
         [workspace]
@@ -88,6 +84,22 @@ pub fn write_root(
     Ok(())
 }
 
+/// A `[lints]` table that keeps cargo from warning about a manifest's unused entries.
+fn allow_unused_entries() -> Table {
+    // Before 1.100, cargo doesn't have these lints, and warns about their table instead.
+    static HAS_LINTS: LazyLock<bool> =
+        LazyLock::new(|| lab::cargo::minor_version().is_some_and(|minor| minor >= 100));
+    if !*HAS_LINTS {
+        return Table::new();
+    }
+    toml! {
+        [cargo]
+        unused_dependencies = "allow"
+        unused_workspace_dependencies = "allow"
+        unused_workspace_package_fields = "allow"
+    }
+}
+
 fn write_lab(workbook: &Workbook, lab: &Lab, folder: &Path) -> Result<(), Error> {
     let (woven, about) = about::read(workbook, lab)?;
     let solution = workbook.solution_folder(&lab.name);
@@ -95,10 +107,9 @@ fn write_lab(workbook: &Workbook, lab: &Lab, folder: &Path) -> Result<(), Error>
     let name = format!("{}-woven", lab.name);
     let mut reference = package(&name, &library, dependencies.clone());
     // A bug may leave a variable or a dependency unused.
-    reference.extend(toml! {
-        lints.rust.warnings = "allow"
-        lints.cargo.unused_dependencies = "allow"
-    });
+    let mut lints = allow_unused_entries();
+    lints.extend(toml! { rust.warnings = "allow" });
+    reference.insert("lints".into(), lints.into());
     write_package(&folder.join("woven"), &reference, &woven)?;
 
     dependencies.extend(scene_dependencies(workbook));

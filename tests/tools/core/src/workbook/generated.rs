@@ -6,7 +6,7 @@
 
 pub mod contents;
 pub mod lock_file;
-pub(crate) mod manifests;
+pub mod manifests;
 pub mod programs;
 
 use crate::workbook::manifest::Lab;

@@ -3,11 +3,12 @@
 use super::{bench, profiles, read};
 use lab::error::Error;
 use lab_core::source::scratch::read_table;
+use lab_core::workbook::generated::manifests::inherited_dependencies;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Component, Path, PathBuf};
 use toml::{Table, Value};
-use toml_edit::{Array, DocumentMut, value};
+use toml_edit::{Array, DocumentMut, Item, value};
 
 /// Package folder in the workbook → manifest.
 pub struct Packages(BTreeMap<PathBuf, Table>);
@@ -174,6 +175,8 @@ impl Packages {
             .parse()
             .map_err(|why| Error::Environment(format!("{}: {why}", path.display())))?;
         set_members(&mut manifest, &left);
+        let used = self.0.values().flat_map(inherited_dependencies).collect();
+        retain_dependencies(&mut manifest, &used);
         profiles::write_without_unused(root, manifest)
     }
 }
@@ -323,8 +326,15 @@ fn set_members(manifest: &mut DocumentMut, left: &dyn Fn(&str) -> Vec<String>) {
     }
     // The code still asks for features that went with a package, and the compiler would warn of each.
     workspace["lints"]["rust"]["unexpected_cfgs"] = value("allow");
-    // Cargo would warn at every command about the dependencies that only a removed package used.
-    workspace["lints"]["cargo"]["unused_workspace_dependencies"] = value("allow");
+}
+
+/// Removes the workspace's dependencies that only a removed package used, because cargo would warn
+/// about them at every command.
+fn retain_dependencies(manifest: &mut DocumentMut, used: &BTreeSet<String>) {
+    let dependencies = manifest["workspace"].get_mut("dependencies");
+    if let Some(dependencies) = dependencies.and_then(Item::as_table_mut) {
+        dependencies.retain(|name, _| used.contains(name));
+    }
 }
 
 #[cfg(test)]

@@ -266,6 +266,22 @@ pub fn table(parent: &Table, name: &str) -> Table {
     found.cloned().unwrap_or_default()
 }
 
+/// The names of the dependencies that a package takes from `[workspace.dependencies]`. Cargo warns
+/// about an entry there that no member takes.
+pub fn inherited_dependencies(manifest: &Table) -> BTreeSet<String> {
+    let mut names: BTreeSet<String> = ["dependencies", "dev-dependencies", "build-dependencies"]
+        .into_iter()
+        .flat_map(|section| table(manifest, section))
+        .filter(|(_, dependency)| dependency.get("workspace").is_some())
+        .map(|(name, _)| name)
+        .collect();
+    let platforms = table(manifest, "target");
+    for platform in platforms.values().filter_map(Value::as_table) {
+        names.extend(inherited_dependencies(platform));
+    }
+    names
+}
+
 /// Sets the value of a dotted key.
 pub fn set(parent: &mut Table, key: &[&str], value: impl Into<Value>) {
     let value = match &key[1..] {

@@ -46,8 +46,7 @@ fn the_members_may_have_any_layout() {
         let kept = with_members(text, &|it| Vec::from_iter((it != "a").then(|| it.into())));
         let wanted = "[workspace]
             members = ['b']
-            lints.rust.unexpected_cfgs = 'allow'
-            lints.cargo.unused_workspace_dependencies = 'allow'";
+            lints.rust.unexpected_cfgs = 'allow'";
         assert_eq!(
             kept.parse::<Table>().unwrap(),
             wanted.parse::<Table>().unwrap()
@@ -57,14 +56,27 @@ fn the_members_may_have_any_layout() {
 
 #[test]
 fn the_workspace_keeps_its_comments() {
-    let text = "[workspace]\n# Why.\nmembers = [\"a\", \"b\"]\n[workspace.lints.rust]\n[workspace.lints.cargo]\n";
+    let text = "[workspace]\n# Why.\nmembers = [\"a\", \"b\"]\n[workspace.lints.rust]\n";
     let kept = with_members(text, &|member| {
         Vec::from_iter((member != "a").then(|| member.into()))
     });
     assert_eq!(
         kept,
-        "[workspace]\n# Why.\nmembers = [\"b\"]\n[workspace.lints.rust]\nunexpected_cfgs = \"allow\"\n\
-         [workspace.lints.cargo]\nunused_workspace_dependencies = \"allow\"\n"
+        "[workspace]\n# Why.\nmembers = [\"b\"]\n[workspace.lints.rust]\nunexpected_cfgs = \"allow\"\n"
+    );
+}
+
+#[test]
+fn the_workspace_keeps_the_dependencies_that_a_package_inherits() {
+    let package = "dependencies = { a.workspace = true, b = '1' }
+        target.'cfg(unix)'.dev-dependencies.c.workspace = true";
+    let used = inherited_dependencies(&package.parse().unwrap());
+    let text = "[workspace.dependencies]\na = '1'\n# Why b.\nb = '1'\nc = '1'\n";
+    let mut manifest = text.parse().unwrap();
+    retain_dependencies(&mut manifest, &used);
+    assert_eq!(
+        manifest.to_string(),
+        "[workspace.dependencies]\na = '1'\nc = '1'\n"
     );
 }
 
