@@ -26,6 +26,7 @@ mod editor;
 mod evidence;
 mod explore;
 mod files;
+mod first_hour;
 mod forward;
 mod further;
 mod guidance;

@@ -58,6 +58,19 @@ fn a_static_larger_than_all_memory_is_not_built() {
     is_not_built(&with("huge", code), "");
 }
 
+#[cfg(target_os = "linux")]
+#[test]
+fn a_compiler_that_uses_too_much_memory_is_stopped() {
+    let code = "pub static LARGE: [u8; 900 << 20] = [1; 900 << 20];";
+    let copy = with("large", code);
+    let limits = "compiler_seconds = 3\ncompiler_mib = 1500";
+    copy.edit("tests/graded/toy/lab.toml", limits, "compiler_mib = 400");
+    is_not_built(
+        &copy,
+        "it used too much memory. Its memory limit is 400 MiB",
+    );
+}
+
 #[cfg(unix)]
 #[test]
 fn a_pipe_in_the_place_of_a_file_is_not_built() {

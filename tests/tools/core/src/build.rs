@@ -4,6 +4,7 @@ pub mod cargo;
 pub mod crates;
 pub mod diagnostics;
 pub mod independent;
+pub mod linker;
 pub mod own_traits;
 pub mod paths;
 pub mod rustc_wrapper;

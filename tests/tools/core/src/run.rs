@@ -12,6 +12,7 @@ pub mod settings;
 pub mod temporary;
 pub mod testing;
 pub mod trace;
+mod usage;
 // What the simulator and the runner exchange. Both compile this one file.
 #[path = "../../../sim/src/protocol.rs"]
 pub mod protocol;

@@ -26,6 +26,7 @@ pub mod freshness;
 pub mod front_door;
 pub mod html;
 pub mod installed;
+pub mod machine;
 pub mod markers;
 pub mod modules;
 mod new;

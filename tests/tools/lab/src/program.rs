@@ -6,7 +6,7 @@
 use crate::commands::Program;
 use crate::error::Error;
 use crate::freshness::{self, Part};
-use crate::{build_folder, cargo};
+use crate::{build_folder, cargo, machine};
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -113,9 +113,12 @@ impl Build {
                 .lines()
                 .filter(|line| !line.trim_start().starts_with("Compiling "));
             let log: Vec<&str> = lines.collect();
+            let log = log.join("\n");
+            let advice = machine::fault(&log, &self.folder)
+                .map(|fault| format!("\nTo continue, {}, then try again.", fault.advice))
+                .unwrap_or_default();
             Error::Environment(format!(
-                "cannot build {package}, the program for this command. Cargo said:\n{}",
-                log.join("\n")
+                "cannot build {package}, the program for this command. Cargo said:\n{log}{advice}"
             ))
         })
     }
@@ -144,7 +147,8 @@ impl Build {
             parts.push(part("lab-pages", "pages", &[]));
         }
         if matches!(self.program, Program::Learn | Program::Check) {
-            parts.push(part("lab-debugger", "debugger", &["tests/sim/src/trace"]));
+            let shared = ["tests/sim/src/trace", "tests/sim/src/internal/text.rs"];
+            parts.push(part("lab-debugger", "debugger", &shared));
         }
         parts
     }

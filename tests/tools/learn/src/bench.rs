@@ -3,6 +3,7 @@
 use crate::args;
 use crate::real::has_feature;
 use lab::error::{Error, GOOD};
+use lab::machine::SEE_ABOVE;
 use lab_core::build::cargo;
 use lab_core::workbook::{Workbook, checksums};
 use std::fs;
@@ -43,9 +44,9 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     match status.code() {
         Some(0) => Ok(GOOD),
         Some(130) | None => Err(Error::Interrupted),
-        Some(_) => Err(Error::Environment(
-            "the benchmark didn't compile, or it stopped early; see the output above".into(),
-        )),
+        Some(_) => Err(Error::Environment(format!(
+            "the benchmark didn't compile, or it stopped early; {SEE_ABOVE}"
+        ))),
     }
 }
 

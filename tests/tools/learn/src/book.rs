@@ -3,7 +3,7 @@
 use crate::args::BookOptions;
 use lab::error::Error;
 use lab::waiting_page::{PORT, WaitingPage};
-use lab::{browser, style};
+use lab::{browser, build_folder, machine, style};
 use lab_core::build::cargo;
 use lab_core::run::launcher;
 use lab_core::run::process;
@@ -76,6 +76,7 @@ impl Server {
         let paths = Paths::of(workbook, &server.folder);
         // The thread lives as long as the server: the server ends with its parent, and that is this thread.
         thread::spawn(move || {
+            download_for_labs(&paths, &running);
             let why = match build(&paths, &running, &tell) {
                 Ok(program) => serve(&paths, &program, port, &running, &tell),
                 Err(why) => why,
@@ -177,6 +178,25 @@ impl Paths {
     }
 }
 
+/// Makes every lab's tests work offline by the time that the book is ready.
+///
+/// A failure isn't reported here, because the learner may never need the missing crates. If they
+/// do, that build's error says what to do.
+fn download_for_labs(paths: &Paths, running: &Running) {
+    let Ok(mut command) = launcher::background(&cargo::download_for_labs()) else {
+        return;
+    };
+    command
+        .current_dir(&paths.root)
+        .stdin(Stdio::null())
+        .stdout(Stdio::null())
+        .stderr(Stdio::null());
+    process::own_group(&mut command);
+    if let Ok(child) = command.spawn() {
+        hold(&running.child, child);
+    }
+}
+
 /// Returns the program, or why there is none.
 fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<PathBuf, String> {
     let mut cargo = cargo::build_book(&paths.root);
@@ -208,12 +228,18 @@ fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<Path
             log,
         )
     });
-    fs::write(&paths.log, log.unwrap_or_default())
+    let log = log.unwrap_or_default();
+    fs::write(&paths.log, &log)
         .map_err(|error| Error::file("write", &paths.log)(error).to_string())?;
     // Only cargo knows where it puts things: a learner may have told it another place.
     match programs.unwrap_or_default().remove("lab-book") {
         Some(program) if built => Ok(program),
-        _ => Err(format!("not built: {}", last_line(paths))),
+        _ => Err(
+            match machine::fault(&log, &build_folder::of_book(&paths.root)) {
+                Some(fault) => format!("not built: {}. To get it, {}", fault.cause, fault.advice),
+                None => format!("not built: {}", last_line(paths)),
+            },
+        ),
     }
 }
 

@@ -2,12 +2,16 @@
 
 use crate::args;
 use lab::error::Error;
+use lab::machine;
 use lab::style::{self, Color, paint};
+use lab_core::build::{build_folder, linker};
+use lab_core::hunt::sources::GET_RUSTFMT;
 use lab_core::run::launcher::{Enforced, Limits};
 use lab_core::run::process::{self, End};
 use lab_core::run::temporary;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::durable;
+use lab_core::workbook::limits_table::LimitsTable;
 use lab_core::workbook::manifest::{Lab, Program};
 use lab_core::workbook::progress::Progress;
 use std::fs;
@@ -20,7 +24,8 @@ use std::time::Duration;
 /// True if nothing that grading needs is missing; real systems are optional.
 pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> {
     let mut good = toolchain(workbook);
-    good &= linker();
+    good &= linker(workbook);
+    rustfmt();
     good &= own_folder(workbook);
     good &= disk(workbook);
     good &= temporary_folder();
@@ -136,18 +141,29 @@ fn advice_on_toolchain(by_rustup: bool) -> &'static str {
     }
 }
 
-fn linker() -> bool {
-    if cfg!(windows) {
-        return true;
-    }
-    match on_path("cc") {
-        Some(path) => {
-            fine("linker", &path.display().to_string());
+/// Tries the linker, because it may not be `cc`: a cargo config or conda can choose another.
+fn linker(workbook: &Workbook) -> bool {
+    let limits = LimitsTable::default().of_compiler();
+    match linker::failure(&build_folder::of(&workbook.root), &limits) {
+        Ok(None) => {
+            fine("linker", "links an empty program");
             true
         }
-        None => missing(
+        Ok(Some(cause)) if cause.contains("linker `cc`") => missing(
             "linker",
             "no cc on PATH: sudo apt install build-essential · xcode-select --install",
+        ),
+        Ok(Some(cause)) => missing("linker", &format!("{cause}: {}", linker::ADVICE)),
+        Err(error) => missing("linker", &error.to_string()),
+    }
+}
+
+fn rustfmt() {
+    match on_path("rustfmt").and_then(|rustfmt| version_of(&rustfmt, "--version")) {
+        Some(version) => fine("rustfmt", &version),
+        None => note(
+            "rustfmt",
+            &format!("only the bug hunts need it: {GET_RUSTFMT}"),
         ),
     }
 }
@@ -193,7 +209,7 @@ fn temporary_folder() -> bool {
 const ROOM_MIB: u64 = 3_000;
 
 fn disk(workbook: &Workbook) -> bool {
-    let Some(free) = free_mib(&workbook.root) else {
+    let Some(free) = machine::free_mib(&workbook.root) else {
         note("disk", "can't tell how much space is free");
         return true;
     };
@@ -207,45 +223,6 @@ fn disk(workbook: &Workbook) -> bool {
             &format!("{free} MiB free, but a build needs up to {ROOM_MIB}: try `cargo clean`"),
         ),
     }
-}
-
-/// The free disk space at `folder` in MiB, as `df` reports it.
-#[cfg(unix)]
-fn free_mib(folder: &Path) -> Option<u64> {
-    let df = on_path("df")?;
-    let ran = process::run(
-        &df,
-        &Limits::default(),
-        &AtomicBool::new(false),
-        |command| {
-            command.arg("-Pk").arg(folder);
-        },
-    );
-    let output = ran.ok()?.output;
-    let kib: u64 = output
-        .lines()
-        .nth(1)?
-        .split_whitespace()
-        .nth(3)?
-        .parse()
-        .ok()?;
-    Some(kib / 1024)
-}
-
-/// The free disk space at `folder` in MiB. The last number that `dir` prints is the free bytes; the words depend on the language.
-#[cfg(windows)]
-fn free_mib(folder: &Path) -> Option<u64> {
-    let listing = std::process::Command::new("cmd")
-        .args(["/d", "/c", "dir", "/-c"])
-        .env_remove("DIRCMD")
-        .current_dir(folder)
-        .output()
-        .ok()?;
-    let bytes: u64 = String::from_utf8_lossy(&listing.stdout)
-        .split_whitespace()
-        .rev()
-        .find_map(|word| word.parse().ok())?;
-    Some(bytes >> 20)
 }
 
 fn port(asked: Option<u16>) {

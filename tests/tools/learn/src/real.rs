@@ -2,6 +2,7 @@
 
 use crate::{args, doctor, shop};
 use lab::error::Error;
+use lab::machine::SEE_ABOVE;
 use lab::style;
 use lab_core::build::build_folder;
 use lab_core::build::cargo;
@@ -62,9 +63,9 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         cargo("build", &[])
     })?;
     if !built.is_ok_and(|status| status.success()) {
-        return Err(Error::Environment(
-            "the exercise didn't compile; see cargo's errors above".into(),
-        ));
+        return Err(Error::Environment(format!(
+            "the exercise didn't compile; {SEE_ABOVE}"
+        )));
     }
     let options = args.options.iter().map(String::as_str);
     let words: Vec<&str> = ["--", name].into_iter().chain(options).collect();

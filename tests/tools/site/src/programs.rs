@@ -2,6 +2,7 @@
 
 use crate::workspace;
 use lab::error::Error;
+use lab::machine::SEE_ABOVE;
 use lab::{build_folder, cargo};
 use lab_core::build::cargo::{allowing_warnings, executables};
 use lab_core::workbook::Workbook;
@@ -138,8 +139,6 @@ pub fn compile(mut command: Command, root: &Path) -> Result<BTreeMap<String, Pat
     let done = done.map_err(Error::file("start", Path::new("cargo")))?;
     match done.status.success() {
         true => Ok(executables(&done.stdout[..], "bin")),
-        false => Err(Error::Environment(
-            "the build failed; see cargo's messages above".into(),
-        )),
+        false => Err(Error::Environment(format!("the build failed; {SEE_ABOVE}"))),
     }
 }

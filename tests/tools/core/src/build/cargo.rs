@@ -273,7 +273,9 @@ fn build(
     let mut built = run(&command, package.quiet, cancel)?;
     let is_missing = |target: &String| !built.programs.contains_key(target);
     if !built.cancelled && targets.iter().any(is_missing) {
-        diagnostics::blame_machine(&built.complaints, &built.said, package.target.as_deref())?;
+        let own_directory = build_folder::of(&package.root);
+        let directory = package.target.as_ref().unwrap_or(&own_directory);
+        diagnostics::blame_machine(&built.complaints, &built.said, directory, &package.compiler)?;
         built.crates = crates::hint(package, &built.complaints)?;
     }
     Ok(built)
@@ -286,6 +288,16 @@ pub fn build_book(root: &Path) -> Command {
     let mut command = cargo();
     command.args(["build", "--package", "lab-book", "--config", SETTINGS]);
     build_in(&mut command, &build_folder::of_book(root));
+    command
+}
+
+/// The command that downloads the crates that the labs' tests need, if any are missing.
+pub fn download_for_labs() -> Command {
+    // `cargo fetch` can't select packages, and the whole workspace has ten times as many crates.
+    let mut command = cargo();
+    command.args(["tree", "--package", "*-lab"]);
+    // While cargo waits to retry, it holds a lock that the learner's next build needs.
+    command.env("CARGO_NET_RETRY", "0");
     command
 }
 

@@ -2,9 +2,11 @@
 //! error.
 
 use crate::build::paths::tidy;
-use crate::build::{crates, rustc_wrapper};
+use crate::build::{crates, linker, rustc_wrapper};
 use crate::report::readable;
+use crate::run::launcher::Limits;
 use lab::error::Error;
+use lab::machine::{self, Fault};
 use lab::style;
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -263,61 +265,59 @@ fn is_status(line: &str) -> bool {
     })
 }
 
-/// Error texts of the operating system that the code cannot cause, each with advice.
-const MACHINE: [(&str, &str); 8] = [
-    ("No space left on device", "free up some space there"),
-    ("Disk quota exceeded", "free up some space there"),
-    ("Read-only file system", "make it writable"),
-    (
-        "couldn't create a temp dir",
-        "set TMPDIR to a writable directory",
-    ),
-    (
-        "linker `",
-        "install a C linker (`cargo lab doctor` says how)",
-    ),
-    (
-        "Too many open files",
-        "raise the limit with `ulimit -n 4096`",
-    ),
-    (
-        "can't find crate for `std`",
-        "reinstall the toolchain or unset CARGO_BUILD_TARGET",
-    ),
-    ("Cannot allocate memory", "close some other programs"),
-];
-
-/// Returns an error if the machine, not the code, made the build fail. Then no test gets a verdict.
+/// Returns an error if the machine, not the code, made a build into `directory` fail. Then no test
+/// gets a result. `limits` are the compiler's.
 pub fn blame_machine(
-    complaints: &[CompileError],
-    said: &str,
-    folder: Option<&Path>,
+    errors: &[CompileError],
+    output: &str,
+    directory: &Path,
+    limits: &Limits,
 ) -> Result<(), Error> {
-    let about_code = |one: &&CompileError| one.place.is_some() || one.is_of_code;
-    let others = complaints.iter().filter(|one| !about_code(one));
-    let others: Vec<&str> = others.map(|one| one.whole.as_str()).collect();
-    // Without an error of the compiler it was cargo that gave up.
-    let words = match complaints.is_empty() {
-        true => said.to_string(),
-        false => others.concat(),
+    let fault = if errors.is_empty() {
+        Some(machine::fault(output, directory).unwrap_or_else(|| unknown_fault(output)))
+    } else {
+        fault_behind(errors, directory, limits)?
     };
-    let known = MACHINE.iter().find(|(text, _)| words.contains(text));
-    let advice = match known {
-        Some((_, advice)) => *advice,
-        None if complaints.is_empty() => "fix that",
-        None => return Ok(()),
+    let Some(Fault { cause, advice }) = fault else {
+        return Ok(());
     };
-    let is_cause = |line: &&str| known.is_some_and(|(text, _)| line.contains(text));
-    let mut lines = words.lines();
-    let line = lines
-        .clone()
-        .find(is_cause)
-        .or(lines.find(|line| line.starts_with("error")));
-    let place = folder.map_or_else(String::new, |folder| format!(" in {}", folder.display()));
     Err(Error::Environment(format!(
-        "couldn't build anything{place}: {}. To continue, {advice}, then try again. No tests were run",
-        line.or(words.lines().last())
-            .unwrap_or("cargo printed nothing")
-            .trim()
+        "couldn't build anything in {}: {cause}. To continue, {advice}, then try again. \
+         No tests were run",
+        directory.display()
     )))
+}
+
+/// For a build in which cargo gave up, although the compiler reported no error.
+fn unknown_fault(output: &str) -> Fault {
+    let cause = output
+        .lines()
+        .find(|line| line.starts_with("error"))
+        .or(output.lines().last())
+        .unwrap_or("cargo printed nothing");
+    Fault {
+        cause: cause.trim().to_string(),
+        advice: "fix that",
+    }
+}
+
+/// Looks for the machine's fault in those of the compiler's errors that aren't about the code.
+fn fault_behind(
+    errors: &[CompileError],
+    directory: &Path,
+    limits: &Limits,
+) -> Result<Option<Fault>, Error> {
+    let text: String = errors
+        .iter()
+        .filter(|error| error.place.is_none() && !error.is_of_code)
+        .map(|error| error.whole.as_str())
+        .collect();
+    let known = machine::fault(&text, directory);
+    if known.is_some() || !text.contains(machine::LINK_FAILED) {
+        return Ok(known);
+    }
+    Ok(linker::failure(directory, limits)?.map(|cause| Fault {
+        cause: format!("even an empty program doesn't link ({cause})"),
+        advice: linker::ADVICE,
+    }))
 }

@@ -63,6 +63,8 @@ pub fn run(arguments: &[OsString]) -> u8 {
     launcher::limit_self(&limits);
     let guard = Guard {
         limits: Some(&limits),
+        // The linker would inherit a limit on address space, and mold 2.42 reserves 8 GiB of that.
+        max_memory_bytes: Some(limits.memory_bytes),
         ..Guard::default()
     };
     match guard.run(command) {
@@ -94,6 +96,7 @@ fn reason(end: End, limits: &Limits) -> Option<String> {
             let why = "it wrote a file that's too large. Look for a very large static.";
             return Some(format!("the compiler was stopped: {why}"));
         }
+        End::MemoryLimit => "the compiler was stopped: it used too much memory".to_string(),
         End::Signalled(9) => machine::COMPILER_KILLED.to_string(),
         End::Signalled(signal) => format!("the compiler was stopped: signal {signal} ended it"),
     };

@@ -102,12 +102,16 @@ fn without(text: &str, parts: impl IntoIterator<Item = Range<usize>>) -> String 
     kept + &text[done..]
 }
 
+/// Advice for someone who doesn't have rustfmt.
+pub const GET_RUSTFMT: &str =
+    "run `rustup component add rustfmt`, or install your distribution's rustfmt package";
+
 /// The sources as rustfmt lays them out. A bug's diff is written to be short, and need not have that layout.
 pub fn formatted(root: &Path, mut sources: Sources) -> Result<Sources, Error> {
     for text in rust_files(&mut sources) {
         *text = rustfmt(root, text).map_err(|why| {
             Error::Environment(format!(
-                "a hunt needs rustfmt, but it failed ({why}): install it with `rustup component add rustfmt`"
+                "a hunt needs rustfmt, but it failed ({why}): {GET_RUSTFMT}"
             ))
         })?;
     }

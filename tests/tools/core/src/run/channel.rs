@@ -65,6 +65,7 @@ pub fn judge(ran: &ProcessOutput, record: Option<&Record>) -> (Verdict, String) 
             Verdict::Resource,
             "printed too much output: is there a debug print in a loop, or in a function that's called very often?".into(),
         ),
+        (End::MemoryLimit, _) => (Verdict::Resource, "used too much memory".into()),
         (End::Cancelled, _) => (Verdict::Unknown, "stopped before it finished".into()),
         (End::Signalled(9), _) => (Verdict::Crashed, machine::KILLED.into()),
         (End::Signalled(signal), _) => judge_signal(signal, &ran.output),

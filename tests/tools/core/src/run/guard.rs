@@ -6,6 +6,7 @@
 
 use crate::run::launcher::Limits;
 use crate::run::process::{self, End, end_of, kill_group_of, own_group};
+use crate::run::usage;
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::io::{self, Read};
@@ -28,10 +29,15 @@ pub const STOP: [u8; 1] = *b"s";
 /// How often the limits are looked at.
 const PERIOD: Duration = Duration::from_millis(10);
 
+/// How often the memory is measured, which means reading a file for each process on the machine.
+const MEMORY_PERIOD: Duration = Duration::from_millis(200);
+
 /// What the guard watches and cleans up.
 #[derive(Default)]
 pub struct Guard<'a> {
     pub limits: Option<&'a Limits>,
+    /// The memory that the program and its descendants may use together. Only Linux enforces it.
+    pub max_memory_bytes: Option<u64>,
     /// Where the program writes its output to, if that is a file.
     pub output: Option<&'a Path>,
     /// Whether the runner can send [`STOP`] on standard input.
@@ -86,6 +92,7 @@ impl Guard<'_> {
     fn watch(&self, program: u32, start: Instant, has_ended: &Receiver<()>) -> Option<Stop> {
         let orders = self.has_orders.then(listen);
         let mut patience = self.limits.map(Deadline::of);
+        let mut memory_measured_at = start;
         loop {
             if !matches!(
                 has_ended.recv_timeout(PERIOD),
@@ -101,6 +108,10 @@ impl Guard<'_> {
                 Some(Stop::Limit(End::WallLimit))
             } else if self.has_written_too_much() {
                 Some(Stop::Limit(End::OutputLimit))
+            } else if memory_measured_at.elapsed() >= MEMORY_PERIOD {
+                memory_measured_at = Instant::now();
+                self.uses_too_much_memory(program)
+                    .then_some(Stop::Limit(End::MemoryLimit))
             } else {
                 None
             };
@@ -116,6 +127,11 @@ impl Guard<'_> {
             return false;
         };
         fs::metadata(output).is_ok_and(|file| file.len() > limits.output_bytes)
+    }
+
+    fn uses_too_much_memory(&self, program: u32) -> bool {
+        self.max_memory_bytes
+            .is_some_and(|max| usage::memory_bytes(program).is_some_and(|used| used > max))
     }
 
     fn remove_leftovers(&self) {
@@ -227,48 +243,11 @@ impl Deadline {
             return false;
         }
         let before = self.computed;
-        self.computed = processor_time(process).unwrap_or(before);
+        self.computed = usage::cpu_time(process).unwrap_or(before);
         self.until += self.wall;
         // A fiftieth of the time is what a computing process gets among a hundred others on two processors.
         let computes = self.computed > before + self.wall / 50;
         !computes || elapsed > self.wall * EXTENSIONS
-    }
-}
-
-/// The processor time of a process and its descendants, which include a program in a sandbox. Only available on Linux.
-fn processor_time(process: u32) -> Option<Duration> {
-    let all: Vec<Process> = fs::read_dir("/proc")
-        .ok()?
-        .flatten()
-        .filter_map(|entry| Process::read(entry.file_name().to_str()?.parse().ok()?))
-        .collect();
-    let own = all.iter().find(|one| one.id == process)?;
-    let (mut family, mut ticks) = (vec![own], 0);
-    while let Some(one) = family.pop() {
-        ticks += one.ticks;
-        family.extend(all.iter().filter(|child| child.parent == one.id));
-    }
-    // Linux has shown hundredths of a second here since 2.6.
-    Some(Duration::from_millis(ticks * 10))
-}
-
-struct Process {
-    id: u32,
-    parent: u32,
-    ticks: u64,
-}
-
-impl Process {
-    fn read(id: u32) -> Option<Process> {
-        let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
-        // The second field, the name, may hold anything but ends with the last parenthesis.
-        let fields: Vec<&str> = stat.rsplit(") ").next()?.split(' ').collect();
-        let number = |at: usize| fields.get(at)?.parse::<u64>().ok();
-        Some(Process {
-            id,
-            parent: u32::try_from(number(1)?).ok()?,
-            ticks: number(11)? + number(12)?,
-        })
     }
 }
 
@@ -295,7 +274,7 @@ mod tests {
     fn a_process_that_computes_gets_more_but_not_for_ever() {
         let own = std::process::id();
         let busy = Instant::now();
-        while processor_time(own).unwrap() < Duration::from_millis(20) {
+        while usage::cpu_time(own).unwrap() < Duration::from_millis(20) {
             assert!(busy.elapsed() < Duration::from_secs(60));
         }
         assert!(!patience().is_over(Duration::from_millis(2), own));

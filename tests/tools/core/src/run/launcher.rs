@@ -8,6 +8,8 @@ use crate::run::guard::{self, Guard};
 use crate::run::process;
 use crate::run::sandbox;
 use lab::error::Error;
+#[cfg(unix)]
+use rustix::process::{Resource, Rlimit, setrlimit};
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::io::Write;
@@ -248,11 +250,13 @@ fn guard_test(arguments: &[OsString]) -> Result<u8, String> {
     program.stdin(Stdio::null()).stdout(std::io::stderr());
     let guard = Guard {
         limits: Some(&limits),
+        max_memory_bytes: None,
         output: Some(Path::new(output)),
         has_orders: true,
         leftovers: &leftovers,
     };
     limit_self(&limits);
+    limit_address_space(limits.memory_bytes);
     let (mut ended, _) = run(&guard, program)?;
     ended.end = sandbox::end_inside(ended.end);
     println!("{}", serde_json::to_string(&ended).unwrap_or_default());
@@ -282,29 +286,36 @@ pub fn code_of(status: ExitStatus) -> u8 {
     u8::try_from(code).unwrap_or(1)
 }
 
-/// Sets the limits for this process and all that it starts.
+/// Limits the CPU time and the file size of this process and of all that it starts.
 #[cfg(unix)]
 pub fn limit_self(limits: &Limits) {
-    use rustix::process::{Resource, Rlimit, setrlimit};
-    let set = |resource, soft: u64, hard: u64| {
-        let limit = Rlimit {
-            current: Some(soft),
-            maximum: Some(hard),
-        };
-        // Fails only above an inherited hard limit, and then a tighter one holds already.
-        let _ = setrlimit(resource, limit);
-    };
     // Soft below hard: the first signal is the one that names its cause.
-    set(Resource::Cpu, limits.cpu_seconds, limits.cpu_seconds + 2);
-    set(Resource::Fsize, limits.output_bytes, limits.output_bytes);
-    set(Resource::Core, 0, 0);
-    if Enforced::here().memory {
-        set(Resource::As, limits.memory_bytes, limits.memory_bytes);
-    }
+    set_limit(Resource::Cpu, limits.cpu_seconds, limits.cpu_seconds + 2);
+    set_limit(Resource::Fsize, limits.output_bytes, limits.output_bytes);
+    set_limit(Resource::Core, 0, 0);
 }
 
 #[cfg(not(unix))]
 pub fn limit_self(_limits: &Limits) {}
+
+#[cfg(target_os = "linux")]
+fn limit_address_space(bytes: u64) {
+    set_limit(Resource::As, bytes, bytes);
+}
+
+#[cfg(not(target_os = "linux"))]
+fn limit_address_space(_bytes: u64) {}
+
+#[cfg(unix)]
+fn set_limit(resource: Resource, soft: u64, hard: u64) {
+    let limit = Rlimit {
+        current: Some(soft),
+        maximum: Some(hard),
+    };
+    // Fails only above an inherited hard limit, and then a tighter one holds already.
+    let _ = setrlimit(resource, limit);
+}
+
 #[cfg(unix)]
 fn step_back() {
     // What is built in the background must not slow the stage that is built in front.

@@ -21,6 +21,7 @@ pub enum End {
     WallLimit,
     #[cfg_attr(not(unix), allow(dead_code, reason = "only a signal tells it"))]
     CpuLimit,
+    MemoryLimit,
     OutputLimit,
     /// The caller has cancelled the run.
     Cancelled,

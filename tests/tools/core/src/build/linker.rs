@@ -1,0 +1,60 @@
+//! Tries the linker on an empty program, with the user's cargo settings and our limits.
+//!
+//! If even that program doesn't link, a lab that doesn't link isn't the learner's fault.
+
+use crate::build::cargo;
+use crate::build::diagnostics::Messages;
+use crate::build::rustc_wrapper;
+use crate::run::launcher::Limits;
+use crate::run::process;
+use crate::workbook::generated;
+use lab::error::Error;
+use std::fs;
+use std::path::Path;
+
+const MANIFEST: &str = "[package]\nname = \"empty\"\nedition = \"2024\"\n\n[workspace]\n";
+
+/// What to do about a [`failure`], in words that can follow "To continue,".
+pub const ADVICE: &str = "check `linker` and `rustflags` in your cargo config, and RUSTFLAGS";
+
+/// Builds the empty program somewhere in `build_directory`. If that fails, returns the line of the
+/// output that best says why.
+pub fn failure(build_directory: &Path, limits: &Limits) -> Result<Option<String>, Error> {
+    let package = process::own_path(build_directory);
+    generated::write(&package, &("Cargo.toml".into(), MANIFEST.into()))?;
+    generated::write(&package, &("src/main.rs".into(), "fn main() {}\n".into()))?;
+
+    let target = package.join("target");
+    let mut command = cargo::cargo();
+    command
+        .args(["build", "--color=never", "--message-format=json"])
+        .arg("--manifest-path")
+        .arg(package.join("Cargo.toml"))
+        .env("CARGO_TARGET_DIR", &target)
+        .env("CARGO_BUILD_BUILD_DIR", &target);
+    rustc_wrapper::stand_between(&mut command, Some(limits));
+    let output = command.output();
+    fs::remove_dir_all(&package).map_err(Error::file("remove", &package))?;
+
+    let output = output.map_err(Error::file("start", Path::new("cargo")))?;
+    if output.status.success() {
+        return Ok(None);
+    }
+    let compiler = Messages::read(Some(&output.stdout[..]), true).said;
+    let errors = compiler + &String::from_utf8_lossy(&output.stderr);
+    Ok(Some(cause(&errors).to_string()))
+}
+
+/// The first line that the linker printed, or else the first error.
+fn cause(errors: &str) -> &str {
+    // rustc's first notes are the linker's command line and a remark that it was shortened.
+    let from_linker = errors
+        .lines()
+        .filter_map(|line| line.trim().strip_prefix("= note: "))
+        .find(|note| !note.contains("\" \"") && !note.starts_with("some arguments are omitted"));
+    let first_error = errors.lines().find(|line| line.starts_with("error"));
+    match (from_linker, first_error) {
+        (Some(note), Some(error)) if error.starts_with(lab::machine::LINK_FAILED) => note.trim(),
+        (_, error) => error.unwrap_or("cargo failed without an error message"),
+    }
+}

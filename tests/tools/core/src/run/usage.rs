@@ -1,0 +1,68 @@
+//! Measures the CPU time and the memory of a process together with its descendants, such as a
+//! program in a sandbox or a compiler's linker. It reads `/proc`, so it only works on Linux.
+
+use std::fs;
+use std::time::Duration;
+
+/// The CPU time so far, or `None` if we can't find the process.
+pub fn cpu_time(root: u32) -> Option<Duration> {
+    let ticks: u64 = family(root)?.iter().map(|process| process.ticks).sum();
+    // Linux has shown hundredths of a second here since 2.6.
+    Some(Duration::from_millis(ticks * 10))
+}
+
+/// The memory that the processes have written to, whether it's in RAM or swapped out. Address space
+/// that's only reserved doesn't count, and neither do mapped files.
+pub fn memory_bytes(root: u32) -> Option<u64> {
+    let processes = family(root)?;
+    Some(processes.iter().map(Process::memory_kib).sum::<u64>() << 10)
+}
+
+/// The process `root` and all its descendants.
+fn family(root: u32) -> Option<Vec<Process>> {
+    let all: Vec<Process> = fs::read_dir("/proc")
+        .ok()?
+        .flatten()
+        .filter_map(|entry| Process::read(entry.file_name().to_str()?.parse().ok()?))
+        .collect();
+
+    let mut family = Vec::new();
+    let mut unvisited = vec![all.iter().find(|process| process.id == root)?];
+    while let Some(process) = unvisited.pop() {
+        family.push(*process);
+        unvisited.extend(all.iter().filter(|child| child.parent == process.id));
+    }
+    Some(family)
+}
+
+#[derive(Clone, Copy)]
+struct Process {
+    id: u32,
+    parent: u32,
+    ticks: u64,
+}
+
+impl Process {
+    fn read(id: u32) -> Option<Process> {
+        let stat = fs::read_to_string(format!("/proc/{id}/stat")).ok()?;
+        // The second field is the name, which may contain anything but ends at the last `)`.
+        let fields: Vec<&str> = stat.rsplit(") ").next()?.split(' ').collect();
+        let number = |index: usize| fields.get(index)?.parse::<u64>().ok();
+        Some(Process {
+            id,
+            parent: u32::try_from(number(1)?).ok()?,
+            ticks: number(11)? + number(12)?,
+        })
+    }
+
+    /// Returns 0 if the process has exited in the meantime.
+    fn memory_kib(&self) -> u64 {
+        let status = fs::read_to_string(format!("/proc/{}/status", self.id)).unwrap_or_default();
+        status
+            .lines()
+            .filter_map(|line| line.split_once(':'))
+            .filter(|(name, _)| ["RssAnon", "VmSwap"].contains(name))
+            .filter_map(|(_, size)| size.trim().strip_suffix(" kB")?.parse::<u64>().ok())
+            .sum()
+    }
+}
