@@ -10,6 +10,7 @@ pub mod hint_rules;
 pub mod limits_table;
 pub mod manifest;
 pub mod merge_base;
+pub mod pin;
 pub mod points;
 pub mod progress;
 pub mod results;

@@ -69,10 +69,20 @@ pub const TOP: [&str; 13] = [
     "README.md",
     "book",
     "labs",
-    "rust-toolchain.toml",
+    PIN,
     "solutions",
     "tests",
 ];
+
+/// The file that tells rustup which Rust to use. A handout comes with one, but in any other
+/// workbook it belongs to the user.
+pub const PIN: &str = "rust-toolchain.toml";
+
+/// Rustup's older name for [`PIN`], which wins if both files exist.
+pub const LEGACY_PIN: &str = "rust-toolchain";
+
+/// Marks a handout. It repeats `root::HANDED_OUT`, which the build script can't see.
+const HANDED_OUT: &str = "solutions/README.md";
 
 /// Settings for the editor and for git. A workbook brings them, but its user may have others.
 pub const EDITOR_SETTINGS: [&str; 4] = [
@@ -97,10 +107,14 @@ const LEFT_BEHIND: [&str; 4] = [
 pub fn of_folder(root: &Path) -> io::Result<Files> {
     let mut files = below(root, &[&TOP[..], &EDITOR_SETTINGS, &[LABS_CONFIG]].concat())?;
     files.retain(|path, _| !is_hidden_test(Path::new(path)));
+    if !files.contains_key(HANDED_OUT) {
+        files.remove(PIN);
+    }
     Ok(files)
 }
 
-/// Whether [`of_folder`] would take this file of a commit.
+/// Whether [`of_folder`] would take this file of a commit. The [`PIN`] always counts, because
+/// earlier releases came with one.
 pub fn is_of_workbook(path: &str) -> bool {
     if path == LABS_CONFIG || EDITOR_SETTINGS.contains(&path) {
         return true;

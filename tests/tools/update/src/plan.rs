@@ -3,11 +3,12 @@
 use crate::lab_files;
 use crate::originals::Originals;
 use crate::own_labs::OwnLabs;
-use lab::archive::File;
+use lab::archive::{File, PIN};
 use lab::bundle::Release;
 use lab::error::Error;
 use lab_core::workbook::checksums::hash_of;
 use lab_core::workbook::generated::contents;
+use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io::{self, ErrorKind};
@@ -74,12 +75,15 @@ pub fn of(root: &Path, release: &mut Release) -> Result<Plan, Error> {
         };
         plan.insert(path.clone(), step);
     }
-    let is_dropped = |path: &&String| ours(path) && !release.files.contains_key(*path);
+    // Finished code may use features of the pinned Rust, and a class has to stay on one compiler.
+    let is_dropped =
+        |path: &&String| ours(path) && !release.files.contains_key(*path) && *path != PIN;
     for path in originals.paths().filter(is_dropped) {
         if let Some(old) = read(root, path)? {
             plan.insert(path.clone(), originals.remove(path, &old));
         }
     }
+    explain_pin(root, release, &mut plan)?;
     if let Some(step) = own_labs.contents(root, release)? {
         plan.insert(contents::FILE.to_string(), step);
     }
@@ -87,6 +91,39 @@ pub fn of(root: &Path, release: &mut Release) -> Result<Plan, Error> {
         plan.extend(lab_files::plan(root, release, &originals, lab)?);
     }
     Ok(plan)
+}
+
+/// Adds a note if the workbook keeps its own pin, or if a handout changes its Rust.
+fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Error> {
+    let old = Pin::read(root)?;
+    let new = release.files.get(PIN);
+    let new = new.map(|file| Pin::parse(PIN, &String::from_utf8_lossy(&file.bytes)));
+    match (old, new) {
+        (None, None) => {}
+        (Some(old), None) => {
+            let note = match old.version() {
+                Some(version) if pin::is_too_old(&version) => format!(
+                    "it pins Rust {version}, but this release needs {MINIMUM_RUST} or later. \
+                     Change its version, or delete it"
+                ),
+                _ => "your code or your class may depend on the Rust that it pins".into(),
+            };
+            plan.insert(old.file.into(), Step::new(Action::Kept, None).because(note));
+        }
+        (old, Some(new)) => {
+            let old_channel = old.and_then(|old| old.channel);
+            if let Some(channel) = new.channel.filter(|new| Some(new) != old_channel.as_ref())
+                && let Some(step) = plan.get_mut(PIN)
+            {
+                let news = format!("your course uses Rust {channel}");
+                step.note = Some(match step.note.take() {
+                    Some(note) => format!("{news}; {note}"),
+                    None => news,
+                });
+            }
+        }
+    }
+    Ok(())
 }
 
 pub fn read(root: &Path, path: &str) -> Result<Option<Vec<u8>>, Error> {

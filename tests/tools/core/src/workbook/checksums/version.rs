@@ -1,4 +1,4 @@
-//! The number of a release.
+//! The number of a release, of the workbook or of Rust.
 
 use std::fmt;
 
@@ -21,6 +21,16 @@ impl Version {
             *patch = patch.saturating_add(1);
         }
         Version(parts)
+    }
+
+    /// Turns 1.95.1 into 1.95.
+    pub fn without_patch(&self) -> Version {
+        Version(self.0.iter().copied().take(2).collect())
+    }
+
+    /// Compares whole numbers, so 1.95.1 starts with 1.95, but not with 1.9.
+    pub fn starts_with(&self, prefix: &Version) -> bool {
+        self.0.starts_with(&prefix.0)
     }
 
     /// The version in the text of a workbook's `Cargo.toml`.

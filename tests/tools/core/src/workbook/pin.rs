@@ -1,0 +1,62 @@
+//! The file in which a workbook tells rustup which Rust to use:
+//!
+//! ```toml
+//! [toolchain]
+//! channel = "1.95.0"
+//! ```
+//!
+//! A release doesn't have one. A course records its version of Rust in this file, and a learner may
+//! have kept one from release 0.6.1 or earlier.
+
+use crate::workbook::checksums::{self, version::Version};
+use lab::archive::{LEGACY_PIN, PIN};
+use lab::error::Error;
+use std::path::Path;
+
+pub struct Pin {
+    /// The file's name.
+    pub file: &'static str,
+    /// Such as `1.95.0`, `1.95` or `stable`. It's `None` if the file is invalid, or chooses a
+    /// toolchain by its path.
+    pub channel: Option<String>,
+}
+
+impl Pin {
+    /// Reads the file that rustup obeys in the workbook at `root`, if there is one.
+    pub fn read(root: &Path) -> Result<Option<Pin>, Error> {
+        let mut names = [LEGACY_PIN, PIN].into_iter();
+        let Some(file) = names.find(|name| root.join(name).is_file()) else {
+            return Ok(None);
+        };
+        let text = checksums::read_if_there(&root.join(file))?;
+        Ok(Some(Pin::parse(file, &text)))
+    }
+
+    pub fn parse(file: &'static str, text: &str) -> Pin {
+        let text = text.trim_start_matches('\u{feff}').trim();
+        let is_bare_channel = file == LEGACY_PIN && text.lines().count() == 1;
+        let channel = if is_bare_channel {
+            Some(text.to_string())
+        } else {
+            channel_in(text)
+        };
+        Pin { file, channel }
+    }
+
+    /// Returns `None` for a channel such as `stable`, which doesn't name a version.
+    pub fn version(&self) -> Option<Version> {
+        Version::parse(self.channel.as_deref()?)
+    }
+}
+
+fn channel_in(text: &str) -> Option<String> {
+    let table: toml::Table = text.parse().ok()?;
+    Some(table.get("toolchain")?.get("channel")?.as_str()?.into())
+}
+
+/// The oldest Rust that the workbook supports.
+pub const MINIMUM_RUST: &str = env!("CARGO_PKG_RUST_VERSION");
+
+pub fn is_too_old(rust: &Version) -> bool {
+    Version::parse(MINIMUM_RUST).is_some_and(|minimum| *rust < minimum)
+}
