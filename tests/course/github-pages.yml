@@ -24,7 +24,7 @@ jobs:
           [ -f solutions/README.md ] || [ "$PUBLISH_REFERENCES" = true ] || { echo "This is the full workbook. Publish a handout, or set PUBLISH_REFERENCES."; exit 1; }
       - run: rustup toolchain install && rustup target add wasm32-unknown-unknown
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@v6
       - run: cargo lab site "$RUNNER_TEMP/site"
         env:
           MDBOOK_OUTPUT__HTML__GIT_REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}

@@ -34,6 +34,10 @@ jobs:
         run: |
           [ "$VISIBILITY" = private ] || { echo "Make this repository private: it has the reference solutions, and will have the grades."; exit 1; }
       - uses: actions/checkout@v7
+      - name: Install the course's Rust
+        run: |
+          [ -f rust-toolchain.toml ] || [ -f rust-toolchain ] || { echo "This course hasn't recorded its version of Rust. Run 'cargo lab course rust VERSION', and commit rust-toolchain.toml."; exit 2; }
+          rustup toolchain install
       - name: Install the sandbox
         run: |
           sudo apt-get update -qq
@@ -72,6 +76,7 @@ jobs:
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v7
+      - run: rustup toolchain install
       - uses: actions/download-artifact@v8
         with:
           pattern: part-*

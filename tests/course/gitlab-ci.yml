@@ -8,7 +8,8 @@ variables:
   REPORT: "" # canvas or moodle
 
 default:
-  image: rust:1.100
+  # The jobs only need this image for its rustup, which installs the version in rust-toolchain.toml.
+  image: rust:latest
 
 stages: [grade, merge]
 
@@ -20,6 +21,9 @@ grade:
   before_script:
     - |
       [ "$CI_PROJECT_VISIBILITY" = private ] || { echo "Make this project private: it has the reference solutions, and will have the grades."; exit 2; }
+    - |
+      [ -f rust-toolchain.toml ] || [ -f rust-toolchain ] || { echo "This course hasn't recorded its version of Rust. Run 'cargo lab course rust VERSION', and commit rust-toolchain.toml."; exit 2; }
+    - rustup toolchain install
     - apt-get update -qq && apt-get install -y -qq bubblewrap
   script:
     - cargo lab course grade handed-in "$LAB" ${STAGES:+--stages "$STAGES"} ${ROSTER:+--roster "$ROSTER"} --shard "$CI_NODE_INDEX/$CI_NODE_TOTAL" --seed-key "$SEED_KEY" --out "parts/$CI_NODE_INDEX"
@@ -35,6 +39,8 @@ grade:
 merge:
   stage: merge
   when: always
+  before_script:
+    - rustup toolchain install
   script:
     - cargo lab course merge parts/* --out results ${REPORT:+--report "$REPORT"}
   allow_failure:

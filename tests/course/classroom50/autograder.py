@@ -4,7 +4,8 @@ This runs in the student's repository, where the student can read everything. Th
 or a seed key, and leaves out the points for the student's own tests. The score is only feedback. After the deadline,
 grade the class with github.yml.
 
-The assignment's template is a handout (`cargo lab course handout`), and its runtime is {"rust": "1.100"}.
+The assignment's template is a handout (`cargo lab course handout`). Its runtime is {"rust": "VERSION"},
+with the version from the handout's rust-toolchain.toml.
 """
 
 import os

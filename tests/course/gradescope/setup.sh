@@ -3,11 +3,13 @@
 # The archive holds `setup.sh`, `run_autograder`, the file `lab` with the lab's name, `seed.key`, and the workbook in `workbook/`.
 # If only some stages count, add the file `stages` with their numbers, such as `1-3`.
 set -euo pipefail
+cd /autograder/source/workbook
+[ -f rust-toolchain.toml ] || [ -f rust-toolchain ] || { echo "This course hasn't recorded its version of Rust. Run 'cargo lab course rust VERSION', and zip the workbook again."; exit 2; }
 apt-get update -qq
 apt-get install -y -qq curl gcc libc6-dev
 curl --proto '=https' --tlsv1.2 -sSf https://sh.rustup.rs | sh -s -- -y --profile minimal --default-toolchain none
 . "$HOME/.cargo/env"
-cd /autograder/source/workbook
+rustup toolchain install
 # An editor may have added a byte order mark, a carriage return or spaces.
 word() { [ ! -f "$1" ] || LC_ALL=C tr -cd 'A-Za-z0-9_,-' <"$1"; }
 lab=$(word ../lab) stages=$(word ../stages)

@@ -362,13 +362,26 @@ fn a_student_runs_the_benchmark_without_the_reference() {
         .has("tests/exercises/bench/Cargo.toml");
 }
 
+/// A copy of the real workbook, because a handout would record a version of Rust in the original.
+fn real_workbook(name: &str) -> Copy {
+    let original = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let root = Path::new(env!("CARGO_TARGET_TMPDIR")).join(name);
+    if root.exists() {
+        fs::remove_dir_all(&root).unwrap();
+    }
+    for (path, file) in lab::archive::of_folder(&original).unwrap() {
+        file.put(&root.join(path)).unwrap();
+    }
+    Copy { root }
+}
+
 #[test]
 fn the_real_chapters_have_their_first_hint_and_no_design() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
-    let workbook = Workbook::at(root.clone()).unwrap();
+    let copy = real_workbook("handout_real_chapters");
+    let workbook = Workbook::at(copy.root.clone()).unwrap();
     let labs = Vec::from_iter(workbook.labs.iter().map(|lab| lab.name.as_str()));
     let to = std::env::temp_dir().join(format!("real-handout-{}", std::process::id()));
-    let mut command = Copy { root }.command("course handout --yes --hints 1");
+    let mut command = copy.command("course handout --yes --hints 1");
     Said::of(command.arg(&to).args(labs).output().unwrap()).ends_with(0);
     let student = Copy { root: to };
     for place in [
@@ -404,9 +417,9 @@ fn the_real_chapters_have_their_first_hint_and_no_design() {
 
 #[test]
 fn the_weeks_problems_have_no_answers_even_with_the_designs() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
+    let copy = real_workbook("handout_real_weeks");
     let to = std::env::temp_dir().join(format!("term-handout-{}", std::process::id()));
-    let mut command = Copy { root }.command("course handout --designs");
+    let mut command = copy.command("course handout --designs");
     Said::of(command.arg(&to).arg("lock").output().unwrap()).ends_with(0);
     let student = Copy { root: to };
     let term = student.read("book/src/term.md");

@@ -92,6 +92,38 @@ fn no_workflow_shows_the_references_to_the_public() {
 }
 
 #[test]
+fn the_graders_install_the_recorded_rust_or_say_how_to_record_one() {
+    let gitlab = read("gitlab-ci.yml");
+    let gitlab = gitlab
+        .lines()
+        .map(|line| line.trim_start_matches([' ', '-']));
+    let gitlab = gitlab.filter(|line| line.starts_with("[ -f") || line.starts_with("rustup"));
+    let gradescope = read("gradescope/setup.sh");
+    let gradescope = gradescope.split_once("# An editor").unwrap().0;
+    let scripts = [
+        step("github.yml", "Install the course's Rust"),
+        Vec::from_iter(gitlab).join("\n"),
+        gradescope
+            .replace("/autograder/source/workbook", ".")
+            .replace(". \"$HOME/.cargo/env\"", ""),
+    ];
+    let mocks = "apt-get() { :; }; curl() { :; }; rustup() { echo \"rustup $*.\"; }";
+
+    let copy = Copy::of_the_workbook("ready_rust");
+    for script in &scripts {
+        run(&copy, &format!("{mocks}\n{script}"), &[])
+            .ends_with(2)
+            .has("cargo lab course rust VERSION");
+    }
+    copy.lab("course rust 1.96.0").ends_with(0);
+    for script in &scripts {
+        run(&copy, &format!("{mocks}\n{script}"), &[])
+            .ends_with(0)
+            .has("rustup toolchain install.");
+    }
+}
+
+#[test]
 fn gradescope_reads_files_that_were_typed_on_windows() {
     let class = Class::new("ready_gradescope");
     let root = class.copy.root.display().to_string();

@@ -18,6 +18,8 @@ mod course_merge;
 mod course_ready;
 mod course_results;
 mod course_roster;
+#[cfg(unix)]
+mod course_rust;
 mod course_sandbox;
 mod course_submissions;
 mod course_term;

@@ -19,6 +19,7 @@ mod program;
 mod reference;
 mod run;
 
+use crate::compiler;
 use crate::options::Grade;
 use crate::results::store::Store;
 use crate::results::{Course, gradebook, rows, siblings, sources};
@@ -55,6 +56,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let mut stages = stages.within(lab)?;
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
     let mut course = earlier::continued(workbook, earlier.as_ref(), some_stages, options)?;
+    compiler::check(&workbook.root, earlier.as_ref(), options)?;
     let skeleton = Skeleton::of(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);

@@ -13,6 +13,7 @@ mod readme;
 mod spoilers;
 mod withheld;
 
+use crate::compiler;
 use crate::options::Handout as Options;
 use lab::archive;
 use lab::command_line::resolved;
@@ -26,6 +27,7 @@ use lab_core::workbook::checksums;
 use lab_core::workbook::generated;
 use lab_core::workbook::generated::contents;
 use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::pin::Pin;
 use lab_core::workbook::{LAB_PLACES, LAB_PROOFS, PROOFS, Workbook};
 use lab_pages::{markdown, marks};
 use packages::Packages;
@@ -39,6 +41,7 @@ struct Handout<'w> {
     to: PathBuf,
     labs: BTreeSet<String>,
     assignments: Assignments,
+    pin: Pin,
     /// Labs whose reference another lab is compiled with, or whose hunts are released.
     kept: BTreeSet<String>,
     /// Those of them that the capstone runs on. Their servers stay too, for `cargo lab shop`.
@@ -86,6 +89,7 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
         to,
         labs: chosen,
         assignments,
+        pin: compiler::ensure_record(&workbook.root)?,
         kept,
         served,
         hunted,
@@ -136,6 +140,7 @@ impl Handout<'_> {
         }
         let about = "This is the starter code for the labs, which `cargo lab reset` restores. Your instructor has the reference solutions.\n";
         put(&self.to.join(checksums::HANDED_OUT), about)?;
+        self.write_pin()?;
         self.write_catalogue(options)?;
         self.write_summary()?;
         let is_chosen = |name: &str| self.labs.contains(name);
@@ -247,6 +252,23 @@ impl Handout<'_> {
             put(&path, &with_hints(&path, hints)?)?;
         }
         Ok(())
+    }
+
+    /// Converts a pin that has the legacy name, because updates only deliver [`archive::PIN`].
+    fn write_pin(&self) -> Result<(), Error> {
+        if self.pin.file == archive::PIN {
+            return Ok(());
+        }
+        let mut text = read(&self.workbook.root.join(self.pin.file))?;
+        if let Some(channel) = self
+            .pin
+            .channel
+            .as_ref()
+            .filter(|_| !text.contains("[toolchain]"))
+        {
+            text = format!("[toolchain]\nchannel = \"{channel}\"\n");
+        }
+        put(&self.to.join(archive::PIN), &text)
     }
 
     /// The course's own rules for hints, and the stages of its assignment.

@@ -6,7 +6,9 @@
 //!
 //! `handout` writes the workbook that students get, and `new_lab` the start of an instructor's own lab.
 //! `options` reads the command line, and `syllabus` the course file.
+//! `compiler` keeps the course on one version of Rust.
 
+mod compiler;
 mod grading;
 mod handout;
 mod new_lab;
@@ -38,6 +40,10 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Command::Merge(options) => results::merge::command(options)?,
         Command::NewLab(name) => {
             new_lab::command(&Workbook::open()?, &name)?;
+            true
+        }
+        Command::Rust(version) => {
+            compiler::command(&Workbook::open()?.root, &version)?;
             true
         }
         Command::Handout(options) => {

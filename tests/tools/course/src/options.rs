@@ -21,6 +21,7 @@ cargo lab course handout FOLDER ASSIGNMENT  write the workbook for students, wit
 cargo lab course grade FOLDER ASSIGNMENT    grade what a class has handed in
 cargo lab course merge FOLDER...            combine the results of several shards
 cargo lab course new-lab NAME               write a small working lab to use as a starting point
+cargo lab course rust VERSION               choose the version of Rust for handouts and grading
 
 An ASSIGNMENT is a name from the course file, such as week-2, or a lab.
 Add `--help` after a command to list its options. The book's page \"Grade a class\" explains them.
@@ -97,7 +98,17 @@ Writes a small working lab into this workbook: a solution, tests, one bug and a 
 exit     0 done   2 usage   3 environment
 ";
 
-const COMMANDS: [&str; 5] = ["handout", "grade", "merge", "new-lab", "help"];
+const RUST_HELP: &str = "\
+cargo lab course rust VERSION
+
+Records your course's version of Rust, such as 1.95.0, in rust-toolchain.toml. Grading uses it from
+now on, and students get it with their next handout. If you don't choose a version, your first
+handout records one.
+
+exit     0 done   2 usage   3 environment
+";
+
+const COMMANDS: [&str; 6] = ["handout", "grade", "merge", "new-lab", "rust", "help"];
 
 /// The options of all subcommands. An option of another subcommand is ignored with a warning, and any other is an error.
 const WITH_VALUE: [&str; 14] = [
@@ -135,6 +146,7 @@ pub enum Command {
     Merge(Merge),
     Handout(Box<Handout>),
     NewLab(String),
+    Rust(String),
 }
 
 pub struct Grade {
@@ -248,6 +260,8 @@ impl Command {
             ("merge", true) => return Ok(Command::Help(MERGE_HELP)),
             ("handout", true) => return Ok(Command::Help(HANDOUT_HELP)),
             ("new-lab", true) => return Ok(Command::Help(NEW_LAB_HELP)),
+            ("rust", true) => return Ok(Command::Help(RUST_HELP)),
+            ("rust", _) => line.rust().map(Command::Rust),
             ("new-lab", _) => line.new_lab().map(Command::NewLab),
             ("grade", _) => line.grade().map(Box::new).map(Command::Grade),
             ("merge", _) => line.merge().map(Command::Merge),
@@ -450,6 +464,13 @@ impl Line {
         match self.words.len() {
             1 => self.words.remove(0).string(),
             _ => Err("`new-lab` needs one name: `cargo lab course new-lab vector-clocks`".into()),
+        }
+    }
+
+    fn rust(&mut self) -> Parsed<String> {
+        match self.words.len() {
+            1 => self.words.remove(0).string(),
+            _ => Err("`rust` needs one version: `cargo lab course rust 1.95.0`".into()),
         }
     }
 

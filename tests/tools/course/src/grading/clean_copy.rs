@@ -30,10 +30,11 @@ pub struct CleanCopy {
 }
 
 /// The parts of the workbook that grading needs.
-const RELEASE: [&str; 8] = [
+const RELEASE: [&str; 9] = [
     "Cargo.toml",
     "Cargo.lock",
-    "rust-toolchain.toml",
+    archive::PIN,
+    archive::LEGACY_PIN,
     ".cargo/config.toml",
     archive::LABS_CONFIG,
     "labs",

@@ -41,8 +41,8 @@ This is your course's copy of the workbook. Your instructor has the reference so
 {rows}
 ## Start
 
-Install [Rust](https://rustup.rs) and a C linker. That's all you need, because rustup downloads the right version of Rust for you. Then run
-`cargo lab` in this directory. It opens the book in your browser, shows the current stage, and tests your code every time you save a file.
+Install [Rust](https://rustup.rs) and a C linker. In this directory, run `rustup toolchain install` to get your course's version of Rust,
+and then `cargo lab`. It opens the book in your browser, shows the current stage, and tests your code every time you save a file.
 
 The first run takes a few minutes, because it downloads and compiles the workbook's dependencies. After that, you can work offline.
 

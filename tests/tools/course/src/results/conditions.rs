@@ -13,6 +13,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 const RELEASE: &str = "the release";
+const COMPILER: &str = "the compiler";
 
 /// The code that runs and judges the tests.
 const KIT: [&str; 6] = [
@@ -49,7 +50,7 @@ impl Conditions {
         let roster = if has_roster { "a roster" } else { "none" };
         let all = [
             (RELEASE, workbook.version()),
-            ("the compiler", grade::toolchain()),
+            (COMPILER, grade::toolchain()),
             ("the simulator or the grader", hash(root, kit)?),
             ("the reference solutions", hash(root, solutions)?),
             ("the graded tests", hash(root, graded)?),
@@ -87,7 +88,13 @@ impl Conditions {
         self.0.get(name).filter(|value| *value != "none")
     }
 
-    /// Each condition that differs, with both values. If the release differs, most others do too, so only options are named beside it.
+    /// The output of `rustc --version`. Results of release 0.1.0 don't have it.
+    pub fn compiler(&self) -> Option<&str> {
+        self.0.get(COMPILER).map(String::as_str)
+    }
+
+    /// Each condition that differs, with both values. If the release differs, most others do too,
+    /// so only the instructor's choices are named with it: the options and the compiler.
     pub fn differences(&self, other: &Conditions) -> Vec<String> {
         let differs = |name: &str| {
             let unknown = if name == RELEASE { "0.1.0" } else { "unknown" };
@@ -97,14 +104,15 @@ impl Conditions {
         };
         match differs(RELEASE) {
             Some(release) => {
-                let is_option =
-                    |name: &&String| name.starts_with("--") && other.0.contains_key(*name);
-                let options = self
+                let is_choice = |name: &&String| {
+                    (name.starts_with("--") || *name == COMPILER) && other.0.contains_key(*name)
+                };
+                let choices = self
                     .0
                     .keys()
-                    .filter(is_option)
+                    .filter(is_choice)
                     .filter_map(|name| differs(name));
-                [release].into_iter().chain(options).collect()
+                [release].into_iter().chain(choices).collect()
             }
             None => self.0.keys().filter_map(|name| differs(name)).collect(),
         }

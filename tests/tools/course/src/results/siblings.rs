@@ -31,7 +31,7 @@ pub fn choose(output: &mut Output, assignment: Option<&str>, lab: &str) -> Resul
 }
 
 /// The results at any depth in a folder. A workbook inside it is a student's, and is left out.
-fn below(parent: &Path) -> Vec<(PathBuf, Course)> {
+pub fn below(parent: &Path) -> Vec<(PathBuf, Course)> {
     let mut found = Vec::new();
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let (folder, name) = (entry.path(), entry.file_name());

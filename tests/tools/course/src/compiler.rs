@@ -1,0 +1,204 @@
+//! The one version of Rust that a course uses.
+//!
+//! The record is a [`Pin`] in the instructor's workbook, because rustup obeys that file on every
+//! machine that gets a copy: a student's, a CI runner or an autograder. `handout` and `rust` write
+//! the record, and `grade` only checks it.
+//!
+//! Releases up to 0.6.1 came with a pin, which `git pull` deletes. A workbook without a record may
+//! therefore have a class already, whose version [`earlier_version`] looks for.
+
+use crate::options::Grade;
+use crate::results::{Course, siblings};
+use lab::archive::PIN;
+use lab::error::Error;
+use lab::{notes, style};
+use lab_core::report::grade;
+use lab_core::workbook::checksums::version::Version;
+use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
+use lab_core::workbook::{durable, git};
+use std::env;
+use std::path::Path;
+
+/// Each entry that we look at costs a call to git.
+const MAX_REFLOG_ENTRIES: usize = 200;
+
+const HOW_TO_RECORD: &str = "`cargo lab course rust VERSION`";
+
+/// Runs `cargo lab course rust VERSION`.
+pub fn command(root: &Path, word: &str) -> Result<(), Error> {
+    let version = exact_version(word).ok_or_else(|| {
+        Error::Usage(format!(
+            "`{word}` isn't the full version of a stable Rust: name one such as {MINIMUM_RUST}.0"
+        ))
+    })?;
+    if pin::is_too_old(&version) {
+        return Err(Error::Usage(format!(
+            "Rust {version} is too old for this workbook: choose {MINIMUM_RUST}.0 or later"
+        )));
+    }
+    record(root, &version, "")
+}
+
+/// Makes sure that the workbook has a record for a handout to copy, and returns it.
+pub fn ensure_record(root: &Path) -> Result<Pin, Error> {
+    if let Some(pin) = Pin::read(root)? {
+        note_if_unversioned(&pin);
+        return Ok(pin);
+    }
+
+    let running = grade::toolchain();
+    let (version, reason) = earlier_version(root, None)
+        .or_else(|| Some((stable_version(&running)?, "you're running".into())))
+        .ok_or_else(|| {
+            Error::Usage(format!(
+                "a course needs a stable version of Rust, but the compiler here is {running}. \
+                 Choose one with {HOW_TO_RECORD}, then write the handout again"
+            ))
+        })?;
+    record(root, &version, &format!(", which {reason}"))?;
+    style::put(&format!(
+        "If your class already has a different version, or you'd prefer one, run {HOW_TO_RECORD} \
+         and write a new handout.\n"
+    ));
+    Ok(Pin::parse(PIN, &pin_text(&version)))
+}
+
+/// Fails if grading would use a different compiler than the course's. `earlier` has the results
+/// that this run adds to.
+pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(), Error> {
+    let running = grade::toolchain();
+    let pin = Pin::read(root)?;
+    let (wanted, reason, fix) = if let Some(pin) = &pin {
+        note_if_unversioned(pin);
+        let Some(version) = pin.version() else {
+            return Ok(());
+        };
+        (
+            version,
+            format!("{} names", pin.file),
+            override_advice().into(),
+        )
+    } else if let Some((version, reason)) = earlier_version(root, earlier) {
+        let fix = format!("Run `cargo lab course rust {version}` to record that version");
+        (version, reason, fix)
+    } else {
+        notes::say(&format!(
+            "your course hasn't recorded a version of Rust, so this run uses {running}. \
+             Record the version that your class has with {HOW_TO_RECORD}"
+        ));
+        return Ok(());
+    };
+
+    let found = stable_version(&running);
+    let is_running = |version: &Version| {
+        found
+            .as_ref()
+            .is_some_and(|found| found.starts_with(version))
+    };
+    if is_running(&wanted) {
+        if pin.is_none() {
+            notes::say(&format!(
+                "{PIN} is missing, but {reason} Rust {wanted}. {fix}"
+            ));
+        }
+        return Ok(());
+    }
+
+    let mismatch = format!("the compiler here is {running}, but {reason} Rust {wanted}. {fix}");
+    // A platform may only offer the latest patch release, or choose the compiler for a student's
+    // repository. Neither should cost students their feedback.
+    if is_running(&wanted.without_patch()) || options.in_handout || options.dry_run {
+        notes::say(&mismatch);
+        return Ok(());
+    }
+    Err(Error::Environment(format!(
+        "no student was graded, because {mismatch}"
+    )))
+}
+
+/// How to make the pin take effect. Rustup sets `RUSTUP_TOOLCHAIN` for every cargo that it starts.
+fn override_advice() -> &'static str {
+    if env::var_os("RUSTUP_TOOLCHAIN").is_some() {
+        "Unset the variables RUSTUP_TOOLCHAIN and RUSTC, run `rustup override unset` and \
+         `rustup toolchain install`, and start `cargo lab` without `+…`"
+    } else {
+        "This cargo doesn't come from rustup. Install rustup from https://rustup.rs, put \
+         ~/.cargo/bin first in PATH, and run `rustup toolchain install`"
+    }
+}
+
+fn note_if_unversioned(pin: &Pin) {
+    if pin.version().is_none() {
+        notes::say(&format!(
+            "{} doesn't name a version of Rust, so you and your students may get different \
+             compilers. Record one with {HOW_TO_RECORD}",
+            pin.file
+        ));
+    }
+}
+
+/// Writes the record, and tells the instructor what to do next. `origin` follows the version in
+/// that message.
+fn record(root: &Path, version: &Version, origin: &str) -> Result<(), Error> {
+    // If the workbook has the legacy file, rustup ignores the other one.
+    let file = Pin::read(root)?.map_or(PIN, |pin| pin.file);
+    durable::replace(&root.join(file), pin_text(version).as_bytes())?;
+    style::put(&format!(
+        "Your course now uses Rust {version}{origin}. That's recorded in {file}.\n\
+         Commit that file, and run `rustup toolchain install` here to download the version.\n"
+    ));
+    Ok(())
+}
+
+/// An editor uses the pinned toolchain's rust-analyzer, which needs `rust-src`.
+fn pin_text(version: &Version) -> String {
+    format!(
+        r#"# This course's version of Rust. Instructors change it with `cargo lab course rust VERSION`.
+[toolchain]
+channel = "{version}"
+components = ["rustfmt", "clippy", "rust-analyzer", "rust-src"]
+profile = "minimal"
+"#
+    )
+}
+
+/// The Rust that a workbook without a record used before, and a clause that says how we know.
+fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, String)> {
+    if let Some(version) = version_in_reflog(root) {
+        return Some((version, "this clone used to pin".into()));
+    }
+
+    // If the results disagree, we assume that the course moved to the newer version.
+    let stored = siblings::below(root);
+    let courses = stored.iter().map(|(_, course)| course).chain(earlier);
+    let version = courses
+        .filter(|course| !course.students.is_empty())
+        .filter_map(|course| stable_version(course.conditions.compiler()?))
+        .max()?;
+    Some((version, "your earlier results were graded with".into()))
+}
+
+/// The version in the last pin that this clone had checked out. The history can't tell us that,
+/// because even a new clone's history has our old pins.
+fn version_in_reflog(root: &Path) -> Option<Version> {
+    if !git::is_repository(root) {
+        return None;
+    }
+    let entries = git::run(root, &["reflog"]).ok()?.lines().count();
+    // `HEAD@{entries}` is the commit before the oldest entry, which matters once git has expired
+    // the entries before a pull.
+    let text = (0..=entries.min(MAX_REFLOG_ENTRIES))
+        .find_map(|age| git::run(root, &["show", &format!("HEAD@{{{age}}}:{PIN}")]).ok())?;
+    Pin::parse(PIN, &text).version()
+}
+
+/// The version in the output of `rustc --version`, or `None` for a beta or a nightly compiler.
+fn stable_version(compiler: &str) -> Option<Version> {
+    exact_version(compiler.split(' ').nth(1)?)
+}
+
+/// Accepts `1.95.0`, but neither `1.95` nor `1.95.0-nightly`.
+fn exact_version(word: &str) -> Option<Version> {
+    Version::parse(word)
+        .filter(|version| version.to_string() == word && word.split('.').count() == 3)
+}
