@@ -71,6 +71,10 @@ plant() {
 name_of() { printf 'student %03d' "$1"; }
 for ((i = 0; i < count; i++)); do plant "$(name_of "$i")" "$(kind_of "$i")"; done
 
+# The grader looks for a course's version of Rust in the workbook and its reflog, and a new clone has neither.
+git -C "$states/workbook" restore labs
+cd "$states/workbook"
+
 # The dry run finds every student, and the same ones need a look.
 time cargo lab course grade "$class" lock --dry-run >"$place/dry" || [ $? -eq 1 ]
 grep -F "$count students: " "$place/dry" | grep -F ", 3 needs a look"

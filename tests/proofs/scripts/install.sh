@@ -3,7 +3,8 @@
 #
 # Install: the program from the package and from the repository, then `lab new` in an empty folder.
 # Update: a workbook and a handout of each commit in tests/releases.txt take this release. No line of a learner is lost, no file of the old
-# release is left, and the points stay. A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
+# release is left, and the points stay. So does a pinned version of Rust, unless a handout brings another.
+# A finished lab consists of that commit's reference and of `install/LAB.rs`, the own tests of a
 # learner of the first release that had the lab. The updated labs, and the last release's without an update, are kept for
 # `updated-labs.sh`, which grades them.
 set -euo pipefail
@@ -51,6 +52,7 @@ for source in from-package from-repository; do
   cd "$workbook"
   diff <(delivered "$repository") <(delivered .) ||
     fail "$source: the new workbook has other files than the repository"
+  [ ! -e rust-toolchain.toml ] || fail "$source: the new workbook pins a version of Rust"
   [ ! -e .github ] || fail "$source: the new workbook has our .github"
   sha256sum --check --quiet tests/release.sha256 || fail "$source: the new workbook's list is wrong"
   echo "ok      $source: a new workbook from an empty folder"
@@ -67,6 +69,8 @@ begin() { old=$1 && cd "$place" && rm -rf "$workbook" && cp -a "$old" "$workbook
 
 for commit in "${releases[@]}"; do
   mkdir "$place/$commit" && git -C "$repository" archive "$commit" | tar x --exclude=.github -C "$place/$commit"
+  # Earlier releases pin their Rust, and rustup may have been told not to install anything on its own.
+  (cd "$place/$commit" && { cargo --version || rustup toolchain install --no-self-update; }) >/dev/null
 done
 first=$place/${releases[0]}
 
@@ -77,16 +81,20 @@ said=$(PATH=$place/bin:$PATH "$lab" test lock --later 2>&1) && [[ $said == *"dif
   fail "an old workbook's own runner is not started: $said"
 echo "ok      an old workbook's own runner does the work"
 
-# The files in the current folder that are not as in the release `$new`.
-differing() { git --git-dir="$new/.git" --work-tree=. status --porcelain --untracked-files=all | cut -c 4-; }
+# The files in the current folder that are not as in the release `$new`, apart from the pin, which `update` checks.
+differing() { git --git-dir="$new/.git" --work-tree=. status --porcelain --untracked-files=all -- ':!rust-toolchain.toml' | cut -c 4-; }
 
 before=$place/before
 update() { # NAME COMMAND…: what the learner has written is there afterwards, line by line; all else is the release `$new`,
   # except for the file `$with_old_task`, in which an open task keeps its body
-  local file lost said
+  local file lost said pin=$new/rust-toolchain.toml
   rm -rf "$before" && cp -a . "$before"
   said=$("${@:2}" 2>&1) || fail "$1: ${*:2}: $said"
   ! grep -E "in the backup|can't tell" <<<"$said" || fail "$1: the update takes files of the old release for the learner's"
+  [ -f "$pin" ] || pin=$before/rust-toolchain.toml
+  if [ -f "$pin" ] || [ -f rust-toolchain.toml ]; then
+    cmp "$pin" rust-toolchain.toml || fail "$1: the workbook doesn't have the Rust of $pin"
+  fi
   grep "not updated:" <<<"$said" || true
   declare -A is_learners
   while read -r file; do
@@ -104,8 +112,10 @@ update() { # NAME COMMAND…: what the learner has written is there afterwards, 
 
 # The runner of the clone in which `workbook.sh` has compiled it and the simulator. It works on the workbook in the current folder.
 (cd "$repository" && reset_clone)
+# An old workbook's pin would make cargo compile the runner again, with another Rust.
+default_rust=$(cd "$clone" && rustup show active-toolchain | cut -d ' ' -f 1)
 runner() {
-  CARGO_TARGET_DIR=$clone_target CARGO_BUILD_BUILD_DIR=$clone_target \
+  RUSTUP_TOOLCHAIN=$default_rust CARGO_TARGET_DIR=$clone_target CARGO_BUILD_BUILD_DIR=$clone_target \
     cargo run --quiet --profile runner --manifest-path "$clone/Cargo.toml" --package lab -- "$@"
 }
 
@@ -250,7 +260,11 @@ echo "ok      an instructor's lab of ${releases[-1]:0:8} passes its check after 
 
 # The new handout is in the folder whose crates are compiled, and its own `cargo lab` updates the old ones.
 cd "$clone" && rm -rf "$workbook" && new=$workbook
+said=$(runner course rust "$(rustc --version | cut -d ' ' -f 2)" 2>&1) || fail "course rust: $said"
+(cargo --version || rustup toolchain install --no-self-update) >/dev/null
 said=$(runner course handout "$new" lock cache 2>&1) || fail "course handout: $said"
+# Other scripts share the clone, and expect the machine's default Rust there.
+rm rust-toolchain.toml
 in_new_handout() { (cd "$new" && "$@"); }
 in_new_handout cargo --quiet lab --version >/dev/null # cargo adapts the lock file
 git -C "$new" init --quiet && git -C "$new" add . && git -C "$new" -c user.name=A -c user.email=a@example.org commit --quiet -m Handout

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Plays a term with real handouts. Each gradebook is compared with its table in term/gradebooks.txt.
 #   term.sh weeks     three assignments, in Canvas, with GitHub's and GitLab's jobs, and in Moodle
-#   term.sh earlier   the handout and the results of the last release, and handouts of single labs
+#   term.sh earlier   the handout, the results and the Rust of earlier releases, and handouts of single labs
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 repository=$PWD
@@ -19,6 +19,10 @@ fail() {
 lab() { (cd "$place/$1" && cargo lab "${@:2}") 2>&1 | tee "$place/said"; }
 said() { grep -qF -- "$1" "$place/said" || fail "the command did not say: $1"; }
 not_said() { if grep -F -- "$1" "$place/said"; then fail "the command said: $1"; fi; }
+# pinned FOLDER: the version of Rust that this workbook pins
+pinned() { sed -n 's/^channel = "\(.*\)"$/\1/p' "$place/$1/rust-toolchain.toml"; }
+# install_pinned FOLDER: rustup may have been told not to install anything on its own
+install_pinned() { (cd "$place/$1" && { cargo --version || rustup toolchain install --no-self-update; }); }
 # expect TABLE FILE
 expect() {
   sed -n "/^# $1\$/,/^\$/p" "$given/gradebooks.txt" | sed '1d; /^$/d' | diff - "$2" || fail "$1"
@@ -42,6 +46,7 @@ upload() {
 update() {
   lab "$2" update "../$1"
   not_said "you had changed it"
+  cmp "$place/$2/rust-toolchain.toml" "$place/$1/rust-toolchain.toml" || fail "$1 doesn't have the Rust of $2"
   (cd "$place/$1" && cargo tree --locked --package lab --depth 0)
 }
 # download HANDOUT STUDENT...: these students begin in a new folder
@@ -67,7 +72,12 @@ update_again() {
 
 # Ann hands in her whole workbook, Bo is late, Cy hands in twice, Di changes nothing, and Ed is excused.
 week_1() {
+  local rust
+  rust=$(rustc --version | cut -d ' ' -f 2)
   lab instructor course handout ../week-1 week-1
+  said "Your course now uses Rust $rust"
+  [ "$(pinned week-1)" = "$rust" ] || fail "the handout doesn't pin Rust $rust"
+  install_pinned instructor
   download week-1 ann bo cy di
   solve ann rpc
   lab ann test rpc 1
@@ -196,15 +206,28 @@ measure() {
   done
 }
 
+# A course begins with the last release, and its instructor pulls this one in the middle of the term.
 earlier() {
+  local today rust
+  today=$(git rev-parse HEAD)
   git clone --quiet "$repository" ../old
   git -C ../old checkout --quiet "$(tail -n 1 tests/releases.txt | cut -d ' ' -f 1)"
+  # The instructor's clone has been at that release too.
+  git checkout --quiet "$(git -C ../old rev-parse HEAD)"
+  git pull --quiet --ff-only "$repository" "$today"
+  [ ! -f ../old/rust-toolchain.toml ] || install_pinned old
   lab old course handout ../ann rpc --stages 1-2
+  install_pinned ann
+  rust=$(pinned ann)
   solve ann rpc
   upload ann first/ann_1_101_rpc.zip labs/rpc
   lab old course grade ../first rpc --stages 1-2 --roster "$given/canvas.csv" --out ../results
   mkdir ../late
+  lab instructor course grade ../late week-1 --out ../results --dry-run
+  said "cargo lab course rust $rust"
+  lab instructor course rust "$rust"
   lab instructor course grade ../late week-1 --roster "$given/canvas.csv" --out ../results --report canvas
+  not_said "differ in the compiler"
   expect "week 1" ../results/canvas.csv
   local name
   for name in lock cache hash-ring; do
@@ -219,6 +242,7 @@ earlier() {
   lab instructor course handout ../week-8 week-8 --course tests/course/course.toml
   said "reveals the solution to week-6 (raft 3-4)"
   update_again ann week-8
+  [ "$(pinned ann)" = "$rust" ] || fail "the class has left Rust $rust"
 }
 
 cp "$given/course.toml" .
