@@ -1,5 +1,5 @@
-//! Machines that differ from ours: another linker, a full disk, or no network. The learner's code
-//! isn't blamed for any of them.
+//! Machines that differ from ours: another linker, an older Rust, a full disk, or no network. The
+//! learner's code isn't blamed for any of them.
 
 #![cfg(target_os = "linux")]
 
@@ -114,4 +114,50 @@ fn a_crate_that_is_missing_offline_names_cargo_fetch() {
     Said::of(command.output().unwrap())
         .ends_with(3)
         .has("go online and run `cargo fetch`");
+}
+
+/// A solved lab in a clone that had a pin for a future Rust, until a pull removed it.
+fn with_lost_pin(name: &str) -> Copy {
+    let copy = Copy::solved(name);
+    copy.write(".gitignore", "/target/\n/.lab/\n");
+    copy.write("rust-toolchain.toml", "toolchain.channel = \"1.999.0\"\n");
+    copy.commit("the earlier release");
+    fs::remove_file(copy.path("rust-toolchain.toml")).unwrap();
+    copy.commit("this release");
+    copy
+}
+
+const LOST_PIN: &str = "used to pin Rust 1.999";
+
+#[test]
+fn code_that_needs_an_unstable_feature_gets_advice() {
+    let unstable = "{ std::intrinsics::likely(true); left + right }";
+    let fresh = Copy::solved("unstable_feature");
+    fresh.edit("labs/toy/src/lib.rs", "left + right", unstable);
+    fresh
+        .lab("test toy 1")
+        .ends_with(1)
+        .has("doesn't have this feature");
+
+    let pulled = with_lost_pin("unstable_after_pull");
+    pulled.edit("labs/toy/src/lib.rs", "left + right", unstable);
+    pulled
+        .lab("test toy 1")
+        .ends_with(1)
+        .has(LOST_PIN)
+        .has("`rustup update`");
+}
+
+#[test]
+fn an_unknown_method_only_suggests_the_lost_pin_in_finished_code() {
+    let copy = with_lost_pin("unknown_after_pull");
+    let (old, new) = ("left + right", "left.added_later(right)");
+    copy.edit("labs/toy/src/lib.rs", old, new);
+    let unfinished = copy.lab("test toy 1");
+    assert!(!unfinished.ends_with(1).out.contains(LOST_PIN));
+
+    copy.edit("labs/toy/src/lib.rs", new, old);
+    copy.lab("test toy 1").ends_with(0);
+    copy.edit("labs/toy/src/lib.rs", old, new);
+    copy.lab("test toy 1").ends_with(1).has(LOST_PIN);
 }

@@ -14,13 +14,10 @@ use lab::error::Error;
 use lab::{notes, style};
 use lab_core::report::grade;
 use lab_core::workbook::checksums::version::Version;
+use lab_core::workbook::durable;
 use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
-use lab_core::workbook::{durable, git};
 use std::env;
 use std::path::Path;
-
-/// Each entry that we look at costs a call to git.
-const MAX_REFLOG_ENTRIES: usize = 200;
 
 const HOW_TO_RECORD: &str = "`cargo lab course rust VERSION`";
 
@@ -164,7 +161,7 @@ profile = "minimal"
 
 /// The Rust that a workbook without a record used before, and a clause that says how we know.
 fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, String)> {
-    if let Some(version) = version_in_reflog(root) {
+    if let Some(version) = pin::version_in_reflog(root) {
         return Some((version, "this clone used to pin".into()));
     }
 
@@ -176,20 +173,6 @@ fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, St
         .filter_map(|course| stable_version(course.conditions.compiler()?))
         .max()?;
     Some((version, "your earlier results were graded with".into()))
-}
-
-/// The version in the last pin that this clone had checked out. The history can't tell us that,
-/// because even a new clone's history has our old pins.
-fn version_in_reflog(root: &Path) -> Option<Version> {
-    if !git::is_repository(root) {
-        return None;
-    }
-    let entries = git::run(root, &["reflog"]).ok()?.lines().count();
-    // `HEAD@{entries}` is the commit before the oldest entry, which matters once git has expired
-    // the entries before a pull.
-    let text = (0..=entries.min(MAX_REFLOG_ENTRIES))
-        .find_map(|age| git::run(root, &["show", &format!("HEAD@{{{age}}}:{PIN}")]).ok())?;
-    Pin::parse(PIN, &text).version()
 }
 
 /// The version in the output of `rustc --version`, or `None` for a beta or a nightly compiler.

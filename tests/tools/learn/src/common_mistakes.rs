@@ -71,6 +71,7 @@ pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -
         .any(|it| built.program(&it.target()).is_none())
     {
         hints.extend(in_errors(&built.said));
+        hints.extend(crate::newer_rust::hint(workbook, lab, &built.said));
     }
     let label = paint(Color::Yellow, "hint:");
     let mut text = added_crates(workbook, lab);

@@ -10,9 +10,11 @@ use lab_core::run::launcher::{Enforced, Limits};
 use lab_core::run::process::{self, End};
 use lab_core::run::temporary;
 use lab_core::workbook::Workbook;
+use lab_core::workbook::checksums::version::Version;
 use lab_core::workbook::durable;
 use lab_core::workbook::limits_table::LimitsTable;
 use lab_core::workbook::manifest::{Lab, Program};
+use lab_core::workbook::pin::Pin;
 use lab_core::workbook::progress::Progress;
 use std::fs;
 use std::io::ErrorKind;
@@ -100,29 +102,28 @@ fn on_path(name: &str) -> Option<PathBuf> {
 }
 
 fn toolchain(workbook: &Workbook) -> bool {
-    let wanted = fs::read_to_string(workbook.root.join("rust-toolchain.toml")).ok();
-    let wanted = wanted.as_deref().and_then(|text| {
-        let line = text.lines().find(|line| line.starts_with("channel"))?;
-        line.split('"').nth(1).map(str::to_string)
-    });
-    let found = on_path("rustc").and_then(|rustc| version_of(&rustc, "--version"));
-    match (found, wanted) {
-        (None, _) => missing(
+    let Some(found) = on_path("rustc").and_then(|rustc| version_of(&rustc, "--version")) else {
+        return missing(
             "toolchain",
             "no rustc on PATH: install Rust from https://rustup.rs",
-        ),
-        (Some(found), Some(wanted)) if !found.contains(&format!("rustc {wanted} ")) => missing(
-            "toolchain",
-            &format!(
-                "{found}, but rust-toolchain.toml asks for {wanted}: {}",
-                advice_on_toolchain(std::env::var_os("RUSTUP_TOOLCHAIN").is_some())
-            ),
-        ),
-        (Some(found), _) => {
-            fine("toolchain", &found);
-            true
-        }
+        );
+    };
+    let pin = match Pin::read(&workbook.root) {
+        Ok(pin) => pin,
+        Err(error) => return missing("toolchain", &error.to_string()),
+    };
+
+    let installed = found.split(' ').nth(1).and_then(Version::parse);
+    if let Some(pin) = pin
+        && let Some(wanted) = pin.version()
+        && !installed.is_some_and(|installed| installed.starts_with(&wanted))
+    {
+        let advice = advice_on_toolchain(std::env::var_os("RUSTUP_TOOLCHAIN").is_some());
+        let text = format!("{found}, but {} asks for {wanted}: {advice}", pin.file);
+        return missing("toolchain", &text);
     }
+    fine("toolchain", &found);
+    true
 }
 
 /// Advice for a wrong toolchain. Rustup follows `rust-toolchain.toml` unless an override exists, and passes its choice on in the

@@ -14,6 +14,7 @@ mod hunt;
 mod last_run;
 mod list;
 mod longer_search;
+mod newer_rust;
 mod opening;
 mod own_tests;
 mod part;

@@ -9,6 +9,7 @@
 //! have kept one from release 0.6.1 or earlier.
 
 use crate::workbook::checksums::{self, version::Version};
+use crate::workbook::git;
 use lab::archive::{LEGACY_PIN, PIN};
 use lab::error::Error;
 use std::path::Path;
@@ -52,6 +53,23 @@ impl Pin {
 fn channel_in(text: &str) -> Option<String> {
     let table: toml::Table = text.parse().ok()?;
     Some(table.get("toolchain")?.get("channel")?.as_str()?.into())
+}
+
+/// Each entry that we look at costs a call to git.
+const MAX_REFLOG_ENTRIES: usize = 200;
+
+/// The version in the last pin that this clone had checked out. The history can't tell us that,
+/// because even a new clone's history has our old pins.
+pub fn version_in_reflog(root: &Path) -> Option<Version> {
+    if !git::is_repository(root) {
+        return None;
+    }
+    let entries = git::run(root, &["reflog"]).ok()?.lines().count();
+    // `HEAD@{entries}` is the commit before the oldest entry, which matters once git has expired
+    // the entries before a pull.
+    let text = (0..=entries.min(MAX_REFLOG_ENTRIES))
+        .find_map(|age| git::run(root, &["show", &format!("HEAD@{{{age}}}:{PIN}")]).ok())?;
+    Pin::parse(PIN, &text).version()
 }
 
 /// The oldest Rust that the workbook supports.

@@ -1,0 +1,55 @@
+//! A hint for code that needs a newer Rust than the learner has.
+//!
+//! Releases up to 0.6 pinned their Rust. `git pull` deletes the pin, and then code that used to
+//! compile may not.
+
+use lab_core::workbook::checksums::version::Version;
+use lab_core::workbook::manifest::Lab;
+use lab_core::workbook::pin::{self, Pin};
+use lab_core::workbook::{Workbook, standing};
+
+/// The error for a feature that this compiler knows, but that isn't stable yet.
+const UNSTABLE_FEATURE: &str = "error[E0658]";
+
+/// The errors for an unknown trait, type, function, import, path or method. They're usually typos.
+const UNKNOWN_NAMES: [&str; 6] = [
+    "error[E0405]",
+    "error[E0412]",
+    "error[E0425]",
+    "error[E0432]",
+    "error[E0433]",
+    "error[E0599]",
+];
+
+/// Returns a hint if updating Rust may fix the errors in the compiler's `output`.
+pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
+    let is_unstable = output.contains(UNSTABLE_FEATURE);
+    let is_unknown = UNKNOWN_NAMES.iter().any(|code| output.contains(code));
+    let may_be_too_new = is_unstable || (is_unknown && has_finished_stage(workbook, lab));
+    // With a pin, `rustup update` wouldn't change the compiler.
+    if !may_be_too_new || !matches!(Pin::read(&workbook.root), Ok(None)) {
+        return None;
+    }
+
+    let installed = Version::parse(&format!("1.{}", lab::cargo::minor_version()?))?;
+    let lost = pin::version_in_reflog(&workbook.root).map(|version| version.without_patch());
+    match lost.filter(|lost| *lost > installed) {
+        Some(lost) => Some(format!(
+            "this workbook used to pin Rust {lost}, but now it uses your Rust {installed}. If \
+             this code compiled before, run `rustup update` to get {lost} or later"
+        )),
+        None => is_unstable.then(|| {
+            format!(
+                "Rust {installed} doesn't have this feature. If a later release does, run \
+                 `rustup update`"
+            )
+        }),
+    }
+}
+
+fn has_finished_stage(workbook: &Workbook, lab: &Lab) -> bool {
+    standing::load(workbook).is_ok_and(|progress| {
+        let mut stages = lab.stages.iter();
+        stages.any(|stage| progress.is_done(&lab.name, stage))
+    })
+}
