@@ -13,7 +13,7 @@ use lab_core::hunt;
 use lab_core::workbook::LAB_PLACES;
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::checksums::{self, version::Version};
-use lab_core::workbook::generated::contents;
+use lab_core::workbook::generated::{self, contents};
 use lab_core::workbook::manifest;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -151,16 +151,29 @@ fn carry(root: &Path, files: &mut Files, mut folders: Vec<String>) -> Result<Has
     }
     let paths: Vec<String> = files.keys().cloned().collect();
     let has = |path: String| paths.binary_search(&path).is_ok();
+    let inherited = inherited_dependencies(files)?;
     combine(root, files, "Cargo.toml", |path, old, new| {
-        manifests::workspace(path, old, new, &|member| {
-            has(format!("{member}/Cargo.toml"))
-        })
+        let is_there = |member: &str| has(format!("{member}/Cargo.toml"));
+        manifests::workspace(path, old, new, &is_there, &inherited)
     })?;
     combine(root, files, LOCK_FILE, manifests::lock_file)?;
     combine(root, files, contents::FILE, |_, old, new| {
         Ok(summary(old, new, &|page| has(format!("book/src/{page}"))))
     })?;
     Ok(carried)
+}
+
+/// The workspace's dependencies that the packages among `files` take.
+fn inherited_dependencies(files: &Files) -> Result<BTreeSet<String>, Error> {
+    let mut names = BTreeSet::new();
+    for (path, file) in files
+        .iter()
+        .filter(|(path, _)| path.ends_with("/Cargo.toml"))
+    {
+        let package = manifest::parse(Path::new(path), &String::from_utf8_lossy(&file.bytes))?;
+        names.extend(generated::manifests::inherited_dependencies(&package));
+    }
+    Ok(names)
 }
 
 /// `solutions/raft/Cargo.toml` for `solutions/raft/src/lib.rs`.

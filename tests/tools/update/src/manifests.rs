@@ -2,7 +2,7 @@
 
 use lab::error::Error;
 use lab_core::workbook::manifest::parse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use toml::{Table, Value};
 
@@ -46,12 +46,14 @@ pub fn package(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     Ok(text(&manifest))
 }
 
-/// The workspace's manifest with the members of both that are still there, and with the crates and profiles that they may need.
+/// The workspace's manifest with the members of both that are still there, the
+/// profiles of both, and those of the old dependencies that are `inherited` by a member.
 pub fn workspace(
     path: &Path,
     old: &str,
     new: &str,
     is_there: &dyn Fn(&str) -> bool,
+    inherited: &BTreeSet<String>,
 ) -> Result<String, Error> {
     let mut old: Table = parse(path, old)?;
     old.retain(|key, _| key == "workspace" || key == "profile");
@@ -59,6 +61,9 @@ pub fn workspace(
         workspace.retain(|key, _| key == "members" || key == "dependencies");
         if let Some(Value::Array(members)) = workspace.get_mut("members") {
             members.retain(|member| member.as_str().is_some_and(is_there));
+        }
+        if let Some(Value::Table(dependencies)) = workspace.get_mut("dependencies") {
+            dependencies.retain(|name, _| inherited.contains(name));
         }
     }
     let mut manifest = parse(path, new)?;
