@@ -4,6 +4,8 @@ use crate::frame::{self, Frame};
 use std::io;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
+// Only this stage's tests use the crate. Without this line, cargo would call it unused.
+use tokio_test as _;
 
 /// Opens streams to the server: sockets in a real program, pipes in the tests. Dropping a stream closes it.
 pub trait Connect: Send + Sync + 'static {

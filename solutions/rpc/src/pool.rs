@@ -8,6 +8,8 @@ use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 // lab: yours
 use tokio::sync::Semaphore;
+// Only this stage's tests use the crate. Without this line, cargo would call it unused.
+use tokio_test as _;
 
 /// Opens streams to the server: sockets in a real program, pipes in the tests. Dropping a stream closes it.
 pub trait Connect: Send + Sync + 'static {

@@ -16,3 +16,6 @@ pub mod passes;
 pub mod run;
 pub mod schedule;
 pub mod table;
+
+// The manifest says why we depend on it.
+use same_features as _;
