@@ -40,11 +40,12 @@ pub fn run(words: &[&str]) -> ExitCode {
         ["bench"] => bench::run(false),
         ["bench", "--quick"] => bench::run(true),
         ["hold", address, count] => idle::hold(address, count),
+        ["checks", "--no-recording"] => super::recording::run_other_checks(&CHECKS),
         ["record", "--write"] => run_all([("record", record::write as Check)]),
         _ => run_named(
             &CHECKS,
             words,
-            "[--solution] [--ours], bench [--quick], record --write",
+            "[--solution] [--ours], bench [--quick], checks --no-recording, record --write",
         ),
     }
 }

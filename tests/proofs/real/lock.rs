@@ -41,7 +41,8 @@ const CHECKS: [(&str, Check); 15] = [
 pub fn run(words: &[&str]) -> ExitCode {
     match words {
         [] => run_named(&CHECKS, &["checks"], ""),
+        ["checks", "--no-recording"] => super::recording::run_other_checks(&CHECKS),
         ["record", "--write"] => run_all([("record", record::write as Check)]),
-        _ => run_named(&CHECKS, words, "record --write"),
+        _ => run_named(&CHECKS, words, "checks --no-recording, record --write"),
     }
 }

@@ -47,12 +47,13 @@ pub fn run(words: &[&str]) -> ExitCode {
     match words {
         ["bench"] => bench::run(false),
         ["bench", "--quick"] => bench::run(true),
+        ["checks", "--no-recording"] => super::recording::run_other_checks(&CHECKS),
         ["record", "--write"] => run_all([("record", record::write as Check)]),
         ["proto", "--write"] => run_all([("proto", proto::write as Check)]),
         _ => run_named(
             &CHECKS,
             words,
-            "exercise, bench [--quick], record --write, proto --write",
+            "exercise, bench [--quick], checks --no-recording, record --write, proto --write",
         ),
     }
 }

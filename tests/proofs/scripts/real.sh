@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Real clients against our servers, and each lab's exercise against its real system. A check that cannot run here fails.
-#   real.sh [LAB…]               every check of these labs, or of all
+#   real.sh [LAB…]               every check of these labs, or of all, except for the three recordings below
+#   real.sh --recordings         Redis, memcached and etcd respond as recorded. With other versions of them, it exits with 77
 #   real.sh --one-client [LAB…]  each server meets one real client
 #   real.sh --postgresql-18      the checks of two-phase commit on a PostgreSQL from conda-forge
 # The servers' own tests are the job `server-tests`.
@@ -17,13 +18,13 @@ export CARGO_PROFILE_DEV_OPT_LEVEL=0 CARGO_PROFILE_DEV_LTO=false
 export CARGO_TARGET_DIR=${CARGO_TARGET_DIR:-$PWD/target}/real
 export CARGO_BUILD_BUILD_DIR=$CARGO_TARGET_DIR
 
-failures=0
+failures=0 not_run=0
 check() { # NAME COMMAND…: one check of the lab $lab
   local name="real: $lab: $1" start=$SECONDS
   "${@:2}"
   case $? in
   0) echo "$name: ok, $((SECONDS - start)) s" && return ;;
-  3) echo "$name: NOT RUN (something is missing, see above)" ;;
+  3) echo "$name: NOT RUN (something is missing, see above)" && not_run=$((not_run + 1)) ;;
   *) echo "$name: FAILED" ;;
   esac
   failures=$((failures + 1))
@@ -64,7 +65,7 @@ every_check() {
   [ -d "labs/servers/$lab" ] || return
   [ "$lab" = raft ] || check "the exercise on our server" real "$lab" --solution --ours
   case $lab in
-  lock) check "clients and kills" real clients ;;
+  lock | cache | raft) check "clients and kills" real "$lab" checks --no-recording ;;
   *) check "clients and kills" real "$lab" checks ;;
   esac
   [ "$lab" != message-log ] || check "first contact, on Kafka and on our server" real message-log first-contact
@@ -82,6 +83,7 @@ on_postgresql_18() {
 mode=
 [[ ${1-} != --* ]] || { mode=$1 && shift; }
 [ "$mode" != --postgresql-18 ] || set -- two-phase-commit
+[ "$mode" != --recordings ] || set -- lock cache raft
 labs=${*:-$(bash tests/proofs/scripts/labs.sh)} || exit 1
 for lab in $labs; do
   [ -d "tests/graded/$lab" ] || { echo "real: there is no lab $lab" >&2 && exit 2; }
@@ -90,8 +92,12 @@ for lab in $labs; do
   "" | --write | --recorded) every_check ;;
   --inputs) cargo jobs --inputs "server-$lab" || exit ;;
   --one-client) one_client ;;
+  --recordings) check "the recording" real "$lab" recorded ;;
   --postgresql-18) check "on PostgreSQL 18" on_postgresql_18 ;;
   *) echo "real: there is no option $mode" >&2 && exit 2 ;;
   esac
 done
+if [ "$mode" = --recordings ] && [ "$not_run" -gt 0 ] && [ "$not_run" -eq "$failures" ]; then
+  exit 77
+fi
 [ "$failures" -eq 0 ]

@@ -19,7 +19,7 @@ pub fn write() -> Checked {
 
 /// The real memcached still answers as is recorded.
 pub fn same() -> Checked {
-    recording::same(&recording::file("cache"), "cache", record)
+    recording::same(&recording::file("cache"), "cache", "memcached", record)
 }
 
 /// The same file with the answers that a memcached gives now, and their number.

@@ -19,7 +19,7 @@ pub fn write() -> Checked {
 
 /// The real Redis still answers as is recorded.
 pub fn same() -> Checked {
-    recording::same(&recording::file("lock"), "lock", record)
+    recording::same(&recording::file("lock"), "lock", "redis-server", record)
 }
 
 fn record(text: &str) -> Result<(String, usize), Outcome> {

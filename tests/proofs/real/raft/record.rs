@@ -31,7 +31,7 @@ pub fn write() -> Checked {
 
 /// The real etcd still answers as is recorded.
 pub fn same() -> Checked {
-    recording::same(&file(), "raft", record)
+    recording::same(&file(), "raft", "etcd", record)
 }
 
 /// The same file with the answers that an etcd gives now, and their number.
