@@ -13,7 +13,8 @@ lab() { cargo --quiet run --profile runner --manifest-path "$root/Cargo.toml" --
 fail() { echo "new-lab: FAILED: $1" >&2; exit 1; }
 
 lab course new-lab register
-rustfmt --edition 2024 --check solutions/register/src/lib.rs labs/register/src/lib.rs tests/graded/register/*.rs
+rustfmt ${NEWEST_RUST:+"+$NEWEST_RUST"} --edition 2024 --check \
+  solutions/register/src/lib.rs labs/register/src/lib.rs tests/graded/register/*.rs
 lab check register
 lab check links
 lab check release --write

@@ -6,8 +6,6 @@ cd "$(dirname "$0")/../../.."
 repository=$PWD browser=$PWD/tests/proofs/browser place=$(mktemp -d)
 trap 'rm -rf "$place"' EXIT
 (cd "$browser" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
-# The pinned toolchain, whatever this machine's default is.
-cp rust-toolchain.toml "$place"
 export CARGO_TARGET_DIR=$place/target CARGO_BUILD_BUILD_DIR=$place/target
 cd "$place"
 
@@ -18,8 +16,8 @@ echo "ok      new-system: the crate passes its tests with a git address"
 "$1" new-system "High Score"
 cd "High Score"
 cargo test --quiet
-cargo fmt --check
-cargo clippy --quiet --all-targets --no-deps -- -D warnings
+cargo ${NEWEST_RUST:+"+$NEWEST_RUST"} fmt --check
+cargo ${NEWEST_RUST:+"+$NEWEST_RUST"} clippy --quiet --all-targets --no-deps -- -D warnings
 echo "ok      new-system: the crate passes its tests and lints with the installed program's copy"
 timeout 900 node "$browser/own-system.mjs"
 

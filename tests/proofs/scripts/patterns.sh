@@ -14,9 +14,9 @@ consul=$target/real/real/consul
 PATH=${POSTGRES_BIN:+$POSTGRES_BIN:}$PATH:$consul$(printf ':%s' /usr/lib/postgresql/*/bin)
 [[ $* != *consul* ]] || command -v consul || (cd tests/exercises/real/consul && go build -o "$consul/consul" .)
 
-# The package and the crates from the pages share what is compiled. Outside the checkout, rustup would choose another compiler.
-RUSTUP_TOOLCHAIN=$(sed -n 's/^channel = "\(.*\)".*/\1/p' rust-toolchain.toml)
-export BOOK RUSTUP_TOOLCHAIN CARGO_TARGET_DIR=$target/patterns CARGO_BUILD_BUILD_DIR=$target/patterns
+# The package and the crates from the pages share what is compiled, so they all use the Rust that lints.
+[ -z "${NEWEST_RUST-}" ] || export RUSTUP_TOOLCHAIN=$NEWEST_RUST
+export BOOK CARGO_TARGET_DIR=$target/patterns CARGO_BUILD_BUILD_DIR=$target/patterns
 export CARGO_PROFILE_DEV_DEBUG=false CFLAGS="-O0 -g0" CXXFLAGS="-O0 -g0"
 cargo update --quiet --manifest-path tests/patterns/Cargo.toml
 for name; do

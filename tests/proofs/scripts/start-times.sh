@@ -12,6 +12,8 @@
 # Each figure is in seconds on the clock, and in processor seconds of all processes until then. Only the second kind means something on
 # a busy machine. The last column compares the seconds on the clock with those of the first commit. `LOG=FILE` keeps what the
 # commands have printed.
+#
+# All commits use one compiler: RUSTUP_TOOLCHAIN if it's set, or else the newest that one of them pins, or else the default.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
 all="screen result book save install test tests site capstone shop"
@@ -24,6 +26,11 @@ commits=()
 for name in "$@"; do
   commits+=("$(git rev-parse --short "$name^{commit}")")
 done
+if [ -z "${RUSTUP_TOOLCHAIN-}" ]; then
+  pin=$(bash tests/proofs/scripts/pinned-rust.sh --list "${commits[@]}" | tail -n 1)
+  [ -z "$pin" ] || export RUSTUP_TOOLCHAIN=$pin
+fi
+rustc --version
 unset CARGO_TARGET_DIR CARGO_BUILD_BUILD_DIR CARGO_INCREMENTAL
 export LC_ALL=C.UTF-8
 place=$(mktemp -d) session=

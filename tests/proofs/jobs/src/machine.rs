@@ -7,8 +7,9 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// The beginnings of the variables that rustup and `cargo run` have set for this program. A step must not inherit them: cargo would run
-/// some build scripts again, and rustup would ignore `rust-toolchain.toml`.
+/// Prefixes of the variables that rustup and `cargo run` set for this program. If a step inherited
+/// them, cargo would run some build scripts again, and rustup would ignore the version that an
+/// earlier release pins.
 const OWN_VARIABLES: [&str; 3] = ["CARGO_PKG_", "CARGO_MANIFEST_", "RUSTUP_TOOLCHAIN"];
 
 /// Where jobs run.
@@ -17,6 +18,9 @@ pub struct Machine {
     pub root: PathBuf,
     /// Cargo's target folder.
     pub target: PathBuf,
+    /// The toolchain that the caller asked for, as in `cargo +1.89.0 jobs`, unless it's the
+    /// compiler that rustup would use anyway.
+    pub chosen_toolchain: Option<String>,
     search_path: OsString,
 }
 
@@ -25,17 +29,30 @@ impl Machine {
     pub fn new(root: &Path) -> Result<Machine, Error> {
         let mut folders: Vec<PathBuf> =
             env::split_paths(&env::var_os("PATH").unwrap_or_default()).collect();
-        // The table's `install` lines write here.
-        folders.push(root.join("target/tools/bin"));
+        // The table's `install` lines write here. It comes first, because some of them replace a
+        // program that's too old.
+        folders.insert(0, root.join("target/tools/bin"));
         // Debian has haproxy here, but only root has this folder in `PATH`.
         folders.push("/usr/sbin".into());
         let search_path = env::join_paths(folders)
             .map_err(|error| Error::Environment(format!("cannot extend PATH: {error}")))?;
-        Ok(Machine {
+        let mut machine = Machine {
             root: root.into(),
             target: root.join(env::var_os("CARGO_TARGET_DIR").unwrap_or("target".into())),
+            chosen_toolchain: None,
             search_path,
-        })
+        };
+        // Rustup sets this variable even if the caller didn't choose anything.
+        machine.chosen_toolchain = env::var("RUSTUP_TOOLCHAIN")
+            .ok()
+            .filter(|name| machine.rustc_version(Some(name)) != machine.rustc_version(None));
+        Ok(machine)
+    }
+
+    fn rustc_version(&self, toolchain: Option<&str>) -> Option<Vec<u8>> {
+        let mut rustc = self.command("rustc");
+        rustc.envs(toolchain.map(|name| ("RUSTUP_TOOLCHAIN", name)));
+        Some(rustc.arg("--version").output().ok()?.stdout)
     }
 
     /// A command that starts in the repository, without input.
@@ -50,6 +67,9 @@ impl Machine {
             {
                 command.env_remove(name);
             }
+        }
+        if let Some(name) = &self.chosen_toolchain {
+            command.env("RUSTUP_TOOLCHAIN", name);
         }
         command
     }
@@ -74,7 +94,10 @@ impl Machine {
         let describe = |name: &str| {
             let program = &table.programs[name];
             match (&program.apt, &program.install) {
-                (Some(packages), _) => format!("{name} (apt-get install {packages})"),
+                (Some(packages), Some(line)) => {
+                    format!("{name} (apt-get install {packages}, and if that's too old: {line})")
+                }
+                (Some(packages), None) => format!("{name} (apt-get install {packages})"),
                 (None, Some(line)) => format!("{name} ({line})"),
                 (None, None) => name.to_string(),
             }

@@ -32,7 +32,7 @@ fn execute(args: &Args) -> Result<u8, Error> {
         candidate = Some(candidate::find(&root, args.candidate.as_deref())?);
     }
     let choice = choice::choose(args, &table, &machine, candidate.as_deref())?;
-    let passes = Passes::open(&root, candidate)?;
+    let passes = Passes::open(&machine, candidate)?;
     let jobs: Vec<&Job> = choice.jobs.iter().map(|(job, _)| job).collect();
     let mut code = error::GOOD;
     match args.action {

@@ -1,6 +1,7 @@
 //! Records the commit at which each job has last passed, and decides whether that pass counts.
 
 use crate::git;
+use crate::machine::Machine;
 use crate::table::Job;
 use lab::error::Error;
 use std::path::{Path, PathBuf};
@@ -84,10 +85,15 @@ pub struct Passes {
 }
 
 impl Passes {
-    /// For a run that starts now in the repository at `root`.
-    pub fn open(root: &Path, candidate: Option<String>) -> Result<Passes, Error> {
+    /// For a run that starts now.
+    pub fn open(machine: &Machine, candidate: Option<String>) -> Result<Passes, Error> {
+        let root = &machine.root;
+        let tested = match &machine.chosen_toolchain {
+            Some(name) => Tested::Other(format!("{name} isn't the default toolchain")),
+            None => Tested::now(root)?,
+        };
         Ok(Passes {
-            tested: Tested::now(root)?,
+            tested,
             candidate,
             root: root.into(),
             folder: git::folder(root)?.join("jobs-passed"),

@@ -17,6 +17,9 @@ pub struct Table {
     /// The jobs, in the order in which they start.
     #[serde(rename = "job")]
     pub jobs: Vec<Job>,
+    /// Exact versions of Rust, by name. For the name `newest`, [`Table::programs`] gets the entry
+    /// `rust-newest`, and each job that needs it finds the version in `NEWEST_RUST`.
+    rust: BTreeMap<String, String>,
     /// What a job can need, by name.
     pub programs: BTreeMap<String, Program>,
     /// Pattern of tests or scripts → why no step of a job starts them itself.
@@ -61,7 +64,8 @@ pub struct Job {
     /// The name of such a row without its `-{}`. On the command line, it means all jobs of the row.
     #[serde(skip)]
     pub family: Option<String>,
-    /// Variables for its steps. `{target}` stands for cargo's target folder.
+    /// Variables for its steps. `{target}` stands for cargo's target folder, and `{NEWEST_RUST}` or
+    /// `{OLDEST_RUST}` for a version that the job needs.
     #[serde(default)]
     pub env: BTreeMap<String, String>,
     /// Patterns of the files that it is about. A change of one of these selects it.
@@ -91,8 +95,24 @@ pub struct Program {
     pub probe: Option<String>,
     /// Its Debian packages.
     pub apt: Option<String>,
-    /// A line of shell that installs it without root.
+    /// A line of shell that installs it without root. If there are Debian packages too, it's for
+    /// the systems where they're too old.
     pub install: Option<String>,
+}
+
+impl Program {
+    fn toolchain(version: &str) -> Program {
+        // Unlike `cargo +VERSION`, `rustup run` never starts a download.
+        let cargo = format!("rustup run {version} cargo");
+        Program {
+            probe: Some(format!("{cargo} fmt --version && {cargo} clippy --version")),
+            apt: None,
+            install: Some(format!(
+                "rustup toolchain install {version} --no-self-update --profile minimal \
+                 --component rustfmt,clippy"
+            )),
+        }
+    }
 }
 
 impl Table {
@@ -112,8 +132,14 @@ impl Table {
     /// The table in `text`, or what is wrong with it.
     pub fn parse(text: &str) -> Result<Table, String> {
         let mut table: Table = toml::from_str(text).map_err(|error| error.to_string())?;
+        for (name, version) in &table.rust {
+            let toolchain = Program::toolchain(version);
+            table.programs.insert(format!("rust-{name}"), toolchain);
+        }
+
         let rows = std::mem::take(&mut table.jobs);
-        for job in rows.iter().flat_map(Job::instances) {
+        for mut job in rows.iter().flat_map(Job::instances) {
+            job.fill_in_rust(&table.rust);
             let name = job.name.clone();
             table
                 .add(job)
@@ -163,6 +189,20 @@ impl Job {
         self.subject.iter().any(|pattern| matches(pattern, path))
     }
 
+    /// Puts the versions that the job needs into its variables. That makes them part of its row, so
+    /// raising a version selects the job and voids its pass.
+    fn fill_in_rust(&mut self, versions: &BTreeMap<String, String>) {
+        for (name, version) in versions {
+            if self.needs.contains(&format!("rust-{name}")) {
+                let variable = format!("{}_RUST", name.to_uppercase());
+                for value in self.env.values_mut() {
+                    *value = value.replace(&format!("{{{variable}}}"), version);
+                }
+                self.env.insert(variable, version.clone());
+            }
+        }
+    }
+
     /// The jobs that this row stands for.
     fn instances(&self) -> Vec<Job> {
         if self.each.is_empty() {
@@ -174,6 +214,7 @@ impl Job {
                 name: fill(&self.name),
                 run: self.run.iter().map(fill).collect(),
                 subject: self.subject.iter().map(fill).collect(),
+                needs: self.needs.iter().map(fill).collect(),
                 family: self.name.strip_suffix("-{}").map(String::from),
                 each: Vec::new(),
                 ..self.clone()

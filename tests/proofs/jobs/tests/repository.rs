@@ -73,6 +73,7 @@ impl Repository {
                 jobs.env_remove(name);
             }
         }
+        jobs.env_remove("RUSTUP_TOOLCHAIN");
         for word in line.split_whitespace() {
             match word.split_once('=') {
                 Some((name, value)) => jobs.env(name, value),

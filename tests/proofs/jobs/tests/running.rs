@@ -7,11 +7,13 @@ use std::fs;
 
 const TABLE: &str = r#"
 programs.no-such-program.apt = "its-package"
+rust.newest = "1.2.3"
 job = [
     { name = "plain", kind = "quick", about = "", run = ["sh step.sh"], subject = ["step.sh"], scratch = ["built"] },
     { name = "cloning", kind = "full", about = "", run = ["true"], clones = true },
     { name = "needy", kind = "occasional", about = "", run = ["true"], needs = ["no-such-program"] },
     { name = "soak", kind = "occasional", about = "", run = ["printenv OUT"], env.OUT = "{target}/x", nice = true },
+    { name = "lint", kind = "slow", about = "", run = ["sh step.sh"], needs = ["rust-newest"], env.RUSTUP_TOOLCHAIN = "{NEWEST_RUST}" },
 ]
 "#;
 
@@ -101,6 +103,47 @@ fn an_occasional_job_runs_each_time() {
     let repository = with_step("");
     repository.expect("soak", 0, "ok soak");
     repository.expect("soak --verbose", 0, "/target/x");
+}
+
+/// A repository whose step prints its variables for Rust, on a machine that has `stable` and 1.2.3.
+#[cfg(unix)]
+fn with_fake_rust() -> Repository {
+    use std::os::unix::fs::PermissionsExt;
+
+    let repository = with_step("echo using ${RUSTUP_TOOLCHAIN-default} of ${NEWEST_RUST-none}");
+    for (name, script) in [
+        ("rustc", "echo ${RUSTUP_TOOLCHAIN-stable}"),
+        ("rustup", "test $2 = 1.2.3"),
+    ] {
+        let path = format!("target/tools/bin/{name}");
+        repository.write(&path, &format!("#!/bin/sh\n{script}\n"));
+        let executable = fs::Permissions::from_mode(0o755);
+        fs::set_permissions(repository.root().join(path), executable).unwrap();
+    }
+    repository
+}
+
+#[test]
+#[cfg(unix)]
+fn a_job_gets_the_version_of_rust_that_it_needs() {
+    let repository = with_fake_rust();
+    let line = "RUSTUP_TOOLCHAIN=beta lint --verbose";
+    repository.expect(line, 0, "using 1.2.3 of 1.2.3");
+
+    repository.write(FILE, &TABLE.replace("1.2.3", "1.2.4"));
+    assert_eq!(repository.jobs("--since HEAD --names", 0), "plain lint");
+    repository.expect("lint", 3, "rust-newest (rustup toolchain install 1.2.4 ");
+}
+
+#[test]
+#[cfg(unix)]
+fn a_chosen_toolchain_reaches_the_steps_but_its_pass_is_not_recorded() {
+    let repository = with_fake_rust();
+    let with = |toolchain: &str| format!("RUSTUP_TOOLCHAIN={toolchain} plain --verbose");
+    repository.expect(&with("beta"), 0, "using beta of none");
+    repository.expect(&with("stable"), 0, "using default of none");
+    repository.expect(&with("stable"), 0, "cached plain");
+    repository.expect(&with("beta"), 0, "using beta of none");
 }
 
 #[test]

@@ -175,14 +175,7 @@ try_commands() {
 }
 
 try_doctor() {
-  if [ -z "${WINDOWS_RUST-}" ] || grep -qF "\"$WINDOWS_RUST\"" rust-toolchain.toml; then
-    exits 0 cargo lab doctor
-  else
-    # The toolchain isn't the pinned one, and that has to be the only complaint.
-    exits 3 cargo lab doctor
-    has "MISSING +toolchain +rustc $WINDOWS_RUST "
-    [ "$(grep -c MISSING <<<"$seen")" = 1 ] || fail "more than the toolchain is missing"
-  fi
+  exits 0 cargo lab doctor
   has '[0-9]+ MiB free'
   lacks 'apt |brew '
 }

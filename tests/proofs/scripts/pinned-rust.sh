@@ -1,0 +1,26 @@
+#!/usr/bin/env bash
+# The versions of Rust that earlier commits pin in their rust-toolchain.toml. By default, it reads the commits in tests/releases.txt.
+#   pinned-rust.sh                     succeeds if all of them are installed
+#   pinned-rust.sh --install           installs them
+#   pinned-rust.sh --list [COMMIT…]    prints them, the oldest first
+set -euo pipefail
+cd "$(dirname "$0")/../../.."
+mode=${1-} commits=("${@:2}")
+[ ${#commits[@]} -gt 0 ] || mapfile -t commits < <(grep -o '^[0-9a-f]\+' tests/releases.txt)
+
+# A commit may not have a pin. If a shallow clone lacks the commit itself, the job that needs it says so.
+versions=$(
+  printf '%s:rust-toolchain.toml\n' "${commits[@]}" | git cat-file --batch |
+    sed -n 's/^channel = "\(.*\)"$/\1/p' | sort --unique --version-sort
+)
+for version in $versions; do
+  case $mode in
+    "")
+      rustup run "$version" cargo fmt --version
+      rustup run "$version" cargo clippy --version
+      ;;
+    --install) rustup toolchain install "$version" --no-self-update --profile minimal --component rustfmt,clippy ;;
+    --list) echo "$version" ;;
+    *) echo "usage: pinned-rust.sh [--install | --list [COMMIT…]]" >&2; exit 2 ;;
+  esac
+done
