@@ -1,5 +1,5 @@
 # Publishes the book on GitHub Pages, with the compiled references that its live pictures run.
-# In the repository's settings, under Pages, choose the source "GitHub Actions".
+# A push only publishes it once you've turned that on: see "Publish the book" in tests/proofs/docs/releases.md.
 name: Book
 on:
   push:
@@ -11,14 +11,14 @@ permissions:
 concurrency: pages
 jobs:
   build:
-    if: ${{ !github.event.repository.private || vars.RUN_WORKFLOWS == 'true' }}
+    if: vars.PUBLISH_BOOK == 'true' || github.event_name == 'workflow_dispatch'
     runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v7
-      - run: rustup toolchain install && rustup target add wasm32-unknown-unknown
+      - run: rustup target add wasm32-unknown-unknown
       - id: pages
-        uses: actions/configure-pages@v5
+        uses: actions/configure-pages@v6
       - run: cargo lab site "$RUNNER_TEMP/site"
         env:
           MDBOOK_OUTPUT__HTML__GIT_REPOSITORY_URL: ${{ github.server_url }}/${{ github.repository }}

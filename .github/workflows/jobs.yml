@@ -1,5 +1,5 @@
-# Runs the jobs of tests/proofs/jobs.toml, each on a machine of its own. A pull request or a push runs the quick jobs and those about its
-# change. On Mondays, the schedule runs all quick, full and slow jobs.
+# Runs the jobs of tests/proofs/jobs.toml, each on a machine of its own. Learners push this file too, so little runs until the repository
+# variable RUN_WORKFLOWS is `true`. "On GitHub" in tests/proofs/docs/proofs.md has the details.
 name: Jobs
 on:
   pull_request:
@@ -18,9 +18,11 @@ defaults:
     shell: bash
 jobs:
   choose:
-    if: ${{ !github.event.repository.private || vars.RUN_WORKFLOWS == 'true' }}
+    if: >-
+      vars.RUN_WORKFLOWS == 'true' || github.event_name == 'workflow_dispatch'
+      || (github.event_name != 'schedule' && !github.event.repository.private)
     runs-on: ubuntu-24.04
-    timeout-minutes: 15
+    timeout-minutes: 30
     outputs:
       names: ${{ steps.choose.outputs.names }}
     steps:
@@ -28,15 +30,30 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: rustup toolchain install
       - uses: Swatinem/rust-cache@v2
         with:
           save-if: ${{ github.event_name == 'push' }}
       - id: choose
         env:
           BASE: ${{ github.event.pull_request.base.sha || github.event.before }}
+          # A pull request from another repository is a contribution, and not a learner's own work.
+          IS_MAINTAINED: >-
+            ${{ vars.RUN_WORKFLOWS == 'true' || github.event_name == 'workflow_dispatch'
+            || (github.event_name == 'pull_request' && github.event.pull_request.head.repo.full_name != github.repository) }}
         run: |
-          if [ -n "$BASE" ]; then
+          if [ "$IS_MAINTAINED" != true ]; then
+            # If the check finds anything else, the job `files` reports it.
+            report=$(cargo lab check files) || [ $? -eq 1 ]
+            if [[ $report == *"expected in a learner's copy"* ]]; then
+              echo "::notice::No jobs ran, because the labs contain a learner's work. If you maintain this workbook, set RUN_WORKFLOWS."
+              echo "names=[]" >>"$GITHUB_OUTPUT"
+              exit
+            fi
+            choice=(--quick)
+          elif [[ $BASE =~ ^0+$ ]]; then
+            # The first push has no base.
+            choice=(--quick)
+          elif [ -n "$BASE" ]; then
             choice=(--since "$BASE")
           else
             choice=(--all)
@@ -48,7 +65,10 @@ jobs:
     needs: choose
     if: needs.choose.outputs.names != '[]'
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    # The recordings are of Debian 12's servers. An empty name means no container.
+    container: ${{ matrix.name == 'recordings' && 'rust:1-bookworm' || '' }}
+    # On a new machine, `updated-labs` has to repeat `update` first.
+    timeout-minutes: 180
     strategy:
       fail-fast: false
       matrix:
@@ -59,7 +79,9 @@ jobs:
         with:
           fetch-depth: 0
           persist-credentials: false
-      - run: rustup toolchain install
+      - name: Let the container's user work in the runner's clone
+        if: job.container.id
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       # Only a push saves a cache. The scheduled runs have so many jobs that they would evict the caches of the quick ones.
       - uses: Swatinem/rust-cache@v2
         with:
@@ -74,10 +96,13 @@ jobs:
             target/debug
             target/real/debug
       - name: Allow the user namespaces that the grader's sandbox needs
+        if: ${{ !job.container.id }}
         run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: bash .ci/run "$JOB"
         env:
           JOB: ${{ matrix.name }}
+          # Without a token, github.com limits how many links lychee can check.
+          GITHUB_TOKEN: ${{ matrix.name == 'outside-links' && github.token || '' }}
       # A maintainer downloads these before a release, which then says when each job last passed.
       - if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
         uses: actions/upload-artifact@v7

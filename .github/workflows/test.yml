@@ -1,4 +1,5 @@
-# The README's `cargo test`, on the three systems that learners have.
+# The README's `cargo test`, on the three systems that learners have. It runs when you start it by hand, or if the repository
+# variable RUN_WORKFLOWS is `true`.
 name: Test
 on:
   pull_request:
@@ -12,7 +13,7 @@ concurrency:
   cancel-in-progress: true
 jobs:
   test:
-    if: ${{ !github.event.repository.private || vars.RUN_WORKFLOWS == 'true' }}
+    if: vars.RUN_WORKFLOWS == 'true' || github.event_name == 'workflow_dispatch'
     strategy:
       fail-fast: false
       matrix:
@@ -23,5 +24,4 @@ jobs:
       - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup toolchain install
       - run: cargo test --locked

@@ -67,3 +67,11 @@ fn only_a_release_has_a_list_of_its_files() {
         "remove tests/release.sha256: only `cargo lab release` writes it in this repository"
     );
 }
+
+#[test]
+fn the_workflow_recognizes_a_learner_by_a_message_that_the_check_prints() {
+    for path in [".github/workflows/jobs.yml", "tests/tools/check/src/lib.rs"] {
+        let text = fs::read_to_string(real_root().join(path)).unwrap();
+        assert!(text.contains("expected in a learner's copy"), "{path}");
+    }
+}
