@@ -14,8 +14,17 @@ reset_clone() {
   rm -rf "$clone/.lab"
 }
 
+# Makes the rest of the script use the current toolchain everywhere. A handout pins an exact version, which may not be installed
+# under that name, even if it's the same compiler as `stable`.
+keep_current_rust() {
+  command -v rustup >/dev/null || return 0
+  RUSTUP_TOOLCHAIN=$(rustup show active-toolchain | sed -n '1s/ .*//p') || return
+  export RUSTUP_TOOLCHAIN
+}
+
 enter_clone() {
   cd "$clone" || return
+  keep_current_rust
   # Without the second one, cargo would build inside the clone, which `workbook.sh` removes.
   export CARGO_TARGET_DIR=$clone_target CARGO_BUILD_BUILD_DIR=$clone_target
 }

@@ -13,8 +13,11 @@ trap '[ -z "$server" ] || kill "$server" 2>/dev/null || true; rm -rf "$work"' EX
 
 rustup target list --installed | grep -qx wasm32-unknown-unknown || rustup target add wasm32-unknown-unknown
 (cd "$browser" && npm ci --omit=dev --ignore-scripts --no-audit --no-fund --loglevel=error)
-# Run this outside the clone, so that this script and `course.sh` share one build of the command.
-cargo --quiet lab course handout "$work/handout" lock challenges capstone --hints 1 --yes
+# Use this checkout's build of the command, which `course.sh` shares. Run it in the clone, because it leaves a pin in the workbook.
+manifest=$PWD/Cargo.toml
+reset_clone
+(cd "$clone" && cargo --quiet run --profile runner --manifest-path "$manifest" --package lab -- \
+  course handout "$work/handout" lock challenges capstone --hints 1 --yes)
 reset_clone
 enter_clone
 build_lab_book

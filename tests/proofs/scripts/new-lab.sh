@@ -2,6 +2,8 @@
 # The page "Writing a lab" on a fresh clone: from `new-lab` to a graded submission. Then cargo and `cargo lab` in a lab's folder.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
+. tests/proofs/scripts/clone.sh
+keep_current_rust
 root=$PWD
 place=$(mktemp -d)
 trap 'rm -rf "$place"' EXIT

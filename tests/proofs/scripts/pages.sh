@@ -4,6 +4,8 @@
 # `pages.sh clone raft` checks only the clone and the handout of one lab.
 set -euo pipefail
 cd "$(dirname "$0")/../../.."
+. tests/proofs/scripts/clone.sh
+keep_current_rust
 place=$(mktemp -d)
 trap 'rm -rf "$place"' EXIT
 git clone --quiet . "$place/clone/workbook"
