@@ -44,7 +44,7 @@ This is your course's copy of the workbook. Your instructor has the reference so
 Install [Rust](https://rustup.rs) and a C linker. In this directory, run `rustup toolchain install` to get your course's version of Rust,
 and then `cargo lab`. It opens the book in your browser, shows the current stage, and tests your code every time you save a file.
 
-The first run takes a few minutes, because it downloads and compiles the workbook's dependencies. After that, you can work offline.
+The first run takes a few minutes, because it downloads and compiles the workbook's dependencies. Once the book is built, the tests work offline.
 
 | command | what it does |
 |---|---|
