@@ -91,7 +91,11 @@ fn a_pipe_in_the_place_of_a_file_is_not_built() {
 fn a_lab_that_is_not_there_is_not_built() {
     let copy = Copy::solved("no_lab");
     std::fs::remove_dir_all(copy.path("labs/toy")).unwrap();
-    is_not_built(&copy, "couldn't find file `labs/toy/src/lib.rs`");
+    let (verdict, message) = first_test(&copy);
+    assert_eq!(verdict, "not_built", "{message}");
+    // The verb depends on the version of Rust.
+    let is_named = |verb| message.contains(&format!("couldn't {verb} `labs/toy/src/lib.rs`"));
+    assert!(is_named("find file") || is_named("read"), "{message}");
 }
 
 #[test]
