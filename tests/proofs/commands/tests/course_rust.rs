@@ -254,4 +254,9 @@ fn a_handout_brings_its_pin_to_a_student() {
         .ends_with(0)
         .has("your course uses Rust 1.96.0; you had changed it");
     assert_pins(&student, "1.96.0");
+
+    student.write(PIN, &pin_of("1.97.0"));
+    next.lab(update)
+        .ends_with(0)
+        .has("1.96.0, which is older than your 1.97.0");
 }

@@ -111,11 +111,19 @@ fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Er
             plan.insert(old.file.into(), Step::new(Action::Kept, None).because(note));
         }
         (old, Some(new)) => {
+            let old_version = old.as_ref().and_then(Pin::version);
+            let newer = old_version.filter(|old| new.version().is_some_and(|new| new < *old));
             let old_channel = old.and_then(|old| old.channel);
             if let Some(channel) = new.channel.filter(|new| Some(new) != old_channel.as_ref())
                 && let Some(step) = plan.get_mut(PIN)
             {
-                let news = format!("your course uses Rust {channel}");
+                let mut news = format!("your course uses Rust {channel}");
+                if let Some(newer) = newer {
+                    news += &format!(
+                        ", which is older than your {newer}. Tell your instructor if your code \
+                         stops compiling"
+                    );
+                }
                 step.note = Some(match step.note.take() {
                     Some(note) => format!("{news}; {note}"),
                     None => news,

@@ -41,8 +41,10 @@ This is your course's copy of the workbook. Your instructor has the reference so
 {rows}
 ## Start
 
-Install [Rust](https://rustup.rs) and a C linker. In this directory, run `rustup toolchain install` to get your course's version of Rust,
-and then `cargo lab`. It opens the book in your browser, shows the current stage, and tests your code every time you save a file.
+Install [Rust](https://rustup.rs) and a C linker. Then run `cargo lab` in this directory. It opens the book in your browser, shows the
+current stage, and tests your code every time you save a file.
+
+Rustup downloads your course's version of Rust for you. If it says that the toolchain isn't installed, run `rustup toolchain install`.
 
 The first run takes a few minutes, because it downloads and compiles the workbook's dependencies. Once the book is built, the tests work offline.
 
