@@ -272,7 +272,8 @@ fn check_own_tests(workbook: &Workbook, lab: &Lab) -> bool {
             false,
             "own tests",
             &format!(
-                "labs/{0}/tests/mine.rs differs from tests/graded/{0}/mine.rs, which the book shows: copy the correct one over the other",
+                "labs/{0}/tests/mine.rs differs from tests/graded/{0}/mine.rs, which the book shows. \
+                 That's expected in a learner's copy. If you're the author, copy the correct one over the other",
                 lab.name
             ),
         ),
