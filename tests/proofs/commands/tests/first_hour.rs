@@ -59,7 +59,7 @@ fn a_linker_that_links_nothing_is_named_and_gives_no_grade() {
     }
     copy.lab("doctor --port 0")
         .ends_with(3)
-        .has("linker        ld: unknown option: check `linker`");
+        .has("(ld: unknown option): check `linker`");
 }
 
 /// A copy whose linker works, except that it dies silently on the tests of stage 1.
@@ -146,6 +146,9 @@ fn code_that_needs_an_unstable_feature_gets_advice() {
         .ends_with(1)
         .has(LOST_PIN)
         .has("`rustup update`");
+
+    fresh.write("rust-toolchain.toml", "toolchain.channel = \"1.999.0\"\n");
+    fresh.lab("test toy 1").has("asks for Rust 1.999.0");
 }
 
 #[test]

@@ -12,15 +12,11 @@ pub struct Fault {
     pub advice: &'static str,
 }
 
-/// The end of the message for a build whose output went straight to the terminal.
-pub const SEE_ABOVE: &str =
-    "see cargo's errors above. If a download failed, go online and run `cargo fetch`";
-
 /// How rustc reports that the linker started and then failed.
 pub const LINK_FAILED: &str = "error: linking with `";
 
-const FREE_SPACE: &str = "free up some space there";
-const FETCH: &str = "go online and run `cargo fetch`";
+const FREE_SPACE: &str = "free up some space on that disk";
+const FETCH: &str = "go online and run `cargo fetch` in the workbook's top directory";
 
 /// Error texts that the code can't cause, each with advice. The first match counts.
 const KNOWN_ERRORS: [(&str, &str); 12] = [
@@ -68,11 +64,24 @@ pub fn fault(output: &str, directory: &Path) -> Option<Fault> {
     }
 
     // A linker that maps its output into memory dies with "Bus error" when the disk fills up.
-    let free = free_mib(directory).filter(|&free| free < MIN_MIB_TO_LINK)?;
+    let free = too_little_space(directory)?;
     Some(Fault {
         cause: format!("the linker failed, and the disk has only {free} MiB free"),
         advice: FREE_SPACE,
     })
+}
+
+/// A sentence to follow a failed build into `directory` whose output went straight to the terminal,
+/// so that we couldn't read it.
+pub fn advice_after_build(directory: &Path) -> String {
+    match too_little_space(directory) {
+        Some(free) => format!("The disk has only {free} MiB free, so free up some space"),
+        None => format!("If a download failed, {FETCH}"),
+    }
+}
+
+fn too_little_space(directory: &Path) -> Option<u64> {
+    free_mib(directory).filter(|&free| free < MIN_MIB_TO_LINK)
 }
 
 /// The free disk space at `directory`, or `None` if we can't tell.

@@ -3,7 +3,7 @@
 use crate::args;
 use crate::real::has_feature;
 use lab::error::{Error, GOOD};
-use lab::machine::SEE_ABOVE;
+use lab::machine::advice_after_build;
 use lab_core::build::cargo;
 use lab_core::workbook::{Workbook, checksums};
 use std::fs;
@@ -45,7 +45,8 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
         Some(0) => Ok(GOOD),
         Some(130) | None => Err(Error::Interrupted),
         Some(_) => Err(Error::Environment(format!(
-            "the benchmark didn't compile, or it stopped early; {SEE_ABOVE}"
+            "the benchmark didn't compile, or it stopped early; see the output above. {}",
+            advice_after_build(&workbook.root)
         ))),
     }
 }

@@ -13,6 +13,7 @@ use std::fs::{self, File};
 use std::io::{BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
@@ -39,6 +40,7 @@ pub struct Server {
 struct Running {
     /// First cargo, then the book's program.
     child: Mutex<Option<Child>>,
+    is_stopped: AtomicBool,
     /// Holds the port until the book is rendered.
     page: Mutex<Option<WaitingPage>>,
 }
@@ -68,6 +70,7 @@ impl Server {
             address: page.as_ref().map(WaitingPage::address),
             running: Arc::new(Running {
                 child: Mutex::default(),
+                is_stopped: AtomicBool::new(false),
                 page: Mutex::new(page),
             }),
             folder: OutputFolder::free(workbook),
@@ -76,8 +79,7 @@ impl Server {
         let paths = Paths::of(workbook, &server.folder);
         // The thread lives as long as the server: the server ends with its parent, and that is this thread.
         thread::spawn(move || {
-            download_for_labs(&paths, &running);
-            let why = match build(&paths, &running, &tell) {
+            let why = match prepare(&paths, &running, &tell) {
                 Ok(program) => serve(&paths, &program, port, &running, &tell),
                 Err(why) => why,
             };
@@ -88,6 +90,7 @@ impl Server {
     }
 
     pub fn stop(&self) {
+        self.running.is_stopped.store(true, Ordering::Relaxed);
         if let Ok(mut child) = self.running.child.lock()
             && let Some(mut child) = child.take()
         {
@@ -178,23 +181,33 @@ impl Paths {
     }
 }
 
-/// Makes every lab's tests work offline by the time that the book is ready.
-///
-/// A failure isn't reported here, because the learner may never need the missing crates. If they
-/// do, that build's error says what to do.
-fn download_for_labs(paths: &Paths, running: &Running) {
-    let Ok(mut command) = launcher::background(&cargo::download_for_labs()) else {
-        return;
-    };
+/// Builds the book's program, and makes every lab's tests work offline by the time that's done.
+fn prepare(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<PathBuf, String> {
+    let has_crates = download_for_labs(paths, running)?;
+    let program = build(paths, running, tell)?;
+    if !has_crates {
+        // The network may be back. If it isn't, a test that needs a crate says what to do.
+        download_for_labs(paths, running)?;
+    }
+    Ok(program)
+}
+
+/// Returns whether the labs have all their crates now.
+fn download_for_labs(paths: &Paths, running: &Running) -> Result<bool, String> {
+    let mut command =
+        launcher::background(&cargo::download_for_labs()).map_err(|error| error.to_string())?;
     command
         .current_dir(&paths.root)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null());
     process::own_group(&mut command);
-    if let Ok(child) = command.spawn() {
-        hold(&running.child, child);
+    let child = command.spawn().map_err(|error| error.to_string())?;
+    let has_crates = hold(&running.child, child);
+    if running.is_stopped.load(Ordering::Relaxed) {
+        return Err("stopped".into());
     }
+    Ok(has_crates)
 }
 
 /// Returns the program, or why there is none.

@@ -2,7 +2,7 @@
 
 use crate::{args, real, shop};
 use lab::error::Error;
-use lab::machine::SEE_ABOVE;
+use lab::machine::advice_after_build;
 use lab_core::build::build_folder;
 use lab_core::build::cargo;
 use lab_core::run::testing::{self, Side};
@@ -130,7 +130,10 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
         command.status().map_err(shop::no_cargo)
     })? {
         Ok(status) if status.success() => Ok(Command::new(program)),
-        Ok(_) => refuse(&format!("the code didn't compile; {SEE_ABOVE}")),
+        Ok(_) => refuse(&format!(
+            "the code didn't compile; see cargo's errors above. {}",
+            advice_after_build(&folder)
+        )),
         Err(refused) => refuse(&refused.said),
     }
 }

@@ -119,7 +119,10 @@ fn toolchain(workbook: &Workbook) -> bool {
         && !installed.is_some_and(|installed| installed.starts_with(&wanted))
     {
         let advice = advice_on_toolchain(std::env::var_os("RUSTUP_TOOLCHAIN").is_some());
-        let text = format!("{found}, but {} asks for {wanted}: {advice}", pin.file);
+        let mut text = format!("{found}, but {} asks for {wanted}: {advice}", pin.file);
+        if !lab::root::is_handed_out(&workbook.root) {
+            text += ". If you aren't teaching a course, you can delete that file instead";
+        }
         return missing("toolchain", &text);
     }
     fine("toolchain", &found);
@@ -145,16 +148,16 @@ fn advice_on_toolchain(by_rustup: bool) -> &'static str {
 /// Tries the linker, because it may not be `cc`: a cargo config or conda can choose another.
 fn linker(workbook: &Workbook) -> bool {
     let limits = LimitsTable::default().of_compiler();
-    match linker::failure(&build_folder::of(&workbook.root), &limits) {
+    match linker::fault(&build_folder::of(&workbook.root), &limits) {
         Ok(None) => {
             fine("linker", "links an empty program");
             true
         }
-        Ok(Some(cause)) if cause.contains("linker `cc`") => missing(
+        Ok(Some(fault)) if fault.cause.contains("linker `cc`") => missing(
             "linker",
             "no cc on PATH: sudo apt install build-essential · xcode-select --install",
         ),
-        Ok(Some(cause)) => missing("linker", &format!("{cause}: {}", linker::ADVICE)),
+        Ok(Some(fault)) => missing("linker", &format!("{}: {}", fault.cause, fault.advice)),
         Err(error) => missing("linker", &error.to_string()),
     }
 }

@@ -21,28 +21,34 @@ const UNKNOWN_NAMES: [&str; 6] = [
     "error[E0599]",
 ];
 
+const UPDATE: &str = "update your Rust, for example with `rustup update`";
+
 /// Returns a hint if updating Rust may fix the errors in the compiler's `output`.
 pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
     let is_unstable = output.contains(UNSTABLE_FEATURE);
     let is_unknown = UNKNOWN_NAMES.iter().any(|code| output.contains(code));
     let may_be_too_new = is_unstable || (is_unknown && has_finished_stage(workbook, lab));
-    // With a pin, `rustup update` wouldn't change the compiler.
-    if !may_be_too_new || !matches!(Pin::read(&workbook.root), Ok(None)) {
+    if !may_be_too_new {
         return None;
     }
 
     let installed = Version::parse(&format!("1.{}", lab::cargo::minor_version()?))?;
-    let lost = pin::version_in_reflog(&workbook.root).map(|version| version.without_patch());
-    match lost.filter(|lost| *lost > installed) {
+    let is_newer = |version: &Version| version.without_patch() > installed;
+    // Only rustup obeys a pin, so someone with another Rust can have a pin that's newer.
+    if let Some(pin) = Pin::read(&workbook.root).ok()? {
+        let pinned = pin.version().filter(is_newer)?;
+        let file = pin.file;
+        return Some(format!(
+            "{file} asks for Rust {pinned}, but you're using {installed}. Run `cargo lab doctor`"
+        ));
+    }
+    match pin::version_in_reflog(&workbook.root).filter(is_newer) {
         Some(lost) => Some(format!(
             "this workbook used to pin Rust {lost}, but now it uses your Rust {installed}. If \
-             this code compiled before, run `rustup update` to get {lost} or later"
+             this code compiled before, {UPDATE}"
         )),
         None => is_unstable.then(|| {
-            format!(
-                "Rust {installed} doesn't have this feature. If a later release does, run \
-                 `rustup update`"
-            )
+            format!("Rust {installed} doesn't have this feature. If a later one does, {UPDATE}")
         }),
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::{args, doctor, shop};
 use lab::error::Error;
-use lab::machine::SEE_ABOVE;
+use lab::machine::advice_after_build;
 use lab::style;
 use lab_core::build::build_folder;
 use lab_core::build::cargo;
@@ -64,7 +64,8 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     })?;
     if !built.is_ok_and(|status| status.success()) {
         return Err(Error::Environment(format!(
-            "the exercise didn't compile; {SEE_ABOVE}"
+            "the exercise didn't compile; see cargo's errors above. {}",
+            advice_after_build(&folder)
         )));
     }
     let options = args.options.iter().map(String::as_str);

@@ -3,7 +3,7 @@
 use crate::short::{self, ending};
 use crate::{args, real};
 use lab::error::Error;
-use lab::machine::SEE_ABOVE;
+use lab::machine::advice_after_build;
 use lab_core::build::{build_folder, cargo};
 use lab_core::report::readable::say;
 use lab_core::workbook::progress::Progress;
@@ -84,7 +84,8 @@ pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, 
     let built = cargo_for(workbook, "build", feature, &folder).status();
     if !built.map_err(no_cargo)?.success() {
         return Err(Error::Environment(format!(
-            "the shop didn't compile; {SEE_ABOVE}"
+            "the shop didn't compile; see cargo's errors above. {}",
+            advice_after_build(&folder)
         )));
     }
     let mut command = cargo_for(workbook, "run", feature, &folder);

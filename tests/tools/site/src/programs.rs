@@ -2,7 +2,7 @@
 
 use crate::workspace;
 use lab::error::Error;
-use lab::machine::SEE_ABOVE;
+use lab::machine::advice_after_build;
 use lab::{build_folder, cargo};
 use lab_core::build::cargo::{allowing_warnings, executables};
 use lab_core::workbook::Workbook;
@@ -139,6 +139,9 @@ pub fn compile(mut command: Command, root: &Path) -> Result<BTreeMap<String, Pat
     let done = done.map_err(Error::file("start", Path::new("cargo")))?;
     match done.status.success() {
         true => Ok(executables(&done.stdout[..], "bin")),
-        false => Err(Error::Environment(format!("the build failed; {SEE_ABOVE}"))),
+        false => Err(Error::Environment(format!(
+            "the build failed; see cargo's messages above. {}",
+            advice_after_build(&build_folder::of_book(root))
+        ))),
     }
 }

@@ -316,8 +316,5 @@ fn fault_behind(
     if known.is_some() || !text.contains(machine::LINK_FAILED) {
         return Ok(known);
     }
-    Ok(linker::failure(directory, limits)?.map(|cause| Fault {
-        cause: format!("even an empty program doesn't link ({cause})"),
-        advice: linker::ADVICE,
-    }))
+    linker::fault(directory, limits)
 }

@@ -9,17 +9,14 @@ use crate::run::launcher::Limits;
 use crate::run::process;
 use crate::workbook::generated;
 use lab::error::Error;
+use lab::machine::{self, Fault};
 use std::fs;
 use std::path::Path;
 
 const MANIFEST: &str = "[package]\nname = \"empty\"\nedition = \"2024\"\n\n[workspace]\n";
 
-/// What to do about a [`failure`], in words that can follow "To continue,".
-pub const ADVICE: &str = "check `linker` and `rustflags` in your cargo config, and RUSTFLAGS";
-
-/// Builds the empty program somewhere in `build_directory`. If that fails, returns the line of the
-/// output that best says why.
-pub fn failure(build_directory: &Path, limits: &Limits) -> Result<Option<String>, Error> {
+/// Builds the empty program somewhere in `build_directory`, and returns the fault if that fails.
+pub fn fault(build_directory: &Path, limits: &Limits) -> Result<Option<Fault>, Error> {
     let package = process::own_path(build_directory);
     generated::write(&package, &("Cargo.toml".into(), MANIFEST.into()))?;
     generated::write(&package, &("src/main.rs".into(), "fn main() {}\n".into()))?;
@@ -42,7 +39,11 @@ pub fn failure(build_directory: &Path, limits: &Limits) -> Result<Option<String>
     }
     let compiler = Messages::read(Some(&output.stdout[..]), true).said;
     let errors = compiler + &String::from_utf8_lossy(&output.stderr);
-    Ok(Some(cause(&errors).to_string()))
+    let fault = machine::fault(&errors, build_directory).unwrap_or_else(|| Fault {
+        cause: format!("even an empty program doesn't link ({})", cause(&errors)),
+        advice: "check `linker` and `rustflags` in your cargo config, and RUSTFLAGS",
+    });
+    Ok(Some(fault))
 }
 
 /// The first line that the linker printed, or else the first error.
@@ -54,7 +55,7 @@ fn cause(errors: &str) -> &str {
         .find(|note| !note.contains("\" \"") && !note.starts_with("some arguments are omitted"));
     let first_error = errors.lines().find(|line| line.starts_with("error"));
     match (from_linker, first_error) {
-        (Some(note), Some(error)) if error.starts_with(lab::machine::LINK_FAILED) => note.trim(),
+        (Some(note), Some(error)) if error.starts_with(machine::LINK_FAILED) => note.trim(),
         (_, error) => error.unwrap_or("cargo failed without an error message"),
     }
 }
