@@ -23,8 +23,8 @@ lab_until() { # PATTERN [ARGUMENT…]
   return $status
 }
 
-# Passes its input on, and fails if that has a warning from cargo or the compiler. A download that cargo retried isn't our fault.
+# Passes its input on, and fails if that has a warning, or tests that didn't compile. A download that cargo retried isn't our fault.
 no_warnings() {
-  awk '{ print; fflush() } /^warning|compiler warning/ && !/spurious network error/ { found = 1 }
-    END { if (found) print "error: the output above has a warning"; exit found }'
+  awk '{ print; fflush() } /^warning|compiler warning| tests?: .*not built/ && !/spurious network error/ { found = 1 }
+    END { if (found) print "error: the output above has a warning, or tests that were not built"; exit found }'
 }

@@ -35,5 +35,5 @@ done
 
 # Without the setting, cargo would wait and retry.
 offline env CARGO_NET_RETRY=0 cargo lab bench hash-ring
-[[ $status -eq 3 && $output == *'`cargo fetch`'* ]] || fail "cargo lab bench: $output"
+[[ $status -eq 3 && $output == *"failed to download"*"cargo fetch"* ]] || fail "cargo lab bench: $output"
 echo "ok      a command that needs more crates names cargo fetch"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The versions of Rust that earlier commits pin in their rust-toolchain.toml. By default, it reads the commits in tests/releases.txt.
-#   pinned-rust.sh                     succeeds if all of them are installed
+#   pinned-rust.sh                     succeeds if all of them are installed, and so is the default Rust's own number
 #   pinned-rust.sh --install           installs them
 #   pinned-rust.sh --list [COMMIT…]    prints them, the oldest first
 set -euo pipefail
@@ -13,6 +13,8 @@ versions=$(
   printf '%s:rust-toolchain.toml\n' "${commits[@]}" | git cat-file --batch |
     sed -n 's/^channel = "\(.*\)"$/\1/p' | sort --unique --version-sort
 )
+# A handout pins the default Rust by its number, which rustup treats as another toolchain than `stable`.
+[ "$mode" = --list ] || versions+=" $(rustc --version | cut -d ' ' -f 2)"
 for version in $versions; do
   case $mode in
     "")

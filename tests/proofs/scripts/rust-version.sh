@@ -38,7 +38,8 @@ git checkout --quiet labs
 echo "ok      the first stage passes once it's solved"
 
 quietly cargo test
-quietly cargo check --workspace --locked
+servers=$(for server in labs/servers/*/; do printf '%s-lab/server,' "$(basename "$server")"; done)
+quietly cargo check --workspace --locked --features "${servers}lab-replay/own-system"
 echo "ok      cargo test passes, and the whole workspace compiles"
 
 quietly cargo lab new-system "$place/own"
