@@ -65,14 +65,19 @@ grade_solutions() {
 
 # A hunt is our solution with a bug, as the installed rustfmt lays it out. We take the first hunt of each lab.
 fail_hunts() {
-  local hunt
+  local hunt state name trace
   for hunt in $(lab hunt | awk '/ min  / && !seen[$4]++ { print $1 }'); do
     lab_until "$results_line" hunt "$hunt" --yes >/dev/null || fail "the hunt $hunt didn't start"
-    if lab test "$hunt" >/dev/null 2>&1; then fail "the hunt $hunt passes as given"; fi
+    # How much of this state exists depends on when we stopped the hunt.
+    state=.lab/hunt-runs/$hunt/.lab
+    rm -r "$state"
+    if lab test "$hunt" >"$found/screen-$hunt.txt" 2>/dev/null; then fail "the hunt $hunt passes as given"; fi
     cp -r ".lab/hunts/$hunt/src" "$found/code-$hunt"
-    jq . ".lab/hunt-runs/$hunt/traces/last.json" >"$found/run-$hunt.json"
+    # A test that calls a function directly has no trace.
+    find "$state" -path '*/traces/failures/*' -name '*.json' -printf '%f %p\n' |
+      while read -r name trace; do jq . "$trace" >"$found/run-$hunt-$name"; done
   done
-  [ -n "${hunt-}" ] || fail "there are no hunts"
+  compgen -G "$found/run-*" >/dev/null || fail "no hunt failed in a simulated run"
 }
 
 for version in "${OLDEST_RUST:?run this through cargo jobs}" "${NEWEST_RUST:?}"; do
