@@ -74,3 +74,6 @@ pub use server_node::CacheServer;
 pub use single_flight::{FlightError, LeaseCache, SingleFlight, read_through};
 pub use store::{Items, Notes, Store, StoreConfig};
 pub use view::{ClientView, CopyView, DatabaseView, FollowerView, FrontendView, ServerView, View};
+
+// Labs from the first release need this crate. Without this line, cargo would call it unused.
+use itoa as _;
