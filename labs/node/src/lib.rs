@@ -46,6 +46,9 @@ pub use role::{Answer, Role};
 pub use save::{Records, append_record, load, read_records, record, save};
 pub use time::{LocalTime, WallTime};
 
+// We only depend on these for their features. Without this line, cargo would call them unused.
+use {memchr as _, serde_core as _, thiserror as _};
+
 /// What the book's on-ramp says of the borrow checker, compiled as it stands there.
 #[cfg(doctest)]
 #[doc = include_str!("stumbles.md")]
