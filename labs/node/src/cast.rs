@@ -131,7 +131,8 @@ macro_rules! cast {
                     $crate::cast!(@config config, $Config, $Role $(, $config)?)
                 }
                 fn op(op: $Op) -> Result<Self::Op, $Ret> {
-                    let op_of: fn($Op) -> Result<Self::Op, $Ret> = $crate::cast!(@value Ok $(, $op)?);
+                    let op_of: fn($Op) -> Result<Self::Op, $Ret> =
+                        $crate::cast!(@value Ok $(, $op)?);
                     op_of(op)
                 }
                 fn ret(ret: Self::Ret) -> $Ret {
@@ -158,21 +159,26 @@ macro_rules! cast {
                 }
             }
 
-            fn on_message(&mut self, cx: &mut $crate::Ctx<'_, Self>, from: $crate::Addr, msg: $Msg) {
+            fn on_message(
+                &mut self,
+                cx: &mut $crate::Ctx<'_, Self>,
+                from: $crate::Addr,
+                msg: $Msg,
+            ) {
                 match self {
-                    $($Cast::$Role(node) => $crate::cast::run::<Self, $crate::cast!(@type $held $(, $node)?)>(
-                        cx,
-                        |cx| node.on_message(cx, from, msg),
-                    ),)+
+                    $($Cast::$Role(node) => $crate::cast::run::<
+                        Self,
+                        $crate::cast!(@type $held $(, $node)?),
+                    >(cx, |cx| node.on_message(cx, from, msg)),)+
                 }
             }
 
             fn on_timer(&mut self, cx: &mut $crate::Ctx<'_, Self>, timer: $Timer) {
                 match self {
-                    $($Cast::$Role(node) => $crate::cast::run::<Self, $crate::cast!(@type $held $(, $node)?)>(
-                        cx,
-                        |cx| node.on_timer(cx, timer),
-                    ),)+
+                    $($Cast::$Role(node) => $crate::cast::run::<
+                        Self,
+                        $crate::cast!(@type $held $(, $node)?),
+                    >(cx, |cx| node.on_timer(cx, timer)),)+
                 }
             }
 
@@ -181,7 +187,9 @@ macro_rules! cast {
                     $($Cast::$Role(node) => {
                         type Member = $crate::cast!(@type $held $(, $node)?);
                         match <Member as $crate::cast::Member<Self>>::op(op) {
-                            Ok(op) => $crate::cast::run::<Self, Member>(cx, |cx| node.on_op(cx, id, op)),
+                            Ok(op) => {
+                                $crate::cast::run::<Self, Member>(cx, |cx| node.on_op(cx, id, op))
+                            }
                             Err(ret) => cx.ret(id, ret),
                         }
                     })+
@@ -190,10 +198,10 @@ macro_rules! cast {
 
             fn on_cancel(&mut self, cx: &mut $crate::Ctx<'_, Self>, id: $crate::OpId) {
                 match self {
-                    $($Cast::$Role(node) => $crate::cast::run::<Self, $crate::cast!(@type $held $(, $node)?)>(
-                        cx,
-                        |cx| node.on_cancel(cx, id),
-                    ),)+
+                    $($Cast::$Role(node) => $crate::cast::run::<
+                        Self,
+                        $crate::cast!(@type $held $(, $node)?),
+                    >(cx, |cx| node.on_cancel(cx, id)),)+
                 }
             }
 

@@ -199,6 +199,7 @@ impl<'a, N: Node> Ctx<'a, N> {
             out: &mut inner_out,
         };
         let value = run(&mut inner);
+
         for effect in inner_out.effects {
             let effect = match effect {
                 Effect::Send { to, msg: m } => Effect::Send { to, msg: msg(m) },

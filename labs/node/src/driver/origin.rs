@@ -33,7 +33,10 @@ pub struct Origin {
 #[track_caller]
 pub(crate) fn mark(env: &mut dyn Env, deed: Deed) {
     if let Some(origins) = env.origins() {
-        let (place, value) = (Location::caller(), None);
-        origins.push(Origin { deed, place, value });
+        origins.push(Origin {
+            deed,
+            place: Location::caller(),
+            value: None,
+        });
     }
 }

@@ -53,9 +53,13 @@ impl Text {
     }
 
     fn wrapped<T: Serialize + ?Sized>(&mut self, name: &str, value: &T) -> Result<(), Error> {
-        // As the `Debug` of an address.
-        let brackets = if name == "Addr" { ["n", ""] } else { TUPLE };
-        value.serialize(self.begin(if name == "Addr" { "" } else { name }, brackets)?)?;
+        if name == "Addr" {
+            // Match the `Debug` of `Addr`, which prints `n2` instead of `Addr(2)`.
+            self.begin("", ["n", ""])?;
+        } else {
+            self.begin(name, TUPLE)?;
+        }
+        value.serialize(&mut *self)?;
         self.close()
     }
 }
@@ -91,10 +95,12 @@ impl ser::Serializer for &mut Text {
     type SerializeStruct = Self;
     type SerializeStructVariant = Self;
 
-    plain! { serialize_bool: bool, serialize_char: char, serialize_str: &str, serialize_bytes: &[u8], serialize_f32: f32 }
-    plain! { serialize_i8: i8, serialize_i16: i16, serialize_i32: i32, serialize_i64: i64, serialize_i128: i128 }
-    plain! { serialize_u8: u8, serialize_u16: u16, serialize_u32: u32, serialize_u64: u64, serialize_u128: u128 }
-    plain! { serialize_f64: f64 }
+    plain! {
+        serialize_bool: bool, serialize_char: char, serialize_str: &str, serialize_bytes: &[u8],
+        serialize_i8: i8, serialize_i16: i16, serialize_i32: i32, serialize_i64: i64,
+        serialize_u8: u8, serialize_u16: u16, serialize_u32: u32, serialize_u64: u64,
+        serialize_i128: i128, serialize_u128: u128, serialize_f32: f32, serialize_f64: f64
+    }
 
     methods! { text -> ();
         serialize_none() => text.word("None"),
@@ -142,7 +148,11 @@ macro_rules! compounds {
             type Ok = ();
             type Error = Error;
 
-            fn $method<T: Serialize + ?Sized>(&mut self, $($field: Name,)? value: &T) -> Result<(), Error> {
+            fn $method<T: Serialize + ?Sized>(
+                &mut self,
+                $($field: Name,)?
+                value: &T,
+            ) -> Result<(), Error> {
                 value.serialize(self.item([$($field,)? ""][0]))
             }
 
@@ -195,12 +205,12 @@ mod tests {
 
     #[test]
     fn a_value_reads_as_its_debug_text() {
-        let (term, log) = (-3, vec!["a \"b\"".to_string(), String::new()]);
+        let log = vec!["a \"b\"".to_string(), String::new()];
         let phases = [
             Phase::Idle,
             Phase::Voted(Addr(2)),
             Phase::Both(1, '}'),
-            Phase::Led { term, log },
+            Phase::Led { term: -3, log },
         ];
         let value: BTreeMap<_, _> = (0..)
             .zip(phases)

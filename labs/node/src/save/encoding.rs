@@ -52,7 +52,8 @@ impl Unreadable {
                 "Remove `untagged` or `tag` from `#[serde(..)]`, and don't save a JSON `Value`"
             }
             _ => {
-                "Read the same type that `save` or `append_record` wrote, and don't use `skip_serializing_if`"
+                "Read the same type that `save` or `append_record` wrote, and don't use \
+                 `skip_serializing_if`"
             }
         }
     }

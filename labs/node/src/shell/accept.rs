@@ -16,17 +16,17 @@ const BACKLOG: u32 = 1024;
 /// connection for ever. Connections have this from their listener.
 pub async fn listen(address: &str) -> io::Result<TcpListener> {
     let listener = async {
-        let mut why = io::Error::new(
+        let mut last_err = io::Error::new(
             io::ErrorKind::NotFound,
             "this name doesn't resolve to an address",
         );
         for at in lookup_host(address).await? {
             match listen_at(at) {
                 Ok(listener) => return Ok(listener),
-                Err(other) => why = other,
+                Err(err) => last_err = err,
             }
         }
-        Err(why)
+        Err(last_err)
     };
     listener.await.map_err(|why: io::Error| {
         let text = format!("cannot listen on {address}: {why}; choose another HOST:PORT");
@@ -92,8 +92,9 @@ impl SpareFiles {
         use std::os::fd::{AsFd, AsRawFd};
         const SPARE: usize = 32;
         if client.as_raw_fd() >= self.first {
-            let copies = (0..2 * SPARE).map_while(|_| client.as_fd().try_clone_to_owned().ok());
-            let free = Vec::from_iter(copies);
+            let free: Vec<_> = (0..2 * SPARE)
+                .map_while(|_| client.as_fd().try_clone_to_owned().ok())
+                .collect();
             let spare = free.last_chunk::<SPARE>();
             self.first = spare.map_or(0, |spare| spare[0].as_raw_fd());
         }
@@ -145,8 +146,11 @@ mod tests {
         let client = super::TcpStream::connect(listener.local_addr().unwrap());
         let client = client.await.unwrap();
         for (ahead, looks) in [(1, false), (0, true)] {
-            let (are_missing, first) = (false, client.as_raw_fd() + ahead);
-            let mut spare = super::SpareFiles { are_missing, first };
+            let first = client.as_raw_fd() + ahead;
+            let mut spare = super::SpareFiles {
+                are_missing: false,
+                first,
+            };
             assert!(spare.allow(&client));
             assert_eq!(spare.first != first, looks);
         }

@@ -27,8 +27,11 @@ pub async fn serve_clients<T>(
 where
     T: Future<Output = ()> + 'static,
 {
-    let (mut clients, mut refused) = (JoinSet::new(), JoinSet::new());
-    let (mut failed, mut shutdown) = (pin!(failed), pin!(shutdown));
+    let mut clients = JoinSet::new();
+    let mut refused = JoinSet::new();
+    let mut failed = pin!(failed);
+    let mut shutdown = pin!(shutdown);
+
     loop {
         tokio::select! {
             biased;

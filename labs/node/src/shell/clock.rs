@@ -31,6 +31,7 @@ impl<T: Clone + Ord> Timers<T> {
         if changes.is_empty() {
             return false;
         }
+
         let first = self.first();
         for change in changes.drain(..) {
             match change {
@@ -88,6 +89,7 @@ pub(super) async fn run<N: Node>(shell: Shell<N>) {
             let Some(input) = input else { break };
             shell.input(input);
         }
+
         let (first, more) = {
             let machine = shell.inner.machine.borrow();
             (machine.timers.first(), machine.has_later())
@@ -96,6 +98,7 @@ pub(super) async fn run<N: Node>(shell: Shell<N>) {
             tokio::task::yield_now().await;
             continue;
         }
+
         match first {
             Some(at) => {
                 tokio::select! {
@@ -117,7 +120,8 @@ mod tests {
     #[test]
     fn a_timer_that_is_due_can_still_be_stopped_and_set_anew() {
         let set = |timer, millis| TimerChange::Set(timer, Duration::from_millis(millis));
-        let (start, mut timers) = (Instant::now(), Timers::new());
+        let start = Instant::now();
+        let mut timers = Timers::new();
         timers.change(start, &mut vec![set('a', 1), set('b', 2), set('c', 3)]);
         // A handler took long, and everything has come due meanwhile.
         let late = start + Duration::from_millis(9);

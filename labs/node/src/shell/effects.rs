@@ -62,8 +62,9 @@ impl<N: Node> Machine<N> {
             self.waiters.insert(id, Rc::clone(&shared));
             self.answers = Some(shared);
         }
+
         let Some(shared) = self.waiters.get(&id) else {
-            return; // its client went away
+            return; // The client is gone.
         };
         let mut slot = shared.borrow_mut();
         if slot.has_room() {
@@ -77,6 +78,7 @@ impl<N: Node> Machine<N> {
                 self.wants.clock = true;
             }
         }
+
         if let Some(waker) = slot.waker.take() {
             waker.wake();
         }
@@ -98,31 +100,34 @@ impl<N: Node> Machine<N> {
     /// What the disk should do next, with all that may leave when it is done: everything up to
     /// the last sync in the queue. `None` if nothing needs the disk.
     pub fn take_batch(&mut self) -> Option<Batch<N>> {
-        // A write that does not fit stops the node when its turn comes: nothing behind it happens.
-        let fits = |e: &Effect<_, _>| !matches!(e, Effect::Disk { fits: false, .. });
-        let until = self.queue.iter().position(|e| !fits(e));
-        let turns = self.queue.iter().take(until.unwrap_or(self.queue.len()));
-        let syncs = turns
-            .enumerate()
-            .filter(|(_, e)| self.holds_up(e))
-            .map(|(at, _)| at)
-            .last();
-        let flush = self.closing || self.unsynced_bytes > MAX_UNSYNCED;
         if self.in_batch || self.failed.is_some() {
             return None;
         }
-        if syncs.is_none() && (!flush || self.writes.is_empty()) {
+
+        // A write that doesn't fit will stop the node, so nothing after it may reach the disk.
+        let last_barrier = self
+            .queue
+            .iter()
+            .take_while(|effect| !matches!(effect, Effect::Disk { fits: false, .. }))
+            .enumerate()
+            .filter(|(_, effect)| self.holds_up(effect))
+            .map(|(index, _)| index)
+            .last();
+        let must_flush = self.closing || self.unsynced_bytes > MAX_UNSYNCED;
+        if last_barrier.is_none() && (!must_flush || self.writes.is_empty()) {
             return None;
         }
+
         let mut steps = std::mem::take(&mut self.writes);
         let mut release = Vec::new();
-        for effect in self.queue.drain(..syncs.map_or(0, |last| last + 1)) {
+        for effect in self.queue.drain(..last_barrier.map_or(0, |last| last + 1)) {
             match effect {
                 Effect::Disk { file, op, .. } => steps.push(Step::Write(file, op)),
                 Effect::Sync { file } => steps.push(Step::Sync(file)),
                 other => release.push(other),
             }
         }
+
         self.unsynced_bytes = 0;
         self.appended = 0;
         self.in_batch = true;
@@ -138,6 +143,7 @@ impl<N: Node> Machine<N> {
         for effect in release {
             self.execute(effect);
         }
+
         while self.failed.is_none() {
             if self.queue.front().is_none_or(|e| self.holds_up(e)) {
                 break;
@@ -164,6 +170,7 @@ pub(super) async fn run<N: Node>(shell: Shell<N>, writer: Writer) {
             shell.inner.disk.notified().await;
             continue;
         };
+
         let Some(mut moved) = writer.take() else {
             return;
         };

@@ -48,15 +48,16 @@ impl fmt::Display for ShellError {
             ),
             ShellError::DiskFull(path) => write!(
                 f,
-                "the disk is full while writing {}: the node has stopped; free up some space, and reboot the machine \
-                 before you restart the node, or it may read data that is only in the page cache",
+                "the disk is full while writing {}: the node has stopped; free up some space, and \
+                 reboot the machine before you restart the node, or it may read data that is only \
+                 in the page cache",
                 path.display()
             ),
             ShellError::Disk(path, why) => write!(
                 f,
-                "writing {} failed ({why}): the node has stopped, because after a failed write or fsync \
-                 nobody knows what's on the disk; check the disk, and reboot the machine before you restart the node, \
-                 or it may read data that is only in the page cache",
+                "writing {} failed ({why}): the node has stopped, because after a failed write \
+                 or fsync nobody knows what's on the disk; check the disk, and reboot the machine \
+                 before you restart the node, or it may read data that is only in the page cache",
                 path.display()
             ),
             ShellError::Panicked(why) => write!(f, "the node panicked: {why}"),

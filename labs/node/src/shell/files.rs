@@ -78,6 +78,7 @@ impl Writer {
                 }
             }
         }
+
         self.pay()?;
         self.push_appended()?;
         Ok(self.fsyncs - before)
@@ -90,6 +91,7 @@ impl Writer {
             *content = shared.map(Arc::unwrap_or_clone);
             return Ok(());
         }
+
         match op {
             DiskOp::Append(bytes) => {
                 if self
@@ -114,8 +116,8 @@ impl Writer {
             DiskOp::Truncate(len) => {
                 self.push_appended()?;
                 let path = self.path(&file);
-                let done = self.shorten(&file, &path, len);
-                done.map_err(|why| failed(path, &why))
+                self.shorten(&file, &path, len)
+                    .map_err(|why| failed(path, &why))
             }
         }
     }
@@ -139,8 +141,9 @@ impl Writer {
             return Ok(());
         };
         let path = self.path(&file);
-        let done = self.file(&file).and_then(|mut f| f.write_all(&buffer));
-        done.map_err(|why| failed(path, &why))
+        self.file(&file)
+            .and_then(|mut handle| handle.write_all(&buffer))
+            .map_err(|why| failed(path, &why))
     }
 
     /// Does the syncs that are due, in the order in which they were asked for.
@@ -154,9 +157,9 @@ impl Writer {
                 None => self.sync_appended(&file),
             };
             done.map_err(|why| failed(path, &why))?;
+
             for dir in std::mem::take(&mut self.dirty_dirs) {
-                let done = folder::sync_path(&dir);
-                done.map_err(|why| failed(dir, &why))?;
+                folder::sync_path(&dir).map_err(|why| failed(dir, &why))?;
             }
             self.fsyncs += 1;
         }
@@ -178,11 +181,13 @@ impl Writer {
         let mut name = path.as_os_str().to_os_string();
         name.push(TEMPORARY);
         let temporary = PathBuf::from(name);
+
         self.make_folder(path)?;
         let mut new = File::create(&temporary)?;
         new.write_all(content)?;
         new.sync_all()?;
         drop(new);
+
         // An append to the old content's file would go nowhere. And not every file system of Windows replaces an open file.
         self.open.remove(file);
         fs::rename(&temporary, path)?;

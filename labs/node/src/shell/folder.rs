@@ -49,9 +49,12 @@ pub(super) fn make(folder: &Path) -> io::Result<Vec<PathBuf>> {
     }
     // Above `data` there is a folder too.
     let folder = std::path::absolute(folder)?;
-    let new = folder.ancestors().take_while(|above| !above.is_dir());
-    let changed = new.filter_map(Path::parent).map(Path::to_path_buf);
-    let changed = changed.collect();
+    let changed = folder
+        .ancestors()
+        .take_while(|ancestor| !ancestor.is_dir())
+        .filter_map(Path::parent)
+        .map(Path::to_path_buf)
+        .collect();
     fs::create_dir_all(&folder)?;
     Ok(changed)
 }
@@ -116,7 +119,8 @@ fn cannot(path: &Path) -> impl Fn(io::Error) -> ShellError {
 /// These names are durable when it returns.
 pub(super) fn list(dir: &Path, below: &Path) -> Result<Vec<String>, ShellError> {
     let skipped = [LOCK, LOST_AND_FOUND].map(|name| dir.join(name));
-    let (mut names, mut folders) = (Vec::new(), vec![below.to_path_buf()]);
+    let mut names = Vec::new();
+    let mut folders = vec![below.to_path_buf()];
     while let Some(folder) = folders.pop() {
         for entry in fs::read_dir(&folder).map_err(cannot(&folder))? {
             match entry.map_err(cannot(&folder))?.path() {
@@ -171,6 +175,7 @@ pub(super) fn open(
 ) -> Result<(BTreeMap<String, Vec<u8>>, Writer), ShellError> {
     create_directory(dir)?;
     let lock = FolderLock::take(dir)?;
+
     let mut files = BTreeMap::new();
     if let Some(declared) = declared {
         for name in declared {

@@ -58,9 +58,12 @@ impl Env for Image {
     }
 
     fn list(&self, prefix: &str) -> Vec<String> {
-        let from = self.files.range(prefix.to_string()..);
-        let names = from.map(|(name, _)| name.clone());
-        let mut names: Vec<String> = names.take_while(|name| name.starts_with(prefix)).collect();
+        let mut names: Vec<String> = self
+            .files
+            .range(prefix.to_string()..)
+            .map(|(name, _)| name.clone())
+            .take_while(|name| name.starts_with(prefix))
+            .collect();
         if let Some(undeclared) = &self.undeclared {
             names.extend(undeclared.list(prefix));
             names.sort();
@@ -83,10 +86,12 @@ impl Env for Image {
             self.used += content.len() as u64;
             self.files.insert(name.to_string(), content);
         }
+
         if let DiskOp::Remove = op {
             self.used -= self.files.remove(name).map_or(0, |f| f.len() as u64);
             return;
         }
+
         let Some(content) = self.files.get_mut(name) else {
             return;
         };

@@ -85,7 +85,8 @@ impl<N: Node> Machine<N> {
         cfg: Arc<N::Config>,
         mut image: Image,
         durable: bool,
-        (peers, routes): (Peers, impl IntoIterator<Item = (Addr, Route<N>)>),
+        peers: Peers,
+        routes: impl IntoIterator<Item = (Addr, Route<N>)>,
     ) -> Result<Self, ShellError> {
         let booted = Instant::now();
         let mut out = Output::default();
@@ -94,6 +95,7 @@ impl<N: Node> Machine<N> {
             driver::boot::<N>(at, &cfg, &mut image, &mut out)
         }))
         .map_err(|panic| ShellError::Panicked(text_of(&*panic)))?;
+
         let mut machine = Machine {
             me,
             cfg,
@@ -135,6 +137,7 @@ impl<N: Node> Machine<N> {
         if self.closing {
             return Err(ShellError::Stopped);
         }
+
         let id = OpId::external(self.next_op);
         self.next_op += 1;
         self.asking = Some(id);
@@ -143,6 +146,7 @@ impl<N: Node> Machine<N> {
         if let Some(ret) = self.answer.take() {
             return Ok(Outcome::Answered(ret));
         }
+
         // A first answer of many has made a slot already.
         let shared = self.answers.take().unwrap_or_else(|| {
             let shared = slot();
@@ -168,6 +172,7 @@ impl<N: Node> Machine<N> {
                 return;
             }
         }
+
         let now = Instant::now();
         let at = moment(self.me, self.booted, now);
         let ran = catch_unwind(AssertUnwindSafe(|| {
@@ -192,6 +197,7 @@ impl<N: Node> Machine<N> {
             self.peers.announce((guard.cluster)(&self.node));
         }
         self.wants.clock |= self.timers.change(now, &mut self.out.timers);
+
         let mut effects = std::mem::take(&mut self.out.effects);
         for effect in effects.drain(..) {
             if self.queue.is_empty() && !self.in_batch {
@@ -243,19 +249,23 @@ impl<N: Node> Machine<N> {
     pub fn forget(&mut self, id: OpId) {
         self.waiters.remove(&id);
     }
+
     pub fn pop_later(&mut self) -> Option<InputOf<N>> {
         self.later.pop_front()
     }
+
     pub fn has_later(&self) -> bool {
         !self.later.is_empty()
     }
+
     pub fn has_room(&self, effects: usize) -> bool {
         self.queue.len() < effects && (self.queue.is_empty() || self.appended < MAX_APPENDED)
     }
+
     pub fn idle(&self) -> bool {
-        let done = self.queue.is_empty() && self.writes.is_empty() && !self.in_batch;
-        done && self.later.is_empty()
+        self.queue.is_empty() && self.writes.is_empty() && !self.in_batch && self.later.is_empty()
     }
+
     pub fn view(&self) -> N::View {
         self.node.view(local(self.booted, Instant::now()))
     }

@@ -147,8 +147,9 @@ impl<N: Node> Shell<N> {
             }
             None => (image::Image::new(BTreeMap::new(), config.capacity), None),
         };
+
         let peers = peers::connect_all(&config);
-        let machine = Machine::boot(config.me, node, image, writer.is_some(), (peers, routes))?;
+        let machine = Machine::boot(config.me, node, image, writer.is_some(), peers, routes)?;
         let shell = Shell {
             inner: Rc::new(Inner {
                 machine: RefCell::new(machine),
@@ -157,6 +158,7 @@ impl<N: Node> Shell<N> {
                 settled: Notify::new(),
             }),
         };
+
         tokio::task::spawn_local(clock::run(shell.clone()));
         if let Some(writer) = writer {
             tokio::task::spawn_local(effects::run(shell.clone(), writer));

@@ -85,6 +85,7 @@ impl Peers {
         if addr == self.me || known == socket {
             return;
         }
+
         // Its task ends when its queue is gone.
         self.queues.remove(&addr);
         if let Some(socket) = socket {
@@ -123,6 +124,7 @@ impl Peers {
         };
         let len = (frame.len() - 4) as u32;
         frame[..4].copy_from_slice(&len.to_le_bytes());
+
         let counted = if frame.len() > SHORT {
             frame.len().min(QUEUED_BYTES)
         } else {
@@ -180,7 +182,9 @@ mod tests {
         peers.queues.insert(Addr(2), peer);
         let long = "x".repeat(QUEUED_BYTES / 4 - 8);
         for _round in 0..2 {
-            (0..10).for_each(|_| peers.send(Addr(2), &long));
+            for _ in 0..10 {
+                peers.send(Addr(2), &long);
+            }
             peers.send(Addr(2), &"heartbeat".to_owned());
             let queued = std::iter::from_fn(|| frames.try_recv().ok());
             let is_long: Vec<bool> = queued.map(|(frame, _)| frame.len() > SHORT).collect();

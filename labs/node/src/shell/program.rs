@@ -32,9 +32,11 @@ pub fn program<A>(
             return ExitCode::from(2);
         }
     };
+
     let served = || -> Result<(), Box<dyn Error>> {
-        let mut runtime = tokio::runtime::Builder::new_current_thread();
-        let runtime = runtime.enable_all().build()?;
+        let runtime = tokio::runtime::Builder::new_current_thread()
+            .enable_all()
+            .build()?;
         runtime.block_on(async { serve(arguments, asked_to_stop()?).await })
     };
     match served() {
@@ -92,7 +94,8 @@ impl Options {
     }
 
     /// The next option's name, with its dashes; `None` behind the last one.
-    #[allow(clippy::should_implement_trait)] // an iterator would hand out the errors as items, to be forgotten
+    // Not an `Iterator`, which would make it easy to ignore the errors among its items.
+    #[allow(clippy::should_implement_trait)]
     pub fn next(&mut self) -> Result<Option<String>, BadOptions> {
         use lexopt::Arg::{Long, Short, Value};
         self.last = match self.parser.next()? {
@@ -110,20 +113,19 @@ impl Options {
 
     /// The value of the option that was read last.
     pub fn value(&mut self) -> Result<OsString, BadOptions> {
-        let value = self.parser.value();
-        value.map_err(|_| self.needs("a value"))
+        self.parser.value().map_err(|_| self.needs("a value"))
     }
 
     /// As [`Options::value`], for a text.
     pub fn text(&mut self) -> Result<String, BadOptions> {
-        let value = self.value()?.into_string();
-        value.map_err(|_| self.needs("valid UTF-8 text"))
+        self.value()?
+            .into_string()
+            .map_err(|_| self.needs("valid UTF-8 text"))
     }
 
     /// As [`Options::value`], for a value of type `T`; `wanted` says what that is.
     pub fn parse<T: FromStr>(&mut self, wanted: &str) -> Result<T, BadOptions> {
-        let value = self.text()?.parse();
-        value.map_err(|_| self.needs(wanted))
+        self.text()?.parse().map_err(|_| self.needs(wanted))
     }
 
     /// The option that was read last has another value than it needs.

@@ -60,7 +60,8 @@ pub(super) struct Stranger {
 
 impl Stranger {
     pub fn report(&self) {
-        let (program, why, data) = (self.program, &self.why, self.data.display());
+        let Stranger { program, data, why } = self;
+        let data = data.display();
         eprintln!("{program}: refusing a peer: {why}. This member's data is in {data}");
     }
 }
@@ -95,8 +96,11 @@ impl<N: Node> Shell<N> {
              right ones",
             from.0
         );
-        let (program, data) = (guard.program, guard.data.clone());
-        Some(Stranger { program, data, why })
+        Some(Stranger {
+            program: guard.program,
+            data: guard.data.clone(),
+            why,
+        })
     }
 
     /// Delivers a message from a peer that isn't known to be a stranger.

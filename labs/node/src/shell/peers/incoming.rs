@@ -18,11 +18,12 @@ const MAX_QUEUED: usize = 65_536;
 pub async fn accept<N: Node>(shell: Shell<N>, listener: TcpListener, max_frame: usize) {
     let mut connections = tokio::task::JoinSet::new();
     loop {
+        let has_room = connections.len() < MAX_CONNECTIONS;
         tokio::select! {
             biased;
             _why = shell.stopped() => return,
             Some(_) = connections.join_next() => {}
-            (stream, _) = crate::shell::accept(&listener), if connections.len() < MAX_CONNECTIONS => {
+            (stream, _) = crate::shell::accept(&listener), if has_room => {
                 let shell = shell.clone();
                 connections.spawn_local(async move {
                     let _ended = serve(shell, stream, max_frame).await;
@@ -44,6 +45,7 @@ async fn serve<N: Node>(
     if magic != MAGIC && magic != OLD_MAGIC {
         return Err(io::ErrorKind::InvalidData.into());
     }
+
     let incoming = Incoming {
         shell,
         from: Addr(reader.read_u32_le().await?),
@@ -85,8 +87,10 @@ impl<N: Node> Incoming<N> {
     }
 
     async fn read_frames(&self, mut reader: BufReader<ReadHalf<'_>>) -> io::Result<()> {
-        let (shell, from) = (&self.shell, self.from);
-        let (mut theirs, mut is_reported) = (ClusterNumber::Unknown, false);
+        let shell = &self.shell;
+        let from = self.from;
+        let mut theirs = ClusterNumber::Unknown;
+        let mut is_reported = false;
         let mut body = Vec::new();
         loop {
             let len = reader.read_u32_le().await?;
@@ -100,9 +104,11 @@ impl<N: Node> Incoming<N> {
                         .await?,
                 )
             };
+
             self.is_waiting.set(true);
             shell.room(MAX_QUEUED).await;
             self.is_waiting.set(false);
+
             match (shell.stranger(from, theirs), msg) {
                 // The connection stays open. Otherwise the stranger would keep reconnecting.
                 (Some(stranger), _) if !is_reported => {
@@ -123,13 +129,17 @@ impl<N: Node> Incoming<N> {
         len: usize,
         body: &mut Vec<u8>,
     ) -> io::Result<N::Msg> {
-        let (from, max_frame) = (self.from, self.max_frame);
+        let Self {
+            from, max_frame, ..
+        } = *self;
         if len > max_frame {
             eprintln!(
-                "rejected a message from {from}: it's {len} bytes long, and the limit is {max_frame}"
+                "rejected a message from {from}: it's {len} bytes long, and the limit is \
+                 {max_frame}"
             );
             return Err(io::ErrorKind::InvalidData.into());
         }
+
         body.clear();
         // The buffer grows with what really arrives, so a length alone doesn't reserve anything.
         let mut rest = reader.take(len as u64);
@@ -139,6 +149,7 @@ impl<N: Node> Incoming<N> {
             }
             self.has_read.set(true);
         }
+
         let Ok((msg, [])) = postcard::take_from_bytes(body) else {
             let wanted = std::any::type_name::<N::Msg>();
             eprintln!("rejected a message from {from}: postcard can't read it as a `{wanted}`");

@@ -68,16 +68,20 @@ impl Link {
         let stream = self.open(OLD_MAGIC).await?;
         // A proxy also hangs up while its server is down. If the server came back in between, it
         // must not take us for a node that can't name its cluster.
-        let is_old = true;
-        Ok(self.greet().await?.unwrap_or(Connection { stream, is_old }))
+        Ok(self.greet().await?.unwrap_or(Connection {
+            stream,
+            is_old: true,
+        }))
     }
 
     /// Returns `None` if the peer hangs up, which it does if it only knows [`OLD_MAGIC`].
     async fn greet(&self) -> io::Result<Option<Connection>> {
         let mut stream = self.open(MAGIC).await?;
-        let is_old = false;
         match timeout(HELLO, stream.read_u8()).await? {
-            Ok(RECEIPT) => Ok(Some(Connection { stream, is_old })),
+            Ok(RECEIPT) => Ok(Some(Connection {
+                stream,
+                is_old: false,
+            })),
             // While a peer on this machine is down, the system may pick the peer's port for our
             // end, and connect the socket to itself. Keeping it would block the peer's restart.
             Ok(_) => Err(io::ErrorKind::InvalidData.into()),
@@ -118,7 +122,8 @@ impl Link {
     ) -> io::Result<()> {
         let mut ticks = interval(TICK);
         ticks.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        let (mut bytes, mut announced) = (Vec::new(), None);
+        let mut bytes = Vec::new();
+        let mut announced = None;
         loop {
             let mut next = tokio::select! {
                 biased;
@@ -128,6 +133,7 @@ impl Link {
                 },
                 _ = ticks.tick(), if !is_old => None,
             };
+
             let cluster = self.cluster.get();
             if !is_old && (next.is_none() || announced != Some(cluster)) {
                 write_status(&mut bytes, cluster);
@@ -139,9 +145,11 @@ impl Link {
                     next = frames.try_recv().ok();
                 }
             }
-            match is_old {
-                true => timeout(STUCK, writer.write_all(&bytes)).await??,
-                false => writer.write_all(&bytes).await?,
+
+            if is_old {
+                timeout(STUCK, writer.write_all(&bytes)).await??;
+            } else {
+                writer.write_all(&bytes).await?;
             }
             bytes.clear();
         }
