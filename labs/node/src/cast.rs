@@ -37,8 +37,8 @@ pub fn boot<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>) -> N {
 pub fn run<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>, handler: impl FnOnce(&mut Ctx<'_, N>)) {
     let role = role::<C, N>();
     let cfg = (role.cfg)(cx.cfg());
-    let pass_on = |answer: Answer<N::Ret>| Some(N::ret(answer.ret));
-    cx.nest(cfg, role.dir, role.msg, role.timer, pass_on, handler);
+    let forward = |answer: Answer<N::Ret>| Some(N::ret(answer.ret));
+    cx.nest(cfg, role.dir, role.msg, role.timer, forward, handler);
 }
 
 /// Makes one node type of all roles of a simulation, and the enum of their configurations.

@@ -1,6 +1,6 @@
 //! [`Ctx`]: everything that a handler may do.
 
-use crate::driver::{Deed, Effect, Env, Moment, Output, TimerChange, mark};
+use crate::driver::{Deed, Effect, Env, Moment, Output, TimerChange, record_origin};
 use crate::{Addr, Answer, DiskRef, LocalTime, Node, OpId, Role, WallTime};
 use std::fmt::Display;
 use std::ops::Range;
@@ -58,7 +58,7 @@ impl<'a, N: Node> Ctx<'a, N> {
     /// Sends a message. It may be lost, late, duplicated, or overtake another.
     #[track_caller]
     pub fn send(&mut self, to: Addr, msg: N::Msg) {
-        mark(self.env, Deed::Send);
+        record_origin(self.env, Deed::Send);
         self.out.effects.push(Effect::Send { to, msg });
     }
 
@@ -76,7 +76,7 @@ impl<'a, N: Node> Ctx<'a, N> {
     /// `after` this long on the node's own clock.
     #[track_caller]
     pub fn set_timer(&mut self, timer: N::Timer, after: Duration) {
-        mark(self.env, Deed::Timer);
+        record_origin(self.env, Deed::Timer);
         self.out.timers.push(TimerChange::Set(timer, after));
     }
 
@@ -91,7 +91,7 @@ impl<'a, N: Node> Ctx<'a, N> {
     /// even if it has been due for long because the node stood still.
     #[track_caller]
     pub fn cancel_timer(&mut self, timer: N::Timer) {
-        mark(self.env, Deed::Timer);
+        record_origin(self.env, Deed::Timer);
         self.out.timers.push(TimerChange::Cancel(timer));
     }
 
@@ -115,7 +115,7 @@ impl<'a, N: Node> Ctx<'a, N> {
 
     #[track_caller]
     fn push_ret(&mut self, id: OpId, ret: N::Ret, last: bool) {
-        mark(self.env, Deed::Ret(id));
+        record_origin(self.env, Deed::Ret(id));
         self.out.effects.push(Effect::Ret { id, ret, last });
     }
 
@@ -180,14 +180,14 @@ impl<'a, N: Node> Ctx<'a, N> {
     }
 
     /// Runs a handler of an inner node, whose effects become this node's, in order. An answer for which
-    /// `pass_on` returns one of this node keeps its place among them.
+    /// `forward` returns one of this node keeps its place among them.
     pub(crate) fn nest<I: Node, T>(
         &mut self,
         cfg: &I::Config,
         dir: &str,
         msg: impl Fn(I::Msg) -> N::Msg,
         timer: impl Fn(I::Timer) -> N::Timer,
-        mut pass_on: impl FnMut(Answer<I::Ret>) -> Option<N::Ret>,
+        mut forward: impl FnMut(Answer<I::Ret>) -> Option<N::Ret>,
         run: impl FnOnce(&mut Ctx<'_, I>) -> T,
     ) -> T {
         let mut inner_out = Output::default();
@@ -203,7 +203,7 @@ impl<'a, N: Node> Ctx<'a, N> {
         for effect in inner_out.effects {
             let effect = match effect {
                 Effect::Send { to, msg: m } => Effect::Send { to, msg: msg(m) },
-                Effect::Ret { id, ret, last } => match pass_on(Answer { id, ret, last }) {
+                Effect::Ret { id, ret, last } => match forward(Answer { id, ret, last }) {
                     Some(ret) => Effect::Ret { id, ret, last },
                     None => continue,
                 },

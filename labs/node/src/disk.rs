@@ -4,7 +4,7 @@
 //! prefix of what was written since the last `sync`, and a torn piece of the append after it.
 
 use crate::Node;
-use crate::driver::{Deed, DiskOp, Effect, Env, FileName, mark};
+use crate::driver::{Deed, DiskOp, Effect, Env, FileName, record_origin};
 use std::fmt;
 
 /// The disk has no room. Nothing was written.
@@ -36,14 +36,19 @@ impl<N: Node> DiskRef<'_, N> {
 
     /// The names of all files, in order.
     pub fn list(&self) -> Vec<String> {
-        let cut = self.dir.len();
+        let prefix_len = self.dir.len();
         let files = self.env.list(self.dir);
-        files.into_iter().map(|f| f[cut..].to_string()).collect()
+        files
+            .into_iter()
+            .map(|f| f[prefix_len..].to_string())
+            .collect()
     }
 
     /// A file's length in bytes; `None` if there is no such file.
     pub fn len(&self, file: &str) -> Option<u64> {
-        self.env.read(&self.name(file)).map(|b| b.len() as u64)
+        self.env
+            .read(&self.name(file))
+            .map(|bytes| bytes.len() as u64)
     }
 
     /// A file's whole content; `None` if there is no such file.
@@ -55,7 +60,8 @@ impl<N: Node> DiskRef<'_, N> {
     pub fn read_at(&self, file: &str, offset: u64, len: usize) -> Vec<u8> {
         let name = self.name(file);
         let content = self.env.read(&name).unwrap_or_default();
-        let from = usize::try_from(offset).map_or(content.len(), |o| o.min(content.len()));
+        let from =
+            usize::try_from(offset).map_or(content.len(), |offset| offset.min(content.len()));
         let to = from.saturating_add(len).min(content.len());
         content[from..to].to_vec()
     }
@@ -101,22 +107,22 @@ impl<N: Node> DiskRef<'_, N> {
     #[track_caller]
     pub fn sync(&mut self, file: &str) {
         let file = self.name(file);
-        mark(self.env, Deed::Sync);
+        record_origin(self.env, Deed::Sync);
         self.effects.push(Effect::Sync { file });
     }
 
     #[track_caller]
     fn write(&mut self, file: &str, op: DiskOp) {
-        let needs = match &op {
+        let needed_bytes = match &op {
             DiskOp::Append(bytes) | DiskOp::Replace(bytes) => bytes.len() as u64,
             DiskOp::Truncate(_) | DiskOp::Remove => 0,
         };
         let file = self.name(file);
-        let fits = needs <= self.env.free_bytes();
+        let fits = needed_bytes <= self.env.free_bytes();
         if fits {
             self.env.apply(&file, &op);
         }
-        mark(self.env, Deed::Write);
+        record_origin(self.env, Deed::Write);
         self.effects.push(Effect::Disk { file, op, fits });
     }
 }

@@ -5,7 +5,7 @@ mod files;
 mod origin;
 
 pub use files::Files;
-pub(crate) use origin::mark;
+pub(crate) use origin::record_origin;
 pub use origin::{Deed, Origin};
 
 use crate::{Addr, Ctx, LocalTime, Node, OpId, WallTime};

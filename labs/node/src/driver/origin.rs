@@ -31,7 +31,7 @@ pub struct Origin {
 }
 
 #[track_caller]
-pub(crate) fn mark(env: &mut dyn Env, deed: Deed) {
+pub(crate) fn record_origin(env: &mut dyn Env, deed: Deed) {
     if let Some(origins) = env.origins() {
         origins.push(Origin {
             deed,

@@ -4,28 +4,28 @@ use serde::ser::{self, Serialize};
 use std::fmt::{Debug, Error};
 
 pub(super) fn describe(value: &impl Serialize) -> String {
-    let mut text = Text::default();
-    match value.serialize(&mut text) {
-        Ok(()) => text.out,
+    let mut printer = Printer::default();
+    match value.serialize(&mut printer) {
+        Ok(()) => printer.out,
         Err(_) => "(its `Serialize` has failed)".into(),
     }
 }
 
 #[derive(Default)]
-struct Text {
+struct Printer {
     out: String,
     /// For each open bracket: what closes it, and whether it has an item yet.
     open: Vec<(&'static str, bool)>,
 }
 
-impl Text {
-    fn word(&mut self, word: &str) -> Result<(), Error> {
-        self.out.push_str(word);
+impl Printer {
+    fn write(&mut self, write: &str) -> Result<(), Error> {
+        self.out.push_str(write);
         Ok(())
     }
 
     fn plain(&mut self, value: &dyn Debug) -> Result<(), Error> {
-        self.word(&format!("{value:?}"))
+        self.write(&format!("{value:?}"))
     }
 
     fn begin(&mut self, name: &str, [open, close]: [&'static str; 2]) -> Result<&mut Self, Error> {
@@ -49,7 +49,7 @@ impl Text {
 
     fn close(&mut self) -> Result<(), Error> {
         let (close, _) = self.open.pop().ok_or(Error)?;
-        self.word(close)
+        self.write(close)
     }
 
     fn wrapped<T: Serialize + ?Sized>(&mut self, name: &str, value: &T) -> Result<(), Error> {
@@ -70,9 +70,9 @@ type Name = &'static str;
 
 /// Methods that take these arguments after `self`, and return this.
 macro_rules! methods {
-    ($text:ident -> $ok:ty; $($method:ident($($argument:tt: $type:ty),*) => $body:expr,)*) => {
+    ($printer:ident -> $ok:ty; $($method:ident($($argument:tt: $type:ty),*) => $body:expr,)*) => {
         $(fn $method(self, $($argument: $type),*) -> Result<$ok, Error> {
-            let $text = self;
+            let $printer = self;
             $body
         })*
     };
@@ -80,11 +80,11 @@ macro_rules! methods {
 
 macro_rules! plain {
     ($($method:ident: $type:ty),*) => {
-        methods! { text -> (); $($method(value: $type) => text.plain(&value),)* }
+        methods! { printer -> (); $($method(value: $type) => printer.plain(&value),)* }
     };
 }
 
-impl ser::Serializer for &mut Text {
+impl ser::Serializer for &mut Printer {
     type Ok = ();
     type Error = Error;
     type SerializeSeq = Self;
@@ -102,21 +102,21 @@ impl ser::Serializer for &mut Text {
         serialize_i128: i128, serialize_u128: u128, serialize_f32: f32, serialize_f64: f64
     }
 
-    methods! { text -> ();
-        serialize_none() => text.word("None"),
-        serialize_unit() => text.word("()"),
-        serialize_unit_struct(name: Name) => text.word(name),
-        serialize_unit_variant(_: Name, _: u32, name: Name) => text.word(name),
+    methods! { printer -> ();
+        serialize_none() => printer.write("None"),
+        serialize_unit() => printer.write("()"),
+        serialize_unit_struct(name: Name) => printer.write(name),
+        serialize_unit_variant(_: Name, _: u32, name: Name) => printer.write(name),
     }
 
-    methods! { text -> Self;
-        serialize_seq(_: Option<usize>) => text.begin("", ["[", "]"]),
-        serialize_map(_: Option<usize>) => text.begin("", ["{", "}"]),
-        serialize_tuple(_: usize) => text.begin("", TUPLE),
-        serialize_tuple_struct(name: Name, _: usize) => text.begin(name, TUPLE),
-        serialize_tuple_variant(_: Name, _: u32, name: Name, _: usize) => text.begin(name, TUPLE),
-        serialize_struct(name: Name, _: usize) => text.begin(name, FIELDS),
-        serialize_struct_variant(_: Name, _: u32, name: Name, _: usize) => text.begin(name, FIELDS),
+    methods! { printer -> Self;
+        serialize_seq(_: Option<usize>) => printer.begin("", ["[", "]"]),
+        serialize_map(_: Option<usize>) => printer.begin("", ["{", "}"]),
+        serialize_tuple(_: usize) => printer.begin("", TUPLE),
+        serialize_tuple_struct(name: Name, _: usize) => printer.begin(name, TUPLE),
+        serialize_tuple_variant(_: Name, _: u32, name: Name, _: usize) => printer.begin(name, TUPLE),
+        serialize_struct(name: Name, _: usize) => printer.begin(name, FIELDS),
+        serialize_struct_variant(_: Name, _: u32, name: Name, _: usize) => printer.begin(name, FIELDS),
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Error> {
@@ -144,7 +144,7 @@ impl ser::Serializer for &mut Text {
 
 macro_rules! compounds {
     ($($trait:ident: $method:ident($($field:ident)?),)*) => {
-        $(impl ser::$trait for &mut Text {
+        $(impl ser::$trait for &mut Printer {
             type Ok = ();
             type Error = Error;
 
@@ -172,13 +172,13 @@ compounds! {
     SerializeStructVariant: serialize_field(field),
 }
 
-impl ser::SerializeMap for &mut Text {
+impl ser::SerializeMap for &mut Printer {
     type Ok = ();
     type Error = Error;
 
     fn serialize_key<T: Serialize + ?Sized>(&mut self, key: &T) -> Result<(), Error> {
         key.serialize(self.item(""))?;
-        self.word(": ")
+        self.write(": ")
     }
 
     fn serialize_value<T: Serialize + ?Sized>(&mut self, value: &T) -> Result<(), Error> {
@@ -214,7 +214,7 @@ mod tests {
         ];
         let value: BTreeMap<_, _> = (0..)
             .zip(phases)
-            .map(|(n, it)| ((Addr(n), true), Some(it)))
+            .map(|(n, phase)| ((Addr(n), true), Some(phase)))
             .collect();
         assert_eq!(super::describe(&value), format!("{value:?}"));
     }

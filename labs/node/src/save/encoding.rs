@@ -7,8 +7,8 @@ use serde::de::DeserializeOwned;
 pub(super) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     match postcard::to_stdvec(value) {
         Ok(bytes) => bytes,
-        Err(why) => panic!(
-            "postcard can't save a `{}` ({why}). Look for `#[serde(flatten)]`",
+        Err(err) => panic!(
+            "postcard can't save a `{}` ({err}). Look for `#[serde(flatten)]`",
             std::any::type_name::<T>()
         ),
     }
@@ -29,7 +29,7 @@ pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Unreadable>
         // postcard ignores bytes behind the value, and zeros decode as many a type.
         Ok((_, rest)) => Err(Unreadable::Remainder(rest.len())),
         Err(postcard::Error::WontImplement) => Err(Unreadable::Unsupported),
-        Err(why) => Err(Unreadable::Mismatch(why)),
+        Err(err) => Err(Unreadable::Mismatch(err)),
     }
 }
 
@@ -40,7 +40,7 @@ impl Unreadable {
             Unreadable::Remainder(count) => {
                 format!("{count} bytes are left over after the value in file {file:?}")
             }
-            Unreadable::Mismatch(why) => format!("file {file:?} doesn't decode ({why})"),
+            Unreadable::Mismatch(err) => format!("file {file:?} doesn't decode ({err})"),
         };
         format!("postcard can't read a `{type_name}`, because {cause}")
     }

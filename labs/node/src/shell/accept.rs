@@ -6,7 +6,7 @@ use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
 
 /// How long to wait when no socket can be had.
-const NO_SOCKETS: Duration = Duration::from_millis(50);
+const RETRY_DELAY: Duration = Duration::from_millis(50);
 /// Connections that may wait for [`accept`].
 const BACKLOG: u32 = 1024;
 
@@ -20,22 +20,22 @@ pub async fn listen(address: &str) -> io::Result<TcpListener> {
             io::ErrorKind::NotFound,
             "this name doesn't resolve to an address",
         );
-        for at in lookup_host(address).await? {
-            match listen_at(at) {
+        for addr in lookup_host(address).await? {
+            match listen_at(addr) {
                 Ok(listener) => return Ok(listener),
                 Err(err) => last_err = err,
             }
         }
         Err(last_err)
     };
-    listener.await.map_err(|why: io::Error| {
-        let text = format!("cannot listen on {address}: {why}; choose another HOST:PORT");
-        io::Error::new(why.kind(), text)
+    listener.await.map_err(|err: io::Error| {
+        let message = format!("cannot listen on {address}: {err}; choose another HOST:PORT");
+        io::Error::new(err.kind(), message)
     })
 }
 
-fn listen_at(at: SocketAddr) -> io::Result<TcpListener> {
-    let socket = match at {
+fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
+    let socket = match addr {
         SocketAddr::V4(_) => TcpSocket::new_v4()?,
         SocketAddr::V6(_) => TcpSocket::new_v6()?,
     };
@@ -44,7 +44,7 @@ fn listen_at(at: SocketAddr) -> io::Result<TcpListener> {
         socket.set_reuseaddr(true)?;
     }
     socket.set_keepalive(true)?;
-    socket.bind(at)?;
+    socket.bind(addr)?;
     socket.listen(BACKLOG)
 }
 
@@ -53,9 +53,9 @@ fn listen_at(at: SocketAddr) -> io::Result<TcpListener> {
 /// A failure is not told, for there is nothing to do about it: usually no file descriptor is left, and it waits for some to come
 /// back.
 pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
-    let (stream, from) = keep_trying(|| listener.accept()).await;
+    let (stream, from) = retry(|| listener.accept()).await;
     // Without it a small answer may wait for 40 ms; a failure costs only that.
-    let _slower = stream.set_nodelay(true);
+    let _ = stream.set_nodelay(true);
     (stream, from)
 }
 
@@ -64,69 +64,69 @@ pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
 #[derive(Debug, Default)]
 pub struct SpareFiles {
     /// Whether the last client was turned away, which means that the operator already knows.
-    are_missing: bool,
+    is_rejecting: bool,
     /// The lowest of the descriptors that we keep spare, or 0 if we haven't found enough.
     #[cfg(unix)]
-    first: i32,
+    first_spare_fd: i32,
 }
 
 impl SpareFiles {
     /// Whether the process can keep `client`, and still have 32 descriptors for its own files. If
     /// it can't, this says so on standard error, and the caller should close the connection.
     pub fn allow(&mut self, client: &TcpStream) -> bool {
-        let are_missing = !self.are_left_by(client);
-        if are_missing && !self.are_missing {
+        let is_rejecting = !self.has_spares(client);
+        if is_rejecting && !self.is_rejecting {
             eprintln!(
                 "turning away new clients, because this process is running out of open files: \
                  raise the limit with `ulimit -n`, and restart the server"
             );
         }
-        self.are_missing = are_missing;
-        !are_missing
+        self.is_rejecting = is_rejecting;
+        !is_rejecting
     }
 
     /// A new file always gets the lowest free descriptor. So we look ahead for free ones, keep the
     /// highest of them spare, and only look again when a client gets one of those.
     #[cfg(unix)]
-    fn are_left_by(&mut self, client: &TcpStream) -> bool {
+    fn has_spares(&mut self, client: &TcpStream) -> bool {
         use std::os::fd::{AsFd, AsRawFd};
-        const SPARE: usize = 32;
-        if client.as_raw_fd() >= self.first {
-            let free: Vec<_> = (0..2 * SPARE)
+        const SPARE_FDS: usize = 32;
+        if client.as_raw_fd() >= self.first_spare_fd {
+            let free: Vec<_> = (0..2 * SPARE_FDS)
                 .map_while(|_| client.as_fd().try_clone_to_owned().ok())
                 .collect();
-            let spare = free.last_chunk::<SPARE>();
-            self.first = spare.map_or(0, |spare| spare[0].as_raw_fd());
+            let spare = free.last_chunk::<SPARE_FDS>();
+            self.first_spare_fd = spare.map_or(0, |spare| spare[0].as_raw_fd());
         }
-        self.first > 0
+        self.first_spare_fd > 0
     }
 
     /// Windows doesn't have a limit that a server would reach.
     #[cfg(not(unix))]
-    fn are_left_by(&mut self, _client: &TcpStream) -> bool {
+    fn has_spares(&mut self, _client: &TcpStream) -> bool {
         true
     }
 }
 
-async fn keep_trying<T, F: Future<Output = io::Result<T>>>(mut accept: impl FnMut() -> F) -> T {
+async fn retry<T, F: Future<Output = io::Result<T>>>(mut accept: impl FnMut() -> F) -> T {
     loop {
         if let Ok(accepted) = accept().await {
             return accepted;
         }
-        tokio::time::sleep(NO_SOCKETS).await;
+        tokio::time::sleep(RETRY_DELAY).await;
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::keep_trying;
+    use super::retry;
     use std::io::{Error, ErrorKind};
 
     #[tokio::test(start_paused = true)]
     async fn without_sockets_it_waits_and_does_not_spin() {
         let started = tokio::time::Instant::now();
         let mut tries = 0;
-        let accepted = keep_trying(|| {
+        let accepted = retry(|| {
             tries += 1;
             let free = tries > 3;
             async move {
@@ -135,7 +135,7 @@ mod tests {
             }
         });
         assert_eq!(accepted.await, "a client");
-        assert_eq!((tries, started.elapsed()), (4, 3 * super::NO_SOCKETS));
+        assert_eq!((tries, started.elapsed()), (4, 3 * super::RETRY_DELAY));
     }
 
     #[cfg(unix)]
@@ -146,13 +146,13 @@ mod tests {
         let client = super::TcpStream::connect(listener.local_addr().unwrap());
         let client = client.await.unwrap();
         for (ahead, looks) in [(1, false), (0, true)] {
-            let first = client.as_raw_fd() + ahead;
+            let first_spare_fd = client.as_raw_fd() + ahead;
             let mut spare = super::SpareFiles {
-                are_missing: false,
-                first,
+                is_rejecting: false,
+                first_spare_fd,
             };
             assert!(spare.allow(&client));
-            assert_eq!(spare.first != first, looks);
+            assert_eq!(spare.first_spare_fd != first_spare_fd, looks);
         }
     }
 }

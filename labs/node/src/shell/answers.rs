@@ -10,9 +10,9 @@ use std::task::{Poll, Waker};
 
 /// Answers that may wait for one client. A watch whose client is slower than this is cancelled:
 /// without a bound one sleeping client would take all memory.
-const MAX_WAITING: usize = 4096;
+const MAX_UNREAD_RESPONSES: usize = 4096;
 /// The same limit in bytes, for answers whose size is known. See [`Answers::sized_by`].
-const MAX_WAITING_BYTES: usize = 16 << 20;
+const MAX_UNREAD_BYTES: usize = 16 << 20;
 
 /// What [`Shell::ask`] gave at once.
 pub enum Asked<N: Node> {
@@ -34,7 +34,7 @@ pub(super) struct Slot<R> {
 
 impl<R> Slot<R> {
     pub fn has_room(&self) -> bool {
-        self.answers.len() < MAX_WAITING && self.bytes < MAX_WAITING_BYTES
+        self.answers.len() < MAX_UNREAD_RESPONSES && self.bytes < MAX_UNREAD_BYTES
     }
 
     pub fn push(&mut self, ret: R) {
@@ -100,7 +100,7 @@ impl<N: Node> Answers<N> {
             }
             match &slot.end {
                 Some(End::Last) => Poll::Ready(Ok(None)),
-                Some(End::Failed(why)) => Poll::Ready(Err(why.clone())),
+                Some(End::Failed(err)) => Poll::Ready(Err(err.clone())),
                 None => {
                     slot.waker = Some(cx.waker().clone());
                     Poll::Pending

@@ -35,7 +35,7 @@ where
     loop {
         tokio::select! {
             biased;
-            why = &mut failed => return Err(why),
+            err = &mut failed => return Err(err),
             _ = &mut shutdown => return Ok(clients),
             Some(_) = clients.join_next() => {}
             Some(_) = refused.join_next() => {}

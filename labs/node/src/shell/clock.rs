@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use tokio::time::Instant;
 
 /// Timers that fire in one go before other tasks get a turn.
-const MAX_IN_A_ROW: usize = 256;
+const MAX_INPUTS_PER_TURN: usize = 256;
 
 /// One instance of each timer value at most, ordered by when it is due.
 pub(super) struct Timers<T> {
@@ -27,38 +27,40 @@ impl<T: Clone + Ord> Timers<T> {
     }
 
     /// Carries out a handler's changes, in order. True if another timer is now the first.
-    pub fn change(&mut self, now: Instant, changes: &mut Vec<TimerChange<T>>) -> bool {
+    pub fn apply(&mut self, now: Instant, changes: &mut Vec<TimerChange<T>>) -> bool {
         if changes.is_empty() {
             return false;
         }
 
-        let first = self.first();
-        for change in changes.drain(..) {
-            match change {
+        let earliest = self.earliest();
+        for apply in changes.drain(..) {
+            match apply {
                 TimerChange::Set(timer, after) => {
                     self.remove(&timer);
                     // Longer than tokio can count is longer than anybody waits.
-                    let Some(at) = now.checked_add(after) else {
+                    let Some(deadline) = now.checked_add(after) else {
                         continue;
                     };
-                    self.due.insert((at, self.next), timer.clone());
-                    self.by_value.insert(timer, (at, self.next));
+                    self.due.insert((deadline, self.next), timer.clone());
+                    self.by_value.insert(timer, (deadline, self.next));
                     self.next += 1;
                 }
                 TimerChange::Cancel(timer) => self.remove(&timer),
             }
         }
-        self.first() != first
+        self.earliest() != earliest
     }
 
     fn remove(&mut self, timer: &T) {
-        if let Some(at) = self.by_value.remove(timer) {
-            self.due.remove(&at);
+        if let Some(deadline) = self.by_value.remove(timer) {
+            self.due.remove(&deadline);
         }
     }
 
-    pub fn first(&self) -> Option<Instant> {
-        self.due.first_key_value().map(|((at, _), _)| *at)
+    pub fn earliest(&self) -> Option<Instant> {
+        self.due
+            .first_key_value()
+            .map(|((deadline, _), _)| *deadline)
     }
 
     pub fn pop_due(&mut self, now: Instant) -> Option<T> {
@@ -75,7 +77,7 @@ impl<T: Clone + Ord> Timers<T> {
 /// Fires timers, and brings the node the messages that it sent to itself.
 pub(super) async fn run<N: Node>(shell: Shell<N>) {
     loop {
-        for _ in 0..MAX_IN_A_ROW {
+        for _ in 0..MAX_INPUTS_PER_TURN {
             let input = {
                 let mut machine = shell.inner.machine.borrow_mut();
                 if machine.failed.is_some() {
@@ -83,28 +85,28 @@ pub(super) async fn run<N: Node>(shell: Shell<N>) {
                 }
                 match machine.timers.pop_due(Instant::now()) {
                     Some(timer) => Some(Input::Timer(timer)),
-                    None => machine.pop_later(),
+                    None => machine.pop_deferred(),
                 }
             };
             let Some(input) = input else { break };
             shell.input(input);
         }
 
-        let (first, more) = {
+        let (earliest, has_deferred) = {
             let machine = shell.inner.machine.borrow();
-            (machine.timers.first(), machine.has_later())
+            (machine.timers.earliest(), machine.has_deferred())
         };
-        if more || first.is_some_and(|at| at <= Instant::now()) {
+        if has_deferred || earliest.is_some_and(|deadline| deadline <= Instant::now()) {
             tokio::task::yield_now().await;
             continue;
         }
 
-        match first {
-            Some(at) => {
+        match earliest {
+            Some(deadline) => {
                 tokio::select! {
                     biased;
                     () = shell.inner.clock.notified() => {}
-                    () = tokio::time::sleep_until(at) => {}
+                    () = tokio::time::sleep_until(deadline) => {}
                 }
             }
             None => shell.inner.clock.notified().await,
@@ -122,11 +124,11 @@ mod tests {
         let set = |timer, millis| TimerChange::Set(timer, Duration::from_millis(millis));
         let start = Instant::now();
         let mut timers = Timers::new();
-        timers.change(start, &mut vec![set('a', 1), set('b', 2), set('c', 3)]);
+        timers.apply(start, &mut vec![set('a', 1), set('b', 2), set('c', 3)]);
         // A handler took long, and everything has come due meanwhile.
         let late = start + Duration::from_millis(9);
         assert_eq!(timers.pop_due(late), Some('a'));
-        timers.change(late, &mut vec![TimerChange::Cancel('b'), set('c', 5)]);
+        timers.apply(late, &mut vec![TimerChange::Cancel('b'), set('c', 5)]);
         assert_eq!(timers.pop_due(late), None);
         assert_eq!(timers.pop_due(late + Duration::from_millis(5)), Some('c'));
     }

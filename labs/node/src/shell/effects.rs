@@ -11,7 +11,7 @@ use std::rc::Rc;
 use tokio::time::Instant;
 
 /// Bytes of writes without a `sync` that are kept back before the disk gets them anyway.
-const MAX_UNSYNCED: usize = 1 << 20;
+const MAX_UNSYNCED_BYTES: usize = 1 << 20;
 
 /// Steps for the disk, and the effects that wait for them.
 pub(super) struct Batch<N: Node> {
@@ -24,14 +24,14 @@ impl<N: Node> Machine<N> {
     pub(super) fn execute(&mut self, effect: Effect<N::Msg, N::Ret>) {
         match effect {
             Effect::Send { to, msg } if to == self.me => {
-                self.later.push_back(Input::Message(to, msg));
-                self.wants.clock = true;
+                self.deferred.push_back(Input::Message(to, msg));
+                self.wakeups.clock = true;
             }
             Effect::Send { to, msg } => match self.routes.get(&to) {
                 Some(route) => route(msg),
                 None => self.peers.send(to, &msg),
             },
-            Effect::Ret { id, ret, last } => self.answer(id, ret, last),
+            Effect::Ret { id, ret, last } => self.respond(id, ret, last),
             Effect::Note(_) => {}
             Effect::Disk {
                 file, fits: false, ..
@@ -45,22 +45,22 @@ impl<N: Node> Machine<N> {
                 let step = Step::Write(file, op);
                 self.unsynced_bytes += step.len();
                 self.writes.push(step);
-                self.wants.disk |= self.unsynced_bytes > MAX_UNSYNCED;
+                self.wakeups.disk |= self.unsynced_bytes > MAX_UNSYNCED_BYTES;
             }
             Effect::Sync { .. } if self.durable => self.queue.push_back(effect),
             Effect::Disk { .. } | Effect::Sync { .. } => {}
         }
     }
 
-    fn answer(&mut self, id: OpId, ret: N::Ret, last: bool) {
-        if self.asking == Some(id) && self.answers.is_none() {
+    fn respond(&mut self, id: OpId, ret: N::Ret, last: bool) {
+        if self.current_op == Some(id) && self.current_slot.is_none() {
             if last {
-                self.answer = Some(ret);
+                self.immediate = Some(ret);
                 return;
             }
             let shared = slot();
             self.waiters.insert(id, Rc::clone(&shared));
-            self.answers = Some(shared);
+            self.current_slot = Some(shared);
         }
 
         let Some(shared) = self.waiters.get(&id) else {
@@ -74,8 +74,8 @@ impl<N: Node> Machine<N> {
             slot.end = Some(End::Failed(ShellError::TooSlow));
             // After its last answer the node knows the operation no more.
             if !last {
-                self.later.push_back(Input::Cancel(id));
-                self.wants.clock = true;
+                self.deferred.push_back(Input::Cancel(id));
+                self.wakeups.clock = true;
             }
         }
 
@@ -89,7 +89,7 @@ impl<N: Node> Machine<N> {
     }
 
     /// Whether what comes behind this effect waits for the disk.
-    fn holds_up(&self, effect: &Effect<N::Msg, N::Ret>) -> bool {
+    fn is_barrier(&self, effect: &Effect<N::Msg, N::Ret>) -> bool {
         match effect {
             Effect::Sync { .. } => true,
             Effect::Disk { .. } => self.write_through,
@@ -110,10 +110,10 @@ impl<N: Node> Machine<N> {
             .iter()
             .take_while(|effect| !matches!(effect, Effect::Disk { fits: false, .. }))
             .enumerate()
-            .filter(|(_, effect)| self.holds_up(effect))
+            .filter(|(_, effect)| self.is_barrier(effect))
             .map(|(index, _)| index)
             .last();
-        let must_flush = self.closing || self.unsynced_bytes > MAX_UNSYNCED;
+        let must_flush = self.closing || self.unsynced_bytes > MAX_UNSYNCED_BYTES;
         if last_barrier.is_none() && (!must_flush || self.writes.is_empty()) {
             return None;
         }
@@ -129,7 +129,7 @@ impl<N: Node> Machine<N> {
         }
 
         self.unsynced_bytes = 0;
-        self.appended = 0;
+        self.appended_bytes = 0;
         self.in_batch = true;
         self.batch_started = Instant::now();
         Some(Batch { steps, release })
@@ -145,14 +145,18 @@ impl<N: Node> Machine<N> {
         }
 
         while self.failed.is_none() {
-            if self.queue.front().is_none_or(|e| self.holds_up(e)) {
+            if self
+                .queue
+                .front()
+                .is_none_or(|effect| self.is_barrier(effect))
+            {
                 break;
             }
             if let Some(effect) = self.queue.pop_front() {
                 self.execute(effect);
             }
         }
-        self.wants.settled = true;
+        self.wakeups.settled = true;
     }
 }
 
@@ -174,19 +178,19 @@ pub(super) async fn run<N: Node>(shell: Shell<N>, writer: Writer) {
         let Some(mut moved) = writer.take() else {
             return;
         };
-        let done = tokio::task::spawn_blocking(move || {
-            let done = moved.batch(batch.steps);
-            (moved, done)
+        let result = tokio::task::spawn_blocking(move || {
+            let result = moved.write_batch(batch.steps);
+            (moved, result)
         })
         .await;
-        match done {
-            Ok((back, Ok(fsyncs))) => {
-                writer = Some(back);
+        match result {
+            Ok((returned, Ok(fsyncs))) => {
+                writer = Some(returned);
                 let mut machine = shell.inner.machine.borrow_mut();
                 machine.finish_batch(batch.release, fsyncs);
             }
-            Ok((_, Err(why))) => shell.fail(why),
-            Err(why) => shell.fail(ShellError::Panicked(why.to_string())),
+            Ok((_, Err(err))) => shell.fail(err),
+            Err(err) => shell.fail(ShellError::Panicked(err.to_string())),
         }
         shell.after_step();
     }

@@ -22,15 +22,17 @@ pub enum ShellError {
     TooSlow,
 }
 
-/// Whether `why` is the text of `EMFILE`, which has the same number on Linux and macOS.
-fn is_out_of_files(why: &str) -> bool {
-    cfg!(unix) && why.ends_with("(os error 24)")
+/// Whether `reason` is the text of `EMFILE`, which has the same number on Linux and macOS.
+fn is_out_of_files(reason: &str) -> bool {
+    cfg!(unix) && reason.ends_with("(os error 24)")
 }
 
 impl fmt::Display for ShellError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            ShellError::Open(path, why) | ShellError::Disk(path, why) if is_out_of_files(why) => {
+            ShellError::Open(path, reason) | ShellError::Disk(path, reason)
+                if is_out_of_files(reason) =>
+            {
                 write!(
                     f,
                     "cannot open {}, because this process has too many open files: raise the limit \
@@ -38,8 +40,8 @@ impl fmt::Display for ShellError {
                     path.display()
                 )
             }
-            ShellError::Open(path, why) => {
-                write!(f, "cannot open {}: {why}", path.display())
+            ShellError::Open(path, reason) => {
+                write!(f, "cannot open {}: {reason}", path.display())
             }
             ShellError::InUse(path) => write!(
                 f,
@@ -53,14 +55,14 @@ impl fmt::Display for ShellError {
                  in the page cache",
                 path.display()
             ),
-            ShellError::Disk(path, why) => write!(
+            ShellError::Disk(path, reason) => write!(
                 f,
-                "writing {} failed ({why}): the node has stopped, because after a failed write \
+                "writing {} failed ({reason}): the node has stopped, because after a failed write \
                  or fsync nobody knows what's on the disk; check the disk, and reboot the machine \
                  before you restart the node, or it may read data that is only in the page cache",
                 path.display()
             ),
-            ShellError::Panicked(why) => write!(f, "the node panicked: {why}"),
+            ShellError::Panicked(reason) => write!(f, "the node panicked: {reason}"),
             ShellError::Stopped => f.write_str("the node has been stopped"),
             ShellError::TooSlow => {
                 f.write_str("the client didn't read its responses in time, so they were dropped")

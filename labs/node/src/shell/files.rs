@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 /// Ends the name of a file that is being written to take another's place.
-pub(super) const TEMPORARY: &str = ".new~";
+pub(super) const TEMP_SUFFIX: &str = ".new~";
 
 /// One step for the disk, in the node's order.
 pub(super) enum Step {
@@ -36,7 +36,7 @@ pub(super) struct Writer {
     /// Appended bytes that have not been handed to the kernel: many small ones make one write.
     appended: Option<(FileName, Vec<u8>)>,
     /// Syncs that are due; merged while nothing but appends to the same file comes.
-    owed: Vec<FileName>,
+    pending_syncs: Vec<FileName>,
     /// Folders with a new or a vanished name that a crash could undo.
     dirty_dirs: Vec<PathBuf>,
     fsyncs: u64,
@@ -51,7 +51,7 @@ impl Writer {
             open: BTreeMap::new(),
             replaced: BTreeMap::new(),
             appended: None,
-            owed: Vec::new(),
+            pending_syncs: Vec::new(),
             dirty_dirs: Vec::new(),
             fsyncs: 0,
             _lock: lock,
@@ -59,28 +59,32 @@ impl Writer {
     }
 
     /// Carries out a batch. All its syncs are done when this returns; their number comes back.
-    pub fn batch(&mut self, steps: Vec<Step>) -> Result<u64, ShellError> {
+    pub fn write_batch(&mut self, steps: Vec<Step>) -> Result<u64, ShellError> {
         let before = self.fsyncs;
         for step in steps {
             match step {
                 Step::Write(file, op) => {
-                    let merges = matches!(op, DiskOp::Append(_) | DiskOp::Replace(_));
+                    let can_share_sync = matches!(op, DiskOp::Append(_) | DiskOp::Replace(_));
                     // Another file's write must not become durable before a sync that it follows.
-                    if self.owed.iter().any(|owed| !merges || *owed != file) {
-                        self.pay()?;
+                    if self
+                        .pending_syncs
+                        .iter()
+                        .any(|pending| !can_share_sync || *pending != file)
+                    {
+                        self.run_syncs()?;
                     }
                     self.write(file, op)?;
                 }
                 Step::Sync(file) => {
-                    if !self.owed.contains(&file) {
-                        self.owed.push(file);
+                    if !self.pending_syncs.contains(&file) {
+                        self.pending_syncs.push(file);
                     }
                 }
             }
         }
 
-        self.pay()?;
-        self.push_appended()?;
+        self.run_syncs()?;
+        self.flush_appends()?;
         Ok(self.fsyncs - before)
     }
 
@@ -99,7 +103,7 @@ impl Writer {
                     .as_ref()
                     .is_some_and(|(name, _)| *name != file)
                 {
-                    self.push_appended()?;
+                    self.flush_appends()?;
                 }
                 let (_, buffer) = self.appended.get_or_insert_with(|| (file, Vec::new()));
                 buffer.extend_from_slice(&bytes);
@@ -114,17 +118,17 @@ impl Writer {
                 Ok(())
             }
             DiskOp::Truncate(len) => {
-                self.push_appended()?;
+                self.flush_appends()?;
                 let path = self.path(&file);
-                self.shorten(&file, &path, len)
-                    .map_err(|why| failed(path, &why))
+                self.truncate(&file, &path, len)
+                    .map_err(|err| disk_error(path, &err))
             }
         }
     }
 
     /// Keeps the first `len` bytes. A file that has no more stays as it is: `set_len` alone would fill it up with zeros,
     /// and make one that is not there.
-    fn shorten(&mut self, file: &FileName, path: &Path, len: u64) -> io::Result<()> {
+    fn truncate(&mut self, file: &FileName, path: &Path, len: u64) -> io::Result<()> {
         if !path.exists() {
             return Ok(());
         }
@@ -136,30 +140,30 @@ impl Writer {
     }
 
     /// Hands buffered appends to the kernel.
-    fn push_appended(&mut self) -> Result<(), ShellError> {
+    fn flush_appends(&mut self) -> Result<(), ShellError> {
         let Some((file, buffer)) = self.appended.take() else {
             return Ok(());
         };
         let path = self.path(&file);
         self.file(&file)
             .and_then(|mut handle| handle.write_all(&buffer))
-            .map_err(|why| failed(path, &why))
+            .map_err(|err| disk_error(path, &err))
     }
 
     /// Does the syncs that are due, in the order in which they were asked for.
-    fn pay(&mut self) -> Result<(), ShellError> {
-        self.push_appended()?;
-        for file in std::mem::take(&mut self.owed) {
+    fn run_syncs(&mut self) -> Result<(), ShellError> {
+        self.flush_appends()?;
+        for file in std::mem::take(&mut self.pending_syncs) {
             let path = self.path(&file);
-            let done = match self.replaced.remove(&file) {
-                Some(Some(content)) => self.put_in_place(&file, &path, &content),
-                Some(None) => self.take_away(&file, &path),
+            let result = match self.replaced.remove(&file) {
+                Some(Some(content)) => self.replace_atomically(&file, &path, &content),
+                Some(None) => self.remove(&file, &path),
                 None => self.sync_appended(&file),
             };
-            done.map_err(|why| failed(path, &why))?;
+            result.map_err(|err| disk_error(path, &err))?;
 
             for dir in std::mem::take(&mut self.dirty_dirs) {
-                folder::sync_path(&dir).map_err(|why| failed(dir, &why))?;
+                folder::sync_path(&dir).map_err(|err| disk_error(dir, &err))?;
             }
             self.fsyncs += 1;
         }
@@ -177,12 +181,17 @@ impl Writer {
     }
 
     /// Temporary file, fsync, rename: a crash leaves the old content or the new one.
-    fn put_in_place(&mut self, file: &FileName, path: &Path, content: &[u8]) -> io::Result<()> {
+    fn replace_atomically(
+        &mut self,
+        file: &FileName,
+        path: &Path,
+        content: &[u8],
+    ) -> io::Result<()> {
         let mut name = path.as_os_str().to_os_string();
-        name.push(TEMPORARY);
+        name.push(TEMP_SUFFIX);
         let temporary = PathBuf::from(name);
 
-        self.make_folder(path)?;
+        self.create_parent(path)?;
         let mut new = File::create(&temporary)?;
         new.write_all(content)?;
         new.sync_all()?;
@@ -191,19 +200,19 @@ impl Writer {
         // An append to the old content's file would go nowhere. And not every file system of Windows replaces an open file.
         self.open.remove(file);
         fs::rename(&temporary, path)?;
-        self.mark_folder(path);
+        self.mark_parent_dirty(path);
         Ok(())
     }
 
-    fn take_away(&mut self, file: &FileName, path: &Path) -> io::Result<()> {
+    fn remove(&mut self, file: &FileName, path: &Path) -> io::Result<()> {
         self.open.remove(file);
         // A file that never reached the disk may have no folder there.
         if path.parent().is_some_and(Path::is_dir) {
-            self.mark_folder(path);
+            self.mark_parent_dirty(path);
         }
         match fs::remove_file(path) {
-            Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(()),
-            done => done,
+            Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(()),
+            result => result,
         }
     }
 
@@ -211,8 +220,8 @@ impl Writer {
         if !self.open.contains_key(file) {
             let path = self.path(file);
             if !path.exists() {
-                self.make_folder(&path)?;
-                self.mark_folder(&path);
+                self.create_parent(&path)?;
+                self.mark_parent_dirty(&path);
             }
             let open = OpenOptions::new().append(true).create(true).open(&path)?;
             self.open.insert(file.clone(), open);
@@ -220,21 +229,21 @@ impl Writer {
         Ok(&self.open[file])
     }
 
-    fn make_folder(&mut self, path: &Path) -> io::Result<()> {
-        let folder = path.parent().unwrap_or(&self.dir);
-        for changed in folder::make(folder)? {
-            self.mark(changed);
+    fn create_parent(&mut self, path: &Path) -> io::Result<()> {
+        let dir = path.parent().unwrap_or(&self.dir);
+        for changed in folder::create_all(dir)? {
+            self.mark_dirty(changed);
         }
         Ok(())
     }
 
-    fn mark_folder(&mut self, path: &Path) {
-        self.mark(path.parent().unwrap_or(&self.dir).to_path_buf());
+    fn mark_parent_dirty(&mut self, path: &Path) {
+        self.mark_dirty(path.parent().unwrap_or(&self.dir).to_path_buf());
     }
 
-    fn mark(&mut self, folder: PathBuf) {
-        if !self.dirty_dirs.contains(&folder) {
-            self.dirty_dirs.push(folder);
+    fn mark_dirty(&mut self, dir: PathBuf) {
+        if !self.dirty_dirs.contains(&dir) {
+            self.dirty_dirs.push(dir);
         }
     }
 
@@ -243,10 +252,10 @@ impl Writer {
     }
 }
 
-fn failed(path: PathBuf, why: &io::Error) -> ShellError {
-    match why.kind() {
+fn disk_error(path: PathBuf, err: &io::Error) -> ShellError {
+    match err.kind() {
         io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded => ShellError::DiskFull(path),
-        _ => ShellError::Disk(path, why.to_string()),
+        _ => ShellError::Disk(path, err.to_string()),
     }
 }
 

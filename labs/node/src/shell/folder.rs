@@ -1,14 +1,14 @@
 //! Opening a node's data folder.
 
 use super::ShellError;
-use super::files::{TEMPORARY, Writer};
+use super::files::{TEMP_SUFFIX, Writer};
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 /// Held while a process uses the folder.
-const LOCK: &str = "lock~";
+const LOCK_FILE: &str = "lock~";
 /// File systems such as ext4 keep this directory at the top of a volume, where only root can read it.
 const LOST_AND_FOUND: &str = "lost+found";
 
@@ -21,14 +21,14 @@ impl FolderLock {
     ///
     /// # Errors
     /// [`ShellError::InUse`] if the folder is locked already.
-    pub fn take(dir: &Path) -> Result<FolderLock, ShellError> {
-        let path = dir.join(LOCK);
-        let cannot = |why: io::Error| ShellError::Open(path.clone(), why.to_string());
-        let file = File::create(&path).map_err(cannot)?;
+    pub fn take(data_dir: &Path) -> Result<FolderLock, ShellError> {
+        let path = data_dir.join(LOCK_FILE);
+        let open_error = |err: io::Error| ShellError::Open(path.clone(), err.to_string());
+        let file = File::create(&path).map_err(open_error)?;
         match file.try_lock() {
             Ok(()) => Ok(FolderLock(file)),
-            Err(TryLockError::WouldBlock) => Err(ShellError::InUse(dir.to_path_buf())),
-            Err(TryLockError::Error(why)) => Err(cannot(why)),
+            Err(TryLockError::WouldBlock) => Err(ShellError::InUse(data_dir.to_path_buf())),
+            Err(TryLockError::Error(err)) => Err(open_error(err)),
         }
     }
 }
@@ -36,26 +36,28 @@ impl FolderLock {
 impl Drop for FolderLock {
     /// Closing the file is not enough: a process that another thread starts shares it until its `exec`, and would keep the lock.
     fn drop(&mut self) {
-        if let Err(why) = self.0.unlock() {
-            eprintln!("a data directory stays locked until its file `{LOCK}` is closed: {why}");
+        if let Err(err) = self.0.unlock() {
+            eprintln!(
+                "a data directory stays locked until its file `{LOCK_FILE}` is closed: {err}"
+            );
         }
     }
 }
 
 /// Makes a folder and those above it. Gives back the folders that have a new name in them, which a crash could undo.
-pub(super) fn make(folder: &Path) -> io::Result<Vec<PathBuf>> {
-    if folder.is_dir() {
+pub(super) fn create_all(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    if dir.is_dir() {
         return Ok(Vec::new());
     }
     // Above `data` there is a folder too.
-    let folder = std::path::absolute(folder)?;
-    let changed = folder
+    let dir = std::path::absolute(dir)?;
+    let changed = dir
         .ancestors()
         .take_while(|ancestor| !ancestor.is_dir())
         .filter_map(Path::parent)
         .map(Path::to_path_buf)
         .collect();
-    fs::create_dir_all(&folder)?;
+    fs::create_dir_all(&dir)?;
     Ok(changed)
 }
 
@@ -66,7 +68,7 @@ pub(super) fn make(folder: &Path) -> io::Result<Vec<PathBuf>> {
 pub fn sync_path(path: &Path) -> io::Result<()> {
     #[cfg(windows)]
     if path.is_dir() {
-        return sync_windows_folder(path);
+        return sync_windows_directory(path);
     }
     // Windows flushes only a file that is open for writing.
     let file = File::options().read(true).write(cfg!(windows)).open(path)?;
@@ -75,7 +77,7 @@ pub fn sync_path(path: &Path) -> io::Result<()> {
 
 /// Windows does not promise that a folder can be flushed. Where it refuses, the names are as durable as the file system makes them.
 #[cfg(windows)]
-fn sync_windows_folder(path: &Path) -> io::Result<()> {
+fn sync_windows_directory(path: &Path) -> io::Result<()> {
     use std::os::windows::fs::OpenOptionsExt;
     /// Without this flag, Windows opens no folder.
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
@@ -87,17 +89,17 @@ fn sync_windows_folder(path: &Path) -> io::Result<()> {
         .write(true)
         .custom_flags(FILE_FLAG_BACKUP_SEMANTICS)
         .open(path)
-        .and_then(|folder| folder.sync_all())
-        .or_else(|why| match why.raw_os_error() {
+        .and_then(|dir| dir.sync_all())
+        .or_else(|err| match err.raw_os_error() {
             Some(ERROR_INVALID_FUNCTION | ERROR_ACCESS_DENIED | ERROR_NOT_SUPPORTED) => Ok(()),
-            _ => Err(why),
+            _ => Err(err),
         })
 }
 
 /// The name by which a node knows a file in its data folder. It has `/` on every system.
-fn file_name(dir: &Path, path: &Path) -> String {
-    let inside = path.strip_prefix(dir).unwrap_or(path);
-    inside.to_string_lossy().replace(MAIN_SEPARATOR, "/")
+fn file_name(data_dir: &Path, path: &Path) -> String {
+    let relative = path.strip_prefix(data_dir).unwrap_or(path);
+    relative.to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 
 /// Creates a directory and any missing parents, and makes their names durable.
@@ -105,31 +107,31 @@ fn file_name(dir: &Path, path: &Path) -> String {
 /// # Errors
 /// [`ShellError::Open`] if a directory can't be created or synced.
 pub fn create_directory(dir: &Path) -> Result<(), ShellError> {
-    for changed in make(dir).map_err(cannot(dir))? {
-        sync_path(&changed).map_err(cannot(&changed))?;
+    for changed in create_all(dir).map_err(open_error(dir))? {
+        sync_path(&changed).map_err(open_error(&changed))?;
     }
     Ok(())
 }
 
-fn cannot(path: &Path) -> impl Fn(io::Error) -> ShellError {
-    move |why| ShellError::Open(path.to_path_buf(), why.to_string())
+fn open_error(path: &Path) -> impl Fn(io::Error) -> ShellError {
+    move |err| ShellError::Open(path.to_path_buf(), err.to_string())
 }
 
-/// The names of the files under `below`, which is the data directory or a directory inside it.
+/// The names of the files under `start`, which is the data directory or a directory inside it.
 /// These names are durable when it returns.
-pub(super) fn list(dir: &Path, below: &Path) -> Result<Vec<String>, ShellError> {
-    let skipped = [LOCK, LOST_AND_FOUND].map(|name| dir.join(name));
+pub(super) fn list(data_dir: &Path, start: &Path) -> Result<Vec<String>, ShellError> {
+    let skipped = [LOCK_FILE, LOST_AND_FOUND].map(|name| data_dir.join(name));
     let mut names = Vec::new();
-    let mut folders = vec![below.to_path_buf()];
-    while let Some(folder) = folders.pop() {
-        for entry in fs::read_dir(&folder).map_err(cannot(&folder))? {
-            match entry.map_err(cannot(&folder))?.path() {
+    let mut pending = vec![start.to_path_buf()];
+    while let Some(dir) = pending.pop() {
+        for entry in fs::read_dir(&dir).map_err(open_error(&dir))? {
+            match entry.map_err(open_error(&dir))?.path() {
                 path if skipped.contains(&path) => {}
-                path if path.is_dir() => folders.push(path),
-                path => names.push(file_name(dir, &path)),
+                path if path.is_dir() => pending.push(path),
+                path => names.push(file_name(data_dir, &path)),
             }
         }
-        sync_path(&folder).map_err(cannot(&folder))?;
+        sync_path(&dir).map_err(open_error(&dir))?;
     }
     Ok(names)
 }
@@ -137,19 +139,19 @@ pub(super) fn list(dir: &Path, below: &Path) -> Result<Vec<String>, ShellError> 
 /// The contents of a file, which are durable when this returns. `None` if there's no such file.
 fn read(path: &Path) -> Result<Option<Vec<u8>>, ShellError> {
     let content = match fs::read(path) {
-        Err(why) if why.kind() == io::ErrorKind::NotFound => return Ok(None),
-        content => content.map_err(cannot(path))?,
+        Err(err) if err.kind() == io::ErrorKind::NotFound => return Ok(None),
+        content => content.map_err(open_error(path))?,
     };
-    sync_path(path).map_err(cannot(path))?;
+    sync_path(path).map_err(open_error(path))?;
     Ok(Some(content))
 }
 
 /// Like [`read`], but it also makes the file's name durable, or the file's absence.
-pub(super) fn read_named(dir: &Path, file: &str) -> Result<Option<Vec<u8>>, ShellError> {
-    let path = dir.join(file);
-    let above = path.ancestors().skip(1);
-    for folder in above.filter(|folder| folder.starts_with(dir) && folder.is_dir()) {
-        sync_path(folder).map_err(cannot(folder))?;
+pub(super) fn read_named(data_dir: &Path, file: &str) -> Result<Option<Vec<u8>>, ShellError> {
+    let path = data_dir.join(file);
+    let parents = path.ancestors().skip(1);
+    for dir in parents.filter(|dir| dir.starts_with(data_dir) && dir.is_dir()) {
+        sync_path(dir).map_err(open_error(dir))?;
     }
     read(&path)
 }
@@ -158,8 +160,8 @@ pub(super) fn read_named(dir: &Path, file: &str) -> Result<Option<Vec<u8>>, Shel
 /// never counted.
 fn remove_temporary(path: &Path) -> Result<(), ShellError> {
     match fs::remove_file(path) {
-        Err(why) if why.kind() == io::ErrorKind::NotFound => Ok(()),
-        removed => removed.map_err(cannot(path)),
+        Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.map_err(open_error(path)),
     }
 }
 
@@ -170,29 +172,29 @@ fn remove_temporary(path: &Path) -> Result<(), ShellError> {
 /// this one finds them; a node acts on what it has read, and a power cut must not take that back. The exception is data
 /// whose fsync has failed since the machine booted: see [the module above](super).
 pub(super) fn open(
-    dir: &Path,
+    data_dir: &Path,
     declared: Option<&[&str]>,
 ) -> Result<(BTreeMap<String, Vec<u8>>, Writer), ShellError> {
-    create_directory(dir)?;
-    let lock = FolderLock::take(dir)?;
+    create_directory(data_dir)?;
+    let lock = FolderLock::take(data_dir)?;
 
     let mut files = BTreeMap::new();
     if let Some(declared) = declared {
         for name in declared {
-            remove_temporary(&dir.join(format!("{name}{TEMPORARY}")))?;
-            files.extend(read_named(dir, name)?.map(|content| (name.to_string(), content)));
+            remove_temporary(&data_dir.join(format!("{name}{TEMP_SUFFIX}")))?;
+            files.extend(read_named(data_dir, name)?.map(|content| (name.to_string(), content)));
         }
     } else {
-        for name in list(dir, dir)? {
-            let path = dir.join(&name);
-            if name.ends_with(TEMPORARY) {
+        for name in list(data_dir, data_dir)? {
+            let path = data_dir.join(&name);
+            if name.ends_with(TEMP_SUFFIX) {
                 remove_temporary(&path)?;
             } else {
                 files.extend(read(&path)?.map(|content| (name, content)));
             }
         }
     }
-    Ok((files, Writer::new(dir, lock)))
+    Ok((files, Writer::new(data_dir, lock)))
 }
 
 #[cfg(test)]
@@ -201,12 +203,15 @@ mod tests {
 
     #[test]
     fn a_folder_is_free_although_a_copy_of_its_lock_file_is_still_open() {
-        let dir = tempfile::tempdir().unwrap();
-        let locked = FolderLock::take(dir.path()).unwrap();
+        let data_dir = tempfile::tempdir().unwrap();
+        let locked = FolderLock::take(data_dir.path()).unwrap();
         // What a child process has between `fork` and `exec`.
         let _copy = locked.0.try_clone().unwrap();
-        assert!(matches!(open(dir.path(), None), Err(ShellError::InUse(_))));
+        assert!(matches!(
+            open(data_dir.path(), None),
+            Err(ShellError::InUse(_))
+        ));
         drop(locked);
-        assert!(open(dir.path(), None).is_ok());
+        assert!(open(data_dir.path(), None).is_ok());
     }
 }

@@ -12,41 +12,41 @@ pub(super) struct Image {
     files: BTreeMap<String, Vec<u8>>,
     /// `None` if `files` has every file in the data directory.
     undeclared: Option<Undeclared>,
-    used: u64,
+    used_bytes: u64,
     capacity: u64,
-    random: u64,
+    rng_state: u64,
 }
 
 impl Image {
     pub fn new(files: BTreeMap<String, Vec<u8>>, capacity: u64) -> Self {
         Image {
-            used: files.values().map(|f| f.len() as u64).sum(),
+            used_bytes: files.values().map(|content| content.len() as u64).sum(),
             files,
             undeclared: None,
             capacity,
             // The standard library's own source of entropy: nothing secret is drawn from it.
-            random: RandomState::new().hash_one(0),
+            rng_state: RandomState::new().hash_one(0),
         }
     }
 
     /// Looks in `undeclared` for every file that the image doesn't have.
-    pub fn or_from(mut self, undeclared: Option<Undeclared>) -> Self {
+    pub fn with_fallback(mut self, undeclared: Option<Undeclared>) -> Self {
         self.undeclared = undeclared;
         self
     }
 
     /// splitmix64.
-    fn draw(&mut self) -> u64 {
-        self.random = self.random.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut z = self.random;
+    fn next_random(&mut self) -> u64 {
+        self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
+        let mut z = self.rng_state;
         z = (z ^ (z >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
         z = (z ^ (z >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
         z ^ (z >> 31)
     }
 
     /// A number below `n`, by the high half of a product: no modulo bias worth a loop.
-    fn below(&mut self, n: u64) -> u64 {
-        let wide = u128::from(self.draw()) * u128::from(n);
+    fn random_below(&mut self, n: u64) -> u64 {
+        let wide = u128::from(self.next_random()) * u128::from(n);
         (wide >> 64) as u64
     }
 }
@@ -72,7 +72,7 @@ impl Env for Image {
     }
 
     fn free_bytes(&self) -> u64 {
-        self.capacity.saturating_sub(self.used)
+        self.capacity.saturating_sub(self.used_bytes)
     }
 
     fn apply(&mut self, file: &FileName, op: &DiskOp) {
@@ -83,19 +83,22 @@ impl Env for Image {
                 return;
             }
             let content = found.unwrap_or_default();
-            self.used += content.len() as u64;
+            self.used_bytes += content.len() as u64;
             self.files.insert(name.to_string(), content);
         }
 
         if let DiskOp::Remove = op {
-            self.used -= self.files.remove(name).map_or(0, |f| f.len() as u64);
+            self.used_bytes -= self
+                .files
+                .remove(name)
+                .map_or(0, |content| content.len() as u64);
             return;
         }
 
         let Some(content) = self.files.get_mut(name) else {
             return;
         };
-        self.used -= content.len() as u64;
+        self.used_bytes -= content.len() as u64;
         match op {
             DiskOp::Append(bytes) => content.extend_from_slice(bytes),
             DiskOp::Replace(bytes) => {
@@ -107,16 +110,16 @@ impl Env for Image {
             }
             DiskOp::Remove => {}
         }
-        self.used += content.len() as u64;
+        self.used_bytes += content.len() as u64;
     }
 
     fn choose(&mut self, n: u32) -> u32 {
-        self.below(u64::from(n)) as u32
+        self.random_below(u64::from(n)) as u32
     }
 
     fn within(&mut self, within: Range<Duration>) -> Duration {
         let width = within.end.saturating_sub(within.start);
         let micros = u64::try_from(width.as_micros()).unwrap_or(u64::MAX);
-        within.start + Duration::from_micros(self.below(micros.max(1)))
+        within.start + Duration::from_micros(self.random_below(micros.max(1)))
     }
 }

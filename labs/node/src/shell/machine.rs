@@ -22,14 +22,14 @@ pub(super) type InputOf<N> = Input<<N as Node>::Msg, <N as Node>::Timer, <N as N
 pub type Route<N> = Box<dyn Fn(<N as Node>::Msg)>;
 
 /// See [`Shell::room`](super::Shell::room).
-const MAX_APPENDED: usize = 64 << 20;
+const MAX_APPENDED_BYTES: usize = 64 << 20;
 
 /// A disk that takes this long for one batch counts as hung.
 const HUNG_AFTER: Duration = Duration::from_secs(10);
 
 /// Which tasks a step has given work to.
 #[derive(Default)]
-pub(super) struct Wants {
+pub(super) struct Wakeups {
     pub clock: bool,
     pub disk: bool,
     pub settled: bool,
@@ -54,7 +54,7 @@ pub(super) struct Machine<N: Node> {
     /// From the first effect that waits for the disk to the last one asked for.
     pub(super) queue: VecDeque<Effect<N::Msg, N::Ret>>,
     /// The bytes that were queued for appending since the disk started its last batch.
-    pub(super) appended: usize,
+    pub(super) appended_bytes: usize,
     /// Writes whose turn has come and that no batch has taken yet.
     pub(super) writes: Vec<Step>,
     pub(super) unsynced_bytes: usize,
@@ -62,18 +62,18 @@ pub(super) struct Machine<N: Node> {
     /// When the disk started its last batch.
     pub(super) batch_started: Instant,
     /// Inputs that the node gave itself; they have no turn inside the handler that made them.
-    pub(super) later: VecDeque<InputOf<N>>,
+    pub(super) deferred: VecDeque<InputOf<N>>,
     pub(super) waiters: HashMap<OpId, SharedSlot<N::Ret>>,
     pub(super) next_op: u64,
     /// The operation that a handler is being asked for, and its answer if it came at once.
-    pub(super) asking: Option<OpId>,
-    pub(super) answer: Option<N::Ret>,
-    pub(super) answers: Option<SharedSlot<N::Ret>>,
+    pub(super) current_op: Option<OpId>,
+    pub(super) immediate: Option<N::Ret>,
+    pub(super) current_slot: Option<SharedSlot<N::Ret>>,
     pub(super) peers: Peers,
     pub(super) guard: Option<Guard<N>>,
     pub(super) routes: BTreeMap<Addr, Route<N>>,
     pub(super) timers: Timers<N::Timer>,
-    pub(super) wants: Wants,
+    pub(super) wakeups: Wakeups,
     pub(super) failed: Option<ShellError>,
     pub(super) closing: bool,
     pub(super) fsyncs: u64,
@@ -94,7 +94,7 @@ impl<N: Node> Machine<N> {
         let node = catch_unwind(AssertUnwindSafe(|| {
             driver::boot::<N>(at, &cfg, &mut image, &mut out)
         }))
-        .map_err(|panic| ShellError::Panicked(text_of(&*panic)))?;
+        .map_err(|panic| ShellError::Panicked(panic_message(&*panic)))?;
 
         let mut machine = Machine {
             me,
@@ -106,33 +106,33 @@ impl<N: Node> Machine<N> {
             write_through: false,
             out,
             queue: VecDeque::new(),
-            appended: 0,
+            appended_bytes: 0,
             writes: Vec::new(),
             unsynced_bytes: 0,
             in_batch: false,
             batch_started: booted,
-            later: VecDeque::new(),
+            deferred: VecDeque::new(),
             waiters: HashMap::new(),
             next_op: 0,
-            asking: None,
-            answer: None,
-            answers: None,
+            current_op: None,
+            immediate: None,
+            current_slot: None,
             peers,
             guard: None,
             routes: routes.into_iter().collect(),
             timers: Timers::new(),
-            wants: Wants::default(),
+            wakeups: Wakeups::default(),
             failed: None,
             closing: false,
             fsyncs: 0,
         };
-        machine.carry_out(booted);
+        machine.apply_output(booted);
         machine.failed.clone().map_or(Ok(machine), Err)
     }
 
     pub fn ask(&mut self, op: N::Op) -> Result<Outcome<N>, ShellError> {
-        if let Some(why) = &self.failed {
-            return Err(why.clone());
+        if let Some(err) = &self.failed {
+            return Err(err.clone());
         }
         if self.closing {
             return Err(ShellError::Stopped);
@@ -140,21 +140,21 @@ impl<N: Node> Machine<N> {
 
         let id = OpId::external(self.next_op);
         self.next_op += 1;
-        self.asking = Some(id);
+        self.current_op = Some(id);
         self.input(Input::Op(id, op));
-        self.asking = None;
-        if let Some(ret) = self.answer.take() {
+        self.current_op = None;
+        if let Some(ret) = self.immediate.take() {
             return Ok(Outcome::Answered(ret));
         }
 
         // A first answer of many has made a slot already.
-        let shared = self.answers.take().unwrap_or_else(|| {
+        let shared = self.current_slot.take().unwrap_or_else(|| {
             let shared = slot();
             self.waiters.insert(id, Rc::clone(&shared));
             shared
         });
-        if let Some(why) = &self.failed {
-            shared.borrow_mut().end = Some(End::Failed(why.clone()));
+        if let Some(err) = &self.failed {
+            shared.borrow_mut().end = Some(End::Failed(err.clone()));
         }
         Ok(Outcome::Waits(id, shared))
     }
@@ -166,7 +166,7 @@ impl<N: Node> Machine<N> {
         }
         if self.closing {
             // Whoever waits in `shutdown` looks again whether all is done.
-            self.wants.settled = true;
+            self.wakeups.settled = true;
             // What the node told itself may still lead to an answer; others could go on for ever.
             if !matches!(&input, Input::Message(from, _) if *from == self.me) {
                 return;
@@ -175,7 +175,7 @@ impl<N: Node> Machine<N> {
 
         let now = Instant::now();
         let at = moment(self.me, self.booted, now);
-        let ran = catch_unwind(AssertUnwindSafe(|| {
+        let result = catch_unwind(AssertUnwindSafe(|| {
             driver::step(
                 &mut self.node,
                 at,
@@ -185,18 +185,18 @@ impl<N: Node> Machine<N> {
                 &mut self.out,
             );
         }));
-        match ran {
-            Ok(()) => self.carry_out(now),
+        match result {
+            Ok(()) => self.apply_output(now),
             // Half a step has been taken: what the node believes is no longer to be trusted.
-            Err(panic) => self.fail(ShellError::Panicked(text_of(&*panic))),
+            Err(panic) => self.fail(ShellError::Panicked(panic_message(&*panic))),
         }
     }
 
-    fn carry_out(&mut self, now: Instant) {
+    fn apply_output(&mut self, now: Instant) {
         if let Some(guard) = &self.guard {
             self.peers.announce((guard.cluster)(&self.node));
         }
-        self.wants.clock |= self.timers.change(now, &mut self.out.timers);
+        self.wakeups.clock |= self.timers.apply(now, &mut self.out.timers);
 
         let mut effects = std::mem::take(&mut self.out.effects);
         for effect in effects.drain(..) {
@@ -208,7 +208,7 @@ impl<N: Node> Machine<N> {
                     ..
                 } = &effect
                 {
-                    self.appended += bytes.len();
+                    self.appended_bytes += bytes.len();
                 }
                 self.queue.push_back(effect);
             }
@@ -217,7 +217,7 @@ impl<N: Node> Machine<N> {
             }
         }
         self.out.effects = effects;
-        self.wants.disk |= !self.queue.is_empty() && !self.in_batch;
+        self.wakeups.disk |= !self.queue.is_empty() && !self.in_batch;
     }
 
     /// Timers keep firing while the disk hangs, so heartbeats and retries would pile up behind it
@@ -229,7 +229,7 @@ impl<N: Node> Machine<N> {
     }
 
     /// Stops the node: nothing is handled and nothing leaves any more.
-    pub fn fail(&mut self, why: ShellError) {
+    pub fn fail(&mut self, err: ShellError) {
         if self.failed.is_some() {
             return;
         }
@@ -237,55 +237,59 @@ impl<N: Node> Machine<N> {
         self.peers.close();
         for (_, shared) in self.waiters.drain() {
             let mut slot = shared.borrow_mut();
-            slot.end = Some(End::Failed(why.clone()));
+            slot.end = Some(End::Failed(err.clone()));
             if let Some(waker) = slot.waker.take() {
                 waker.wake();
             }
         }
-        self.failed = Some(why);
-        self.wants.settled = true;
+        self.failed = Some(err);
+        self.wakeups.settled = true;
     }
 
     pub fn forget(&mut self, id: OpId) {
         self.waiters.remove(&id);
     }
 
-    pub fn pop_later(&mut self) -> Option<InputOf<N>> {
-        self.later.pop_front()
+    pub fn pop_deferred(&mut self) -> Option<InputOf<N>> {
+        self.deferred.pop_front()
     }
 
-    pub fn has_later(&self) -> bool {
-        !self.later.is_empty()
+    pub fn has_deferred(&self) -> bool {
+        !self.deferred.is_empty()
     }
 
     pub fn has_room(&self, effects: usize) -> bool {
-        self.queue.len() < effects && (self.queue.is_empty() || self.appended < MAX_APPENDED)
+        self.queue.len() < effects
+            && (self.queue.is_empty() || self.appended_bytes < MAX_APPENDED_BYTES)
     }
 
-    pub fn idle(&self) -> bool {
-        self.queue.is_empty() && self.writes.is_empty() && !self.in_batch && self.later.is_empty()
+    pub fn is_idle(&self) -> bool {
+        self.queue.is_empty()
+            && self.writes.is_empty()
+            && !self.in_batch
+            && self.deferred.is_empty()
     }
 
     pub fn view(&self) -> N::View {
-        self.node.view(local(self.booted, Instant::now()))
+        self.node.view(local_time(self.booted, Instant::now()))
     }
 }
 
-fn local(booted: Instant, now: Instant) -> LocalTime {
+fn local_time(booted: Instant, now: Instant) -> LocalTime {
     LocalTime::from_micros(now.duration_since(booted).as_micros() as u64)
 }
 
 fn moment(me: Addr, booted: Instant, now: Instant) -> Moment {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    let wall = since.unwrap_or(Duration::ZERO).as_micros() as i64;
+    let since_epoch = SystemTime::now().duration_since(UNIX_EPOCH);
+    let wall = since_epoch.unwrap_or(Duration::ZERO).as_micros() as i64;
     Moment {
         me,
-        now: local(booted, now),
+        now: local_time(booted, now),
         wall: WallTime::from_unix_micros(wall),
     }
 }
 
-fn text_of(panic: &(dyn std::any::Any + Send)) -> String {
+fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(ToString::to_string);
     text.or_else(|| panic.downcast_ref::<String>().cloned())
         .unwrap_or_else(|| "with no message".into())

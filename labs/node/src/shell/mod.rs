@@ -143,7 +143,7 @@ impl<N: Node> Shell<N> {
                 let (files, writer) = folder::open(dir, declared)?;
                 let undeclared = declared.map(|declared| Undeclared::new(dir, declared));
                 let image = image::Image::new(files, config.capacity);
-                (image.or_from(undeclared), Some(writer))
+                (image.with_fallback(undeclared), Some(writer))
             }
             None => (image::Image::new(BTreeMap::new(), config.capacity), None),
         };
@@ -249,8 +249,8 @@ impl<N: Node> Shell<N> {
     pub async fn stopped(&self) -> ShellError {
         loop {
             let settled = self.inner.settled.notified();
-            if let Some(why) = self.failure() {
-                return why;
+            if let Some(err) = self.failure() {
+                return err;
             }
             settled.await;
         }
@@ -284,10 +284,10 @@ impl<N: Node> Shell<N> {
             let settled = self.inner.settled.notified();
             match self.failure() {
                 Some(ShellError::Stopped) => return Ok(()),
-                Some(why) => return Err(why),
+                Some(err) => return Err(err),
                 None => {}
             }
-            if self.inner.machine.borrow().idle() {
+            if self.inner.machine.borrow().is_idle() {
                 self.fail(ShellError::Stopped);
                 continue;
             }
@@ -307,21 +307,21 @@ impl<N: Node> Shell<N> {
         self.after_step();
     }
 
-    fn fail(&self, why: ShellError) {
-        self.inner.machine.borrow_mut().fail(why);
+    fn fail(&self, err: ShellError) {
+        self.inner.machine.borrow_mut().fail(err);
         self.after_step();
     }
 
     /// Wakes the tasks that a step gave work to.
     fn after_step(&self) {
-        let wants = std::mem::take(&mut self.inner.machine.borrow_mut().wants);
-        if wants.clock {
+        let wakeups = std::mem::take(&mut self.inner.machine.borrow_mut().wakeups);
+        if wakeups.clock {
             self.inner.clock.notify_one();
         }
-        if wants.disk {
+        if wakeups.disk {
             self.inner.disk.notify_one();
         }
-        if wants.settled {
+        if wakeups.settled {
             self.inner.clock.notify_one();
             self.inner.disk.notify_one();
             self.inner.settled.notify_waiters();

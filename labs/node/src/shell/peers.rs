@@ -7,7 +7,7 @@
 //! | hello | [`MAGIC`], then the sender's address (4), which is trusted | first |
 //! | message | a length (4), then that many bytes of postcard | |
 //! | status | [`STATUS`], then a [`ClusterNumber`] (9) | every [`TICK`], and on a change |
-//! | receipt | [`RECEIPT`], back to the sender | every [`TICK`], as long as bytes keep arriving |
+//! | receipt | [`ACK`], back to the sender | every [`TICK`], as long as bytes keep arriving |
 //!
 //! A message that's too long or doesn't decode ends the connection, with a line on standard error.
 //! If a peer's queue is full, we drop the message. A node has to cope with lost messages anyway,
@@ -35,20 +35,20 @@ const MAGIC: [u8; 4] = *b"ndw2";
 const OLD_MAGIC: [u8; 4] = *b"ndw1";
 /// Takes the place of a message's length.
 const STATUS: u32 = u32::MAX;
-const RECEIPT: u8 = 0;
+const ACK: u8 = 0;
 const TICK: Duration = Duration::from_millis(250);
 /// Frames that have piled up are written together, up to about this many bytes.
-const WRITE_TOGETHER: usize = 64 << 10;
+const BATCH_BYTES: usize = 64 << 10;
 /// Bytes of long frames that may wait for one peer. A longer frame waits alone.
-const QUEUED_BYTES: usize = 32 << 20;
-/// A frame up to this length does not count against [`QUEUED_BYTES`], so that a heartbeat is not lost to a large transfer.
-const SHORT: usize = 4 << 10;
+const MAX_QUEUED_BYTES: usize = 32 << 20;
+/// A frame up to this length does not count against [`MAX_QUEUED_BYTES`], so that a heartbeat is not lost to a large transfer.
+const MAX_SHORT_FRAME_BYTES: usize = 4 << 10;
 
 /// The queues to the other nodes.
 pub(super) struct Peers {
     me: Addr,
     /// Messages that may wait for one peer.
-    room: usize,
+    queue_capacity: usize,
     queues: BTreeMap<Addr, Peer>,
     /// What the connections tell the peers about this node's cluster.
     cluster: Rc<Cell<ClusterNumber>>,
@@ -57,7 +57,7 @@ pub(super) struct Peers {
 struct Peer {
     socket: String,
     queue: mpsc::Sender<Frame>,
-    /// What is left of [`QUEUED_BYTES`].
+    /// What is left of [`MAX_QUEUED_BYTES`].
     bytes: Arc<Semaphore>,
 }
 
@@ -68,7 +68,7 @@ type Frame = (Vec<u8>, OwnedSemaphorePermit);
 pub(super) fn connect_all(config: &ShellConfig) -> Peers {
     let mut peers = Peers {
         me: config.me,
-        room: config.peer_queue.max(1),
+        queue_capacity: config.peer_queue.max(1),
         queues: BTreeMap::new(),
         cluster: Rc::default(),
     };
@@ -89,7 +89,7 @@ impl Peers {
         // Its task ends when its queue is gone.
         self.queues.remove(&addr);
         if let Some(socket) = socket {
-            let (queue, frames) = mpsc::channel(self.room);
+            let (queue, frames) = mpsc::channel(self.queue_capacity);
             let socket = socket.to_string();
             let link = Link {
                 me: self.me,
@@ -97,7 +97,7 @@ impl Peers {
                 cluster: Rc::clone(&self.cluster),
             };
             tokio::task::spawn_local(link.keep_connected(frames));
-            let bytes = Arc::new(Semaphore::new(QUEUED_BYTES));
+            let bytes = Arc::new(Semaphore::new(MAX_QUEUED_BYTES));
             self.queues.insert(
                 addr,
                 Peer {
@@ -116,22 +116,22 @@ impl Peers {
         };
         let mut frame = match postcard::to_extend(msg, vec![0; 4]) {
             Ok(frame) => frame,
-            Err(why) => {
+            Err(err) => {
                 return eprintln!(
-                    "dropped a message to {to}, because postcard can't encode it: {why}"
+                    "dropped a message to {to}, because postcard can't encode it: {err}"
                 );
             }
         };
         let len = (frame.len() - 4) as u32;
         frame[..4].copy_from_slice(&len.to_le_bytes());
 
-        let counted = if frame.len() > SHORT {
-            frame.len().min(QUEUED_BYTES)
+        let counted = if frame.len() > MAX_SHORT_FRAME_BYTES {
+            frame.len().min(MAX_QUEUED_BYTES)
         } else {
             0
         };
-        if let Ok(room) = Arc::clone(bytes).try_acquire_many_owned(counted as u32) {
-            let _lost = queue.try_send((frame, room));
+        if let Ok(permit) = Arc::clone(bytes).try_acquire_many_owned(counted as u32) {
+            let _lost = queue.try_send((frame, permit));
         }
     }
 
@@ -176,18 +176,20 @@ mod tests {
         let peer = Peer {
             socket: String::new(),
             queue,
-            bytes: Arc::new(Semaphore::new(QUEUED_BYTES)),
+            bytes: Arc::new(Semaphore::new(MAX_QUEUED_BYTES)),
         };
         let mut peers = connect_all(&ShellConfig::new(Addr(1)));
         peers.queues.insert(Addr(2), peer);
-        let long = "x".repeat(QUEUED_BYTES / 4 - 8);
+        let long = "x".repeat(MAX_QUEUED_BYTES / 4 - 8);
         for _round in 0..2 {
             for _ in 0..10 {
                 peers.send(Addr(2), &long);
             }
             peers.send(Addr(2), &"heartbeat".to_owned());
             let queued = std::iter::from_fn(|| frames.try_recv().ok());
-            let is_long: Vec<bool> = queued.map(|(frame, _)| frame.len() > SHORT).collect();
+            let is_long: Vec<bool> = queued
+                .map(|(frame, _)| frame.len() > MAX_SHORT_FRAME_BYTES)
+                .collect();
             assert_eq!(is_long, [true, true, true, true, false]);
         }
     }
@@ -202,8 +204,8 @@ mod tests {
         runtime.block_on(async {
             let (queue, frames) = mpsc::channel(2);
             for byte in [1, 2] {
-                let room = Arc::new(Semaphore::new(1)).try_acquire_owned();
-                let frame = (vec![byte], room.expect("there is a permit"));
+                let permit = Arc::new(Semaphore::new(1)).try_acquire_owned();
+                let frame = (vec![byte], permit.expect("there is a permit"));
                 queue.try_send(frame).expect("there is room");
             }
             let link = Link {
@@ -213,7 +215,7 @@ mod tests {
             };
             let connecting = link.keep_connected(frames);
             tokio::pin!(connecting);
-            let retried = tokio::time::timeout(outgoing::LAST_RETRY, &mut connecting).await;
+            let retried = tokio::time::timeout(outgoing::MAX_BACKOFF, &mut connecting).await;
             assert!(retried.is_err(), "it goes on trying");
             assert_eq!(queue.capacity(), 2);
         });

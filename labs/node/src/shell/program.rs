@@ -27,22 +27,22 @@ pub fn program<A>(
             println!("{usage}");
             return ExitCode::SUCCESS;
         }
-        Err(BadOptions::Wrong(why)) => {
-            eprintln!("{name}: {why}\n\n{usage}");
+        Err(BadOptions::Wrong(err)) => {
+            eprintln!("{name}: {err}\n\n{usage}");
             return ExitCode::from(2);
         }
     };
 
-    let served = || -> Result<(), Box<dyn Error>> {
+    let run = || -> Result<(), Box<dyn Error>> {
         let runtime = tokio::runtime::Builder::new_current_thread()
             .enable_all()
             .build()?;
         runtime.block_on(async { serve(arguments, asked_to_stop()?).await })
     };
-    match served() {
+    match run() {
         Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("{name}: {why}");
+        Err(err) => {
+            eprintln!("{name}: {err}");
             ExitCode::FAILURE
         }
     }
@@ -85,10 +85,10 @@ pub enum BadOptions {
 }
 
 impl Options {
-    /// The options in `words`; the program's own name is not among them.
-    pub fn of(words: impl IntoIterator<Item = impl Into<OsString>>) -> Options {
+    /// The options in `args`; the program's own name is not among them.
+    pub fn of(args: impl IntoIterator<Item = impl Into<OsString>>) -> Options {
         Options {
-            parser: lexopt::Parser::from_args(words.into_iter().map(Into::into)),
+            parser: lexopt::Parser::from_args(args.into_iter().map(Into::into)),
             last: String::new(),
         }
     }
@@ -103,9 +103,9 @@ impl Options {
             Some(Long("help") | Short('h')) => return Err(BadOptions::Help),
             Some(Long(name)) => format!("--{name}"),
             Some(Short(letter)) => format!("-{letter}"),
-            Some(Value(word)) => {
-                let word = word.to_string_lossy();
-                return Err(BadOptions::Wrong(format!("unexpected argument {word:?}")));
+            Some(Value(arg)) => {
+                let arg = arg.to_string_lossy();
+                return Err(BadOptions::Wrong(format!("unexpected argument {arg:?}")));
             }
         };
         Ok(Some(self.last.clone()))
@@ -140,25 +140,25 @@ impl Options {
 }
 
 impl From<lexopt::Error> for BadOptions {
-    fn from(why: lexopt::Error) -> Self {
-        BadOptions::Wrong(why.to_string())
+    fn from(err: lexopt::Error) -> Self {
+        BadOptions::Wrong(err.to_string())
     }
 }
 impl From<String> for BadOptions {
-    fn from(why: String) -> Self {
-        BadOptions::Wrong(why)
+    fn from(err: String) -> Self {
+        BadOptions::Wrong(err)
     }
 }
 impl From<&str> for BadOptions {
-    fn from(why: &str) -> Self {
-        BadOptions::Wrong(why.into())
+    fn from(err: &str) -> Self {
+        BadOptions::Wrong(err.into())
     }
 }
 impl fmt::Display for BadOptions {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
             BadOptions::Help => "help was requested",
-            BadOptions::Wrong(why) => why,
+            BadOptions::Wrong(err) => err,
         })
     }
 }

@@ -36,7 +36,7 @@ pub trait ClusterMember: Node {
     /// This member's own number, if it can't belong to the cluster that committed `other`.
     fn conflict(&self, other: u64) -> Option<u64> {
         match self.cluster() {
-            ClusterNumber::Committed(own) if own != other => Some(own),
+            ClusterNumber::Committed(ours) if ours != other => Some(ours),
             _ => None,
         }
     }
@@ -55,14 +55,18 @@ pub(super) struct Guard<N: Node> {
 pub(super) struct Stranger {
     program: &'static str,
     data: PathBuf,
-    why: String,
+    reason: String,
 }
 
 impl Stranger {
     pub fn report(&self) {
-        let Stranger { program, data, why } = self;
+        let Stranger {
+            program,
+            data,
+            reason,
+        } = self;
         let data = data.display();
-        eprintln!("{program}: refusing a peer: {why}. This member's data is in {data}");
+        eprintln!("{program}: refusing a peer: {reason}. This member's data is in {data}");
     }
 }
 
@@ -89,9 +93,9 @@ impl<N: Node> Shell<N> {
         let (Some(guard), ClusterNumber::Committed(theirs)) = (&machine.guard, theirs) else {
             return None;
         };
-        let own = (guard.conflict)(&machine.node, theirs)?;
-        let why = format!(
-            "member {} belongs to cluster {theirs:x}, but this member belongs to cluster {own:x}. \
+        let ours = (guard.conflict)(&machine.node, theirs)?;
+        let reason = format!(
+            "member {} belongs to cluster {theirs:x}, but this member belongs to cluster {ours:x}. \
              One of the two has the wrong --data or --peers: stop it, and restart it with the \
              right ones",
             from.0
@@ -99,7 +103,7 @@ impl<N: Node> Shell<N> {
         Some(Stranger {
             program: guard.program,
             data: guard.data.clone(),
-            why,
+            reason,
         })
     }
 
@@ -111,8 +115,8 @@ impl<N: Node> Shell<N> {
         self.deliver(from, msg);
         // The message made the node accept its own proposed number, so Raft has mixed two logs.
         // Stopping now keeps the new entries off the disk.
-        if let Some(Stranger { data, why, .. }) = self.stranger(from, theirs) {
-            self.fail(ShellError::Open(data, why));
+        if let Some(Stranger { data, reason, .. }) = self.stranger(from, theirs) {
+            self.fail(ShellError::Open(data, reason));
         }
     }
 
@@ -122,10 +126,10 @@ impl<N: Node> Shell<N> {
         use ClusterNumber::{Committed, Proposed};
         let machine = self.inner.machine.borrow();
         machine.guard.as_ref().is_some_and(|guard| {
-            let Committed(own) = (guard.cluster)(&machine.node) else {
+            let Committed(ours) = (guard.cluster)(&machine.node) else {
                 return false;
             };
-            ![Proposed(own), Committed(own)].contains(&theirs) && (guard.wants_to_lead)(msg)
+            ![Proposed(ours), Committed(ours)].contains(&theirs) && (guard.wants_to_lead)(msg)
         })
     }
 }

@@ -4,7 +4,7 @@
 //! its state under a name that the server can't know. If that file looked absent after a restart,
 //! the node would forget its promises, so we load such a file when the node first asks for it.
 
-use super::files::TEMPORARY;
+use super::files::TEMP_SUFFIX;
 use super::{ShellError, folder};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -47,14 +47,14 @@ impl Undeclared {
 
     /// The names that start with `prefix`, in no particular order. It doesn't read the files.
     pub fn list(&self, prefix: &str) -> Vec<String> {
-        let (inside, _) = prefix.rsplit_once('/').unwrap_or_default();
-        let below = self.dir.join(inside);
-        if !below.is_dir() {
+        let (subdir, _) = prefix.rsplit_once('/').unwrap_or_default();
+        let start = self.dir.join(subdir);
+        if !start.is_dir() {
             return Vec::new();
         }
         let known = self.known.borrow();
-        let mut names = or_stop(folder::list(&self.dir, &below));
-        names.retain(|name| name.starts_with(prefix) && !name.ends_with(TEMPORARY));
+        let mut names = or_stop(folder::list(&self.dir, &start));
+        names.retain(|name| name.starts_with(prefix) && !name.ends_with(TEMP_SUFFIX));
         names.retain(|name| known.get(name).is_none_or(Option::is_some));
         names
     }
@@ -62,5 +62,5 @@ impl Undeclared {
 
 /// A handler's read can't return an error, so we stop the node with a panic.
 fn or_stop<T>(result: Result<T, ShellError>) -> T {
-    result.unwrap_or_else(|why| panic!("{why}"))
+    result.unwrap_or_else(|err| panic!("{err}"))
 }

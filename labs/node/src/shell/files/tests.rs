@@ -16,7 +16,7 @@ impl Disk {
     fn change(&mut self, file: &str, ops: impl IntoIterator<Item = DiskOp>) {
         let ops = ops.into_iter().map(|op| Step::Write(file.into(), op));
         let steps = ops.chain([Step::Sync(file.into())]).collect();
-        assert_eq!(self.1.batch(steps), Ok(1));
+        assert_eq!(self.1.write_batch(steps), Ok(1));
     }
 
     fn read(&self, file: &str) -> Option<Vec<u8>> {
@@ -55,7 +55,7 @@ fn every_folder_with_a_new_folder_in_it_is_synced() {
     let mut disk = Disk::new();
     let dir = disk.0.path().to_path_buf();
     disk.1
-        .make_folder(&dir.join("shard/raft/log"))
+        .create_parent(&dir.join("shard/raft/log"))
         .expect("can be made");
     assert_eq!(disk.1.dirty_dirs, [dir.join("shard"), dir]);
 }

@@ -1,6 +1,6 @@
 //! The connections from peers.
 
-use super::{MAGIC, OLD_MAGIC, RECEIPT, STATUS, TICK, WRITE_TOGETHER, read_status};
+use super::{ACK, BATCH_BYTES, MAGIC, OLD_MAGIC, STATUS, TICK, read_status};
 use crate::shell::{ClusterNumber, Shell};
 use crate::{Addr, Node};
 use std::cell::Cell;
@@ -12,7 +12,7 @@ use tokio::net::{TcpListener, TcpStream};
 /// Connections from peers at one time.
 const MAX_CONNECTIONS: usize = 1024;
 /// If this many effects are waiting for the disk, we stop reading from peers.
-const MAX_QUEUED: usize = 65_536;
+const MAX_QUEUED_EFFECTS: usize = 65_536;
 
 /// Accepts connections from peers and delivers their messages, until the node stops.
 pub async fn accept<N: Node>(shell: Shell<N>, listener: TcpListener, max_frame: usize) {
@@ -21,7 +21,7 @@ pub async fn accept<N: Node>(shell: Shell<N>, listener: TcpListener, max_frame: 
         let has_room = connections.len() < MAX_CONNECTIONS;
         tokio::select! {
             biased;
-            _why = shell.stopped() => return,
+            _err = shell.stopped() => return,
             Some(_) = connections.join_next() => {}
             (stream, _) = crate::shell::accept(&listener), if has_room => {
                 let shell = shell.clone();
@@ -39,7 +39,7 @@ async fn serve<N: Node>(
     max_frame: usize,
 ) -> io::Result<()> {
     let (reader, writer) = stream.split();
-    let mut reader = BufReader::with_capacity(WRITE_TOGETHER, reader);
+    let mut reader = BufReader::with_capacity(BATCH_BYTES, reader);
     let mut magic = [0; 4];
     reader.read_exact(&mut magic).await?;
     if magic != MAGIC && magic != OLD_MAGIC {
@@ -56,8 +56,8 @@ async fn serve<N: Node>(
     };
     tokio::select! {
         biased;
-        ended = incoming.send_receipts(writer), if !incoming.is_old => ended,
-        ended = incoming.read_frames(reader) => ended,
+        result = incoming.send_acks(writer), if !incoming.is_old => result,
+        result = incoming.read_frames(reader) => result,
     }
 }
 
@@ -76,10 +76,10 @@ struct Incoming<N: Node> {
 
 impl<N: Node> Incoming<N> {
     /// Never returns, because the peer's last frames may still be unread when it hangs up.
-    async fn send_receipts(&self, mut writer: WriteHalf<'_>) -> io::Result<()> {
+    async fn send_acks(&self, mut writer: WriteHalf<'_>) -> io::Result<()> {
         loop {
             let is_due = self.has_read.take() || self.is_waiting.get();
-            if is_due && writer.write_u8(RECEIPT).await.is_err() {
+            if is_due && writer.write_u8(ACK).await.is_err() {
                 return std::future::pending().await;
             }
             tokio::time::sleep(TICK).await;
@@ -106,7 +106,7 @@ impl<N: Node> Incoming<N> {
             };
 
             self.is_waiting.set(true);
-            shell.room(MAX_QUEUED).await;
+            shell.room(MAX_QUEUED_EFFECTS).await;
             self.is_waiting.set(false);
 
             match (shell.stranger(from, theirs), msg) {

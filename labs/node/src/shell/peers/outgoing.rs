@@ -5,7 +5,7 @@
 //! *next to* the old one, and switch if only the new one responds. A peer that's merely slow
 //! doesn't respond on either, so it keeps its connection and the frames in it.
 
-use super::{Frame, MAGIC, OLD_MAGIC, RECEIPT, TICK, WRITE_TOGETHER, write_status};
+use super::{ACK, BATCH_BYTES, Frame, MAGIC, OLD_MAGIC, TICK, write_status};
 use crate::Addr;
 use crate::shell::ClusterNumber;
 use std::cell::Cell;
@@ -18,16 +18,16 @@ use tokio::net::{TcpStream, lookup_host};
 use tokio::sync::mpsc::Receiver;
 use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
-const FIRST_RETRY: Duration = Duration::from_millis(20);
-pub(super) const LAST_RETRY: Duration = Duration::from_secs(1);
+const MIN_BACKOFF: Duration = Duration::from_millis(20);
+pub(super) const MAX_BACKOFF: Duration = Duration::from_secs(1);
 /// After this long without a receipt, we try a new connection.
-const SILENCE: Duration = Duration::from_secs(2);
+const ACK_TIMEOUT: Duration = Duration::from_secs(2);
 /// The limit for one attempt to connect. The system's own attempts would back off, too.
-const CONNECT: Duration = Duration::from_secs(2);
+const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a peer may take to respond to the hello.
-const HELLO: Duration = Duration::from_secs(4);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(4);
 /// A peer that doesn't send receipts gets a new connection if a write takes this long.
-const STUCK: Duration = Duration::from_secs(10);
+const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The way from this node to one peer.
 pub(super) struct Link {
@@ -45,19 +45,19 @@ struct Connection {
 impl Link {
     /// Sends `frames` to the peer until their queue is closed.
     pub async fn keep_connected(self, mut frames: Receiver<Frame>) {
-        let mut retry = FIRST_RETRY;
+        let mut backoff = MIN_BACKOFF;
         while !frames.is_closed() {
             if let Ok(connection) = self.connect().await {
-                retry = FIRST_RETRY;
-                if self.carry(connection, &mut frames).await.is_ok() {
+                backoff = MIN_BACKOFF;
+                if self.forward(connection, &mut frames).await.is_ok() {
                     return;
                 }
             } else {
                 // These frames would be out of date by the time the peer is back.
                 while frames.try_recv().is_ok() {}
             }
-            sleep(retry).await;
-            retry = (retry * 2).min(LAST_RETRY);
+            sleep(backoff).await;
+            backoff = (backoff * 2).min(MAX_BACKOFF);
         }
     }
 
@@ -77,8 +77,8 @@ impl Link {
     /// Returns `None` if the peer hangs up, which it does if it only knows [`OLD_MAGIC`].
     async fn greet(&self) -> io::Result<Option<Connection>> {
         let mut stream = self.open(MAGIC).await?;
-        match timeout(HELLO, stream.read_u8()).await? {
-            Ok(RECEIPT) => Ok(Some(Connection {
+        match timeout(HELLO_TIMEOUT, stream.read_u8()).await? {
+            Ok(ACK) => Ok(Some(Connection {
                 stream,
                 is_old: false,
             })),
@@ -91,8 +91,8 @@ impl Link {
 
     /// Connects and sends the hello.
     async fn open(&self, magic: [u8; 4]) -> io::Result<TcpStream> {
-        for at in lookup_host(&self.socket).await? {
-            if let Ok(Ok(mut stream)) = timeout(CONNECT, TcpStream::connect(at)).await {
+        for addr in lookup_host(&self.socket).await? {
+            if let Ok(Ok(mut stream)) = timeout(CONNECT_TIMEOUT, TcpStream::connect(addr)).await {
                 stream.set_nodelay(true)?;
                 let hello = [magic, self.me.0.to_le_bytes()];
                 stream.write_all(hello.as_flattened()).await?;
@@ -103,13 +103,17 @@ impl Link {
     }
 
     /// Writes frames until their queue is closed (`Ok`) or the connection breaks.
-    async fn carry(&self, mut current: Connection, frames: &mut Receiver<Frame>) -> io::Result<()> {
+    async fn forward(
+        &self,
+        mut current: Connection,
+        frames: &mut Receiver<Frame>,
+    ) -> io::Result<()> {
         loop {
             let (reader, writer) = current.stream.split();
             current = tokio::select! {
                 biased;
-                ended = self.write_frames(writer, current.is_old, frames) => return ended,
-                next = self.read_receipts(reader, current.is_old) => next?,
+                result = self.write_frames(writer, current.is_old, frames) => return result,
+                next = self.read_acks(reader, current.is_old) => next?,
             };
         }
     }
@@ -139,15 +143,15 @@ impl Link {
                 write_status(&mut bytes, cluster);
                 announced = Some(cluster);
             }
-            while let Some((frame, _room)) = next.take() {
+            while let Some((frame, _permit)) = next.take() {
                 bytes.extend(frame);
-                if bytes.len() < WRITE_TOGETHER {
+                if bytes.len() < BATCH_BYTES {
                     next = frames.try_recv().ok();
                 }
             }
 
             if is_old {
-                timeout(STUCK, writer.write_all(&bytes)).await??;
+                timeout(WRITE_TIMEOUT, writer.write_all(&bytes)).await??;
             } else {
                 writer.write_all(&bytes).await?;
             }
@@ -156,15 +160,11 @@ impl Link {
     }
 
     /// Reads until the connection breaks, or until there's a better one, which it returns.
-    async fn read_receipts(
-        &self,
-        mut reader: ReadHalf<'_>,
-        is_old: bool,
-    ) -> io::Result<Connection> {
+    async fn read_acks(&self, mut reader: ReadHalf<'_>, is_old: bool) -> io::Result<Connection> {
         loop {
             tokio::select! {
                 biased;
-                receipt = reader.read_u8() => receipt?,
+                ack = reader.read_u8() => ack?,
                 next = self.replacement(), if !is_old => return Ok(next),
             };
         }
@@ -172,7 +172,7 @@ impl Link {
 
     /// A new connection to the peer. Every receipt on the current one cancels this.
     async fn replacement(&self) -> Connection {
-        sleep(SILENCE).await;
+        sleep(ACK_TIMEOUT).await;
         loop {
             if let Ok(connection) = self.connect().await {
                 // A slow peer that just woke up needs a moment to respond on the old connection.
