@@ -1,20 +1,22 @@
-//! [`cast!`](crate::cast!): all kinds of nodes of a simulation as one node type.
+//! The [`cast!`](crate::cast!) macro, which combines several node types into one.
 //!
-//! A simulation runs nodes of one type, but a lab has several: a server, a client, a storage. The macro makes an enum of
-//! them, the *cast*, in which each variant is a role. A node's configuration says which role it plays.
+//! A simulation runs nodes of a single type, but a lab has several, such as a server and a client.
+//! The macro wraps them in an enum, the *cast*, with one variant for each role. A node's
+//! configuration says which role it plays. The items in this module support the generated code.
 
 use crate::{Answer, Ctx, Node, Role};
 
 /// A node type that plays a role in the cast `C`. [`cast!`](crate::cast!) implements it.
 pub trait Member<C: Node>: Node<Msg = C::Msg, Timer = C::Timer> {
-    /// Its configuration.
+    /// Extracts this role's configuration from the cast's.
     ///
     /// # Panics
-    /// If `config` is that of another role.
+    /// Panics if `config` belongs to another role.
     fn config(config: &C::Config) -> &Self::Config;
-    /// What this role makes of a client's operation, or the answer of a role that does not know it.
+    /// Converts a client's operation for this role. If the role doesn't support it, the error is
+    /// the response to send instead.
     fn op(op: C::Op) -> Result<Self::Op, C::Ret>;
-    /// What the client is told.
+    /// Converts this role's response to the cast's response type.
     fn ret(ret: Self::Ret) -> C::Ret;
 }
 
@@ -32,8 +34,8 @@ pub fn boot<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>) -> N {
     cx.scope_boot(&role())
 }
 
-/// Runs a handler of a member. Its answers go to the clients, and keep their place among its other
-/// effects: a crash can fall between an answer and a later sync.
+/// Runs one of a member's handlers. Its responses go straight to the clients and keep their order
+/// among its other effects, so a crash can happen between a response and a later sync.
 pub fn run<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>, handler: impl FnOnce(&mut Ctx<'_, N>)) {
     let role = role::<C, N>();
     let cfg = (role.cfg)(cx.cfg());
@@ -41,17 +43,19 @@ pub fn run<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>, handler: impl FnOnce(&mut
     cx.nest(cfg, role.dir, role.msg, role.timer, forward, handler);
 }
 
-/// Makes one node type of all roles of a simulation, and the enum of their configurations.
+/// Defines an enum that implements [`Node`] by delegating to one of several roles, and a second
+/// enum for the roles' configurations.
 ///
-/// All members have the cast's messages and timers. Each has a type of its own. For a role one writes:
+/// Each role needs its own node type, but they all share the cast's `Msg` and `Timer` types. A role
+/// has these fields, in this order:
 ///
-/// | field | meaning | if it is absent |
+/// | field | meaning | default |
 /// |---|---|---|
-/// | `node` | the member, if the variant holds it in a `Box` | what the variant holds |
-/// | `config` | the member's configuration | `()`, and a variant without a value |
-/// | `view` | makes the cast's view of the member's | required |
-/// | `op` | makes the member's operation of the cast's, or an answer for the client | they are the same |
-/// | `ret` | makes the cast's answer of the member's | they are the same |
+/// | `node` | the node type, if the variant holds it in a `Box` | the variant's type |
+/// | `config` | the role's configuration type | `()`, which gives a unit variant |
+/// | `view` | converts the role's view to the cast's | required |
+/// | `op` | converts the cast's operation, or rejects it with `Err(response)` | no conversion |
+/// | `ret` | converts the role's response to the cast's | no conversion |
 ///
 /// ```
 /// # use node::{Addr, Ctx, LocalTime, Node, OpId};
@@ -59,7 +63,8 @@ pub fn run<C: Node, N: Member<C>>(cx: &mut Ctx<'_, C>, handler: impl FnOnce(&mut
 /// # #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 /// # pub struct $name;
 /// # impl Node for $name {
-/// #     type Config = $config; type Msg = (); type Timer = (); type Op = $op; type Ret = u64; type View = bool;
+/// #     type Config = $config; type Msg = (); type Timer = ();
+/// #     type Op = $op; type Ret = u64; type View = bool;
 /// #     fn boot(_: &mut Ctx<'_, Self>) -> Self { $name }
 /// #     fn on_message(&mut self, _: &mut Ctx<'_, Self>, _: Addr, _: ()) {}
 /// #     fn on_timer(&mut self, _: &mut Ctx<'_, Self>, _: ()) {}

@@ -1,4 +1,4 @@
-//! [`Node`]: the one trait that every lab's core implements.
+//! The [`Node`] trait, and the types that appear in its methods.
 
 use crate::{Ctx, LocalTime};
 use serde::de::DeserializeOwned;
@@ -6,18 +6,19 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::hash::Hash;
 
-/// The bounds on what a client asks and is told, and on timers: comparable, hashable, printable.
+/// The traits that operations, responses and timers need. Any type that has them implements `Plain`
+/// automatically.
 pub trait Plain: Clone + Ord + Hash + fmt::Debug + Send + 'static {}
 impl<T: Clone + Ord + Hash + fmt::Debug + Send + 'static> Plain for T {}
 
-/// The bounds on a message: [`Plain`], and it can cross a wire.
+/// The traits that messages need: [`Plain`], plus serialization so that they can go over a network.
 pub trait Data: Plain + Serialize + DeserializeOwned {}
 impl<T: Plain + Serialize + DeserializeOwned> Data for T {}
 
-/// The most bytes of an encoded message that a real server accepts by default: 16 MiB.
+/// The largest encoded message that a real server accepts by default, which is 16 MiB.
 pub const MAX_MESSAGE_BYTES: usize = 16 << 20;
 
-/// A node's address: a small number that the driver maps to a socket, or to a lane of a trace.
+/// A node's address. The driver maps this number to a socket, or to a simulated node.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Addr(pub u32);
 
@@ -32,8 +33,10 @@ impl fmt::Display for Addr {
     }
 }
 
-/// Names one operation that a client asked for. It cannot be serialised: after a restart nobody
-/// waits for the answer any more, so an `OpId` must not survive one.
+/// Identifies one operation that a client requested.
+///
+/// You can't serialize an `OpId`, because it must not survive a restart. By then, nobody is waiting
+/// for the response.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct OpId {
     inner: bool,
@@ -41,21 +44,24 @@ pub struct OpId {
 }
 
 impl OpId {
-    /// An operation that an outer node asks of a node inside it (see [`crate::Role`]).
+    /// Creates the ID of an operation that an outer node passes to a node that it embeds (see
+    /// [`crate::Role`]). It never equals an external ID.
     pub const fn inner(number: u64) -> Self {
         OpId {
             inner: true,
             number,
         }
     }
-    /// An operation that came from outside; only drivers make these.
+
+    /// Creates the ID of a client's operation. Only drivers should call this.
     pub const fn external(number: u64) -> Self {
         OpId {
             inner: false,
             number,
         }
     }
-    /// The number that the driver, or the outer node, chose.
+
+    /// Returns the number that the driver or the outer node chose.
     pub const fn number(self) -> u64 {
         self.number
     }
@@ -64,49 +70,61 @@ impl OpId {
 /// What a node does after a `sync` that failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AfterFailedSync {
-    /// Stop the node. The only safe answer: after a failed fsync the kernel may have dropped the
-    /// dirty pages, and a second fsync then reports success for data that is gone.
+    /// Stop the node. This is the only safe choice: after a failed fsync, the kernel may have
+    /// dropped the dirty pages, so a second fsync can report success for data that's gone.
     Stop,
-    /// Call sync again and believe it. Here so that the mistake can be made and caught.
+    /// Sync again and trust the result. This is a bug, and it's only here so that you can watch the
+    /// tests catch it.
     Retry,
 }
 
-/// A deterministic state machine: the core of every lab.
+/// One process in a distributed system, written as a deterministic state machine.
 ///
-/// One call of a handler is one atomic step. Its effects happen in the order in which it asked for
-/// them, after it has returned and behind those of earlier handlers, and a crash may fall between any
-/// two of them.
+/// Each call to a handler is one atomic step. A handler doesn't do any I/O itself. It asks [`Ctx`]
+/// for *effects*, such as sending a message, which happen after it returns. They run in the order
+/// requested, after the effects of earlier handlers, and the node can crash between any two of
+/// them.
 ///
-/// The simulator tries events on clones of a node. So a clone must behave as its original, and share no changing state with it,
-/// such as an `Arc<Mutex<_>>`. `Eq` tells the search whether an old message would change the node.
+/// The simulator tries out events on clones of a node. A clone therefore has to behave like the
+/// original, and must not share mutable state with it, such as an `Arc<Mutex<_>>`. The simulator's
+/// search uses `Eq` to find out whether an old message would change the node.
 pub trait Node: Clone + Eq + Hash + Send + 'static {
-    /// Fixed for a node's whole life, outside its state; read through [`Ctx::cfg`].
+    /// Settings that never change and aren't part of the node's state. Read them with [`Ctx::cfg`].
     type Config: Send + Sync + 'static;
-    /// What nodes send each other.
+    /// The messages that nodes send each other.
     type Msg: Data;
-    /// A timer's name. One instance of a value is pending at most: setting it again replaces it.
+    /// Identifies a timer. Setting a timer that's already pending replaces it.
     type Timer: Plain;
-    /// What a client asks of this node.
+    /// The operations that a client can request.
     type Op: Plain;
-    /// What a client is told.
+    /// The responses to those operations.
     type Ret: Plain;
-    /// All that checkers, traces and pages ever see of a node.
+    /// The part of the node's state that checkers, traces and diagrams can see.
     type View: Clone + Eq + Hash + fmt::Debug + Serialize;
 
-    /// The first start, and every start after a crash: read the disk, set the timers.
+    /// Creates the node, both on its first start and after every crash. This is where you recover
+    /// state from the disk and set the first timers.
     fn boot(cx: &mut Ctx<'_, Self>) -> Self;
-    /// A message has arrived.
+
+    /// Handles a message from the node at `from`.
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Self::Msg);
-    /// A timer has fired; it is no longer pending.
+
+    /// Handles a timer that fired. It won't fire again unless you set it again.
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Self::Timer);
-    /// A client asks for `op`. Answer with [`Ctx::ret`], now or in a later handler.
+
+    /// Handles a client's operation. Respond with [`Ctx::ret`], either now or in a later handler.
     fn on_op(&mut self, cx: &mut Ctx<'_, Self>, id: OpId, op: Self::Op);
-    /// The client of `id` went away; nobody waits for the answer.
+
+    /// Called when the client that requested an operation stops waiting for the response.
     fn on_cancel(&mut self, _cx: &mut Ctx<'_, Self>, _id: OpId) {}
-    /// The disk could not make `_file` durable.
+
+    /// Decides what happens when the disk fails to sync a file. The tokio driver doesn't call this,
+    /// and always stops the node.
     fn on_sync_failed(&mut self, _file: &str) -> AfterFailedSync {
         AfterFailedSync::Stop
     }
-    /// What this node shows. `now` is here because whether a lease is held depends on it.
+
+    /// Returns the node's visible state at the time `now`, which matters for things that expire,
+    /// such as leases.
     fn view(&self, now: LocalTime) -> Self::View;
 }

@@ -1,4 +1,4 @@
-//! [`Ctx`]: everything that a handler may do.
+//! The context through which a handler sends messages, sets timers and uses its disk.
 
 use crate::driver::{Deed, Effect, Env, Moment, Output, TimerChange, record_origin};
 use crate::{Addr, Answer, DiskRef, LocalTime, Node, OpId, Role, WallTime};
@@ -6,19 +6,20 @@ use std::fmt::Display;
 use std::ops::Range;
 use std::time::Duration;
 
-/// A handler's only way to the outside. It collects an ordered list of effects; the driver carries
-/// them out, in that order, when the handler has returned.
+/// A handler's only connection to the outside world.
+///
+/// Methods such as [`send`](Ctx::send) don't act immediately. They add an effect to a list, which
+/// the driver carries out in order after the handler returns.
 pub struct Ctx<'a, N: Node> {
     at: Moment,
     cfg: &'a N::Config,
-    /// Prefix of this node's files: empty, or the role's directory when the node is an inner one.
+    /// The prefix of this node's file names. It's empty unless the node is embedded in another.
     dir: String,
     env: &'a mut dyn Env,
     out: &'a mut Output<N>,
 }
 
 impl<'a, N: Node> Ctx<'a, N> {
-    /// Made by drivers, see [`crate::driver::step`].
     pub(crate) fn new(
         at: Moment,
         cfg: &'a N::Config,
@@ -34,35 +35,36 @@ impl<'a, N: Node> Ctx<'a, N> {
         }
     }
 
-    /// This node's own address.
+    /// Returns this node's address.
     pub fn me(&self) -> Addr {
         self.at.me
     }
 
-    /// This node's configuration. It outlives borrows of `self`, so
-    /// `for p in &cx.cfg().peers { cx.send(*p, …) }` compiles.
+    /// Returns this node's configuration. The result doesn't borrow the context, so you can call
+    /// `cx.send` inside a loop over `cx.cfg().peers`.
     pub fn cfg(&self) -> &'a N::Config {
         self.cfg
     }
 
-    /// The monotonic clock: for *how long*. It may drift and starts anew at each boot.
+    /// Reads the monotonic clock, which is the one to use for timeouts and durations. It may drift,
+    /// and it starts over at each boot.
     pub fn now(&self) -> LocalTime {
         self.at.now
     }
 
-    /// The wall clock: for *what date*. It may step in either direction.
+    /// Reads the wall clock, which tells the date. It may jump forward or backward.
     pub fn wall(&self) -> WallTime {
         self.at.wall
     }
 
-    /// Sends a message. It may be lost, late, duplicated, or overtake another.
+    /// Sends a message. The network may lose, delay, duplicate or reorder it.
     #[track_caller]
     pub fn send(&mut self, to: Addr, msg: N::Msg) {
         record_origin(self.env, Deed::Send);
         self.out.effects.push(Effect::Send { to, msg });
     }
 
-    /// Sends the same message to each of `to`, in order, except to this node itself.
+    /// Sends `msg` to each address in `to`, in order, but skips this node's own address.
     #[track_caller]
     pub fn send_all<'p>(&mut self, to: impl IntoIterator<Item = &'p Addr>, msg: N::Msg) {
         for addr in to {
@@ -72,42 +74,43 @@ impl<'a, N: Node> Ctx<'a, N> {
         }
     }
 
-    /// Starts a timer, or starts it anew: the pending instance is gone, even if it was due. It fires
-    /// `after` this long on the node's own clock.
+    /// Sets `timer` to fire once `after` has passed on this node's clock. If the same timer is
+    /// already pending, this replaces it, even if it's overdue.
     #[track_caller]
     pub fn set_timer(&mut self, timer: N::Timer, after: Duration) {
         record_origin(self.env, Deed::Timer);
         self.out.timers.push(TimerChange::Set(timer, after));
     }
 
-    /// Starts a timer that fires at a random moment in `within`.
+    /// Sets `timer` to fire after a random delay in the range `within`.
     #[track_caller]
     pub fn set_timer_within(&mut self, timer: N::Timer, within: Range<Duration>) {
         let after = self.env.within(within);
         self.set_timer(timer, after);
     }
 
-    /// Stops a timer if it is pending: once this handler has ended it does not fire any more, not
-    /// even if it has been due for long because the node stood still.
+    /// Cancels `timer` if it's pending. It won't fire after this handler returns, even if it's long
+    /// overdue because the node was paused.
     #[track_caller]
     pub fn cancel_timer(&mut self, timer: N::Timer) {
         record_origin(self.env, Deed::Timer);
         self.out.timers.push(TimerChange::Cancel(timer));
     }
 
-    /// A random number below `n`; 0 if `n` is 0. With [`Ctx::set_timer_within`] the only
-    /// randomness there is.
+    /// Returns a random number in `0..n`, or 0 if `n` is 0. This and [`Ctx::set_timer_within`] are
+    /// a node's only sources of randomness.
     pub fn choose(&mut self, n: u32) -> u32 {
         if n <= 1 { 0 } else { self.env.choose(n) }
     }
 
-    /// Answers the operation `id`, for the last time.
+    /// Sends the final response to the operation `id`.
     #[track_caller]
     pub fn ret(&mut self, id: OpId, ret: N::Ret) {
         self.push_ret(id, ret, true);
     }
 
-    /// Answers the operation `id`; more answers may follow (a watch answers many times).
+    /// Sends a response to the operation `id`, but keeps the operation open for more responses, as
+    /// a watch does.
     #[track_caller]
     pub fn ret_more(&mut self, id: OpId, ret: N::Ret) {
         self.push_ret(id, ret, false);
@@ -119,7 +122,7 @@ impl<'a, N: Node> Ctx<'a, N> {
         self.out.effects.push(Effect::Ret { id, ret, last });
     }
 
-    /// This node's files.
+    /// Gives access to this node's files.
     pub fn disk(&mut self) -> DiskRef<'_, N> {
         DiskRef {
             dir: &self.dir,
@@ -128,21 +131,23 @@ impl<'a, N: Node> Ctx<'a, N> {
         }
     }
 
-    /// Leaves a mark in the trace; it changes nothing else.
+    /// Adds a note to the trace, to help you debug. It doesn't change what the node does.
     pub fn note(&mut self, text: impl Display) {
         self.out.effects.push(Effect::Note(text.to_string()));
     }
 
-    /// Like [`Ctx::note`], but only a replay shows it, and other runs don't format it. Provided code
-    /// uses this, so that its notes don't bury a test's result.
+    /// Like [`Ctx::note`], but only a replay shows it, and other runs don't format it. Provided
+    /// code uses this, so that its notes don't bury a test's result.
     pub fn note_in_replay(&mut self, text: impl Display) {
         if self.env.origins().is_some() {
             self.note(text);
         }
     }
 
-    /// Runs a handler of an inner node. Its effects become this node's, in order; its answers come
-    /// back here, to be acted on after those effects.
+    /// Runs a handler of an embedded node, and returns the responses that it produced.
+    ///
+    /// The inner node's other effects become this node's, in order. Whatever you do with the
+    /// responses therefore happens after those effects.
     #[must_use = "an inner node's responses are lost unless you handle them"]
     pub fn scope<I: Node>(
         &mut self,
@@ -153,15 +158,18 @@ impl<'a, N: Node> Ctx<'a, N> {
         self.scope_with(cfg, role.dir, role.msg, role.timer, run).1
     }
 
-    /// Boots an inner node. An operation that it answers at boot is an error of that node.
+    /// Boots an embedded node. It shouldn't respond to an operation while it boots, and any such
+    /// response is dropped.
     pub fn scope_boot<I: Node>(&mut self, role: &Role<N, I>) -> I {
         let cfg = (role.cfg)(self.cfg);
         self.scope_with(cfg, role.dir, role.msg, role.timer, |cx| I::boot(cx))
             .0
     }
 
-    /// As [`Ctx::scope`], for inner nodes that are told apart by a key: `msg` and `timer` may
-    /// capture it, `dir` should contain it. Returns what `run` returns, and the answers.
+    /// Like [`Ctx::scope`], but for one of several inner nodes that you tell apart by a key. `msg`
+    /// and `timer` can capture that key, and `dir` should contain it.
+    ///
+    /// Returns the result of `run` and the inner node's responses.
     pub fn scope_with<I: Node, T>(
         &mut self,
         cfg: &I::Config,
@@ -179,8 +187,10 @@ impl<'a, N: Node> Ctx<'a, N> {
         (value, answers)
     }
 
-    /// Runs a handler of an inner node, whose effects become this node's, in order. An answer for which
-    /// `forward` returns one of this node keeps its place among them.
+    /// Runs a handler of an inner node, and appends its effects and timer changes to this node's.
+    ///
+    /// Each response goes through `forward`. If that returns `Some`, the result takes the
+    /// response's position among the effects. Otherwise the response is left out.
     pub(crate) fn nest<I: Node, T>(
         &mut self,
         cfg: &I::Config,

@@ -1,13 +1,11 @@
-//! [`DiskRef`]: one node's files.
-//!
-//! A write is visible to reads at once and durable after `sync`. Until then a crash may keep any
-//! prefix of what was written since the last `sync`, and a torn piece of the append after it.
+//! File operations for handlers. Each write updates what the node reads back, and queues an effect
+//! that the driver later applies to the real or simulated disk.
 
 use crate::Node;
 use crate::driver::{Deed, DiskOp, Effect, Env, FileName, record_origin};
 use std::fmt;
 
-/// The disk has no room. Nothing was written.
+/// The error from [`DiskRef::try_append`] when the disk is full. Nothing was written.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct DiskFull;
 
@@ -18,7 +16,11 @@ impl fmt::Display for DiskFull {
 }
 impl std::error::Error for DiskFull {}
 
-/// A handler's hold on its node's files; see [`crate::Ctx::disk`].
+/// A handle to a node's files, which you get from [`Ctx::disk`](crate::Ctx::disk).
+///
+/// Reads see a write immediately, but it's only durable after a [`sync`](DiskRef::sync). A crash
+/// may keep any prefix of the writes since the file's last sync, plus a torn piece of the next
+/// append.
 pub struct DiskRef<'c, N: Node> {
     pub(crate) dir: &'c str,
     pub(crate) env: &'c mut dyn Env,
@@ -34,7 +36,7 @@ impl<N: Node> DiskRef<'_, N> {
         }
     }
 
-    /// The names of all files, in order.
+    /// Returns the names of all files, sorted.
     pub fn list(&self) -> Vec<String> {
         let prefix_len = self.dir.len();
         let files = self.env.list(self.dir);
@@ -44,19 +46,20 @@ impl<N: Node> DiskRef<'_, N> {
             .collect()
     }
 
-    /// A file's length in bytes; `None` if there is no such file.
+    /// Returns a file's length in bytes, or `None` if it doesn't exist.
     pub fn len(&self, file: &str) -> Option<u64> {
         self.env
             .read(&self.name(file))
             .map(|bytes| bytes.len() as u64)
     }
 
-    /// A file's whole content; `None` if there is no such file.
+    /// Returns a file's contents, or `None` if it doesn't exist.
     pub fn read(&self, file: &str) -> Option<Vec<u8>> {
         self.env.read(&self.name(file)).map(<[u8]>::to_vec)
     }
 
-    /// At most `len` bytes from `offset`; fewer at the file's end, none behind it.
+    /// Reads up to `len` bytes, starting at `offset`. The result is shorter if the file ends first,
+    /// and empty if the file doesn't exist.
     pub fn read_at(&self, file: &str, offset: u64, len: usize) -> Vec<u8> {
         let name = self.name(file);
         let content = self.env.read(&name).unwrap_or_default();
@@ -66,13 +69,14 @@ impl<N: Node> DiskRef<'_, N> {
         content[from..to].to_vec()
     }
 
-    /// Adds bytes at a file's end. On a full disk the node stops at this effect.
+    /// Appends `bytes` to a file, creating it if necessary. If the disk is full, the node stops
+    /// when it reaches this effect.
     #[track_caller]
     pub fn append(&mut self, file: &str, bytes: impl AsRef<[u8]>) {
         self.write(file, DiskOp::Append(bytes.as_ref().into()));
     }
 
-    /// As [`DiskRef::append`], but a full disk is an answer and the node goes on.
+    /// Like [`DiskRef::append`], but returns an error on a full disk instead of stopping the node.
     #[track_caller]
     pub fn try_append(&mut self, file: &str, bytes: impl AsRef<[u8]>) -> Result<(), DiskFull> {
         if bytes.as_ref().len() as u64 > self.env.free_bytes() {
@@ -82,14 +86,14 @@ impl<N: Node> DiskRef<'_, N> {
         Ok(())
     }
 
-    /// Puts `bytes` in place of a file's content. A crash leaves the old content or the new one,
-    /// never a mixture; before `sync` it may be either.
+    /// Atomically replaces a file's contents. Until you sync the file, a crash may leave either the
+    /// old or the new contents, but never a mixture.
     #[track_caller]
     pub fn replace(&mut self, file: &str, bytes: impl AsRef<[u8]>) {
         self.write(file, DiskOp::Replace(bytes.as_ref().into()));
     }
 
-    /// Keeps the first `len` bytes of a file.
+    /// Shortens a file to at most `len` bytes.
     #[track_caller]
     pub fn truncate(&mut self, file: &str, len: u64) {
         self.write(file, DiskOp::Truncate(len));
@@ -101,9 +105,11 @@ impl<N: Node> DiskRef<'_, N> {
         self.write(file, DiskOp::Remove);
     }
 
-    /// Makes the file's content, or its absence, durable. It returns nothing, it orders: effects
-    /// that come after it wait until it is done, those of later handlers too. A node's effects are one
-    /// queue. The handlers themselves do not wait.
+    /// Makes all earlier changes to `file` durable, including its removal.
+    ///
+    /// This call doesn't block. Instead, every later effect waits until the sync is done, even
+    /// those of later handlers. For example, a message that you send after calling `sync` only
+    /// leaves once the data is safe. Handlers keep running in the meantime.
     #[track_caller]
     pub fn sync(&mut self, file: &str) {
         let file = self.name(file);

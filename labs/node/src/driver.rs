@@ -1,5 +1,8 @@
-//! What stands behind a [`Ctx`]: for those who write a driver (simulator, explorer, tokio shell).
-//! A lab's core needs nothing from here.
+//! The interface for *drivers*, the programs that run a node: the simulator, the explorer and the
+//! tokio shell. You don't need this module to solve a lab.
+//!
+//! A driver implements [`Env`], creates the node with [`boot`], and calls [`step`] for each event.
+//! After each call, it carries out the effects and timer changes in the [`Output`].
 
 mod files;
 mod origin;
@@ -13,24 +16,24 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A file's name inside one node's disk, with its role's prefix.
+/// A file's full name on a node's disk, including the prefix of its [`Role`](crate::Role).
 pub type FileName = Arc<str>;
 
-/// One change of one file.
+/// A change to a file.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum DiskOp {
-    /// Adds bytes at the end; creates the file.
+    /// Appends bytes, creating the file if necessary.
     Append(Arc<[u8]>),
-    /// Puts these bytes in place of the whole content, atomically; creates the file.
+    /// Atomically replaces the contents, creating the file if necessary.
     Replace(Arc<[u8]>),
-    /// Keeps the first so many bytes.
+    /// Shortens the file to at most this many bytes.
     Truncate(u64),
     /// Deletes the file.
     Remove,
 }
 
 impl DiskOp {
-    /// Does this change to a file's content; `None` is an absent file.
+    /// Applies this change to a file's contents. `None` means that the file doesn't exist.
     pub fn apply(&self, content: &mut Option<Arc<Vec<u8>>>) {
         match self {
             DiskOp::Append(bytes) => {
@@ -47,73 +50,77 @@ impl DiskOp {
     }
 }
 
-/// One effect of a handler, in the order in which the handler asked for it. A crash may fall
-/// between any two. `M` is the node's message, `R` what its clients are told.
+/// An action that a handler asked for. `M` is the node's message type, and `R` is its response
+/// type.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Effect<M, R> {
-    /// A message leaves.
+    /// Sends a message.
     Send {
-        /// Where it goes.
+        /// The recipient.
         to: Addr,
-        /// What it says.
+        /// The message.
         msg: M,
     },
-    /// An operation is answered.
+    /// Responds to a client's operation.
     Ret {
-        /// Which one.
+        /// The operation.
         id: OpId,
-        /// With what.
+        /// The response.
         ret: R,
-        /// False if more answers may follow.
+        /// False if more responses may follow.
         last: bool,
     },
-    /// A file changes. Reads see it at once; it is durable after a later [`Effect::Sync`].
+    /// Changes a file. Reads already see the change, but it's only durable after an
+    /// [`Effect::Sync`].
     Disk {
         /// The file.
         file: FileName,
         /// The change.
         op: DiskOp,
-        /// False if the disk had no room for it: the node stops at this effect.
+        /// False if the disk is too full for the change, in which case the node stops here.
         fits: bool,
     },
-    /// What was done to this file before becomes durable; effects behind it wait for that.
+    /// Makes the earlier changes to a file durable. All later effects wait until that's done.
     Sync {
         /// The file.
         file: FileName,
     },
-    /// The student's own mark in the trace.
+    /// Adds a note to the trace.
     Note(String),
 }
 
-/// A change of a node's timers. Timers are not in the list of effects: they take effect when the
-/// handler ends, or a cancelled timer could fire behind a slow sync.
+/// A change to a node's timers.
+///
+/// Unlike an [`Effect`], it applies as soon as the handler returns. If it had to wait for a slow
+/// sync, a canceled timer could still fire.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum TimerChange<T> {
-    /// (Re)starts the timer: due after this long on the node's own clock.
+    /// Starts or restarts the timer, with a delay that's measured on the node's own clock.
     Set(T, Duration),
-    /// Stops it, if it is pending.
+    /// Cancels the timer if it's pending.
     Cancel(T),
 }
 
-/// What a handler reads and draws from while it runs.
+/// The files and the randomness that a driver provides while a handler runs.
 pub trait Env {
-    /// The content that reads see; `None` if there is no such file.
+    /// Returns a file's contents, including unsynced changes, or `None` if it doesn't exist.
     fn read(&self, file: &str) -> Option<&[u8]>;
-    /// All files whose name begins with `prefix`, in order.
+    /// Returns the file names that start with `prefix`, sorted.
     fn list(&self, prefix: &str) -> Vec<String>;
-    /// Bytes that can still be written.
+    /// Returns the number of bytes that can still be written.
     fn free_bytes(&self) -> u64;
-    /// Makes a change visible to reads. Durability comes with the effects.
+    /// Makes a change visible to reads. The driver also gets it as an [`Effect::Disk`] to store.
     fn apply(&mut self, file: &FileName, op: &DiskOp);
-    /// A number below `n` (`n` is at least 1).
+    /// Returns a random number in `0..n`, where `n` is at least 1.
     fn choose(&mut self, n: u32) -> u32;
-    /// A duration in `within`, drawn for a timer.
+    /// Returns a random delay for a timer, in the range `within`.
     fn within(&mut self, within: Range<Duration>) -> Duration;
-    /// A driver that returns a list here finds in it the line of code behind each effect and timer.
+    /// Returns the list in which to record the source location of each effect and timer change, or
+    /// `None` if the driver doesn't want them.
     fn origins(&mut self) -> Option<&mut Vec<Origin>> {
         None
     }
-    /// False if the driver knows that only the node has changed its files.
+    /// Returns false if the driver knows that nothing but the node has changed its files.
     fn may_be_damaged(&self) -> bool {
         true
     }
@@ -130,7 +137,7 @@ pub struct Moment {
     pub wall: WallTime,
 }
 
-/// What a handler is called with.
+/// An event for a node. Each variant holds the arguments for one handler.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Input<M, T, O> {
     /// [`Node::on_message`].
@@ -143,11 +150,12 @@ pub enum Input<M, T, O> {
     Cancel(OpId),
 }
 
-/// What a handler asked for. Reuse one value from step to step: its buffers keep their room.
+/// Everything that a handler asked for. To avoid allocations, drain it after each step and reuse
+/// it.
 pub struct Output<N: Node> {
-    /// In order; a crash may cut the list at any place.
+    /// The effects, in order. The node may crash after any prefix of them.
     pub effects: Vec<Effect<N::Msg, N::Ret>>,
-    /// In order, all at the handler's end.
+    /// The timer changes, in order. They all apply when the handler returns.
     pub timers: Vec<TimerChange<N::Timer>>,
 }
 
@@ -160,13 +168,13 @@ impl<N: Node> Default for Output<N> {
     }
 }
 
-/// Boots a node; what it asks for is added to `out`.
+/// Boots a node, and appends its effects and timer changes to `out`.
 pub fn boot<N: Node>(at: Moment, cfg: &N::Config, env: &mut dyn Env, out: &mut Output<N>) -> N {
     let mut cx = Ctx::new(at, cfg, env, out);
     N::boot(&mut cx)
 }
 
-/// Runs one handler; what it asks for is added to `out`.
+/// Runs the handler for `input`, and appends its effects and timer changes to `out`.
 pub fn step<N: Node>(
     node: &mut N,
     at: Moment,

@@ -1,32 +1,33 @@
-//! What a learner is given: one contract, [`Node`], that every lab's core implements.
+//! The [`Node`] trait, which connects your code to the simulator and to real servers.
 //!
-//! **Idea.** A core is a deterministic state machine. It is handed events (a message, a timer, a
-//! client's operation) and answers with an *ordered list of effects*. It has no clock, no thread,
-//! no socket and no randomness of its own; all four come through [`Ctx`]. So the same compiled
-//! code runs in the simulator (graded tests), in the explorer (every interleaving of a small
-//! scope), in the tokio driver behind the feature `shell` (a real server), and in the traces that
-//! the book plays.
+//! A node is a deterministic state machine. It receives events (a message, a timer or a client's
+//! operation), and responds with an ordered list of *effects*, such as "write this" and "send
+//! that". It has no threads, and it only gets at clocks, files, the network and randomness through
+//! [`Ctx`]. That's why the same code can run in the simulator, in the explorer, which tries every
+//! order of events, and on real sockets.
 //!
-//! **Trade-offs.** A handler is one atomic step, so a check and an act that are two steps in
-//! reality must be two handlers. Effects are buffered, so a read of the disk sees the writes of
-//! the same handler, while the world sees nothing until the handler has returned.
+//! This design has two consequences:
 //!
-//! **Where to look.**
+//! - A handler is one atomic step. If something could happen between a check and an action in a
+//!   real system, they have to be in separate handlers.
+//! - Effects are buffered. A handler can read back what it just wrote to its disk, but nobody else
+//!   sees anything until it returns.
 //!
-//! | file | what is there |
+//! # Where to look
+//!
+//! | to | use |
 //! |---|---|
-//! | `contract.rs` | [`Node`] and the bounds on its parts |
-//! | `ctx.rs` | [`Ctx`]: everything a handler may do |
-//! | `role.rs` | [`Role`], [`Answer`]: a node inside a node |
-//! | `cast.rs` | [`cast!`]: all kinds of nodes of a simulation as one node type |
-//! | `disk.rs` | [`DiskRef`]: files, and what `sync` promises |
-//! | `save.rs` | [`save`], [`load`], [`record`], [`append_record`], [`read_records`] |
-//! | `time.rs` | [`LocalTime`], [`WallTime`] |
-//! | `driver.rs` | what a driver needs: [`driver::Env`], [`driver::Effect`], [`driver::step`] |
-//! | `shell/` | with the feature `shell`: the tokio driver |
+//! | write a node | [`Node`] |
+//! | send messages, set timers and respond to clients | [`Ctx`] |
+//! | read, write and sync files | [`DiskRef`] |
+//! | store a value, or a log of values | [`save()`], [`load`], [`append_record`], [`read_records`] |
+//! | tell the time | [`LocalTime`], [`WallTime`] |
+//! | embed one node in another | [`Role`] |
+//! | simulate several types of nodes together | [`cast!`] |
+//! | run a node on real sockets and files | the `shell` module, with the feature `shell` |
+//! | run a node in some other way | [`driver`] |
 //!
-//! Architecture invariant: nothing here knows the simulator, and without the feature `shell`
-//! nothing here knows tokio.
+//! This crate never depends on the simulator, and only the `shell` feature depends on tokio.
 
 pub mod cast;
 mod contract;
@@ -49,7 +50,7 @@ pub use time::{LocalTime, WallTime};
 // We only depend on these for their features. Without this line, cargo would call them unused.
 use {memchr as _, serde_core as _, thiserror as _};
 
-/// What the book's on-ramp says of the borrow checker, compiled as it stands there.
+/// Runs the borrow checker examples from the book's on-ramp as doc tests.
 #[cfg(doctest)]
 #[doc = include_str!("stumbles.md")]
 pub struct Stumbles;

@@ -1,17 +1,18 @@
-//! A node inside a node: a lock service that embeds a replicated log, two shards in one process.
+//! Types for embedding one node in another, such as a replicated log inside a lock service.
 
 use crate::{Node, OpId};
 
-/// How an inner node's files, configuration, messages and timers are carried by the outer one.
+/// Describes how the outer node `O` embeds the inner node `I`. Pass it to
+/// [`Ctx::scope`](crate::Ctx::scope) to run one of the inner node's handlers.
 ///
 /// ```ignore
 /// const RAFT: Role<Self, Raft> =
 ///     Role { dir: "raft/", cfg: |c| &c.raft, msg: Msg::Raft, timer: Timer::Raft };
 /// ```
 pub struct Role<O: Node, I: Node> {
-    /// Prefix of the inner node's file names; end it with `/`, or leave it empty.
+    /// The prefix for the inner node's file names. End it with `/`, or leave it empty.
     pub dir: &'static str,
-    /// Where the inner node's configuration stands in the outer one's.
+    /// Extracts the inner node's configuration from the outer node's.
     pub cfg: fn(&O::Config) -> &I::Config,
     /// Wraps an inner message.
     pub msg: fn(I::Msg) -> O::Msg,
@@ -26,13 +27,13 @@ impl<O: Node, I: Node> Clone for Role<O, I> {
 }
 impl<O: Node, I: Node> Copy for Role<O, I> {}
 
-/// What an inner node told its outer node: the answer to the operation `id`.
+/// A response from an inner node, which the outer node has to handle.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Answer<R> {
     /// The operation, usually an [`OpId::inner`].
     pub id: OpId,
-    /// The answer.
+    /// The response.
     pub ret: R,
-    /// False when more answers to `id` may follow ([`crate::Ctx::ret_more`]).
+    /// False if more responses to `id` may follow. See [`crate::Ctx::ret_more`].
     pub last: bool,
 }

@@ -1,11 +1,11 @@
-//! Where the answers of an inner node stand among its other effects.
+//! Tests how an inner node's responses are ordered among its other effects.
 
 use node::driver::{self, Effect, Files, Input, Moment, Output};
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role, WallTime};
 
 const ID: OpId = OpId::inner(1);
 
-/// Answers before its write is durable, and again afterwards.
+/// Responds before its write is durable, and again afterward.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Hasty;
 
@@ -30,7 +30,7 @@ impl Node for Hasty {
     fn view(&self, _: LocalTime) {}
 }
 
-/// Runs [`Hasty`] in a scope, and passes its answers on.
+/// Runs [`Hasty`] in a scope, and forwards its responses.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 struct Outer;
 
@@ -73,7 +73,7 @@ node::cast! {
     Hasty(Hasty) { view: |view| view, ret: |ret| ret * 10 }
 }
 
-/// The effects of one operation, in words.
+/// Describes the effects of one operation.
 fn effects<N: Node<Op = (), Ret = u8>>(cfg: &N::Config) -> Vec<String> {
     let at = Moment {
         me: Addr(1),

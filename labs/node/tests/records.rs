@@ -1,4 +1,4 @@
-//! What `read_records` makes of a log whose end, or whose middle, is not what was written.
+//! Tests how `read_records` tells a torn log from a corrupt one.
 
 use node::driver::{self, Files, Moment, Output};
 use node::{Addr, Ctx, LocalTime, Node, OpId, WallTime, read_records, record};

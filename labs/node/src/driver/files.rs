@@ -1,4 +1,4 @@
-//! [`Files`]: the least that a node can run on.
+//! A minimal [`Env`] for unit tests.
 
 use super::{DiskOp, Env, FileName};
 use std::collections::BTreeMap;
@@ -6,8 +6,9 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A node's files in memory, by name, for a test that calls handlers without a simulator. Every write is durable at once, and
-/// every random choice gives the smallest value.
+/// A node's files in memory, for tests that call handlers without a simulator.
+///
+/// The disk never fills up or loses a write, and every random choice returns the smallest value.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub struct Files(pub BTreeMap<String, Arc<Vec<u8>>>);
 

@@ -1,32 +1,37 @@
-//! [`Origin`]: the line of code that has asked for an effect or a timer. Only the replay of a failure collects these.
+//! Records which line of a node's code asked for each effect, so that a replay can show it.
+//!
+//! The line comes from `#[track_caller]`, so every function between the node's code and
+//! [`record_origin`] needs that attribute.
 
 use super::Env;
 use crate::OpId;
 use std::panic::Location;
 
-/// What a handler has asked for.
+/// The kind of action that a handler asked for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Deed {
-    /// A message.
+    /// Sending a message.
     Send,
-    /// An answer to this operation.
+    /// Responding to this operation.
     Ret(OpId),
-    /// A change of a file.
+    /// Changing a file.
     Write,
-    /// A sync.
+    /// Syncing a file.
     Sync,
-    /// The start or the end of a timer.
+    /// Setting or canceling a timer.
     Timer,
 }
 
-/// Where a handler has asked for something. The origins of one kind are in the order of their effects or timers.
+/// The source location of an effect or a timer change. Origins of the same kind are recorded in the
+/// same order as their effects or timer changes.
 #[derive(Clone, Debug)]
 pub struct Origin {
-    /// What it has asked for.
+    /// The kind of action.
     pub deed: Deed,
     /// The call in the node's code.
     pub place: &'static Location<'static>,
-    /// The value that [`crate::save`] or [`crate::append_record`] has written, in the notation of `Debug`.
+    /// The value that [`crate::save()`] or [`crate::append_record`] wrote, formatted like `Debug`
+    /// output.
     pub value: Option<String>,
 }
 

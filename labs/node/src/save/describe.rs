@@ -1,4 +1,7 @@
-//! A saved value in the notation of `Debug`. A saved value need not implement `Debug`, and JSON has no maps with tuple keys.
+//! Formats a saved value for a replay, in the style of `Debug`: `Vote { term: 3, to: Some(n2) }`.
+//!
+//! This has to go through `Serialize`, because a saved value doesn't have to implement `Debug`.
+//! JSON wouldn't work either, since it can't represent a map with tuples as keys.
 
 use serde::ser::{self, Serialize};
 use std::fmt::{Debug, Error};
@@ -14,7 +17,7 @@ pub(super) fn describe(value: &impl Serialize) -> String {
 #[derive(Default)]
 struct Printer {
     out: String,
-    /// For each open bracket: what closes it, and whether it has an item yet.
+    /// The stack of open brackets. Each entry is the closing text, and whether an item was written.
     open: Vec<(&'static str, bool)>,
 }
 
@@ -34,7 +37,7 @@ impl Printer {
         Ok(self)
     }
 
-    /// Begins an item, which has a `field` name unless that is empty.
+    /// Writes what goes before an item: a comma if needed, and `field: ` unless `field` is empty.
     fn item(&mut self, field: &str) -> &mut Self {
         if let Some((_, has_items)) = self.open.last_mut()
             && std::mem::replace(has_items, true)
@@ -68,7 +71,8 @@ const TUPLE: [&str; 2] = ["(", ")"];
 const FIELDS: [&str; 2] = [" { ", " }"];
 type Name = &'static str;
 
-/// Methods that take these arguments after `self`, and return this.
+/// Defines `Serializer` methods from lines like `name(arguments) => body`. They return
+/// `Result<$ok, Error>`, and the bodies call `self` by the name `$printer`.
 macro_rules! methods {
     ($printer:ident -> $ok:ty; $($method:ident($($argument:tt: $type:ty),*) => $body:expr,)*) => {
         $(fn $method(self, $($argument: $type),*) -> Result<$ok, Error> {
@@ -78,6 +82,7 @@ macro_rules! methods {
     };
 }
 
+/// Defines the `Serializer` methods for primitives, which are printed with `Debug`.
 macro_rules! plain {
     ($($method:ident: $type:ty),*) => {
         methods! { printer -> (); $($method(value: $type) => printer.plain(&value),)* }
@@ -114,9 +119,11 @@ impl ser::Serializer for &mut Printer {
         serialize_map(_: Option<usize>) => printer.begin("", ["{", "}"]),
         serialize_tuple(_: usize) => printer.begin("", TUPLE),
         serialize_tuple_struct(name: Name, _: usize) => printer.begin(name, TUPLE),
-        serialize_tuple_variant(_: Name, _: u32, name: Name, _: usize) => printer.begin(name, TUPLE),
+        serialize_tuple_variant(_: Name, _: u32, name: Name, _: usize) =>
+            printer.begin(name, TUPLE),
         serialize_struct(name: Name, _: usize) => printer.begin(name, FIELDS),
-        serialize_struct_variant(_: Name, _: u32, name: Name, _: usize) => printer.begin(name, FIELDS),
+        serialize_struct_variant(_: Name, _: u32, name: Name, _: usize) =>
+            printer.begin(name, FIELDS),
     }
 
     fn serialize_some<T: Serialize + ?Sized>(self, value: &T) -> Result<(), Error> {
@@ -142,6 +149,7 @@ impl ser::Serializer for &mut Printer {
     }
 }
 
+/// Implements serde's traits for sequences and structs. Only the latter pass a field name.
 macro_rules! compounds {
     ($($trait:ident: $method:ident($($field:ident)?),)*) => {
         $(impl ser::$trait for &mut Printer {

@@ -1,4 +1,5 @@
-//! A value's bytes in postcard, and the words for a type that does not fit this format.
+//! Encodes and decodes saved values with postcard, and explains failures in terms that help a
+//! learner fix their type.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -14,11 +15,11 @@ pub(super) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     }
 }
 
-/// Why bytes are no value of the wanted type.
+/// The reason why some bytes can't be decoded as the requested type.
 pub(super) enum Unreadable {
-    /// The type asks the format what comes next, and postcard cannot tell.
+    /// The type needs a self-describing format, which postcard isn't.
     Unsupported,
-    /// This number of bytes is left behind the value.
+    /// This many bytes are left over after the value.
     Remainder(usize),
     Mismatch(postcard::Error),
 }
@@ -26,7 +27,8 @@ pub(super) enum Unreadable {
 pub(super) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, Unreadable> {
     match postcard::take_from_bytes(bytes) {
         Ok((value, [])) => Ok(value),
-        // postcard ignores bytes behind the value, and zeros decode as many a type.
+        // postcard would ignore trailing bytes. We don't, because a file of zeros starts with a
+        // valid value of many types.
         Ok((_, rest)) => Err(Unreadable::Remainder(rest.len())),
         Err(postcard::Error::WontImplement) => Err(Unreadable::Unsupported),
         Err(err) => Err(Unreadable::Mismatch(err)),
@@ -45,7 +47,7 @@ impl Unreadable {
         format!("postcard can't read a `{type_name}`, because {cause}")
     }
 
-    /// What to do if the bytes are as they were written.
+    /// Suggests a fix, assuming that the file isn't corrupt.
     pub(super) fn advice(&self) -> &'static str {
         match self {
             Unreadable::Unsupported => {

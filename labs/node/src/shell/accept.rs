@@ -1,19 +1,21 @@
-//! A listening socket, and connections as they come.
+//! Listens for TCP connections and accepts them, without letting clients use up all of the
+//! process's file descriptors.
 
 use std::io;
 use std::net::SocketAddr;
 use std::time::Duration;
 use tokio::net::{TcpListener, TcpSocket, TcpStream, lookup_host};
 
-/// How long to wait when no socket can be had.
+/// How long to wait after a failed accept.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
-/// Connections that may wait for [`accept`].
+/// The number of connections that the kernel may queue for [`accept`].
 const BACKLOG: u32 = 1024;
 
-/// Listens at `HOST:PORT`. The error says what to do.
+/// Listens on `address`, which has the form `HOST:PORT`. An error's message is ready to show to the
+/// user.
 ///
-/// The system asks clients that say nothing whether they are still there: one whose machine is gone would count as a
-/// connection for ever. Connections have this from their listener.
+/// Accepted connections inherit TCP keepalive from the listener. Without it, a client whose machine
+/// disappeared would count as connected forever.
 pub async fn listen(address: &str) -> io::Result<TcpListener> {
     let listener = async {
         let mut last_err = io::Error::new(
@@ -39,7 +41,8 @@ fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
         SocketAddr::V4(_) => TcpSocket::new_v4()?,
         SocketAddr::V6(_) => TcpSocket::new_v6()?,
     };
-    // Or a server could not start again while connections of the one before it are forgotten. On Windows it means more.
+    // This lets a server restart while its old connections are still in TIME_WAIT. On Windows, the
+    // option would also allow binding a port that's in use.
     if cfg!(not(windows)) {
         socket.set_reuseaddr(true)?;
     }
@@ -48,13 +51,14 @@ fn listen_at(addr: SocketAddr) -> io::Result<TcpListener> {
     socket.listen(BACKLOG)
 }
 
-/// The next connection of a listener, and whose it is. It may be cancelled: no connection is lost.
+/// Waits for the next connection, and returns it with the client's address. This is cancel-safe.
 ///
-/// A failure is not told, for there is nothing to do about it: usually no file descriptor is left, and it waits for some to come
-/// back.
+/// Errors are retried instead of returned. They usually mean that we're out of file descriptors, so
+/// all we can do is wait for some to be closed.
 pub async fn accept(listener: &TcpListener) -> (TcpStream, SocketAddr) {
     let (stream, from) = retry(|| listener.accept()).await;
-    // Without it a small answer may wait for 40 ms; a failure costs only that.
+    // Nagle's algorithm can delay a small response by 40 ms. If we can't turn it off, the
+    // connection is slower but still works.
     let _ = stream.set_nodelay(true);
     (stream, from)
 }
@@ -71,8 +75,9 @@ pub struct SpareFiles {
 }
 
 impl SpareFiles {
-    /// Whether the process can keep `client`, and still have 32 descriptors for its own files. If
-    /// it can't, this says so on standard error, and the caller should close the connection.
+    /// Returns true if the process can keep `client` and still have 32 descriptors for its own
+    /// files. Otherwise the caller should close the connection. The first in a series of rejections
+    /// is reported on standard error.
     pub fn allow(&mut self, client: &TcpStream) -> bool {
         let is_rejecting = !self.has_spares(client);
         if is_rejecting && !self.is_rejecting {

@@ -1,4 +1,7 @@
-//! [`Answers`]: what one client waits for.
+//! Passes a node's responses to the client that's waiting for them.
+//!
+//! A pending operation has a [`Slot`], which is a bounded, single-threaded channel. The machine
+//! pushes responses into it, and the client reads them through [`Answers`].
 
 use super::{Shell, ShellError};
 use crate::{Node, OpId};
@@ -8,21 +11,21 @@ use std::future::poll_fn;
 use std::rc::Rc;
 use std::task::{Poll, Waker};
 
-/// Answers that may wait for one client. A watch whose client is slower than this is cancelled:
-/// without a bound one sleeping client would take all memory.
+/// An operation is canceled if its client falls further behind than this. Otherwise one stalled
+/// watcher could use up all memory.
 const MAX_UNREAD_RESPONSES: usize = 4096;
-/// The same limit in bytes, for answers whose size is known. See [`Answers::sized_by`].
+/// Only applies if the responses' sizes are known. See [`Answers::sized_by`].
 const MAX_UNREAD_BYTES: usize = 16 << 20;
 
-/// What [`Shell::ask`] gave at once.
+/// The immediate result of [`Shell::ask`].
 pub enum Asked<N: Node> {
-    /// The only answer.
+    /// The operation is complete, and this is its only response.
     Answered(N::Ret),
-    /// Answers come later, one or many.
+    /// The operation is pending, or it has several responses.
     Waits(Answers<N>),
 }
 
-/// Where the machine puts a client's answers.
+/// The unread responses to one operation.
 pub(super) struct Slot<R> {
     answers: VecDeque<R>,
     size_of: fn(&R) -> usize,
@@ -49,7 +52,7 @@ impl<R> Slot<R> {
     }
 }
 
-/// Why no further answer comes.
+/// The reason why no more responses will arrive.
 #[derive(Clone)]
 pub(super) enum End {
     Last,
@@ -68,7 +71,8 @@ pub(super) fn slot<R>() -> SharedSlot<R> {
     }))
 }
 
-/// The answers to one operation. Dropping it before the last one is taken cancels the operation.
+/// The stream of responses to one operation. If you drop it before reading the last one, the
+/// operation is canceled.
 pub struct Answers<N: Node> {
     shell: Shell<N>,
     id: OpId,
@@ -80,8 +84,8 @@ impl<N: Node> Answers<N> {
         Answers { shell, id, slot }
     }
 
-    /// Tells the shell how many bytes an answer takes. The operation then ends with
-    /// [`ShellError::TooSlow`] once 16 MiB of answers are unread, even if there are only a few.
+    /// Tells the shell how to measure a response in bytes. The operation then fails with
+    /// [`ShellError::TooSlow`] if a response arrives while 16 MiB are unread.
     pub fn sized_by(self, size_of: fn(&N::Ret) -> usize) -> Self {
         {
             let slot = &mut *self.slot.borrow_mut();
@@ -91,7 +95,7 @@ impl<N: Node> Answers<N> {
         self
     }
 
-    /// The next answer; `None` after the last one. Cancel-safe.
+    /// Waits for the next response, or returns `None` after the last one. This is cancel-safe.
     pub async fn next(&mut self) -> Result<Option<N::Ret>, ShellError> {
         poll_fn(|cx| {
             let mut slot = self.slot.borrow_mut();
@@ -116,7 +120,7 @@ impl<N: Node> Drop for Answers<N> {
         let slot = self.slot.borrow();
         let is_abandoned = match slot.end {
             None => true,
-            // The unread answer may be a grant, which the node must take back.
+            // The unread response may grant something, which the node has to take back.
             Some(End::Last) => !slot.answers.is_empty(),
             Some(End::Failed(_)) => false,
         };

@@ -1,22 +1,23 @@
-//! [`serve_clients`]: a server's connections, until it stops.
+//! A server's accept loop, with a limit on the number of clients.
 
 use super::{ShellError, accept};
 use std::pin::pin;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 
-/// Connections beyond a server's limit that can be open at one time.
+/// How many connections over the limit may stay open while they're being rejected.
 const MAX_REFUSED: usize = 100;
 
-/// Serves each connection of `listener` in a task of its own on this thread, until `shutdown` is ready. Then it closes the
-/// listener, and returns the tasks that still run: the server decides how they end.
+/// Spawns a local task for each connection until `shutdown` completes. Then it closes the listener
+/// and returns the tasks that are still running, so that the server can decide how to end them.
 ///
-/// `welcome` makes the task of a connection. Its second argument is true if `max_clients` connections are open already, so that
-/// the server can refuse this one in its own protocol. Such a connection does not count, and it is closed when `shutdown` is
-/// ready. At most 100 of them are open; further ones are closed at once.
+/// `welcome` creates a connection's task. Its second argument is true if `max_clients` connections
+/// are already open, in which case the task should reject the client in the server's protocol.
+/// Those connections don't count toward the limit, and they're closed on shutdown. If 100 of them
+/// are open, further ones are closed without calling `welcome`.
 ///
 /// # Errors
-/// What `failed` returns, if it is ready before `shutdown`. All connections are closed then.
+/// If `failed` completes before `shutdown`, this closes all connections and returns that error.
 pub async fn serve_clients<T>(
     listener: TcpListener,
     max_clients: usize,

@@ -6,14 +6,14 @@ use crate::driver::{Input, TimerChange};
 use std::collections::BTreeMap;
 use tokio::time::Instant;
 
-/// Timers that fire in one go before other tasks get a turn.
+/// How many inputs the task handles before it yields to other tasks.
 const MAX_INPUTS_PER_TURN: usize = 256;
 
-/// One instance of each timer value at most, ordered by when it is due.
+/// A node's pending timers, indexed both by deadline and by value. Each value appears at most once.
 pub(super) struct Timers<T> {
     due: BTreeMap<(Instant, u64), T>,
     by_value: BTreeMap<T, (Instant, u64)>,
-    /// Tells apart timers that are due together: first set, first fired.
+    /// The next sequence number. Timers with equal deadlines fire in the order they were set.
     next: u64,
 }
 
@@ -26,7 +26,7 @@ impl<T: Clone + Ord> Timers<T> {
         }
     }
 
-    /// Carries out a handler's changes, in order. True if another timer is now the first.
+    /// Drains `changes` and applies them in order. Returns true if the earliest deadline changed.
     pub fn apply(&mut self, now: Instant, changes: &mut Vec<TimerChange<T>>) -> bool {
         if changes.is_empty() {
             return false;
@@ -37,7 +37,7 @@ impl<T: Clone + Ord> Timers<T> {
             match apply {
                 TimerChange::Set(timer, after) => {
                     self.remove(&timer);
-                    // Longer than tokio can count is longer than anybody waits.
+                    // A deadline that overflows `Instant` would never be reached.
                     let Some(deadline) = now.checked_add(after) else {
                         continue;
                     };
@@ -74,7 +74,8 @@ impl<T: Clone + Ord> Timers<T> {
     }
 }
 
-/// Fires timers, and brings the node the messages that it sent to itself.
+/// Fires timers and delivers deferred inputs, such as the node's messages to itself, until the node
+/// stops.
 pub(super) async fn run<N: Node>(shell: Shell<N>) {
     loop {
         for _ in 0..MAX_INPUTS_PER_TURN {
@@ -125,7 +126,7 @@ mod tests {
         let start = Instant::now();
         let mut timers = Timers::new();
         timers.apply(start, &mut vec![set('a', 1), set('b', 2), set('c', 3)]);
-        // A handler took long, and everything has come due meanwhile.
+        // All three timers became due during a slow handler.
         let late = start + Duration::from_millis(9);
         assert_eq!(timers.pop_due(late), Some('a'));
         timers.apply(late, &mut vec![TimerChange::Cancel('b'), set('c', 5)]);

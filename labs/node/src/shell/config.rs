@@ -1,33 +1,34 @@
-//! [`ShellConfig`]: how a node is run.
+//! The settings for a [`Shell`](super::Shell).
 
 use crate::Addr;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-/// How a node is run. [`ShellConfig::new`] gives a node alone, without a disk.
+/// Where a node keeps its files and finds its peers, and the limits on both.
 #[derive(Clone, Debug)]
 pub struct ShellConfig {
     /// This node's address.
     pub me: Addr,
-    /// The folder of its files; `None`: files are kept in memory only and a `sync` costs nothing.
+    /// The data directory. With `None`, files only live in memory, and `sync` does nothing.
     pub data: Option<PathBuf>,
-    /// Bytes that its files may take; a write beyond stops the node as a full disk does. [`DiskRef::try_append`] counts
-    /// against this number and not against the real disk: without it (`u64::MAX`) no append is ever refused, and a disk
-    /// that runs full stops the node.
+    /// The maximum total size of the node's files, in bytes. Beyond that, the disk counts as full.
+    ///
+    /// [`DiskRef::try_append`] checks this limit, not the real disk. With the default of
+    /// `u64::MAX`, it never fails, and the node stops if the real disk fills up.
     ///
     /// [`DiskRef::try_append`]: crate::DiskRef::try_append
     pub capacity: u64,
     /// The other nodes' sockets, as `host:port`.
     pub peers: BTreeMap<Addr, String>,
-    /// Messages that may wait for one peer; what comes on top is dropped, as a network may. So are long messages
-    /// beyond 32 MiB in all.
+    /// How many messages can be queued for one peer. Any more are dropped, as they could be by a
+    /// network. Long messages are also dropped once they add up to 32 MiB.
     pub peer_queue: usize,
-    /// The longest frame that is taken from a peer, in bytes.
+    /// The largest frame to accept from a peer, in bytes.
     pub max_frame: usize,
 }
 
 impl ShellConfig {
-    /// A node alone, without a disk.
+    /// Returns the settings for a node without peers or a data directory.
     pub fn new(me: Addr) -> Self {
         ShellConfig {
             me,

@@ -1,4 +1,9 @@
-//! Effects in order: what leaves at once, what waits for the disk, what the disk does next.
+//! Carries out a node's effects in order, with group commit.
+//!
+//! Effects run immediately until one of them is a *barrier*, which usually means a sync. The
+//! barrier and everything after it wait in the machine's queue. The disk task, [`run`], takes the
+//! queue up to its last barrier as one [`Batch`]. For example, `sync, send A, write, sync, send B`
+//! becomes the disk steps `sync, write, sync`, and both messages leave when those are done.
 
 use super::answers::{End, slot};
 use super::files::{Step, Writer};
@@ -10,7 +15,7 @@ use std::path::PathBuf;
 use std::rc::Rc;
 use tokio::time::Instant;
 
-/// Bytes of writes without a `sync` that are kept back before the disk gets them anyway.
+/// Buffered writes go to the disk once they exceed this size, even without a `sync`.
 const MAX_UNSYNCED_BYTES: usize = 1 << 20;
 
 /// Steps for the disk, and the effects that wait for them.
@@ -20,7 +25,8 @@ pub(super) struct Batch<N: Node> {
 }
 
 impl<N: Node> Machine<N> {
-    /// Carries out one effect whose turn has come. A sync's turn ends the turns of all behind it.
+    /// Carries out an effect that isn't waiting for any earlier one. A barrier is queued instead,
+    /// which holds back all later effects.
     pub(super) fn execute(&mut self, effect: Effect<N::Msg, N::Ret>) {
         match effect {
             Effect::Send { to, msg } if to == self.me => {
@@ -52,6 +58,8 @@ impl<N: Node> Machine<N> {
         }
     }
 
+    /// Hands a response to the operation's client, or fails the operation if the client is too far
+    /// behind.
     fn respond(&mut self, id: OpId, ret: N::Ret, last: bool) {
         if self.current_op == Some(id) && self.current_slot.is_none() {
             if last {
@@ -72,7 +80,7 @@ impl<N: Node> Machine<N> {
             slot.end = last.then_some(End::Last);
         } else {
             slot.end = Some(End::Failed(ShellError::TooSlow));
-            // After its last answer the node knows the operation no more.
+            // After its last response, the node has nothing left to cancel.
             if !last {
                 self.deferred.push_back(Input::Cancel(id));
                 self.wakeups.clock = true;
@@ -88,7 +96,7 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// Whether what comes behind this effect waits for the disk.
+    /// Returns true if later effects have to wait until the disk has completed `effect`.
     fn is_barrier(&self, effect: &Effect<N::Msg, N::Ret>) -> bool {
         match effect {
             Effect::Sync { .. } => true,
@@ -97,8 +105,11 @@ impl<N: Node> Machine<N> {
         }
     }
 
-    /// What the disk should do next, with all that may leave when it is done: everything up to
-    /// the last sync in the queue. `None` if nothing needs the disk.
+    /// Takes the buffered writes, and the queue up to its last barrier. The caller must call
+    /// [`Self::finish_batch`] once the disk is done.
+    ///
+    /// Returns `None` if there's nothing to do yet, a batch is in progress, or the node has
+    /// stopped.
     pub fn take_batch(&mut self) -> Option<Batch<N>> {
         if self.in_batch || self.failed.is_some() {
             return None;
@@ -135,8 +146,7 @@ impl<N: Node> Machine<N> {
         Some(Batch { steps, release })
     }
 
-    /// The disk has done a batch: what waited for it leaves, and so does what comes behind it, up
-    /// to the next sync.
+    /// Runs the effects that waited for a batch, and then the queued ones up to the next barrier.
     pub fn finish_batch(&mut self, release: Vec<Effect<N::Msg, N::Ret>>, fsyncs: u64) {
         self.in_batch = false;
         self.fsyncs += fsyncs;
@@ -160,11 +170,11 @@ impl<N: Node> Machine<N> {
     }
 }
 
-/// Brings batches to the disk's thread, one at a time, and lets go what waited for them.
+/// The disk task. It writes one batch at a time on a blocking thread, until the node stops.
 pub(super) async fn run<N: Node>(shell: Shell<N>, writer: Writer) {
     let mut writer = Some(writer);
     loop {
-        // The other tasks that are ready have their say first: their syncs join this batch.
+        // Let other ready tasks run first, so that their syncs join this batch.
         tokio::task::yield_now().await;
         let batch = shell.inner.machine.borrow_mut().take_batch();
         let Some(batch) = batch else {

@@ -1,24 +1,25 @@
-//! [`ShellError`]: why a node stopped.
+//! The shell's errors, with messages that tell the operator what to do.
 
 use std::fmt;
 use std::path::PathBuf;
 
-/// Why a node stopped, or did not start.
+/// The reason why a node stopped or didn't start, or why an operation failed.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ShellError {
-    /// The data folder or a file in it could not be opened or read.
+    /// The data directory, or a file in it, couldn't be opened or read.
     Open(PathBuf, String),
-    /// Another process has the data folder.
+    /// Another process has locked the data directory.
     InUse(PathBuf),
-    /// The disk is full; the file is named. On a thin volume, this is a failed fsync.
+    /// The disk filled up while writing this file. On a thinly provisioned volume, that can mean a
+    /// failed fsync.
     DiskFull(PathBuf),
-    /// A write or an fsync failed; what was written since the last sync may be lost.
+    /// A write or an fsync failed, so anything written since the last sync may be lost.
     Disk(PathBuf, String),
-    /// The node's own code panicked; a damaged file is reported like this, with its name.
+    /// The node's code panicked. That's also how a node reports a damaged file.
     Panicked(String),
     /// The node was asked to stop.
     Stopped,
-    /// A client did not take its answers in time.
+    /// A client didn't read its responses fast enough. This only ends that client's operation.
     TooSlow,
 }
 

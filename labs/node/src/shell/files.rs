@@ -1,4 +1,8 @@
-//! A node's files on a real disk, and the thread that writes and syncs them.
+//! Applies batches of writes and syncs to the real files in a data directory.
+//!
+//! To save system calls, consecutive appends to a file become one write, and a sync is put off for
+//! as long as the following steps only append to or replace the same file. So the batch
+//! `append, sync, append, sync` on one log costs one write and one fsync.
 
 use super::{FolderLock, ShellError, folder};
 use crate::driver::{DiskOp, FileName};
@@ -8,10 +12,10 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-/// Ends the name of a file that is being written to take another's place.
+/// The suffix of a temporary file that will be renamed over the real one.
 pub(super) const TEMP_SUFFIX: &str = ".new~";
 
-/// One step for the disk, in the node's order.
+/// One operation in a batch.
 pub(super) enum Step {
     Write(FileName, DiskOp),
     Sync(FileName),
@@ -26,25 +30,26 @@ impl Step {
     }
 }
 
-/// The real files. It moves to the disk's thread for each batch, and back.
+/// Owns the open files. It blocks, so it's moved to a blocking thread for each batch.
 pub(super) struct Writer {
     dir: PathBuf,
-    /// Files that are appended to.
+    /// The files that are open for appending.
     open: BTreeMap<FileName, File>,
-    /// Whole contents, or absences, that are in memory until their file's sync.
+    /// The new contents of replaced files, or `None` for removed ones. These changes stay in memory
+    /// until the file is synced.
     replaced: BTreeMap<FileName, Option<Vec<u8>>>,
-    /// Appended bytes that have not been handed to the kernel: many small ones make one write.
+    /// Consecutive appends to one file that haven't been passed to the kernel yet.
     appended: Option<(FileName, Vec<u8>)>,
-    /// Syncs that are due; merged while nothing but appends to the same file comes.
+    /// The files whose sync was requested but hasn't run yet.
     pending_syncs: Vec<FileName>,
-    /// Folders with a new or a vanished name that a crash could undo.
+    /// The directories that gained or lost an entry, which isn't durable until they're synced.
     dirty_dirs: Vec<PathBuf>,
     fsyncs: u64,
     _lock: FolderLock,
 }
 
 impl Writer {
-    /// A writer for this folder; `lock` is held as long as it lives.
+    /// Creates a writer that holds `lock` until it's dropped.
     pub fn new(dir: &Path, lock: FolderLock) -> Self {
         Writer {
             dir: dir.to_path_buf(),
@@ -58,7 +63,7 @@ impl Writer {
         }
     }
 
-    /// Carries out a batch. All its syncs are done when this returns; their number comes back.
+    /// Runs `steps`, including all of their syncs, and returns the number of file syncs it took.
     pub fn write_batch(&mut self, steps: Vec<Step>) -> Result<u64, ShellError> {
         let before = self.fsyncs;
         for step in steps {
@@ -126,14 +131,14 @@ impl Writer {
         }
     }
 
-    /// Keeps the first `len` bytes. A file that has no more stays as it is: `set_len` alone would fill it up with zeros,
-    /// and make one that is not there.
+    /// Shortens a file to `len` bytes. Unlike a plain `set_len`, this never extends it. A missing
+    /// file stays missing.
     fn truncate(&mut self, file: &FileName, path: &Path, len: u64) -> io::Result<()> {
         if !path.exists() {
             return Ok(());
         }
         if len < self.file(file)?.metadata()?.len() {
-            // Windows does not shorten a file through a handle that only appends.
+            // Windows can't truncate a file through an append-only handle.
             OpenOptions::new().write(true).open(path)?.set_len(len)?;
         }
         Ok(())
@@ -150,7 +155,7 @@ impl Writer {
             .map_err(|err| disk_error(path, &err))
     }
 
-    /// Does the syncs that are due, in the order in which they were asked for.
+    /// Runs the pending syncs in the order they were requested.
     fn run_syncs(&mut self) -> Result<(), ShellError> {
         self.flush_appends()?;
         for file in std::mem::take(&mut self.pending_syncs) {
@@ -171,8 +176,8 @@ impl Writer {
     }
 
     fn sync_appended(&mut self, file: &FileName) -> io::Result<()> {
-        // What a process that was killed had written is read by this one out of the kernel's memory,
-        // and is perhaps not on the disk yet.
+        // Sync the file even if we haven't written to it. A process that was killed may have left
+        // writes that are only in the page cache.
         match self.open.get(file) {
             Some(open) => open.sync_data(),
             None if self.path(file).exists() => self.file(file)?.sync_data(),
@@ -180,7 +185,8 @@ impl Writer {
         }
     }
 
-    /// Temporary file, fsync, rename: a crash leaves the old content or the new one.
+    /// Writes and syncs a temporary file, and renames it to `path`. A crash leaves either the old
+    /// contents or the new ones.
     fn replace_atomically(
         &mut self,
         file: &FileName,
@@ -197,7 +203,8 @@ impl Writer {
         new.sync_all()?;
         drop(new);
 
-        // An append to the old content's file would go nowhere. And not every file system of Windows replaces an open file.
+        // Close the old file, or later appends would go to it and be lost. Besides, some Windows
+        // file systems can't replace an open file.
         self.open.remove(file);
         fs::rename(&temporary, path)?;
         self.mark_parent_dirty(path);
@@ -206,7 +213,7 @@ impl Writer {
 
     fn remove(&mut self, file: &FileName, path: &Path) -> io::Result<()> {
         self.open.remove(file);
-        // A file that never reached the disk may have no folder there.
+        // If the file never reached the disk, its directory may not exist.
         if path.parent().is_some_and(Path::is_dir) {
             self.mark_parent_dirty(path);
         }
@@ -216,6 +223,7 @@ impl Writer {
         }
     }
 
+    /// Returns the handle for appending to `file`, which is opened or created on first use.
     fn file(&mut self, file: &FileName) -> io::Result<&File> {
         if !self.open.contains_key(file) {
             let path = self.path(file);

@@ -1,4 +1,8 @@
-//! Opening a node's data folder.
+//! Creates, locks and reads a node's data directory.
+//!
+//! Everything that's read here is also synced. A process that was killed can leave writes that are
+//! only in the page cache. The restarted node acts on what it reads, so a later power failure must
+//! not take that data away.
 
 use super::ShellError;
 use super::files::{TEMP_SUFFIX, Writer};
@@ -7,20 +11,21 @@ use std::fs::{self, File, TryLockError};
 use std::io;
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
-/// Held while a process uses the folder.
+/// A process keeps this file locked while it uses the directory.
 const LOCK_FILE: &str = "lock~";
-/// File systems such as ext4 keep this directory at the top of a volume, where only root can read it.
+/// File systems such as ext4 keep this directory at the top of a volume, where only root can read
+/// it.
 const LOST_AND_FOUND: &str = "lost+found";
 
-/// Keeps other processes out of a data folder, until it is dropped.
+/// Keeps other processes out of a data directory until it's dropped.
 #[derive(Debug)]
 pub struct FolderLock(File);
 
 impl FolderLock {
-    /// Locks a folder that exists.
+    /// Locks a directory, which must already exist.
     ///
     /// # Errors
-    /// [`ShellError::InUse`] if the folder is locked already.
+    /// Returns [`ShellError::InUse`] if it's already locked.
     pub fn take(data_dir: &Path) -> Result<FolderLock, ShellError> {
         let path = data_dir.join(LOCK_FILE);
         let open_error = |err: io::Error| ShellError::Open(path.clone(), err.to_string());
@@ -34,7 +39,8 @@ impl FolderLock {
 }
 
 impl Drop for FolderLock {
-    /// Closing the file is not enough: a process that another thread starts shares it until its `exec`, and would keep the lock.
+    /// Closing the file isn't enough. If another thread is spawning a process, the child shares the
+    /// file until its `exec`, and would keep it locked.
     fn drop(&mut self) {
         if let Err(err) = self.0.unlock() {
             eprintln!(
@@ -44,12 +50,13 @@ impl Drop for FolderLock {
     }
 }
 
-/// Makes a folder and those above it. Gives back the folders that have a new name in them, which a crash could undo.
+/// Creates `dir` and its missing parents. Returns the directories that gained an entry, which the
+/// caller has to sync.
 pub(super) fn create_all(dir: &Path) -> io::Result<Vec<PathBuf>> {
     if dir.is_dir() {
         return Ok(Vec::new());
     }
-    // Above `data` there is a folder too.
+    // A relative path such as `data` has a parent too, but doesn't name it.
     let dir = std::path::absolute(dir)?;
     let changed = dir
         .ancestors()
@@ -61,10 +68,10 @@ pub(super) fn create_all(dir: &Path) -> io::Result<Vec<PathBuf>> {
     Ok(changed)
 }
 
-/// Makes durable what a file holds, or which names a folder has.
+/// Makes a file's contents or a directory's entries durable.
 ///
 /// # Errors
-/// The path does not exist, or the disk has failed.
+/// Fails if the path can't be opened, or if the disk reports an error.
 pub fn sync_path(path: &Path) -> io::Result<()> {
     #[cfg(windows)]
     if path.is_dir() {
@@ -75,11 +82,12 @@ pub fn sync_path(path: &Path) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Windows does not promise that a folder can be flushed. Where it refuses, the names are as durable as the file system makes them.
+/// Flushes a directory if Windows supports that. Otherwise its entries are only as durable as the
+/// file system makes them.
 #[cfg(windows)]
 fn sync_windows_directory(path: &Path) -> io::Result<()> {
     use std::os::windows::fs::OpenOptionsExt;
-    /// Without this flag, Windows opens no folder.
+    /// Windows needs this flag to open a directory.
     const FILE_FLAG_BACKUP_SEMANTICS: u32 = 0x0200_0000;
     const ERROR_INVALID_FUNCTION: i32 = 1;
     const ERROR_ACCESS_DENIED: i32 = 5;
@@ -96,7 +104,7 @@ fn sync_windows_directory(path: &Path) -> io::Result<()> {
         })
 }
 
-/// The name by which a node knows a file in its data folder. It has `/` on every system.
+/// Returns the name that the node uses for `path`, with `/` as the separator on every system.
 fn file_name(data_dir: &Path, path: &Path) -> String {
     let relative = path.strip_prefix(data_dir).unwrap_or(path);
     relative.to_string_lossy().replace(MAIN_SEPARATOR, "/")
@@ -117,8 +125,8 @@ fn open_error(path: &Path) -> impl Fn(io::Error) -> ShellError {
     move |err| ShellError::Open(path.to_path_buf(), err.to_string())
 }
 
-/// The names of the files under `start`, which is the data directory or a directory inside it.
-/// These names are durable when it returns.
+/// Lists the files under `start` recursively, by their names relative to `data_dir`, and syncs each
+/// directory that it visits.
 pub(super) fn list(data_dir: &Path, start: &Path) -> Result<Vec<String>, ShellError> {
     let skipped = [LOCK_FILE, LOST_AND_FOUND].map(|name| data_dir.join(name));
     let mut names = Vec::new();
@@ -136,7 +144,7 @@ pub(super) fn list(data_dir: &Path, start: &Path) -> Result<Vec<String>, ShellEr
     Ok(names)
 }
 
-/// The contents of a file, which are durable when this returns. `None` if there's no such file.
+/// Reads and syncs a file. Returns `None` if it doesn't exist.
 fn read(path: &Path) -> Result<Option<Vec<u8>>, ShellError> {
     let content = match fs::read(path) {
         Err(err) if err.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -156,8 +164,7 @@ pub(super) fn read_named(data_dir: &Path, file: &str) -> Result<Option<Vec<u8>>,
     read(&path)
 }
 
-/// Removes a file that was written to replace another one. A crash came before the rename, so it
-/// never counted.
+/// Removes the temporary file of a replacement that crashed before its rename, if there is one.
 fn remove_temporary(path: &Path) -> Result<(), ShellError> {
     match fs::remove_file(path) {
         Err(err) if err.kind() == io::ErrorKind::NotFound => Ok(()),
@@ -168,9 +175,8 @@ fn remove_temporary(path: &Path) -> Result<(), ShellError> {
 /// Opens a data directory, and returns the contents of its files and the writer for them. If the
 /// node has `declared` its files, no other file is touched.
 ///
-/// All that it reads is durable when it returns. A process that was killed leaves writes in the kernel's memory, where
-/// this one finds them; a node acts on what it has read, and a power cut must not take that back. The exception is data
-/// whose fsync has failed since the machine booted: see [the module above](super).
+/// Everything that it returns is durable, unless an fsync of that data failed since the machine
+/// booted. The [shell's documentation](super) explains that exception.
 pub(super) fn open(
     data_dir: &Path,
     declared: Option<&[&str]>,

@@ -1,4 +1,4 @@
-//! What a handler reads and draws from while it runs.
+//! The shell's [`Env`]: an in-memory copy of the node's files, and a random number generator.
 
 use super::undeclared::Undeclared;
 use crate::driver::{DiskOp, Env, FileName};
@@ -7,7 +7,8 @@ use std::hash::{BuildHasher, RandomState};
 use std::ops::Range;
 use std::time::Duration;
 
-/// A node's files as its handlers see them, in memory: the disk's thread may be a batch behind.
+/// A node's files as its handlers see them. Reads can't go to the real files, which may not have
+/// the latest writes yet.
 pub(super) struct Image {
     files: BTreeMap<String, Vec<u8>>,
     /// `None` if `files` has every file in the data directory.
@@ -24,7 +25,7 @@ impl Image {
             files,
             undeclared: None,
             capacity,
-            // The standard library's own source of entropy: nothing secret is drawn from it.
+            // This seed is good enough, because nothing secret is generated from it.
             rng_state: RandomState::new().hash_one(0),
         }
     }
@@ -35,7 +36,7 @@ impl Image {
         self
     }
 
-    /// splitmix64.
+    /// Advances the SplitMix64 generator.
     fn next_random(&mut self) -> u64 {
         self.rng_state = self.rng_state.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mut z = self.rng_state;
@@ -44,7 +45,7 @@ impl Image {
         z ^ (z >> 31)
     }
 
-    /// A number below `n`, by the high half of a product: no modulo bias worth a loop.
+    /// Returns a number in `0..n` by multiplying and shifting. The bias is too small to matter.
     fn random_below(&mut self, n: u64) -> u64 {
         let wide = u128::from(self.next_random()) * u128::from(n);
         (wide >> 64) as u64

@@ -1,4 +1,8 @@
-//! The node, its effects in order, and the queue of those that wait for the disk.
+//! The state of a running node, and the code that calls its handlers.
+//!
+//! Nothing here is async. [`Machine::input`] runs a handler, and then executes or queues its
+//! effects (see `effects.rs`). If that leaves work for a background task, it sets a flag in
+//! [`Wakeups`], and the [`Shell`](super::Shell) wakes that task afterward.
 
 use super::ShellError;
 use super::answers::{End, SharedSlot, slot};
@@ -18,7 +22,8 @@ use tokio::time::Instant;
 
 pub(super) type InputOf<N> = Input<<N as Node>::Msg, <N as Node>::Timer, <N as Node>::Op>;
 
-/// Where messages to an address in this process go.
+/// A callback that receives the messages for an address in this process. See
+/// [`Shell::route`](super::Shell::route).
 pub type Route<N> = Box<dyn Fn(<N as Node>::Msg)>;
 
 /// See [`Shell::room`](super::Shell::room).
@@ -27,7 +32,7 @@ const MAX_APPENDED_BYTES: usize = 64 << 20;
 /// A disk that takes this long for one batch counts as hung.
 const HUNG_AFTER: Duration = Duration::from_secs(10);
 
-/// Which tasks a step has given work to.
+/// The tasks to wake after a step. Each flag matches a `Notify` in [`Inner`](super::Inner).
 #[derive(Default)]
 pub(super) struct Wakeups {
     pub clock: bool,
@@ -35,7 +40,7 @@ pub(super) struct Wakeups {
     pub settled: bool,
 }
 
-/// What became of an operation in the handler that took it.
+/// The state of an operation right after its `on_op` handler returned.
 pub(super) enum Outcome<N: Node> {
     Answered(N::Ret),
     Waits(OpId, SharedSlot<N::Ret>),
@@ -47,34 +52,44 @@ pub(super) struct Machine<N: Node> {
     pub(super) node: N,
     pub(super) booted: Instant,
     pub(super) image: Image,
+    /// False if there's no data directory, so that writes only change `image`.
     pub(super) durable: bool,
     /// See [`Shell::write_through`](super::Shell::write_through).
     pub(super) write_through: bool,
     pub(super) out: Output<N>,
-    /// From the first effect that waits for the disk to the last one asked for.
+
+    /// The effects that are waiting for the disk, in order.
     pub(super) queue: VecDeque<Effect<N::Msg, N::Ret>>,
     /// The bytes that were queued for appending since the disk started its last batch.
     pub(super) appended_bytes: usize,
-    /// Writes whose turn has come and that no batch has taken yet.
+    /// Buffered writes, which will start the next batch.
     pub(super) writes: Vec<Step>,
+    /// The total size of `writes`.
     pub(super) unsynced_bytes: usize,
+    /// Whether the disk is working on a batch.
     pub(super) in_batch: bool,
     /// When the disk started its last batch.
     pub(super) batch_started: Instant,
-    /// Inputs that the node gave itself; they have no turn inside the handler that made them.
+
+    /// Inputs that resulted from the node's own effects, such as its messages to itself. The clock
+    /// task delivers them, because handlers must not nest.
     pub(super) deferred: VecDeque<InputOf<N>>,
     pub(super) waiters: HashMap<OpId, SharedSlot<N::Ret>>,
     pub(super) next_op: u64,
-    /// The operation that a handler is being asked for, and its answer if it came at once.
+    /// The operation that [`Machine::ask`] is running right now.
     pub(super) current_op: Option<OpId>,
+    /// The response to `current_op`, if its first one was final. That doesn't need a slot.
     pub(super) immediate: Option<N::Ret>,
+    /// The slot of `current_op`, if it has responded and more responses may follow.
     pub(super) current_slot: Option<SharedSlot<N::Ret>>,
+
     pub(super) peers: Peers,
     pub(super) guard: Option<Guard<N>>,
     pub(super) routes: BTreeMap<Addr, Route<N>>,
     pub(super) timers: Timers<N::Timer>,
     pub(super) wakeups: Wakeups,
     pub(super) failed: Option<ShellError>,
+    /// Whether a graceful shutdown has started.
     pub(super) closing: bool,
     pub(super) fsyncs: u64,
 }
@@ -147,7 +162,7 @@ impl<N: Node> Machine<N> {
             return Ok(Outcome::Answered(ret));
         }
 
-        // A first answer of many has made a slot already.
+        // If the handler sent the first of several responses, there's already a slot.
         let shared = self.current_slot.take().unwrap_or_else(|| {
             let shared = slot();
             self.waiters.insert(id, Rc::clone(&shared));
@@ -159,15 +174,16 @@ impl<N: Node> Machine<N> {
         Ok(Outcome::Waits(id, shared))
     }
 
-    /// Runs one handler and what may run of its effects.
+    /// Runs the handler for `input`, and those of its effects that don't have to wait for the disk.
     pub fn input(&mut self, input: InputOf<N>) {
         if self.failed.is_some() {
             return;
         }
         if self.closing {
-            // Whoever waits in `shutdown` looks again whether all is done.
+            // Have `shutdown` check again whether we're idle.
             self.wakeups.settled = true;
-            // What the node told itself may still lead to an answer; others could go on for ever.
+            // The node's messages to itself may still lead to a response. We ignore all other
+            // inputs, because they could keep coming forever.
             if !matches!(&input, Input::Message(from, _) if *from == self.me) {
                 return;
             }
@@ -187,7 +203,7 @@ impl<N: Node> Machine<N> {
         }));
         match result {
             Ok(()) => self.apply_output(now),
-            // Half a step has been taken: what the node believes is no longer to be trusted.
+            // The handler stopped halfway, so we can't trust the node's state anymore.
             Err(panic) => self.fail(ShellError::Panicked(panic_message(&*panic))),
         }
     }
@@ -228,7 +244,8 @@ impl<N: Node> Machine<N> {
         is_hung && matches!(effect, Effect::Send { to, .. } if is_peer(to))
     }
 
-    /// Stops the node: nothing is handled and nothing leaves any more.
+    /// Stops the node for good, drops its queued effects, and fails every pending operation. Only
+    /// the first error is kept.
     pub fn fail(&mut self, err: ShellError) {
         if self.failed.is_some() {
             return;

@@ -1,44 +1,34 @@
-//! The tokio driver: one [`Node`] on real sockets, real files and a real clock.
+//! Runs a [`Node`] on tokio, with real sockets, files and clocks.
 //!
-//! **Idea.** One thread, no lock. The node stands in an `Rc<RefCell<…>>` and whoever has an input
-//! for it (a connection's task, a timer, a peer's frame) runs the handler right there and carries
-//! out its effects in order. An operation whose answer waits for no disk is answered before
-//! [`Shell::ask`] returns: no channel, no wake-up, no allocation but the node's own.
+//! [`Shell`] starts a node, passes operations to it, and stops it. To build a server around one,
+//! use [`program()`] for `main`, and [`listen`] and [`serve_clients`] for the connections.
 //!
-//! **Trade-offs.** A handler that takes long holds up everybody: the price of one atomic step at
-//! a time. More than one core is used only by the disk's thread.
+//! # Threads
 //!
-//! **How it works.** Effects run in order up to the first `sync`. From there on they wait in a
-//! queue while a thread of the disk writes and calls fsync; handlers go on running, and their
-//! effects queue up behind. When the fsync is done, *all* that queued up meanwhile goes to the
-//! disk as one batch: this is group commit, and nothing leaves before what it depends on is
-//! durable. A failed write, a failed fsync and a full disk stop the node; nothing is tried again.
-//! Once a batch has taken 10 s, new messages for other processes are dropped until it's done.
+//! The node lives on one thread, without a lock. A task that has an input for it calls the handler
+//! directly. If the response doesn't have to wait for the disk, [`Shell::ask`] returns it without a
+//! channel, a wakeup or an allocation of its own. The price is that a slow handler delays everyone.
+//! Only disk writes run on another thread.
 //!
-//! After a failed fsync, restarting the process is not enough. Linux can keep the unwritten data in
-//! its page cache and mark it as clean. The next process then reads it and syncs without an error, but
-//! a power cut loses it. The shell does not detect this: reboot the machine, or replace the node.
+//! # Durability
 //!
-//! | file | what is there |
-//! |---|---|
-//! | `mod.rs` | [`Shell`]: start a node, ask it, stop it |
-//! | `machine.rs` | the node, and one step of it |
-//! | `effects.rs` | effects in order, the queue behind a sync, batches |
-//! | `config.rs`, `error.rs` | [`ShellConfig`], [`ShellError`] |
-//! | `answers.rs` | [`Answers`]: what a client waits for |
-//! | `clock.rs` | pending timers |
-//! | `image.rs` | what handlers read: files in memory, randomness |
-//! | `folder.rs` | opening the data folder |
-//! | `undeclared.rs` | the files that a server didn't declare |
-//! | `files.rs` | the disk's thread: write, fsync, rename, merge |
-//! | `peers.rs` | frames to and from other nodes |
-//! | `accept.rs` | [`listen`], [`accept`]: connections as they come |
-//! | `strangers.rs` | [`ClusterMember`]: refusing the members of other clusters |
-//! | `clients.rs` | [`serve_clients`]: a task for each connection, up to a limit |
-//! | `program.rs` | [`program`]: what every server's `main` does |
+//! Effects run in order up to the first `sync`. The rest wait in a queue until the fsync is done,
+//! so nothing leaves the node before the data that it depends on is durable. Handlers keep running
+//! in the meantime, and the writes that they queue go to the disk together in the next batch. This
+//! is called *group commit*. Once a batch has taken 10 seconds, new messages to other processes are
+//! dropped until it's done.
 //!
-//! Architecture invariant: no handler ever runs inside another one, and no borrow of the machine
-//! is held over an `.await`.
+//! A failed write, a failed fsync or a full disk stops the node, without a retry. After a failed
+//! fsync, restarting the process isn't enough, because Linux can keep the unwritten data in its
+//! page cache and mark it as clean. The next process then reads and syncs it without an error, but
+//! a power failure loses it. The shell can't detect this, so reboot the machine or replace the
+//! node.
+
+// An input goes through `machine` (the handler), `effects` (the queue) and `files` (the disk), and
+// its results leave through `answers` or `peers`.
+//
+// Architecture invariant: a handler never runs inside another one, and the machine is never
+// borrowed across an `.await`.
 
 mod accept;
 mod answers;
@@ -76,9 +66,9 @@ use std::sync::Arc;
 use tokio::sync::Notify;
 use undeclared::Undeclared;
 
-/// One running node. Clones are handles to the same node.
+/// A handle to a running node. Clones refer to the same node.
 ///
-/// It lives on one thread: make it inside a [`tokio::task::LocalSet`].
+/// It spawns local tasks, so you have to create it inside a [`tokio::task::LocalSet`].
 pub struct Shell<N: Node> {
     inner: Rc<Inner<N>>,
 }
@@ -93,24 +83,24 @@ impl<N: Node> Clone for Shell<N> {
 
 struct Inner<N: Node> {
     machine: RefCell<Machine<N>>,
-    /// The earliest timer has changed, or the node sent itself a message.
+    /// Notified when the earliest deadline changes, or when an input is deferred.
     clock: Notify,
-    /// Something waits for the disk.
+    /// Notified when there may be a batch to write.
     disk: Notify,
-    /// A batch is done, or the node has stopped.
+    /// Notified when a batch finishes, the node stops, or a shutdown may be complete.
     settled: Notify,
 }
 
 impl<N: Node> Shell<N> {
-    /// Reads the disk, boots the node and starts its timers, its disk and its peers' connections.
+    /// Boots the node, and spawns the tasks for its timers, its disk and its peers.
     ///
     /// It loads every file under the data directory, except for those in `lost+found`.
     pub fn boot(config: ShellConfig, node: Arc<N::Config>) -> Result<Self, ShellError> {
         Self::boot_with(config, node, [])
     }
 
-    /// As [`Shell::boot`], with routes (see [`Shell::route`]) that what the node sends while it boots
-    /// takes already.
+    /// Like [`Shell::boot`], but installs [routes](Shell::route) first, so that they also get the
+    /// messages that the node sends while it boots.
     pub fn boot_with(
         config: ShellConfig,
         node: Arc<N::Config>,
@@ -167,24 +157,24 @@ impl<N: Node> Shell<N> {
         Ok(shell)
     }
 
-    /// From now on, what comes behind a write waits until the operating system has the write. It survives the end of this
-    /// process, and not that of the machine: only a `sync` is for that. Without this call, writes without a `sync` can stay
-    /// in the process for a while.
+    /// Makes the effects after a write wait until the operating system has that write. By default,
+    /// unsynced writes can stay buffered in the process.
     ///
-    /// The content of a replaced file still reaches the system with its `sync`.
+    /// The write then survives a crash of the process, but it still needs a `sync` to survive a
+    /// crash of the machine. Replacing or removing a file still only takes effect with its `sync`.
     pub fn write_through(&self) {
         self.inner.machine.borrow_mut().write_through = true;
     }
 
-    /// Skips the [`OpId`](crate::OpId)s below `first`. A shell counts from 0 at each start, while in the simulator no number is
-    /// used twice, not even by another node.
+    /// Skips the [`OpId`](crate::OpId)s below `first`. By default, a shell counts from 0 at each
+    /// start, whereas the simulator never reuses an ID, even across nodes.
     pub fn number_operations_from(&self, first: u64) {
         let mut machine = self.inner.machine.borrow_mut();
         machine.next_op = machine.next_op.max(first);
     }
 
-    /// Asks the node for `op`, now. If its answer waits for no disk and no other event, it is
-    /// here at once.
+    /// Runs the node's handler for `op` right away. Returns the response if it's ready, or else a
+    /// stream to wait on.
     pub fn ask(&self, op: N::Op) -> Result<Asked<N>, ShellError> {
         let asked = self.inner.machine.borrow_mut().ask(op)?;
         self.after_step();
@@ -194,7 +184,7 @@ impl<N: Node> Shell<N> {
         })
     }
 
-    /// Asks for `op` and waits for its first answer. Dropping the future cancels the operation.
+    /// Starts `op` and waits for its first response. Dropping the future cancels the operation.
     pub async fn call(&self, op: N::Op) -> Result<N::Ret, ShellError> {
         match self.ask(op)? {
             Asked::Answered(ret) => Ok(ret),
@@ -207,30 +197,32 @@ impl<N: Node> Shell<N> {
         self.input(Input::Message(from, msg));
     }
 
-    /// From now on messages to `to` are handed to `route` instead of a socket: a node, or a real
-    /// system's client, in this process. It runs inside the step, so it must only hand over (to a
-    /// channel, say), and call nothing of this shell.
+    /// Passes future messages for `to` to the callback `route` instead of a socket. Use it for
+    /// another node, or a real system's client, in this process.
+    ///
+    /// The callback runs while the node is borrowed, so it must not call this shell. Typically, it
+    /// puts the message into a channel.
     pub fn route(&self, to: Addr, route: impl Fn(N::Msg) + 'static) {
         let mut machine = self.inner.machine.borrow_mut();
         machine.routes.insert(to, Box::new(route));
     }
 
-    /// From now on `to` is reached at this socket (`host:port`), or not at all: for nodes that come
-    /// and go while this one runs.
+    /// Sets the `host:port` of the peer `to`, or removes the peer if `socket` is `None`. Use it
+    /// when the membership changes.
     pub fn reach(&self, to: Addr, socket: Option<&str>) {
         let mut machine = self.inner.machine.borrow_mut();
-        // A node that has stopped reaches nobody any more.
+        // A stopped node must not open new connections.
         if machine.failed.is_none() {
             machine.peers.reach(to, socket);
         }
     }
 
-    /// Takes messages from other nodes on this listener, until the node stops.
+    /// Receives messages of up to `max_frame` bytes from other nodes, until this node stops.
     pub async fn listen(&self, listener: tokio::net::TcpListener, max_frame: usize) {
         peers::accept(self.clone(), listener, max_frame).await;
     }
 
-    /// What the node shows now.
+    /// Returns the node's current [`Node::view`].
     pub fn view(&self) -> N::View {
         self.inner.machine.borrow().view()
     }
@@ -240,12 +232,13 @@ impl<N: Node> Shell<N> {
         read(&self.inner.machine.borrow().node)
     }
 
-    /// How many fsyncs of files the disk has done: with group commit fewer than were asked for.
+    /// Returns how many times a file was synced. Group commit can make that fewer than the node
+    /// asked for.
     pub fn fsyncs(&self) -> u64 {
         self.inner.machine.borrow().fsyncs
     }
 
-    /// Waits until the node has stopped, and says why.
+    /// Waits until the node has stopped, and returns the reason.
     pub async fn stopped(&self) -> ShellError {
         loop {
             let settled = self.inner.settled.notified();
@@ -256,7 +249,7 @@ impl<N: Node> Shell<N> {
         }
     }
 
-    /// Why the node has stopped, if it has.
+    /// Returns the reason why the node stopped, or `None` if it's still running.
     pub fn failure(&self) -> Option<ShellError> {
         self.inner.machine.borrow().failed.clone()
     }
@@ -276,8 +269,8 @@ impl<N: Node> Shell<N> {
         }
     }
 
-    /// Stops the node gracefully: takes no new input, finishes what waits for the disk, gives the
-    /// last answers. Returns why it had stopped before, if it had.
+    /// Stops the node gracefully. It rejects new input, finishes its queued writes, and sends the
+    /// responses that were waiting for them. If the node fails first, this returns that error.
     pub async fn shutdown(&self) -> Result<(), ShellError> {
         self.inner.machine.borrow_mut().closing = true;
         loop {
@@ -296,7 +289,7 @@ impl<N: Node> Shell<N> {
         }
     }
 
-    /// The client of `id` went away.
+    /// Tells the node that the client of `id` stopped waiting.
     fn cancel(&self, id: crate::OpId) {
         self.inner.machine.borrow_mut().forget(id);
         self.input(Input::Cancel(id));

@@ -7,7 +7,7 @@
 //! | hello | [`MAGIC`], then the sender's address (4), which is trusted | first |
 //! | message | a length (4), then that many bytes of postcard | |
 //! | status | [`STATUS`], then a [`ClusterNumber`] (9) | every [`TICK`], and on a change |
-//! | receipt | [`ACK`], back to the sender | every [`TICK`], as long as bytes keep arriving |
+//! | ack | [`ACK`], back to the sender | every [`TICK`], as long as bytes keep arriving |
 //!
 //! A message that's too long or doesn't decode ends the connection, with a line on standard error.
 //! If a peer's queue is full, we drop the message. A node has to cope with lost messages anyway,
@@ -31,7 +31,7 @@ use tokio::io::{AsyncRead, AsyncReadExt};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 const MAGIC: [u8; 4] = *b"ndw2";
-/// The hello of nodes up to release 0.5.0, which don't know about statuses and receipts.
+/// The hello of nodes up to release 0.5.0, which don't know about statuses and acks.
 const OLD_MAGIC: [u8; 4] = *b"ndw1";
 /// Takes the place of a message's length.
 const STATUS: u32 = u32::MAX;
@@ -39,15 +39,17 @@ const ACK: u8 = 0;
 const TICK: Duration = Duration::from_millis(250);
 /// Frames that have piled up are written together, up to about this many bytes.
 const BATCH_BYTES: usize = 64 << 10;
-/// Bytes of long frames that may wait for one peer. A longer frame waits alone.
+/// The limit on the total size of the long frames in one peer's queue. A frame that exceeds it by
+/// itself is only accepted if no other long frame is queued.
 const MAX_QUEUED_BYTES: usize = 32 << 20;
-/// A frame up to this length does not count against [`MAX_QUEUED_BYTES`], so that a heartbeat is not lost to a large transfer.
+/// Frames up to this size don't count toward [`MAX_QUEUED_BYTES`], so that a large transfer can't
+/// crowd out the heartbeats.
 const MAX_SHORT_FRAME_BYTES: usize = 4 << 10;
 
 /// The queues to the other nodes.
 pub(super) struct Peers {
     me: Addr,
-    /// Messages that may wait for one peer.
+    /// The number of messages that one peer's queue can hold.
     queue_capacity: usize,
     queues: BTreeMap<Addr, Peer>,
     /// What the connections tell the peers about this node's cluster.
@@ -57,11 +59,11 @@ pub(super) struct Peers {
 struct Peer {
     socket: String,
     queue: mpsc::Sender<Frame>,
-    /// What is left of [`MAX_QUEUED_BYTES`].
+    /// Has one permit for each unused byte of [`MAX_QUEUED_BYTES`].
     bytes: Arc<Semaphore>,
 }
 
-/// A frame, and the room that it takes while it waits.
+/// An encoded message, and its share of [`MAX_QUEUED_BYTES`], which is released on drop.
 type Frame = (Vec<u8>, OwnedSemaphorePermit);
 
 /// Starts a task for each peer that keeps a connection to it.
@@ -79,14 +81,14 @@ pub(super) fn connect_all(config: &ShellConfig) -> Peers {
 }
 
 impl Peers {
-    /// From now on `addr` is reached at this socket, or not at all.
+    /// Sets the socket of the peer `addr`, or removes the peer if `socket` is `None`.
     pub fn reach(&mut self, addr: Addr, socket: Option<&str>) {
         let known = self.queues.get(&addr).map(|peer| peer.socket.as_str());
         if addr == self.me || known == socket {
             return;
         }
 
-        // Its task ends when its queue is gone.
+        // Dropping the queue ends the task of the old connection.
         self.queues.remove(&addr);
         if let Some(socket) = socket {
             let (queue, frames) = mpsc::channel(self.queue_capacity);
@@ -109,7 +111,7 @@ impl Peers {
         }
     }
 
-    /// Queues a message; it is lost if the peer is unknown or its queue is full.
+    /// Queues a message, or drops it if the peer is unknown or its queue is full.
     pub fn send(&self, to: Addr, msg: &impl Data) {
         let Some(Peer { queue, bytes, .. }) = self.queues.get(&to) else {
             return;
@@ -135,7 +137,7 @@ impl Peers {
         }
     }
 
-    /// The peers learn this number before they get any further message.
+    /// Sets our cluster number, which the peers learn before they get another message.
     pub fn announce(&self, cluster: ClusterNumber) {
         self.cluster.set(cluster);
     }

@@ -1,4 +1,5 @@
-//! What every server's `main` does: read the options, listen, serve until the process is asked to stop.
+//! The parts of `main` that all servers share: parsing options, starting the runtime, handling
+//! signals, and choosing the exit code.
 
 use std::error::Error;
 use std::ffi::OsString;
@@ -7,14 +8,14 @@ use std::pin::Pin;
 use std::process::ExitCode;
 use std::str::FromStr;
 
-/// Ready when the process is asked to stop: by Ctrl-C, or by SIGTERM.
+/// A future that completes when the process receives Ctrl-C or SIGTERM.
 pub type Stop = Pin<Box<dyn Future<Output = ()>>>;
 
-/// Runs a server's program. `read` turns the options into what `serve` needs; `serve` runs until [`Stop`] is ready, on a
-/// runtime of one thread.
+/// Runs a server's `main`. `read` parses the command line, and its result goes to `serve`, which
+/// runs on a single-threaded runtime and should return once [`Stop`] completes.
 ///
-/// The exit code is 0 after a stop that was asked for and after `--help`, 1 if the server could not start or go on, and 2 for
-/// a wrong command line. What went wrong is printed to standard error, for a wrong command line with `usage`.
+/// The exit code is 0 after a clean stop or `--help`, 1 if the server failed, and 2 for an invalid
+/// command line. Errors go to standard error, followed by `usage` if the command line was invalid.
 pub fn program<A>(
     name: &str,
     usage: &str,
@@ -48,7 +49,7 @@ pub fn program<A>(
     }
 }
 
-/// The options of a command line, in order: `--data DIR` or `--data=DIR`.
+/// A parser for command-line options of the form `--data DIR` or `--data=DIR`.
 ///
 /// ```
 /// use node::shell::{BadOptions, Options};
@@ -75,17 +76,17 @@ pub struct Options {
     last: String,
 }
 
-/// Why a command line is not taken.
+/// The reason why a command line doesn't start the server.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BadOptions {
-    /// It asks for help.
+    /// The user passed `--help` or `-h`.
     Help,
-    /// It is wrong; the text says what.
+    /// The command line is invalid, as this message explains.
     Wrong(String),
 }
 
 impl Options {
-    /// The options in `args`; the program's own name is not among them.
+    /// Creates a parser for `args`, which must not include the program's name.
     pub fn of(args: impl IntoIterator<Item = impl Into<OsString>>) -> Options {
         Options {
             parser: lexopt::Parser::from_args(args.into_iter().map(Into::into)),
@@ -93,7 +94,7 @@ impl Options {
         }
     }
 
-    /// The next option's name, with its dashes; `None` behind the last one.
+    /// Returns the next option's name, including its dashes, or `None` after the last one.
     // Not an `Iterator`, which would make it easy to ignore the errors among its items.
     #[allow(clippy::should_implement_trait)]
     pub fn next(&mut self) -> Result<Option<String>, BadOptions> {
@@ -111,29 +112,30 @@ impl Options {
         Ok(Some(self.last.clone()))
     }
 
-    /// The value of the option that was read last.
+    /// Reads the value of the option that [`Options::next`] just returned.
     pub fn value(&mut self) -> Result<OsString, BadOptions> {
         self.parser.value().map_err(|_| self.needs("a value"))
     }
 
-    /// As [`Options::value`], for a text.
+    /// Reads the current option's value, which has to be UTF-8.
     pub fn text(&mut self) -> Result<String, BadOptions> {
         self.value()?
             .into_string()
             .map_err(|_| self.needs("valid UTF-8 text"))
     }
 
-    /// As [`Options::value`], for a value of type `T`; `wanted` says what that is.
+    /// Parses the current option's value. `wanted` describes a valid one for the error message.
     pub fn parse<T: FromStr>(&mut self, wanted: &str) -> Result<T, BadOptions> {
         self.text()?.parse().map_err(|_| self.needs(wanted))
     }
 
-    /// The option that was read last has another value than it needs.
+    /// Returns an error for an invalid value, such as "--threads needs a number" if `wanted` is "a
+    /// number".
     pub fn needs(&self, wanted: &str) -> BadOptions {
         BadOptions::Wrong(format!("{} needs {wanted}", self.last))
     }
 
-    /// The program has no option like the one that was read last.
+    /// Returns an error that says that the current option doesn't exist.
     pub fn unknown(&self) -> BadOptions {
         BadOptions::Wrong(format!("there is no option {}", self.last))
     }
@@ -164,7 +166,8 @@ impl fmt::Display for BadOptions {
 }
 impl Error for BadOptions {}
 
-/// From this call on the process does not end by itself on a signal, but the answer becomes ready.
+/// Installs signal handlers, so that SIGINT and SIGTERM complete the returned future instead of
+/// killing the process.
 #[cfg(unix)]
 pub fn asked_to_stop() -> std::io::Result<Stop> {
     use tokio::signal::unix::{SignalKind, signal};
@@ -178,7 +181,7 @@ pub fn asked_to_stop() -> std::io::Result<Stop> {
     }))
 }
 
-/// From this call on the process does not end by itself on Ctrl-C, but the answer becomes ready.
+/// Installs a handler, so that Ctrl-C completes the returned future instead of killing the process.
 #[cfg(windows)]
 pub fn asked_to_stop() -> std::io::Result<Stop> {
     let mut interrupt = tokio::signal::windows::ctrl_c()?;

@@ -27,13 +27,14 @@ pub enum ClusterNumber {
 
 /// A node whose cluster has a number. See [`Shell::refuse_strangers`].
 pub trait ClusterMember: Node {
-    /// What this member knows now. The shell asks after every step, so it has to be cheap.
+    /// Returns what this member knows about its cluster's number. The shell calls this after every
+    /// step, so it has to be cheap.
     fn cluster(&self) -> ClusterNumber;
 
     /// Whether the sender of `msg` acts as a leader, or tries to become one.
     fn wants_to_lead(msg: &Self::Msg) -> bool;
 
-    /// This member's own number, if it can't belong to the cluster that committed `other`.
+    /// Returns this member's own number if it can't belong to the cluster that committed `other`.
     fn conflict(&self, other: u64) -> Option<u64> {
         match self.cluster() {
             ClusterNumber::Committed(ours) if ours != other => Some(ours),
@@ -72,7 +73,8 @@ impl Stranger {
 
 impl<N: ClusterMember> Shell<N> {
     /// Makes the node ignore members of other clusters. It reports them on standard error, with the
-    /// name of its `program` and its `data` directory. Call this before any `.await` after the boot.
+    /// name of its `program` and its `data` directory. Call this before any `.await` after the
+    /// boot.
     pub fn refuse_strangers(&self, program: &'static str, data: Option<&Path>) {
         let machine = &mut *self.inner.machine.borrow_mut();
         machine.peers.announce(machine.node.cluster());

@@ -1,4 +1,4 @@
-//! [`Undeclared`]: the files in a data directory that a server didn't declare.
+//! Lazily loads the files in a data directory that a server didn't declare.
 //!
 //! Most of them belong to somebody else. But a server also runs a learner's code, which may keep
 //! its state under a name that the server can't know. If that file looked absent after a restart,
@@ -26,7 +26,7 @@ impl Undeclared {
         }
     }
 
-    /// The contents of a file that the node hasn't changed since it started.
+    /// Returns the contents of an undeclared file, unless the node has changed it since it started.
     pub fn read(&self, file: &str) -> Option<&[u8]> {
         let load = || {
             let content = or_stop(folder::read_named(&self.dir, file))?;
@@ -45,7 +45,8 @@ impl Undeclared {
         content
     }
 
-    /// The names that start with `prefix`, in no particular order. It doesn't read the files.
+    /// Returns the file names that start with `prefix`, in no particular order, without reading the
+    /// files.
     pub fn list(&self, prefix: &str) -> Vec<String> {
         let (subdir, _) = prefix.rsplit_once('/').unwrap_or_default();
         let start = self.dir.join(subdir);

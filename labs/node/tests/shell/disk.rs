@@ -146,7 +146,7 @@ fn a_shutdown_ends_although_peers_go_on_writing() {
     });
 }
 
-/// `/dev/null` can be read and not be synced.
+/// `/dev/null` can be read, but syncing it fails.
 #[cfg(target_os = "linux")]
 #[test]
 fn a_node_boots_from_nothing_that_a_power_cut_could_take_back() {
@@ -194,7 +194,7 @@ fn a_capacity_that_is_used_up_stops_the_node_as_a_full_disk() {
     });
 }
 
-/// `/dev/full` takes a write as a full disk does; `/dev/null` takes writes but cannot be synced.
+/// Writes to `/dev/full` fail as on a full disk. `/dev/null` accepts writes, but can't be synced.
 #[cfg(target_os = "linux")]
 #[test]
 fn a_full_disk_and_a_failed_sync_stop_the_node_and_no_answer_leaves() {

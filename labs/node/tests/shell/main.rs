@@ -10,17 +10,17 @@ mod toy;
 
 use tempfile::TempDir;
 
-/// A temporary folder, which is removed when this is dropped.
+/// Creates a temporary directory.
 fn folder() -> TempDir {
     TempDir::new().expect("a temporary folder can be made")
 }
 
-/// Runs a test on one thread, as a shell wants it.
+/// Runs a test in a `LocalSet`, which a shell needs.
 fn local(test: impl Future<Output = ()>) {
     run(test, false);
 }
 
-/// As [`local`], on a clock that jumps to the next timer when all tasks wait.
+/// Like [`local`], but the clock jumps to the next timer whenever all tasks are waiting.
 fn paused(test: impl Future<Output = ()>) {
     run(test, true);
 }

@@ -1,4 +1,4 @@
-//! A server's program: its options, its socket, its end.
+//! Tests a server's options, its listener and its shutdown.
 
 use crate::local;
 use node::shell::{BadOptions, Options, ShellError, accept, listen, serve_clients};

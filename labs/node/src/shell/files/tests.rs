@@ -1,7 +1,7 @@
 use super::*;
 use tempfile::TempDir;
 
-/// A writer in a folder of this test's own, which is gone when it is dropped.
+/// A writer in a temporary directory.
 struct Disk(TempDir, Writer);
 
 impl Disk {
@@ -12,7 +12,7 @@ impl Disk {
         Disk(dir, writer)
     }
 
-    /// Carries out these changes of one file, then its sync.
+    /// Applies `ops` to `file` and syncs it, in one batch.
     fn change(&mut self, file: &str, ops: impl IntoIterator<Item = DiskOp>) {
         let ops = ops.into_iter().map(|op| Step::Write(file.into(), op));
         let steps = ops.chain([Step::Sync(file.into())]).collect();

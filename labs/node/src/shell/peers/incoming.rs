@@ -1,4 +1,5 @@
-//! The connections from peers.
+//! The receiving side of the [peer protocol](super): reads frames, delivers their messages to the
+//! node, and sends acks.
 
 use super::{ACK, BATCH_BYTES, MAGIC, OLD_MAGIC, STATUS, TICK, read_status};
 use crate::shell::{ClusterNumber, Shell};
@@ -9,7 +10,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::tcp::{ReadHalf, WriteHalf};
 use tokio::net::{TcpListener, TcpStream};
 
-/// Connections from peers at one time.
+/// While this many connections are open, we stop accepting new ones.
 const MAX_CONNECTIONS: usize = 1024;
 /// If this many effects are waiting for the disk, we stop reading from peers.
 const MAX_QUEUED_EFFECTS: usize = 65_536;
@@ -68,7 +69,7 @@ struct Incoming<N: Node> {
     /// Whether it started with [`OLD_MAGIC`].
     is_old: bool,
     max_frame: usize,
-    /// Whether any bytes have arrived since the last receipt.
+    /// Whether any bytes have arrived since the last ack.
     has_read: Cell<bool>,
     /// Whether we've stopped reading because our disk is behind.
     is_waiting: Cell<bool>,

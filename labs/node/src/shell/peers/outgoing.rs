@@ -1,7 +1,7 @@
 //! The connection to one peer, and how it's replaced after an outage.
 //!
 //! TCP doubles the time between its retransmissions, so after an outage of 30 seconds, a connection
-//! may stay silent for another 30. When the peer's receipts stop, we therefore try a new connection
+//! may stay silent for another 30. When the peer's acks stop, we therefore try a new connection
 //! *next to* the old one, and switch if only the new one responds. A peer that's merely slow
 //! doesn't respond on either, so it keeps its connection and the frames in it.
 
@@ -20,16 +20,16 @@ use tokio::time::{MissedTickBehavior, interval, sleep, timeout};
 
 const MIN_BACKOFF: Duration = Duration::from_millis(20);
 pub(super) const MAX_BACKOFF: Duration = Duration::from_secs(1);
-/// After this long without a receipt, we try a new connection.
+/// After this long without an ack, we try a new connection.
 const ACK_TIMEOUT: Duration = Duration::from_secs(2);
 /// The limit for one attempt to connect. The system's own attempts would back off, too.
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
 /// How long a peer may take to respond to the hello.
 const HELLO_TIMEOUT: Duration = Duration::from_secs(4);
-/// A peer that doesn't send receipts gets a new connection if a write takes this long.
+/// A peer that doesn't send acks gets a new connection if a write takes this long.
 const WRITE_TIMEOUT: Duration = Duration::from_secs(10);
 
-/// The way from this node to one peer.
+/// The sending side of the protocol for one peer, across reconnections.
 pub(super) struct Link {
     pub me: Addr,
     pub socket: String,
@@ -61,6 +61,7 @@ impl Link {
         }
     }
 
+    /// Connects with the current protocol, or with the old one if the peer hangs up on it twice.
     async fn connect(&self) -> io::Result<Connection> {
         if let Some(connection) = self.greet().await? {
             return Ok(connection);
@@ -170,7 +171,8 @@ impl Link {
         }
     }
 
-    /// A new connection to the peer. Every receipt on the current one cancels this.
+    /// Waits for [`ACK_TIMEOUT`], and then opens a new connection. Every ack on the current
+    /// connection cancels this future.
     async fn replacement(&self) -> Connection {
         sleep(ACK_TIMEOUT).await;
         loop {
