@@ -27,18 +27,18 @@ fn main() -> io::Result<()> {
         pack(files.ok_or_else(|| io::Error::other("packed/workbook.tar is damaged"))?)?
     } else if is_release && root.join("tests/graded/catalogue.toml").is_file() {
         let names = archive::TOP.iter().chain(&archive::EDITOR_SETTINGS);
-        for name in names.map(|name| root.join(name)) {
+        for path in names.map(|name| root.join(name)) {
             // Cargo would build each time for the sake of a file that is not there.
-            if name.exists() {
-                println!("cargo::rerun-if-changed={}", name.display());
+            if path.exists() {
+                println!("cargo::rerun-if-changed={}", path.display());
             }
         }
         pack(archive::of_folder(root)?)?
     } else {
         Vec::new()
     };
-    let out = env::var_os("OUT_DIR").unwrap_or_default();
-    fs::write(Path::new(&out).join("workbook.tar"), workbook)
+    let out_dir = env::var_os("OUT_DIR").unwrap_or_default();
+    fs::write(Path::new(&out_dir).join("workbook.tar"), workbook)
 }
 
 fn pack(mut files: archive::Files) -> io::Result<Vec<u8>> {

@@ -6,8 +6,8 @@ use std::path::Path;
 use std::process::{Command, ExitCode};
 
 fn main() -> ExitCode {
-    let package = env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default();
-    let root = Path::new(&package).ancestors().nth(4);
+    let package_dir = env::var_os("CARGO_MANIFEST_DIR").unwrap_or_default();
+    let root = Path::new(&package_dir).ancestors().nth(4);
     let mut cargo = Command::new(env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     cargo
         .args(["run", "--quiet", "--profile", "runner", "--package", "lab"])
@@ -19,11 +19,11 @@ fn main() -> ExitCode {
         .env("CARGO_BUILD_BUILD_DIR", "{workspace-root}/target");
     // Keys and Ctrl-C are for the runner alone.
     #[cfg(unix)]
-    let ended: std::io::Result<std::process::ExitStatus> =
+    let result: std::io::Result<std::process::ExitStatus> =
         Err(std::os::unix::process::CommandExt::exec(&mut cargo));
     #[cfg(not(unix))]
-    let ended = cargo.status();
-    match ended {
+    let result = cargo.status();
+    match result {
         Ok(status) => {
             let code = status.code().and_then(|code| u8::try_from(code).ok());
             ExitCode::from(code.unwrap_or(3))

@@ -21,8 +21,8 @@ pub struct File {
 impl File {
     /// Writes the file and the folders above it.
     pub fn put(&self, path: &Path) -> io::Result<()> {
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder)?;
+        if let Some(dir) = path.parent() {
+            fs::create_dir_all(dir)?;
         }
         fs::write(path, &self.bytes)?;
         self.allow_to_run(path)
@@ -35,10 +35,10 @@ impl File {
         if !self.is_program {
             return Ok(());
         }
-        let mut rights = fs::metadata(path)?.permissions();
+        let mut permissions = fs::metadata(path)?.permissions();
         // Who may read it may run it.
-        rights.set_mode(rights.mode() | (rights.mode() & 0o444) >> 2);
-        fs::set_permissions(path, rights)
+        permissions.set_mode(permissions.mode() | (permissions.mode() & 0o444) >> 2);
+        fs::set_permissions(path, permissions)
     }
 
     #[cfg(not(unix))]
@@ -96,7 +96,7 @@ pub const EDITOR_SETTINGS: [&str; 4] = [
 pub const LABS_CONFIG: &str = "labs/.cargo/config.toml";
 
 /// Folders that tools leave behind.
-const LEFT_BEHIND: [&str; 4] = [
+const TOOL_DIRS: [&str; 4] = [
     "target",
     "node_modules",
     "__pycache__",
@@ -120,11 +120,11 @@ pub fn is_of_workbook(path: &str) -> bool {
         return true;
     }
     let mut rest = path;
-    while let Some((folder, name)) = rest.rsplit_once('/') {
-        if !is_kept(folder, name) {
+    while let Some((dir, name)) = rest.rsplit_once('/') {
+        if !is_included(dir, name) {
             return false;
         }
-        rest = folder;
+        rest = dir;
     }
     TOP.contains(&rest) && !is_hidden_test(Path::new(path))
 }
@@ -135,26 +135,26 @@ pub fn is_hidden_test(path: &Path) -> bool {
 }
 
 /// The files at some places below `root`. Links are not followed, and hidden names are left out.
-pub fn below(root: &Path, places: &[&str]) -> io::Result<Files> {
+pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
     let mut files = Files::new();
-    let mut open: Vec<String> = places.iter().map(ToString::to_string).collect();
-    while let Some(name) = open.pop() {
+    let mut pending: Vec<String> = paths.iter().map(ToString::to_string).collect();
+    while let Some(name) = pending.pop() {
         let path = root.join(&name);
-        let told =
+        let add_path =
             |error: io::Error| io::Error::new(error.kind(), format!("{}: {error}", path.display()));
-        let Ok(found) = fs::symlink_metadata(&path) else {
+        let Ok(metadata) = fs::symlink_metadata(&path) else {
             continue;
         };
-        if found.is_dir() {
-            for entry in fs::read_dir(&path).map_err(told)? {
-                let entry = entry.map_err(told)?.file_name();
+        if metadata.is_dir() {
+            for entry in fs::read_dir(&path).map_err(add_path)? {
+                let entry = entry.map_err(add_path)?.file_name();
                 // Each name of ours is UTF-8.
-                if let Some(entry) = entry.to_str().filter(|entry| is_kept(&name, entry)) {
-                    open.push(format!("{name}/{entry}"));
+                if let Some(entry) = entry.to_str().filter(|entry| is_included(&name, entry)) {
+                    pending.push(format!("{name}/{entry}"));
                 }
             }
-        } else if found.is_file() {
-            files.insert(name, file(&path).map_err(told)?);
+        } else if metadata.is_file() {
+            files.insert(name, file(&path).map_err(add_path)?);
         }
     }
     Ok(files)
@@ -168,26 +168,26 @@ pub fn file(path: &Path) -> io::Result<File> {
     })
 }
 
-fn is_kept(folder: &str, name: &str) -> bool {
+fn is_included(dir: &str, name: &str) -> bool {
     // `mdbook build book` writes `book/book`.
-    let is_built = folder == "book" && name == "book";
-    !is_built && !is_left_behind(Path::new(folder), name)
+    let is_built = dir == "book" && name == "book";
+    !is_built && !is_left_behind(Path::new(dir), name)
 }
 
 /// Whether an editor or another tool has made this entry of a folder.
-pub fn is_left_behind(folder: &Path, name: &str) -> bool {
+pub fn is_left_behind(dir: &Path, name: &str) -> bool {
     name.starts_with('.')
         || name.ends_with('~')
         || name.ends_with(".snap.new")
-        || LEFT_BEHIND.contains(&name)
-        || (name == "Cargo.lock" && folder.ends_with("tests/patterns"))
-        || (name == "Cargo.lock" && folder.ends_with("tests/proofs/comparisons"))
+        || TOOL_DIRS.contains(&name)
+        || (name == "Cargo.lock" && dir.ends_with("tests/patterns"))
+        || (name == "Cargo.lock" && dir.ends_with("tests/proofs/comparisons"))
 }
 
 #[cfg(unix)]
-fn is_program(file: &fs::Metadata) -> bool {
+fn is_program(metadata: &fs::Metadata) -> bool {
     use std::os::unix::fs::PermissionsExt;
-    file.permissions().mode() & 0o100 != 0
+    metadata.permissions().mode() & 0o100 != 0
 }
 
 #[cfg(not(unix))]
@@ -196,7 +196,7 @@ fn is_program(_: &fs::Metadata) -> bool {
 }
 
 /// The size in which tar counts.
-const BLOCK: usize = 512;
+const BLOCK_LEN: usize = 512;
 
 /// Packs `files`; an error names a path that is too long.
 pub fn write(files: &Files) -> io::Result<Vec<u8>> {
@@ -204,22 +204,22 @@ pub fn write(files: &Files) -> io::Result<Vec<u8>> {
     for (path, file) in files {
         archive.extend(header(path, file)?);
         archive.extend(&file.bytes);
-        archive.resize(archive.len().next_multiple_of(BLOCK), 0);
+        archive.resize(archive.len().next_multiple_of(BLOCK_LEN), 0);
     }
     // Two empty blocks end an archive.
-    archive.resize(archive.len() + 2 * BLOCK, 0);
+    archive.resize(archive.len() + 2 * BLOCK_LEN, 0);
     Ok(archive)
 }
 
-fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK]> {
+fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK_LEN]> {
     let slashes = path.match_indices('/');
     let splits = slashes.map(|(at, _)| (&path[..at], &path[at + 1..]));
-    let (folder, name) = std::iter::once(("", path))
+    let (dir, name) = std::iter::once(("", path))
         .chain(splits)
         .find(|(_, name)| name.len() <= 100)
-        .filter(|(folder, _)| folder.len() <= 155)
+        .filter(|(dir, _)| dir.len() <= 155)
         .ok_or_else(|| io::Error::other(format!("{path}: the path is too long for the archive")))?;
-    let mut header = [0; BLOCK];
+    let mut header = [0; BLOCK_LEN];
     let mut put = |at: usize, text: &str| {
         header[at..at + text.len()].copy_from_slice(text.as_bytes());
     };
@@ -240,7 +240,7 @@ fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK]> {
     put(148, "        ");
     put(156, "0");
     put(257, "ustar\x0000");
-    put(345, folder);
+    put(345, dir);
     let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
     header[148..155].copy_from_slice(format!("{sum:06o}\0").as_bytes());
     Ok(header)
@@ -249,17 +249,17 @@ fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK]> {
 /// Unpacks the files whose path is `wanted`; `None` if the archive is damaged.
 pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> {
     let mut files = Files::new();
-    while let Some((header, rest)) = archive.split_first_chunk::<BLOCK>() {
+    while let Some((header, rest)) = archive.split_first_chunk::<BLOCK_LEN>() {
         if header[0] == 0 {
             return Some(files);
         }
         let size = octal(&header[124..136])?;
         // Folders, and what `git archive` says of the commit, are of no use here.
         if header[156] == b'0' {
-            let (folder, name) = (text(&header[345..500])?, text(&header[..100])?);
-            let path = match folder {
+            let (dir, name) = (text(&header[345..500])?, text(&header[..100])?);
+            let path = match dir {
                 "" => name.to_string(),
-                folder => format!("{folder}/{name}"),
+                dir => format!("{dir}/{name}"),
             };
             if wanted(&path) {
                 let bytes = rest.get(..size)?.to_vec();
@@ -267,7 +267,7 @@ pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> 
                 files.insert(path, File { bytes, is_program });
             }
         }
-        archive = rest.get(size.next_multiple_of(BLOCK)..)?;
+        archive = rest.get(size.next_multiple_of(BLOCK_LEN)..)?;
     }
     None
 }
@@ -294,13 +294,19 @@ mod tests {
         let long = format!("{}/{}", "a".repeat(90), "b".repeat(90));
         let files = Files::from([
             ("empty".to_string(), file(0, false)),
-            ("tests/proofs/scripts/run.sh".to_string(), file(BLOCK, true)),
-            (long, file(BLOCK + 1, false)),
+            (
+                "tests/proofs/scripts/run.sh".to_string(),
+                file(BLOCK_LEN, true),
+            ),
+            (long, file(BLOCK_LEN + 1, false)),
         ]);
         let archive = write(&files).unwrap();
         assert_eq!(read(&archive, |_| true), Some(files.clone()));
-        assert_eq!(read(&archive[..archive.len() - 2 * BLOCK], |_| true), None);
-        assert_eq!(read(&archive[..BLOCK + 10], |_| true), None);
+        assert_eq!(
+            read(&archive[..archive.len() - 2 * BLOCK_LEN], |_| true),
+            None
+        );
+        assert_eq!(read(&archive[..BLOCK_LEN + 10], |_| true), None);
         let too_long = Files::from([("c".repeat(101), file(1, false))]);
         assert!(write(&too_long).is_err());
     }

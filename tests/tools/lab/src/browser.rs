@@ -12,7 +12,7 @@ pub fn opener() -> &'static str {
 }
 
 /// Returns whether the system's opener was started.
-pub fn open(address: &str) -> bool {
+pub fn open(url: &str) -> bool {
     let no_display = cfg!(target_os = "linux")
         && std::env::var_os("DISPLAY").is_none()
         && std::env::var_os("WAYLAND_DISPLAY").is_none();
@@ -21,7 +21,7 @@ pub fn open(address: &str) -> bool {
     }
     let mut command = Command::new(opener());
     command
-        .arg(address)
+        .arg(url)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null());

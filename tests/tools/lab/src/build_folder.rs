@@ -16,7 +16,7 @@ pub const PROFILE: &str = "runner";
 
 /// The folder for the workbook at `root`.
 pub fn of(root: &Path) -> PathBuf {
-    chosen(root).join("lab").join(key(root))
+    target_dir(root).join("lab").join(key(root))
 }
 
 /// The folder for all that the book and its pictures need. Cargo locks the folder that it builds in, so a learner's tests would
@@ -25,75 +25,81 @@ pub fn of_book(root: &Path) -> PathBuf {
     of(root).join("book")
 }
 
-/// The folders in `folder` that cargo has made for a `build.target` of the user's settings. Each is named after its platform.
-pub fn platforms(folder: &Path) -> Vec<PathBuf> {
+/// The folders in `dir` that cargo has made for a `build.target` of the user's settings. Each is named after its platform.
+pub fn platforms(dir: &Path) -> Vec<PathBuf> {
     // The runner's own subfolders have names of one word, or no profile's folder.
     let is_platform = |entry: &fs::DirEntry| {
         entry.file_name().to_string_lossy().contains('-') && entry.path().join(PROFILE).is_dir()
     };
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
-    entries.filter(is_platform).map(|it| it.path()).collect()
+    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
+    entries
+        .filter(is_platform)
+        .map(|entry| entry.path())
+        .collect()
 }
 
-/// Where cargo puts the programs that it builds in `folder`: `PLATFORM/PROFILE` if this program lies in such a folder, or `PROFILE`.
-pub fn programs(folder: &Path) -> PathBuf {
+/// Where cargo puts the programs that it builds in `dir`: `PLATFORM/PROFILE` if this program lies in such a folder, or `PROFILE`.
+pub fn programs(dir: &Path) -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let own_platform = program.ancestors().nth(2).and_then(Path::file_name);
-    platforms(folder)
+    platforms(dir)
         .into_iter()
         .find(|platform| platform.file_name() == own_platform)
-        .unwrap_or_else(|| folder.to_path_buf())
+        .unwrap_or_else(|| dir.to_path_buf())
         .join(PROFILE)
 }
 
 /// The name of the folder for the workbook at `root`.
 pub fn key(root: &Path) -> String {
-    let place = fs::canonicalize(root).unwrap_or_else(|_| root.to_path_buf());
+    let canonical = fs::canonicalize(root).unwrap_or_else(|_| root.to_path_buf());
     let mut hasher = DefaultHasher::new();
-    place.hash(&mut hasher);
+    canonical.hash(&mut hasher);
     format!("{:016x}", hasher.finish())
 }
 
 /// The user's target folder. The environment or a cargo config at any level can name it, so this program's own path tells it.
-fn chosen(root: &Path) -> PathBuf {
-    let named = std::env::var_os("CARGO_TARGET_DIR").map(PathBuf::from);
+fn target_dir(root: &Path) -> PathBuf {
+    let from_env = std::env::var_os("CARGO_TARGET_DIR").map(PathBuf::from);
     let program = std::env::current_exe().unwrap_or_default();
     // The program's folder is `PROFILE` or `PLATFORM/PROFILE`, in the folder that has the lock file.
-    let above = |lock: &str| {
+    let ancestor_with = |lock: &str| {
         program
             .ancestors()
             .skip(1)
             .take(3)
-            .find(|folder| folder.join(lock).is_file())
+            .find(|dir| dir.join(lock).is_file())
     };
-    let behind_the_door =
-        above(TURN).and_then(|folder| folder.ancestors().find(|it| it.ends_with("lab"))?.parent());
-    let target = behind_the_door.or_else(|| above(".cargo-lock")?.parent());
-    match (named, target) {
-        (Some(named), _) if named.is_absolute() => named,
-        (_, Some(target)) => target.to_path_buf(),
+    let from_our_lock = ancestor_with(LOCK_FILE).and_then(|dir| {
+        dir.ancestors()
+            .find(|parent| parent.ends_with("lab"))?
+            .parent()
+    });
+    let from_program = from_our_lock.or_else(|| ancestor_with(".cargo-lock")?.parent());
+    match (from_env, from_program) {
+        (Some(from_env), _) if from_env.is_absolute() => from_env,
+        (_, Some(from_program)) => from_program.to_path_buf(),
         _ => root.join("target"),
     }
 }
 
 /// The file that a command locks while it builds.
-const TURN: &str = "turn";
+const LOCK_FILE: &str = "turn";
 
 /// Records which workbook owns the folder, and removes the folders of workbooks that were moved or deleted.
-pub fn begin(folder: &Path, root: &Path) {
-    let others = folder.parent().and_then(|all| fs::read_dir(all).ok());
+pub fn begin(dir: &Path, root: &Path) {
+    let others = dir.parent().and_then(|parent| fs::read_dir(parent).ok());
     for other in others.into_iter().flatten().flatten() {
-        let place = fs::read_to_string(other.path().join(OWNER));
-        if place.is_ok_and(|place| !Path::new(&place).is_dir()) {
+        let owner = fs::read_to_string(other.path().join(OWNER_FILE));
+        if owner.is_ok_and(|owner| !Path::new(&owner).is_dir()) {
             // What stays costs space only.
             let _ = fs::remove_dir_all(other.path());
         }
     }
-    let _ = fs::write(folder.join(OWNER), root.display().to_string());
+    let _ = fs::write(dir.join(OWNER_FILE), root.display().to_string());
 }
 
 /// The file that names the workbook.
-const OWNER: &str = "workbook";
+const OWNER_FILE: &str = "workbook";
 
 /// The lock of a build folder. It is released when it is dropped, or when the process ends.
 pub struct BuildLock {
@@ -101,16 +107,16 @@ pub struct BuildLock {
 }
 
 /// Waits for the folder's lock, and prints which command holds it. Returns `None` if `cancel` is set first.
-pub fn lock(folder: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Error> {
-    let lock = open(folder)?;
-    let mut has_told = false;
+pub fn lock(dir: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Error> {
+    let lock = open_lock_file(dir)?;
+    let mut has_printed = false;
     let lock = loop {
         match lock.try_lock() {
             Ok(()) => break Some(lock),
             Err(TryLockError::WouldBlock) if cancel.load(Ordering::Relaxed) => return Ok(None),
             Err(TryLockError::WouldBlock) => {
-                if !std::mem::replace(&mut has_told, true) {
-                    eprintln!("waiting for {}, which is compiling …", holder(folder));
+                if !std::mem::replace(&mut has_printed, true) {
+                    eprintln!("waiting for {}, which is compiling …", holder(dir));
                 }
                 thread::sleep(Duration::from_millis(20));
             }
@@ -119,33 +125,33 @@ pub fn lock(folder: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Err
         }
     };
     // Only a person reads it.
-    let _ = fs::write(folder.join("builder"), own_name());
+    let _ = fs::write(dir.join("builder"), describe_this_command());
     Ok(Some(BuildLock { _lock: lock }))
 }
 
 /// Which other command is building there, if one is.
-pub fn builder(folder: &Path) -> Option<String> {
-    let lock = File::open(folder.join(TURN)).ok()?;
+pub fn builder(dir: &Path) -> Option<String> {
+    let lock = File::open(dir.join(LOCK_FILE)).ok()?;
     let is_taken = matches!(lock.try_lock(), Err(TryLockError::WouldBlock));
-    is_taken.then(|| holder(folder))
+    is_taken.then(|| holder(dir))
 }
 
-fn open(folder: &Path) -> Result<File, Error> {
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-    let path = folder.join(TURN);
+fn open_lock_file(dir: &Path) -> Result<File, Error> {
+    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+    let path = dir.join(LOCK_FILE);
     let mut options = File::options();
     options.create(true).truncate(false).write(true);
     options.open(&path).map_err(Error::file("open", &path))
 }
 
-fn own_name() -> String {
+fn describe_this_command() -> String {
     let words: Vec<String> = std::env::args().skip(1).collect();
     let line = format!("cargo lab {}", words.join(" "));
     format!("`{}` (process {})", line.trim_end(), std::process::id())
 }
 
-fn holder(folder: &Path) -> String {
-    let name = fs::read_to_string(folder.join("builder")).unwrap_or_default();
+fn holder(dir: &Path) -> String {
+    let name = fs::read_to_string(dir.join("builder")).unwrap_or_default();
     match name.is_empty() {
         true => "another `cargo lab`".to_string(),
         false => name,

@@ -39,22 +39,26 @@ impl Release {
 
     /// Derives the labs from the references, because the user may have worked in the clone's labs.
     pub fn without_list(mut files: Files) -> Result<Release, Error> {
-        let lab = |path: &String| {
+        let solved_lab = |path: &String| {
             let (lab, rest) = path.strip_prefix("solutions/")?.split_once('/')?;
             rest.starts_with("src/").then(|| lab.to_string())
         };
         // A course may have handed out a reference for another lab only.
         let is_graded = |lab: &String| files.contains_key(&format!("tests/graded/{lab}/lab.toml"));
-        let labs: BTreeSet<String> = files.keys().filter_map(lab).filter(is_graded).collect();
+        let labs: BTreeSet<String> = files
+            .keys()
+            .filter_map(solved_lab)
+            .filter(is_graded)
+            .collect();
         for lab in &labs {
-            let folder = format!("labs/{lab}/");
-            let own_tests = format!("{folder}tests/mine.rs");
-            let first = files.get(&format!("tests/graded/{lab}/mine.rs"));
-            let first = first.or_else(|| files.get(&own_tests)).cloned();
-            let skeleton = derive(&files, lab)?;
-            let stays = |inner: &str| GENERATED.contains(&inner);
-            files.retain(|path, _| path.strip_prefix(&folder).is_none_or(stays));
-            files.extend(first.map(|file| (own_tests, file)));
+            let dir = format!("labs/{lab}/");
+            let own_tests = format!("{dir}tests/mine.rs");
+            let starter_tests = files.get(&format!("tests/graded/{lab}/mine.rs"));
+            let starter_tests = starter_tests.or_else(|| files.get(&own_tests)).cloned();
+            let skeleton = derive_skeleton(&files, lab)?;
+            let is_generated = |relative: &str| GENERATED.contains(&relative);
+            files.retain(|path, _| path.strip_prefix(&dir).is_none_or(is_generated));
+            files.extend(starter_tests.map(|file| (own_tests, file)));
             files.extend(skeleton);
         }
         Ok(Release { files, labs })
@@ -69,14 +73,14 @@ impl Release {
     }
 }
 
-fn derive(files: &Files, lab: &str) -> Result<Files, Error> {
+fn derive_skeleton(files: &Files, lab: &str) -> Result<Files, Error> {
     let reference = format!("solutions/{lab}/");
     let mut skeleton = Files::new();
     for (path, file) in files {
-        let Some(inner) = path.strip_prefix(&reference) else {
+        let Some(relative) = path.strip_prefix(&reference) else {
             continue;
         };
-        if !inner.starts_with("src/") {
+        if !relative.starts_with("src/") {
             continue;
         }
         let mut file: File = file.clone();
@@ -92,7 +96,7 @@ fn derive(files: &Files, lab: &str) -> Result<Files, Error> {
             };
             file.bytes = derived.into_bytes();
         }
-        skeleton.insert(format!("labs/{lab}/{inner}"), file);
+        skeleton.insert(format!("labs/{lab}/{relative}"), file);
     }
     Ok(skeleton)
 }

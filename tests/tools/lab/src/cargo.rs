@@ -5,12 +5,12 @@ use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::Command;
 
-/// Makes cargo build everything in `folder`, whatever the environment or a config says.
-pub fn build_in(command: &mut Command, folder: &Path) {
+/// Makes cargo build everything in `dir`, whatever the environment or a config says.
+pub fn build_in(command: &mut Command, dir: &Path) {
     command
         .args(["--profile", PROFILE, "--target-dir"])
-        .arg(folder);
-    command.env("CARGO_BUILD_BUILD_DIR", folder);
+        .arg(dir);
+    command.env("CARGO_BUILD_BUILD_DIR", dir);
 }
 
 /// The cargo that started the runner. The variables in which it described the runner's own package are removed, and so are the
@@ -18,7 +18,7 @@ pub fn build_in(command: &mut Command, folder: &Path) {
 pub fn command() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     for (name, _) in std::env::vars_os() {
-        let own = name.to_str().is_some_and(|name| {
+        let is_unwanted = name.to_str().is_some_and(|name| {
             name.starts_with("CARGO_PKG_")
                 || name.starts_with("CARGO_MANIFEST_")
                 || name.starts_with("CARGO_BIN_")
@@ -27,7 +27,7 @@ pub fn command() -> Command {
                 || name == "CARGO_CRATE_NAME"
                 || name == "CARGO_PRIMARY_PACKAGE"
         });
-        if own {
+        if is_unwanted {
             command.env_remove(name);
         }
     }
@@ -54,20 +54,20 @@ pub fn with_progress(command: &mut Command) {
         .env("CARGO_TERM_PROGRESS_WIDTH", "100");
 }
 
-/// Reads cargo's standard error to its end, and calls `tell` with each step: `12 of 45: serde, toml`. A build that has nothing
+/// Reads cargo's standard error to its end, and calls `on_progress` with each step: `12 of 45: serde, toml`. A build that has nothing
 /// to do has no step. Returns what cargo printed, without the bars.
-pub fn follow(pipe: impl Read, mut tell: impl FnMut(&str)) -> String {
+pub fn follow(pipe: impl Read, mut on_progress: impl FnMut(&str)) -> String {
     let (mut log, mut is_compiling) = (String::new(), false);
     // Cargo ends each bar with a carriage return.
-    for piece in BufReader::new(pipe).split(b'\r').map_while(Result::ok) {
-        for line in String::from_utf8_lossy(&piece).lines() {
+    for chunk in BufReader::new(pipe).split(b'\r').map_while(Result::ok) {
+        for line in String::from_utf8_lossy(&chunk).lines() {
             let (status, rest) = line.trim().split_once(' ').unwrap_or_default();
             match (status, rest.split_once("] ")) {
                 ("Building", Some((_, step))) if is_compiling => {
-                    tell(&step.replacen('/', " of ", 1))
+                    on_progress(&step.replacen('/', " of ", 1))
                 }
                 ("Building" | "Fetch", Some(_)) => {}
-                ("Downloading" | "Downloaded", _) => tell("downloading crates"),
+                ("Downloading" | "Downloaded", _) => on_progress("downloading crates"),
                 _ if line.trim().is_empty() => {}
                 _ => {
                     is_compiling |= status == "Compiling";

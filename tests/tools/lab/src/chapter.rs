@@ -31,11 +31,11 @@ impl Chapter {
     /// Joins these pages of the workbook at `root`. A page that can't be read counts as empty.
     pub fn read(root: &Path, pages: &[String]) -> Chapter {
         let read = |page| fs::read_to_string(root.join(page)).unwrap_or_default();
-        Chapter::of(&Vec::from_iter(pages.iter().map(read)).join("\n"))
+        Chapter::new(&Vec::from_iter(pages.iter().map(read)).join("\n"))
     }
 
     /// The chapter with this Markdown.
-    pub fn of(text: &str) -> Chapter {
+    pub fn new(text: &str) -> Chapter {
         Chapter(style::visible(text))
     }
 
@@ -81,21 +81,23 @@ impl Chapter {
     /// The first section with such a heading. It ends at the next heading.
     fn section(&self, is_wanted: impl Fn(&str) -> bool) -> Option<(String, Vec<Block>)> {
         let fences = fences::all(&self.0);
-        let fence_at = |at| fences.iter().find(|fence| fence.place.contains(&at));
-        let mut lines = fences::lines(&self.0).map(|(place, line)| (place.start, line.trim_end()));
-        let mut prose = lines.by_ref().filter(|(at, _)| fence_at(*at).is_none());
+        let fence_at = |offset| fences.iter().find(|fence| fence.place.contains(&offset));
+        let mut lines = fences::lines(&self.0).map(|(range, line)| (range.start, line.trim_end()));
+        let mut prose = lines
+            .by_ref()
+            .filter(|(offset, _)| fence_at(*offset).is_none());
         let title = prose.find_map(|(_, line)| heading(line).filter(|text| is_wanted(text)))?;
         let mut blocks = Vec::new();
-        while let Some((at, line)) = lines.next() {
+        while let Some((offset, line)) = lines.next() {
             let text = line.trim().trim_start_matches(FULL_ONLY);
-            if let Some(fence) = fence_at(at).filter(|_| !text.starts_with("{{#")) {
-                if fence.code.contains(&at) {
+            if let Some(fence) = fence_at(offset).filter(|_| !text.starts_with("{{#")) {
+                if fence.code.contains(&offset) {
                     blocks.push(Block::Verbatim(line.to_string()));
                 }
             } else if text.starts_with("<!--") && !text.contains("-->") {
                 lines.find(|(_, line)| line.contains("-->"));
             } else if let Some(types) = text.strip_prefix("{{#types ") {
-                blocks.push(Block::Prose(place_of_types(types)));
+                blocks.push(Block::Prose(describe_types(types)));
             } else if let Some(task) = text.strip_prefix("{{#signature ") {
                 let file = learners_file(task.split(' ').next().unwrap_or(task));
                 blocks.push(Block::Verbatim(format!("(The code is in {file}.)")));
@@ -131,26 +133,26 @@ impl Task {
     }
 
     /// The heading and the text, broken at `width`.
-    pub fn shown(&self, width: usize) -> String {
+    pub fn render(&self, width: usize) -> String {
         let title = format!("\n  {}\n", paint(Color::Bold, &self.title));
-        let mut shown = wrap::lines(&title, width);
+        let mut rendered = wrap::lines(&title, width);
         for block in &self.blocks {
-            shown += &match block {
+            rendered += &match block {
                 Block::Prose(text) => wrap::lines(&format!("  {text}\n"), width),
                 Block::Verbatim(text) => format!("      {text}\n"),
                 Block::Gap => "\n".to_string(),
             };
         }
-        format!("{}\n", shown.trim_end())
+        format!("{}\n", rendered.trim_end())
     }
 
     /// The same as [`Task::shown`], but without the gaps between paragraphs if they would make it
     /// longer than `rows`.
-    pub fn shown_for(&self, width: usize, rows: usize) -> String {
-        let whole = self.shown(width);
-        match whole.lines().count() <= rows {
-            true => whole,
-            false => whole.replace("\n\n", "\n"),
+    pub fn render_within(&self, width: usize, rows: usize) -> String {
+        let text = self.render(width);
+        match text.lines().count() <= rows {
+            true => text,
+            false => text.replace("\n\n", "\n"),
         }
     }
 }
@@ -163,7 +165,7 @@ fn heading(line: &str) -> Option<&str> {
 }
 
 /// A terminal gets the place of the types in `{{#types FILE NAME…}}`, in the learner's own files.
-fn place_of_types(arguments: &str) -> String {
+fn describe_types(arguments: &str) -> String {
     let (file, names) = arguments.split_once(' ').unwrap_or_default();
     let file = learners_file(file);
     let names = names.trim_end_matches('}').split(' ');
@@ -221,29 +223,29 @@ mod tests {
 
     #[test]
     fn a_task_is_plain_text_without_its_folded_answer() {
-        let shown = Chapter(TEXT.into()).task("1.1").unwrap().shown(30);
-        let wanted = "\n  Task 1.1: add\n  Read the page, and write\n  `a[0] * b`.\n\n      \
+        let shown = Chapter(TEXT.into()).task("1.1").unwrap().render(30);
+        let expected = "\n  Task 1.1: add\n  Read the page, and write\n  `a[0] * b`.\n\n      \
             ## let sum = first + second + third;\n\n  1. One item.\n  2. Two.\n\n      \
             (See the book for this part.)\n";
-        assert_eq!(without_colors(&shown), wanted);
+        assert_eq!(without_colors(&shown), expected);
     }
 
     #[test]
     fn the_short_course_has_no_checkpoint_and_no_words_of_the_full_one() {
         let text = "### Task 1.1: add\nAdd.\n<span class=\"full-only\">Then\nwait.</span> Save.\n\n\
             > **Checkpoint** after\n> an hour.\n\n> A rule.\n";
-        let shown = |chapter: &Chapter| without_colors(&chapter.task("1.1").unwrap().shown(80));
+        let shown = |chapter: &Chapter| without_colors(&chapter.task("1.1").unwrap().render(80));
         let full = Chapter(text.into());
-        let wanted = "  Add. Then wait. Save.\n\n  Checkpoint after an hour.\n\n  A rule.\n";
-        assert!(shown(&full).ends_with(wanted), "{}", shown(&full));
-        let wanted = "\n  Task 1.1: add\n  Add. Save.\n\n  A rule.\n";
-        assert_eq!(shown(&full.short()), wanted);
+        let expected = "  Add. Then wait. Save.\n\n  Checkpoint after an hour.\n\n  A rule.\n";
+        assert!(shown(&full).ends_with(expected), "{}", shown(&full));
+        let expected = "\n  Task 1.1: add\n  Add. Save.\n\n  A rule.\n";
+        assert_eq!(shown(&full.short()), expected);
     }
 
     #[test]
     fn given_types_are_named_with_the_learners_file() {
         let text = "### Task 1.1: add\n{{#types ../../solutions/a/src/b.rs Key Row:key}}\n";
-        let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
+        let shown = Chapter(text.into()).task("1.1").unwrap().render(80);
         assert!(
             shown.ends_with("  Provided in labs/a/src/b.rs: Key, Row\n"),
             "{shown}"
@@ -253,7 +255,7 @@ mod tests {
     #[test]
     fn a_signature_is_replaced_by_the_learners_file() {
         let text = "### Task 1.1: add\n{{#signature ../../solutions/a/src/b.rs 1.1}}\n";
-        let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
+        let shown = Chapter(text.into()).task("1.1").unwrap().render(80);
         assert!(
             shown.ends_with(" (The code is in labs/a/src/b.rs.)\n"),
             "{shown}"
@@ -273,16 +275,16 @@ mod tests {
         let text = "~~~\n### Task 1.1: not this\n~~~\n### Task 1.1: add\r\n\
         Yours.<!-- design --> Press <KBD class=\"k\">i</KBD><!-- a > `b`\r\nc --> if 1 < 2 > 0:\n\
         `Vec<u8>`, <https://a.org>.\n<!--\nA note.\n-->\n| a<!-- b --> |\n~~~\n## <b>\n~~~\n";
-        let shown = Chapter(text.into()).task("1.1").unwrap().shown(80);
-        let wanted = "\n  Task 1.1: add\n  Yours. Press i if 1 < 2 > 0: `Vec<u8>`, <https://a.org>.\n      \
+        let shown = Chapter(text.into()).task("1.1").unwrap().render(80);
+        let expected = "\n  Task 1.1: add\n  Yours. Press i if 1 < 2 > 0: `Vec<u8>`, <https://a.org>.\n      \
         | a |\n      ## <b>\n";
-        assert_eq!(without_colors(&shown), wanted);
+        assert_eq!(without_colors(&shown), expected);
     }
 
     #[test]
     fn a_nested_list_stays_nested() {
         let page = "### Task 1.1: add\n\n1. Steps:\n   - add\n     them\n2. Done.\n";
-        let shown = Chapter(page.into()).task("1.1").unwrap().shown(80);
+        let shown = Chapter(page.into()).task("1.1").unwrap().render(80);
         assert!(
             shown.ends_with("  1. Steps:\n     - add them\n  2. Done.\n"),
             "{shown}"

@@ -19,11 +19,11 @@ pub struct CommandLine {
     pub words: Vec<String>,
     /// What follows `course`, which has options of its own.
     pub rest: Vec<OsString>,
-    options: Vec<GivenOption>,
+    options: Vec<ParsedOption>,
 }
 
 #[derive(Clone, Debug)]
-struct GivenOption {
+struct ParsedOption {
     name: String,
     /// Empty for a flag.
     value: OsString,
@@ -41,7 +41,7 @@ impl CommandLine {
             if word == "--" && !options_ended {
                 options_ended = true;
             } else if word.starts_with('-') && word != "-" && !options_ended {
-                options.extend(option(word, &mut arguments)?);
+                options.extend(parse_option(word, &mut arguments)?);
             } else {
                 words.push(word.to_string());
                 if words == ["course"] {
@@ -73,9 +73,9 @@ impl CommandLine {
         Ok(line)
     }
 
-    /// Makes a command's own type with `of`, and warns of each option that `of` did not read.
-    pub fn read<T>(&self, of: impl FnOnce(&Self) -> Result<T, Error>) -> Result<T, Error> {
-        let args = of(self)?;
+    /// Makes a command's own type with `parse`, and warns of each option that `parse` did not read.
+    pub fn read<T>(&self, parse: impl FnOnce(&Self) -> Result<T, Error>) -> Result<T, Error> {
+        let args = parse(self)?;
         let title = self.command.title();
         for option in self.options.iter().filter(|option| !option.was_read.get()) {
             let name = &option.name;
@@ -172,35 +172,35 @@ pub fn is_option(word: &OsStr) -> bool {
 fn utf8(argument: &OsStr) -> Result<&str, Error> {
     argument
         .to_str()
-        .ok_or_else(|| invalid(&format!("{argument:?} is not UTF-8")))
+        .ok_or_else(|| usage_error(&format!("{argument:?} is not UTF-8")))
 }
 
-fn invalid(why: &str) -> Error {
+fn usage_error(problem: &str) -> Error {
     Error::Usage(format!(
-        "{why}; `cargo lab --help` lists the commands and options"
+        "{problem}; `cargo lab --help` lists the commands and options"
     ))
 }
 
 /// Reads one long option, with its value, or a group of short flags such as `-hy`.
-fn option(
+fn parse_option(
     word: &str,
     rest: &mut impl Iterator<Item = OsString>,
-) -> Result<Vec<GivenOption>, Error> {
-    let given = |name: &str, value| GivenOption {
+) -> Result<Vec<ParsedOption>, Error> {
+    let new_option = |name: &str, value| ParsedOption {
         name: name.to_string(),
         value,
         was_read: Cell::new(false),
     };
     let Some(long) = word.strip_prefix("--") else {
         let short = |letter| match letter {
-            'h' => Ok(given("help", OsString::new())),
-            'V' => Ok(given("version", OsString::new())),
-            'y' => Ok(given("yes", OsString::new())),
-            _ => Err(invalid(&format!("there is no option -{letter}"))),
+            'h' => Ok(new_option("help", OsString::new())),
+            'V' => Ok(new_option("version", OsString::new())),
+            'y' => Ok(new_option("yes", OsString::new())),
+            _ => Err(usage_error(&format!("there is no option -{letter}"))),
         };
         return word.chars().skip(1).map(short).collect();
     };
-    let (name, attached) = match long.split_once('=') {
+    let (name, inline_value) = match long.split_once('=') {
         Some((name, value)) => (name, Some(OsString::from(value))),
         None => (long, None),
     };
@@ -209,29 +209,31 @@ fn option(
         .flat_map(|command| command.options)
         .chain(&COMMON);
     if !known.clone().any(|(other, _)| *other == name) {
-        let unknown = invalid(&format!("there is no option --{name}"));
+        let unknown = usage_error(&format!("there is no option --{name}"));
         let similar = suggestion(name, known.map(|(other, _)| format!("--{other}")));
         return Err(Error::Usage(format!("{unknown}{similar}")));
     }
     let takes_value = WITH_VALUE.iter().any(|(other, _)| *other == name);
-    let value = match attached {
-        Some(_) if !takes_value => return Err(invalid(&format!("--{name} doesn't take a value"))),
+    let value = match inline_value {
+        Some(_) if !takes_value => {
+            return Err(usage_error(&format!("--{name} doesn't take a value")));
+        }
         Some(value) => value,
         None if takes_value => rest
             .next()
             .filter(|value| !is_option(value))
-            .ok_or_else(|| invalid(&format!("--{name} needs a value")))?,
+            .ok_or_else(|| usage_error(&format!("--{name} needs a value")))?,
         None => OsString::new(),
     };
     let text = value.to_string_lossy();
     match name {
-        "port" if text.parse::<u16>().is_err() => Err(invalid(&format!(
+        "port" if text.parse::<u16>().is_err() => Err(usage_error(&format!(
             "--port takes a number up to 65535, not `{text}`"
         ))),
         "seed" | "seeds" | "at" | "from" | "without" if text.parse::<u64>().is_err() => Err(
-            invalid(&format!("--{name} takes a whole number, not `{text}`")),
+            usage_error(&format!("--{name} takes a whole number, not `{text}`")),
         ),
-        _ => Ok(vec![given(name, value)]),
+        _ => Ok(vec![new_option(name, value)]),
     }
 }
 

@@ -19,7 +19,7 @@ pub enum Program {
 
 impl Program {
     /// The folder of its package in `tests/tools`.
-    pub fn folder(self) -> &'static str {
+    pub fn dir(self) -> &'static str {
         match self {
             Program::FrontDoor => "lab",
             Program::Learn => "learn",
@@ -54,22 +54,22 @@ pub const COMMON: [(&str, &str); 3] = [
     ("version", "show the workbook's release"),
 ];
 
-type Meaning = (&'static str, &'static str);
-const PORT: Meaning = ("port", "the first port to try for the book (default: 4173)");
-const NO_OPEN: Meaning = ("no-open", "print the address without opening a browser");
-const SEEDS: Meaning = ("seeds", "run each random test with N seeds");
-const SEED: Meaning = ("seed", "run each random test with this seed only");
-const KEEP: Meaning = (
+type OptionHelp = (&'static str, &'static str);
+const PORT: OptionHelp = ("port", "the first port to try for the book (default: 4173)");
+const NO_OPEN: OptionHelp = ("no-open", "print the address without opening a browser");
+const SEEDS: OptionHelp = ("seeds", "run each random test with N seeds");
+const SEED: OptionHelp = ("seed", "run each random test with this seed only");
+const KEEP: OptionHelp = (
     "keep",
     "inject only these of the seed's faults, as printed by a failure",
 );
-const SCHEDULE: Meaning = ("schedule", "run the events in this file");
-const YES: Meaning = ("yes", "don't ask before giving away unfinished stages");
-const TASK: Meaning = (
+const SCHEDULE: OptionHelp = ("schedule", "run the events in this file");
+const YES: OptionHelp = ("yes", "don't ask before giving away unfinished stages");
+const TASK: OptionHelp = (
     "task",
     "only this task; a bare 2.3 can also mean all of stage 2",
 );
-const STAGES: Meaning = ("stages", "only these stages");
+const STAGES: OptionHelp = ("stages", "only these stages");
 
 /// In the order of the help.
 pub static COMMANDS: &[Command] = &[

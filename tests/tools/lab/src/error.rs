@@ -13,13 +13,13 @@ pub const NOT_GREEN: u8 = 1;
 pub const ENVIRONMENT: u8 = 3;
 
 /// The exit code of a command that ran tests or checks.
-pub fn code(good: bool) -> u8 {
-    if good { GOOD } else { NOT_GREEN }
+pub fn code(passed: bool) -> u8 {
+    if passed { GOOD } else { NOT_GREEN }
 }
 
 /// Prints a command's error, if it has one, and returns what `main` returns.
-pub fn exit_code(done: Result<u8, Error>) -> ExitCode {
-    ExitCode::from(done.unwrap_or_else(|error| {
+pub fn exit_code(result: Result<u8, Error>) -> ExitCode {
+    ExitCode::from(result.unwrap_or_else(|error| {
         if !matches!(error, Error::Interrupted) {
             eprintln!("error: {error}");
         }
@@ -103,10 +103,10 @@ fn advice(source: &io::Error, path: &Path) -> &'static str {
             "Close the program that has the file open, or check that you have write permission. Then try again"
         }
         io::ErrorKind::PermissionDenied => "Check who owns the file (`ls -l`), then try again",
-        io::ErrorKind::NotFound if has_part(path, &["labs"]) => {
+        io::ErrorKind::NotFound if has_component(path, &["labs"]) => {
             "Run `cargo lab reset LAB` to restore a lab's files"
         }
-        io::ErrorKind::NotFound if has_part(path, &["tests", "solutions", "book"]) => {
+        io::ErrorKind::NotFound if has_component(path, &["tests", "solutions", "book"]) => {
             "It's part of the workbook, so restore it from git or from a fresh download"
         }
         io::ErrorKind::NotFound => "Check the spelling, and that you're in the right directory",
@@ -114,7 +114,7 @@ fn advice(source: &io::Error, path: &Path) -> &'static str {
     }
 }
 
-fn has_part(path: &Path, names: &[&str]) -> bool {
+fn has_component(path: &Path, names: &[&str]) -> bool {
     path.iter()
         .any(|part| names.iter().any(|name| part == *name))
 }

@@ -19,27 +19,30 @@ pub fn lines(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
 }
 
 pub fn all(text: &str) -> Vec<Fence<'_>> {
-    let mut found = Vec::new();
-    let mut lines = lines(text).map(|(place, line)| (place, line.trim()));
-    while let Some((first, line)) = lines.next() {
+    let mut fences = Vec::new();
+    let mut lines = lines(text).map(|(range, line)| (range, line.trim()));
+    while let Some((opening, line)) = lines.next() {
         let language = line.trim_start_matches(['`', '~']);
-        let mark = &line[..line.len() - language.len()];
-        if mark.len() < 3 || language.contains('`') {
+        let delimiter = &line[..line.len() - language.len()];
+        if delimiter.len() < 3 || language.contains('`') {
             continue;
         }
-        let last = lines.find(|(_, it)| it.starts_with(mark) && it.ends_with(mark));
-        let last = last.map_or(text.len()..text.len(), |(place, _)| place);
-        found.push(Fence {
+        let closing =
+            lines.find(|(_, line)| line.starts_with(delimiter) && line.ends_with(delimiter));
+        let closing = closing.map_or(text.len()..text.len(), |(place, _)| place);
+        fences.push(Fence {
             language: language.trim(),
-            place: first.start..last.end,
-            code: first.end..last.start,
+            place: opening.start..closing.end,
+            code: opening.end..closing.start,
         });
     }
-    found
+    fences
 }
 
 pub fn diffs(text: &str) -> impl Iterator<Item = Fence<'_>> {
-    all(text).into_iter().filter(|it| it.language == "diff")
+    all(text)
+        .into_iter()
+        .filter(|fence| fence.language == "diff")
 }
 
 #[cfg(test)]
@@ -49,7 +52,7 @@ mod tests {
         let text = "```a``` b\n~~~ diff \r\n```\r\n~~~~\r\n````md\n```diff\n```\n````\n```\nopen";
         let blocks = super::all(text).into_iter();
         assert_eq!(
-            Vec::from_iter(blocks.map(|it| (it.language, &text[it.code]))),
+            Vec::from_iter(blocks.map(|fence| (fence.language, &text[fence.code]))),
             [("diff", "```\r\n"), ("md", "```diff\n```\n"), ("", "open")]
         );
     }

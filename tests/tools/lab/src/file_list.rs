@@ -34,7 +34,7 @@ pub fn of(files: &Files) -> Hashes {
 fn is_listed(path: &str) -> bool {
     match path.splitn(3, '/').collect::<Vec<_>>()[..] {
         ["labs", ".cargo" | "node" | "servers" | "services", _] => true,
-        ["labs", _, inner] => GENERATED.contains(&inner),
+        ["labs", _, path_in_lab] => GENERATED.contains(&path_in_lab),
         _ => path != LIST,
     }
 }

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// `std` cannot ask for the width of the terminal, and few terminals are narrower than this.
-const NARROW: usize = 80;
+const ASSUMED_COLUMNS: usize = 80;
 
 /// What's left of 24 rows between the position and the progress of the build.
 const TASK_ROWS: usize = 18;
@@ -32,42 +32,44 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
             true => show_position(root, None, None),
             false => show_position(root, Position::current(root), address.as_deref()),
         }
-    } else if let Some(position) = chosen_start(root, line) {
+    } else if let Some(position) = goto_target(root, line) {
         show_position(root, Some(position), None);
     }
-    let opened = address
+    let opened_address = address
         .filter(|address| !line.flag("no-open") && style::interactive() && browser::open(address));
-    let what = match line.command.program {
+    let description = match line.command.program {
         Program::Learn => "cargo lab and the simulator".to_string(),
         _ => format!("the program for `{}`", line.command.name),
     };
     // On standard error, because standard output may be a report.
-    eprintln!("  building  {what}; it'll start right away next time");
-    let redraws = style::can_redraw_errors();
+    eprintln!("  building  {description}; it'll start right away next time");
+    let can_redraw = style::can_redraw_errors();
     let built = build.run(|step| {
         if let Some(page) = &page {
-            page.set_progress(&format!("Building {what}, and then the book: {step}"));
+            page.set_progress(&format!(
+                "Building {description}, and then the book: {step}"
+            ));
         }
-        if redraws {
+        if can_redraw {
             eprint!("\r            {step:60.60}");
         }
     });
-    if redraws {
+    if can_redraw {
         eprint!("\r{:72}\r", "");
     }
     let mut command = Command::new(built?);
-    command.envs(opened.map(|address| (OPENED, address)));
+    command.envs(opened_address.map(|address| (OPENED, address)));
     Ok(command)
 }
 
-fn is_new(root: &Path) -> bool {
+fn is_new_learner(root: &Path) -> bool {
     !root.join(".lab/progress.json").exists()
 }
 
 /// The stage at which `goto LAB` starts a new learner.
-fn chosen_start(root: &Path, line: &CommandLine) -> Option<Position> {
+fn goto_target(root: &Path, line: &CommandLine) -> Option<Position> {
     match line.words.as_slice() {
-        [lab] if line.command.name == "goto" && is_new(root) => Position::of(root, lab, 1),
+        [lab] if line.command.name == "goto" && is_new_learner(root) => Position::of(root, lab, 1),
         _ => None,
     }
 }
@@ -84,10 +86,10 @@ fn show_position(root: &Path, position: Option<Position>, address: Option<&str>)
             position.lab, position.stage
         );
         // A new learner can begin while the runner is built.
-        if is_new(root)
+        if is_new_learner(root)
             && let Some(task) = Chapter::read(root, &[position.chapter()]).task("1.1")
         {
-            text += &format!("{}\n", task.shown_for(NARROW, TASK_ROWS));
+            text += &format!("{}\n", task.render_within(ASSUMED_COLUMNS, TASK_ROWS));
         }
     }
     style::put(&text);

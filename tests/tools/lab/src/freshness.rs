@@ -29,24 +29,24 @@ pub struct Part {
 
 impl Part {
     /// The simulator and `labs/node` of the workbook at `root`.
-    pub fn kit(root: &Path) -> Part {
+    pub fn simulator(root: &Path) -> Part {
         let all = [("node", "labs/node/src"), ("sim", "tests/sim/src")];
-        let there = all.iter().filter(|(_, path)| root.join(path).is_dir());
+        let existing = all.iter().filter(|(_, path)| root.join(path).is_dir());
         Part {
             name: "kit".into(),
-            paths: there.clone().map(|(_, path)| root.join(path)).collect(),
-            packages: there.map(|(name, _)| name.to_string()).collect(),
+            paths: existing.clone().map(|(_, path)| root.join(path)).collect(),
+            packages: existing.map(|(name, _)| name.to_string()).collect(),
             is_own_tests: false,
         }
     }
 
-    /// Everything that a lab's tests are compiled from: `package` in `folder`, on the kit of the workbook at `root`.
-    pub fn all_of(root: &Path, lab: &str, package: &str, folder: &Path) -> Vec<Part> {
-        let kit = Part::kit(root);
+    /// Everything that a lab's tests are compiled from: `package` in `dir`, on the kit of the workbook at `root`.
+    pub fn all_of(root: &Path, lab: &str, package: &str, dir: &Path) -> Vec<Part> {
+        let simulator = Part::simulator(root);
         let graded = root.join("tests/graded").join(lab);
         let world = Part::world(root, lab, &graded);
-        let below = world.as_ref().unwrap_or(&kit);
-        let own = [folder.join("src"), graded];
+        let dependencies = world.as_ref().unwrap_or(&simulator);
+        let own_paths = [dir.join("src"), graded];
         let part = |name: String, paths: Vec<PathBuf>, is_own_tests| Part {
             name,
             paths,
@@ -54,9 +54,13 @@ impl Part {
             is_own_tests,
         };
         let mut parts = vec![
-            kit.clone(),
+            simulator.clone(),
             // Of two programs that were linked at odd times cargo cannot tell which one is older: what uses the kit follows it.
-            part(package.into(), [&below.paths[..], &own].concat(), false),
+            part(
+                package.into(),
+                [&dependencies.paths[..], &own_paths].concat(),
+                false,
+            ),
             part(
                 format!("{package}-mine"),
                 vec![root.join("labs").join(lab).join("tests")],
@@ -72,7 +76,7 @@ impl Part {
         let own = [graded.join("world/src"), root.join("labs/services/src")];
         own[0].is_dir().then(|| Part {
             name: format!("{lab}-world"),
-            paths: [&Part::kit(root).paths[..], &own].concat(),
+            paths: [&Part::simulator(root).paths[..], &own].concat(),
             packages: vec![format!("{lab}-world"), "services".into()],
             is_own_tests: false,
         })
@@ -91,46 +95,46 @@ struct Source {
 struct Hashes {
     content: u64,
     /// The hash of the path with its links resolved. Cargo keeps watching the file that a link led to before.
-    place: u64,
+    real_path: u64,
 }
 
 /// A file with more bytes than this is identified by its length and time, not by its content.
-const LARGE: u64 = 64 << 20;
+const MAX_HASHED_BYTES: u64 = 64 << 20;
 
 /// Hashes a part's sources, or says why they cannot be compiled.
-fn look(part: &Part) -> Result<Snapshot, String> {
-    let mut seen = BTreeMap::new();
+fn take_snapshot(part: &Part) -> Result<Snapshot, String> {
+    let mut snapshot = BTreeMap::new();
     for (name, path) in files(&part.paths) {
-        let Ok(file) = fs::metadata(&path) else {
+        let Ok(metadata) = fs::metadata(&path) else {
             // A link that leads nowhere.
             continue;
         };
-        if !file.is_file() {
+        if !metadata.is_file() {
             return Err(format!(
                 "{} is a pipe or a device, not a regular file: remove it",
                 path.display()
             ));
         }
         let mut content = DefaultHasher::new();
-        match file.len() > LARGE {
-            true => (time_of(&file), file.len()).hash(&mut content),
+        match metadata.len() > MAX_HASHED_BYTES {
+            true => (mtime(&metadata), metadata.len()).hash(&mut content),
             // The compiler will say that it cannot be read.
-            false => read_into(&path, &mut content).unwrap_or_default(),
+            false => hash_contents(&path, &mut content).unwrap_or_default(),
         }
-        let mut place = DefaultHasher::new();
-        fs::canonicalize(&path).ok().hash(&mut place);
-        let (content, place, time) = (content.finish(), place.finish(), time_of(&file));
-        let hashes = Hashes { content, place };
-        seen.insert(format!("{name:?}"), Source { hashes, time });
+        let mut real_path = DefaultHasher::new();
+        fs::canonicalize(&path).ok().hash(&mut real_path);
+        let (content, real_path, time) = (content.finish(), real_path.finish(), mtime(&metadata));
+        let hashes = Hashes { content, real_path };
+        snapshot.insert(format!("{name:?}"), Source { hashes, time });
     }
-    Ok(Snapshot(seen))
+    Ok(Snapshot(snapshot))
 }
 
 /// The content that every program of a package is compiled from, as one number.
 pub fn content_hash(parts: &[Part]) -> Option<u64> {
     let mut hasher = DefaultHasher::new();
     for part in parts.iter().filter(|part| !part.is_own_tests) {
-        for (name, source) in look(part).ok()?.0 {
+        for (name, source) in take_snapshot(part).ok()?.0 {
             (name, source.hashes.content).hash(&mut hasher);
         }
     }
@@ -138,20 +142,24 @@ pub fn content_hash(parts: &[Part]) -> Option<u64> {
 }
 
 /// The names, times and sizes of the files below `paths`, as one number. It reads no file.
-pub fn times(paths: &[PathBuf]) -> u64 {
+pub fn metadata_hash(paths: &[PathBuf]) -> u64 {
     let mut hasher = DefaultHasher::new();
     for (_, path) in files(paths) {
-        let file = fs::metadata(&path).ok();
-        (path, file.map(|file| (time_of(&file), file.len()))).hash(&mut hasher);
+        let metadata = fs::metadata(&path).ok();
+        (
+            path,
+            metadata.map(|metadata| (mtime(&metadata), metadata.len())),
+        )
+            .hash(&mut hasher);
     }
     hasher.finish()
 }
 
-fn time_of(file: &Metadata) -> Option<SystemTime> {
-    file.modified().ok()
+fn mtime(metadata: &Metadata) -> Option<SystemTime> {
+    metadata.modified().ok()
 }
 
-fn read_into(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
+fn hash_contents(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
     let mut file = File::open(path)?;
     let mut bytes = vec![0; 1 << 16];
     loop {
@@ -165,26 +173,26 @@ fn read_into(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
 /// The files below `paths`, sorted by name, without hidden files and Markdown.
 fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
     let mut files = Vec::new();
-    let mut open: Vec<(PathBuf, PathBuf)> = Vec::new();
+    let mut pending: Vec<(PathBuf, PathBuf)> = Vec::new();
     let named = |(number, path): (usize, &PathBuf)| (number.to_string().into(), path.clone());
-    open.extend(paths.iter().enumerate().map(named));
-    let mut entered = Vec::new();
-    while let Some((name, path)) = open.pop() {
+    pending.extend(paths.iter().enumerate().map(named));
+    let mut visited = Vec::new();
+    while let Some((name, path)) = pending.pop() {
         if !path.is_dir() {
             files.push((name, path));
             continue;
         }
         // A link may lead to a folder above it.
-        let place = fs::canonicalize(&path).unwrap_or_default();
-        if entered.contains(&place) {
+        let real_path = fs::canonicalize(&path).unwrap_or_default();
+        if visited.contains(&real_path) {
             continue;
         }
-        entered.push(place);
+        visited.push(real_path);
         for entry in fs::read_dir(&path).into_iter().flatten().flatten() {
             let file = entry.file_name();
             let text = file.to_string_lossy();
             if !text.starts_with('.') && !text.ends_with(".md") {
-                open.push((name.join(&file), entry.path()));
+                pending.push((name.join(&file), entry.path()));
             }
         }
     }
@@ -202,82 +210,88 @@ struct Record {
 }
 
 impl Record {
-    fn read(folder: &Path, part: &Part) -> Record {
-        let file = folder.join("built-from").join(&part.name);
+    fn read(dir: &Path, part: &Part) -> Record {
+        let file = dir.join("built-from").join(&part.name);
         let text = fs::read_to_string(&file).unwrap_or_default();
-        let entry = |line: &str| {
+        let parse_line = |line: &str| {
             let mut words = line.splitn(3, ' ');
             let mut number = || words.next()?.parse().ok();
-            let (content, place) = (number()?, number()?);
-            Some((words.next()?.to_string(), Hashes { content, place }))
+            let (content, real_path) = (number()?, number()?);
+            Some((words.next()?.to_string(), Hashes { content, real_path }))
         };
         Record {
-            hashes: text.lines().map(entry).collect(),
-            written: fs::metadata(&file).ok().as_ref().and_then(time_of),
+            hashes: text.lines().map(parse_line).collect(),
+            written: fs::metadata(&file).ok().as_ref().and_then(mtime),
             file,
         }
     }
 
     /// For each file that has changed, the time by which cargo judges it. `None` is older than every time.
-    fn changed(&self, seen: &Snapshot) -> Vec<Option<SystemTime>> {
+    fn mtimes_of_changed(&self, snapshot: &Snapshot) -> Vec<Option<SystemTime>> {
         let Some(recorded) = &self.hashes else {
             return vec![None];
         };
         let time = |(name, now): (&String, &Source)| {
             let before = recorded.get(name).filter(|before| **before != now.hashes)?;
-            Some(now.time.filter(|_| before.place == now.hashes.place))
+            Some(
+                now.time
+                    .filter(|_| before.real_path == now.hashes.real_path),
+            )
         };
-        seen.0.iter().filter_map(time).collect()
+        snapshot.0.iter().filter_map(time).collect()
     }
 
-    fn write(self, seen: Snapshot) -> Result<(), Error> {
+    fn write(self, snapshot: Snapshot) -> Result<(), Error> {
         let mut all = self.hashes.unwrap_or_default();
         all.extend(
-            seen.0
+            snapshot
+                .0
                 .into_iter()
                 .map(|(name, source)| (name, source.hashes)),
         );
         let lines = all
             .iter()
-            .map(|(name, it)| format!("{} {} {name}\n", it.content, it.place));
-        let folder = self.file.parent().unwrap_or(&self.file);
-        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+            .map(|(name, hashes)| format!("{} {} {name}\n", hashes.content, hashes.real_path));
+        let dir = self.file.parent().unwrap_or(&self.file);
+        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         fs::write(&self.file, lines.collect::<String>()).map_err(Error::file("write", &self.file))
     }
 }
 
-/// Call this before a build of the workspace `manifest` in `folder`. It makes sure that cargo compiles each part whose content has
+/// Call this before a build of the workspace `manifest` in `dir`. It makes sure that cargo compiles each part whose content has
 /// changed. The inner error says why the sources cannot be built.
-pub fn before(folder: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), String>, Error> {
-    forget_the_future(folder);
+pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), String>, Error> {
+    reset_future_mtimes(dir);
     for part in parts {
-        let (record, seen) = match look(part) {
-            Ok(seen) => (Record::read(folder, part), seen),
-            Err(why) => return Ok(Err(why)),
+        let (record, snapshot) = match take_snapshot(part) {
+            Ok(snapshot) => (Record::read(dir, part), snapshot),
+            Err(reason) => return Ok(Err(reason)),
         };
         let is_missed = record
-            .changed(&seen)
+            .mtimes_of_changed(&snapshot)
             .iter()
             .any(|time| *time <= record.written);
-        if is_missed && let Err(why) = clean(folder, manifest, part) {
-            return Ok(Err(why));
+        if is_missed && let Err(reason) = clean(dir, manifest, part) {
+            return Ok(Err(reason));
         }
         // The record last: a runner that is stopped between the two cleans again.
-        record.write(seen)?;
+        record.write(snapshot)?;
     }
     Ok(Ok(()))
 }
 
 /// Call this after the build. Cargo notices a file that was saved meanwhile, unless the file's time is old or has whole seconds only.
-pub fn after(folder: &Path, parts: &[Part]) -> Result<(), Error> {
+pub fn after(dir: &Path, parts: &[Part]) -> Result<(), Error> {
     for part in parts {
-        let record = Record::read(folder, part);
+        let record = Record::read(dir, part);
         let is_noticed = |time: &Option<SystemTime>| {
             let since = time.and_then(|time| time.duration_since(SystemTime::UNIX_EPOCH).ok());
             *time > record.written && since.is_some_and(|since| since.subsec_nanos() > 0)
         };
-        match look(part) {
-            Ok(seen) if record.changed(&seen).iter().all(is_noticed) => record.write(seen)?,
+        match take_snapshot(part) {
+            Ok(snapshot) if record.mtimes_of_changed(&snapshot).iter().all(is_noticed) => {
+                record.write(snapshot)?
+            }
             // Cargo may have compiled either version. With this record, the next build cleans the part.
             _ => fs::write(&record.file, "unknown").map_err(Error::file("write", &record.file))?,
         }
@@ -288,23 +302,23 @@ pub fn after(folder: &Path, parts: &[Part]) -> Result<(), Error> {
 /// The standard mark of a directory whose files can be rebuilt (<https://bford.info/cachedir/>).
 const CACHE_TAG: &str = "Signature: 8a477f597d28d172789f06886806bc55\n";
 
-fn clean(folder: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
+fn clean(dir: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
     // Cargo only cleans a directory with this mark, and it only marks the directories that it creates itself.
-    let tag = folder.join("CACHEDIR.TAG");
+    let tag = dir.join("CACHEDIR.TAG");
     fs::write(&tag, CACHE_TAG).map_err(|error| Error::file("write", &tag)(error).to_string())?;
     let mut command = cargo::command();
     command.args(["clean", "--manifest-path"]).arg(manifest);
     command.args(part.packages.iter().flat_map(|name| ["--package", name]));
     // `cargo clean` overlooks what was built for the `build.target` of the user's settings, unless an option names it.
-    for platform in build_folder::platforms(folder) {
+    for platform in build_folder::platforms(dir) {
         command.arg("--target").args(platform.file_name());
     }
-    cargo::build_in(&mut command, folder);
+    cargo::build_in(&mut command, dir);
     match command.output() {
-        Ok(done) if done.status.success() => Ok(()),
-        Ok(done) => Err(format!(
+        Ok(output) if output.status.success() => Ok(()),
+        Ok(output) => Err(format!(
             "`cargo clean` failed: {}",
-            String::from_utf8_lossy(&done.stderr).trim()
+            String::from_utf8_lossy(&output.stderr).trim()
         )),
         Err(error) => Err(format!(
             "cannot start cargo ({error}): install Rust from https://rustup.rs"
@@ -312,27 +326,27 @@ fn clean(folder: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
     }
 }
 
-fn entries(folder: &Path) -> Vec<PathBuf> {
-    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+fn entries(dir: &Path) -> Vec<PathBuf> {
+    let entries = fs::read_dir(dir).into_iter().flatten().flatten();
     entries.map(|entry| entry.path()).collect()
 }
 
 /// Resets modification times that lie in the future. After the clock was set back, cargo would otherwise rebuild everything each
 /// time.
-fn forget_the_future(folder: &Path) {
+fn reset_future_mtimes(dir: &Path) {
     let now = SystemTime::now();
-    let is_ahead = |path: &PathBuf| {
+    let is_in_future = |path: &PathBuf| {
         let time = fs::metadata(path).and_then(|file| file.modified());
         time.is_ok_and(|time| time > now + Duration::from_secs(2))
     };
-    if !entries(&folder.join("built-from")).iter().any(is_ahead) {
+    if !entries(&dir.join("built-from")).iter().any(is_in_future) {
         return;
     }
-    let mut open = entries(folder);
-    while let Some(path) = open.pop() {
+    let mut pending = entries(dir);
+    while let Some(path) = pending.pop() {
         if path.is_dir() {
-            open.extend(entries(&path));
-        } else if is_ahead(&path) {
+            pending.extend(entries(&path));
+        } else if is_in_future(&path) {
             // One that cannot be written to is built again each time.
             let file = File::options().append(true).open(&path);
             let _ = file.and_then(|file| file.set_modified(now));

@@ -3,7 +3,7 @@
 use crate::command_line::{CommandLine, without_comment};
 use crate::commands::{self, Program};
 use crate::error::{Error, GOOD};
-use crate::installed::Carried;
+use crate::installed::EmbeddedRelease;
 use crate::program::Build;
 use crate::{
     build_folder, bundle, first_screen, new, new_system, next_handout, notes, root, style,
@@ -12,28 +12,28 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Answers the command line, or hands it over. An installed `lab` has a `carried` release. Returns the exit code.
-pub fn run(arguments: &[OsString], carried: Option<Carried>) -> Result<u8, Error> {
+/// Answers the command line, or hands it over. An installed `lab` has a `embedded` release. Returns the exit code.
+pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<u8, Error> {
     if cfg!(windows) {
         // An old console prints escape codes as text until a program enables them, which `std` cannot do.
         style::set_colorless();
     }
-    let mut command = match (CommandLine::parse(arguments.to_vec()), carried) {
-        (Ok(line), _) if is_own(&line) => return answer(&line, carried),
-        (Ok(line), Some(carried)) if line.command.program == Program::Update => {
-            updater(&line, carried)?
+    let mut command = match (CommandLine::parse(arguments.to_vec()), embedded) {
+        (Ok(line), _) if is_own(&line) => return answer(&line, embedded),
+        (Ok(line), Some(embedded)) if line.command.program == Program::Update => {
+            updater(&line, embedded)?
         }
         // Hand over even a line that this program cannot parse, because the other release may know it.
-        (line, Some(carried)) => match root::around()? {
-            Some(root) if !carried.is_release_of(&root) => other_release(&root),
-            root => program(&line?, &root.ok_or_else(root::no_workbook)?, None)?,
+        (line, Some(embedded)) => match root::around()? {
+            Some(root) if !embedded.is_release_of(&root) => other_release(&root),
+            root => program_for(&line?, &root.ok_or_else(root::no_workbook)?, None)?,
         },
         (line, None) => {
             let line = line?;
             if let Some(command) = next_handout::delegated(&line)? {
                 return hand_over(command);
             }
-            program(&line, &root::find()?, root::of_cargo())?
+            program_for(&line, &root::find()?, root::from_cargo())?
         }
     };
     command.args(without_comment(arguments.to_vec()));
@@ -41,17 +41,21 @@ pub fn run(arguments: &[OsString], carried: Option<Carried>) -> Result<u8, Error
 }
 
 /// The program for this line, built if necessary. Its sources are in `workspace`, or else in the workbook at `root`.
-fn program(line: &CommandLine, root: &Path, workspace: Option<PathBuf>) -> Result<Command, Error> {
+fn program_for(
+    line: &CommandLine,
+    root: &Path,
+    workspace: Option<PathBuf>,
+) -> Result<Command, Error> {
     let workspace = workspace.as_deref().unwrap_or(root);
-    built(
+    ensure_built(
         &Build::new(line.command.program, workspace, workspace),
         line,
         root,
     )
 }
 
-fn built(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
-    match build.finished() {
+fn ensure_built(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
+    match build.cached_executable() {
         Some(file) => Ok(Command::new(file)),
         None => first_screen::while_building(build, line, root),
     }
@@ -59,15 +63,15 @@ fn built(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Erro
 
 /// The updater of the carried release. It is built in the old workbook's build folder, where the updated workbook finds the
 /// crates again.
-fn updater(line: &CommandLine, carried: Carried) -> Result<Command, Error> {
+fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Error> {
     line.at_most(1)?;
     let root = match line.word(0) {
-        Some(folder) => root::named(Path::new(&folder))?,
+        Some(dir) => root::named(Path::new(&dir))?,
         None => root::around()?.ok_or_else(root::no_workbook)?,
     };
     let release = build_folder::of(&root).join("release");
-    carried.unpack(&release)?;
-    let mut command = built(&Build::new(Program::Update, &release, &root), line, &root)?;
+    embedded.unpack(&release)?;
+    let mut command = ensure_built(&Build::new(Program::Update, &release, &root), line, &root)?;
     command.env(bundle::UNPACKED, release);
     Ok(command)
 }
@@ -110,7 +114,7 @@ pub fn is_own(line: &CommandLine) -> bool {
 }
 
 /// Answers `--help`, `help`, `--version`, `new` or `new-system`.
-pub fn answer(line: &CommandLine, carried: Option<Carried>) -> Result<u8, Error> {
+pub fn answer(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<u8, Error> {
     if line.command.name == "help" {
         let named = line.word(0).and_then(|name| commands::find(&name));
         style::put(&named.unwrap_or(&commands::COMMANDS[0]).help());
@@ -119,9 +123,9 @@ pub fn answer(line: &CommandLine, carried: Option<Carried>) -> Result<u8, Error>
     } else if line.flag("version") {
         style::put(concat!("workbook ", env!("CARGO_PKG_VERSION"), "\n"));
     } else if line.command.name == "new-system" {
-        new_system::command(line, carried)?;
+        new_system::command(line, embedded)?;
     } else {
-        new::command(line, carried)?;
+        new::command(line, embedded)?;
     }
     Ok(GOOD)
 }

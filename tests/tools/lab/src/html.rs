@@ -14,7 +14,7 @@ pub fn strip(text: &str) -> String {
     while let Some((before, tag)) = rest.split_once('<') {
         plain.push_str(before);
         let name = tag.split([' ', '>']).next().unwrap_or(tag);
-        let is_tag = name.starts_with(|it: char| it.is_ascii_alphabetic() || "/!".contains(it));
+        let is_tag = name.starts_with(|c: char| c.is_ascii_alphabetic() || "/!".contains(c));
         let is_text = name.contains([':', '@']) || plain.matches('`').count() % 2 == 1;
         rest = tag;
         match tag.split_once(if tag.starts_with("!--") { "-->" } else { ">" }) {

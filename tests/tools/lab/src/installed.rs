@@ -9,9 +9,9 @@ use std::path::Path;
 
 /// A whole workbook as a tar archive.
 #[derive(Clone, Copy)]
-pub struct Carried(pub &'static [u8]);
+pub struct EmbeddedRelease(pub &'static [u8]);
 
-impl Carried {
+impl EmbeddedRelease {
     pub fn files(self) -> Result<Files, Error> {
         archive::read(self.0, |_| true).ok_or_else(|| {
             Error::Environment(
@@ -22,30 +22,30 @@ impl Carried {
 
     /// Whether the workbook at `root` has this release. Between releases it has no list, so the runner's sources are compared.
     pub fn is_release_of(self, root: &Path) -> bool {
-        let compared = match root.join(LIST).is_file() {
+        let prefix = match root.join(LIST).is_file() {
             true => LIST,
             false => "tests/tools/",
         };
         let is_same = |(path, file): (String, archive::File)| {
             fs::read(root.join(path)).is_ok_and(|bytes| bytes == file.bytes)
         };
-        archive::read(self.0, |path| path.starts_with(compared))
+        archive::read(self.0, |path| path.starts_with(prefix))
             .is_some_and(|files| files.into_iter().all(is_same))
     }
 
-    /// Writes the files into `folder`, unless they are there already: new files would make cargo compile the updater again.
-    pub fn unpack(self, folder: &Path) -> Result<(), Error> {
+    /// Writes the files into `dir`, unless they are there already: new files would make cargo compile the updater again.
+    pub fn unpack(self, dir: &Path) -> Result<(), Error> {
         let mut hasher = DefaultHasher::new();
         self.0.hash(&mut hasher);
-        let (stamp, hash) = (folder.join(".unpacked"), hasher.finish().to_string());
+        let (stamp, hash) = (dir.join(".unpacked"), hasher.finish().to_string());
         if fs::read_to_string(&stamp).is_ok_and(|text| text == hash) {
             return Ok(());
         }
-        if folder.exists() {
-            fs::remove_dir_all(folder).map_err(Error::file("remove", folder))?;
+        if dir.exists() {
+            fs::remove_dir_all(dir).map_err(Error::file("remove", dir))?;
         }
         for (path, file) in self.files()? {
-            let path = folder.join(path);
+            let path = dir.join(path);
             file.put(&path).map_err(Error::file("write", &path))?;
         }
         fs::write(&stamp, hash).map_err(Error::file("write", &stamp))

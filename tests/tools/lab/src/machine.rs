@@ -64,7 +64,7 @@ pub fn fault(output: &str, directory: &Path) -> Option<Fault> {
     }
 
     // A linker that maps its output into memory dies with "Bus error" when the disk fills up.
-    let free = too_little_space(directory)?;
+    let free = free_mib_if_low(directory)?;
     Some(Fault {
         cause: format!("the linker failed, and the disk has only {free} MiB free"),
         advice: FREE_SPACE,
@@ -74,13 +74,13 @@ pub fn fault(output: &str, directory: &Path) -> Option<Fault> {
 /// A sentence to follow a failed build into `directory` whose output went straight to the terminal,
 /// so that we couldn't read it.
 pub fn advice_after_build(directory: &Path) -> String {
-    match too_little_space(directory) {
+    match free_mib_if_low(directory) {
         Some(free) => format!("The disk has only {free} MiB free, so free up some space"),
         None => format!("If a download failed, {FETCH}"),
     }
 }
 
-fn too_little_space(directory: &Path) -> Option<u64> {
+fn free_mib_if_low(directory: &Path) -> Option<u64> {
     free_mib(directory).filter(|&free| free < MIN_MIB_TO_LINK)
 }
 

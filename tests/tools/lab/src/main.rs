@@ -1,6 +1,6 @@
 //! The program `lab`.
 
-use lab::installed::Carried;
+use lab::installed::EmbeddedRelease;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
@@ -9,6 +9,6 @@ static PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/workbook.tar"))
 
 fn main() -> ExitCode {
     let arguments: Vec<OsString> = std::env::args_os().skip(1).collect();
-    let carried = (!PACKED.is_empty()).then_some(Carried(PACKED));
-    lab::error::exit_code(lab::front_door::run(&arguments, carried))
+    let embedded = (!PACKED.is_empty()).then_some(EmbeddedRelease(PACKED));
+    lab::error::exit_code(lab::front_door::run(&arguments, embedded))
 }

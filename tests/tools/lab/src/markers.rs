@@ -49,7 +49,7 @@ impl Line<'_> {
 
 /// Whether the file has a marker, right or wrong.
 pub fn any(text: &str) -> bool {
-    text.contains("lab:") && line_comments(text).any(|at| words(&text[at]).is_some())
+    text.contains("lab:") && line_comments(text).any(|range| marker_text(&text[range]).is_some())
 }
 
 /// The reference as a learner reads it: without the lines of its markers.
@@ -62,7 +62,7 @@ pub fn strip(text: &str) -> String {
 }
 
 /// What follows `lab:` in a comment that is meant as a marker.
-fn words(comment: &str) -> Option<&str> {
+fn marker_text(comment: &str) -> Option<&str> {
     let rest = comment.trim_start_matches(['/', '!', ' ', '\t']);
     let rest = rest.strip_prefix("lab:")?.trim();
     let is_known = rest.starts_with("yours") || rest.starts_with("starter");
@@ -100,7 +100,9 @@ impl<'t> Marked<'t> {
             is_learners: false,
         });
         let mut lines: Vec<Line<'t>> = lines.collect();
-        for comment in line_comments(text).filter(|at| words(&text[at.clone()]).is_some()) {
+        for comment in
+            line_comments(text).filter(|range| marker_text(&text[range.clone()]).is_some())
+        {
             let index = text[..comment.start].matches('\n').count();
             let marker = parse(lines[index].text, &text[comment]);
             lines[index].marker = Some(marker.map_err(|message| (index + 1, message))?);
@@ -110,13 +112,13 @@ impl<'t> Marked<'t> {
         Ok(marked)
     }
 
-    fn first_is(&self, marker: Marker<'_>) -> bool {
+    fn starts_with(&self, marker: Marker<'_>) -> bool {
         self.lines.first().and_then(|line| line.marker) == Some(marker)
     }
 
     /// Whether the file is a skeleton already, apart from its first line.
     pub fn is_skeleton(&self) -> bool {
-        self.first_is(Marker::Skeleton)
+        self.starts_with(Marker::Skeleton)
     }
 
     /// Whether the skeleton lacks this line, counted from 1.
@@ -127,7 +129,7 @@ impl<'t> Marked<'t> {
 
     /// What the markers leave; `None` if the whole file is the learner's.
     pub fn skeleton(&self) -> Option<String> {
-        let left = |line: &Line<'_>| match line.marker {
+        let skeleton_line = |line: &Line<'_>| match line.marker {
             Some(Marker::Starter(code)) => {
                 let end = &line.text[line.text.trim_end_matches(['\r', '\n']).len()..];
                 let indent = if code.is_empty() { "" } else { line.indent() };
@@ -136,47 +138,47 @@ impl<'t> Marked<'t> {
             Some(_) => None,
             None => (!line.is_learners).then(|| line.text.to_string()),
         };
-        (!self.first_is(Marker::File)).then(|| join(self.lines.iter().map(left)))
+        (!self.starts_with(Marker::File)).then(|| join(self.lines.iter().map(skeleton_line)))
     }
 
     fn find_learners_lines(&mut self) -> Result<(), ParseError> {
-        let mut begun = None;
+        let mut open_region = None;
         for index in 0..self.lines.len() {
-            let complain = |message: &str| Err((index + 1, message.to_string()));
-            let lines = match (self.lines[index].marker, begun) {
+            let fail = |message: &str| Err((index + 1, message.to_string()));
+            let lines = match (self.lines[index].marker, open_region) {
                 (None, _) => continue,
                 (Some(Marker::File), _) if index == 0 => 0..self.lines.len(),
                 (Some(Marker::Skeleton), _) if index == 0 => continue,
                 (Some(Marker::File | Marker::Skeleton), _) => {
-                    return complain("this marker is for a whole file: make it the first line");
+                    return fail("this marker is for a whole file: make it the first line");
                 }
-                _ if self.first_is(Marker::File) => {
-                    return complain(
+                _ if self.starts_with(Marker::File) => {
+                    return fail(
                         "this whole file is already left out of the skeleton: remove the marker",
                     );
                 }
                 (Some(Marker::Starter(_)), _) => continue,
                 (Some(Marker::Item | Marker::Begin), Some(begin)) => {
-                    return complain(&format!(
+                    return fail(&format!(
                         "the region that starts on line {} is still open: close it with `// lab: yours end`",
                         begin + 1
                     ));
                 }
                 (Some(Marker::Begin), None) => {
-                    begun = Some(index);
+                    open_region = Some(index);
                     continue;
                 }
                 (Some(Marker::End), Some(begin)) => {
-                    begun = None;
+                    open_region = None;
                     begin..index
                 }
                 (Some(Marker::End), None) => {
-                    return complain("this end marker has no matching `// lab: yours begin`");
+                    return fail("this end marker has no matching `// lab: yours begin`");
                 }
                 (Some(Marker::Item), None) => match self.item_end(index) {
                     Some(end) => self.item_start(index)..end + 1,
                     None => {
-                        return complain(
+                        return fail(
                             "this marker isn't followed by a whole item, field, variant or statement: use `// lab: yours begin` and `// lab: yours end`",
                         );
                     }
@@ -186,7 +188,7 @@ impl<'t> Marked<'t> {
                 line.is_learners = true;
             }
         }
-        match begun {
+        match open_region {
             Some(begin) => Err((begin + 1, "this region has no `// lab: yours end`".into())),
             None => Ok(()),
         }
@@ -203,7 +205,7 @@ impl<'t> Marked<'t> {
             if depth == 0 && !line.code.ends_with(']') {
                 break;
             }
-            depth += opened(&line.code);
+            depth += depth_change(&line.code);
             match (depth, line.code.starts_with("#[")) {
                 (0, true) => start = index,
                 (0.., _) => break,
@@ -220,7 +222,7 @@ impl<'t> Marked<'t> {
         let indent = code.peek()?.1.indent().len();
         let mut depth = 0;
         while let Some((index, line)) = code.next() {
-            depth += opened(&line.code);
+            depth += depth_change(&line.code);
             if depth < 0 || (depth == 0 && index == marker + 1 && line.code.starts_with('}')) {
                 return None;
             }
@@ -230,10 +232,10 @@ impl<'t> Marked<'t> {
                 // The last expression of a block, or the last field without its comma.
                 Some((_, next)) if next.code.starts_with(['}', ')', ']']) => true,
                 Some((_, next)) => {
-                    let goes_on = next.indent().len() > indent
+                    let continues = next.indent().len() > indent
                         || next.code.starts_with(['{', '>', '|', '.', '='])
                         || next.code.starts_with("else ");
-                    line.code.ends_with([',', '}']) && !goes_on
+                    line.code.ends_with([',', '}']) && !continues
                 }
                 None => line.code.ends_with('}'),
             };
@@ -246,7 +248,7 @@ impl<'t> Marked<'t> {
 }
 
 /// How many more brackets the code opens than it closes.
-fn opened(code: &str) -> isize {
+fn depth_change(code: &str) -> isize {
     let count = |brackets: [char; 3]| code.matches(brackets).count().cast_signed();
     count(['(', '[', '{']) - count([')', ']', '}'])
 }
@@ -263,17 +265,20 @@ fn join(lines: impl Iterator<Item = Option<String>>) -> String {
             continue;
         };
         let opens = |last: &String| last.trim_end().ends_with(['{', '(', '[']);
-        if after_gap && is_blank(&line) && kept.last().is_none_or(|l| is_blank(l) || opens(l)) {
+        if after_gap
+            && is_blank(&line)
+            && kept.last().is_none_or(|last| is_blank(last) || opens(last))
+        {
             continue;
         }
         if after_gap && line.trim_start().starts_with(['}', ')', ']']) {
             kept.pop_if(|last| is_blank(last));
             let is_alone = matches!(line.trim(), "}" | "}," | "};");
-            let is_head = |last: &mut String| {
+            let is_block_header = |last: &mut String| {
                 let last = last.trim();
                 last.ends_with(" {") && !last.starts_with([')', '}', '/'])
             };
-            if is_alone && let Some(head) = kept.pop_if(is_head) {
+            if is_alone && let Some(head) = kept.pop_if(is_block_header) {
                 kept.push(head.trim_end().to_string() + line.trim_start());
                 after_gap = false;
                 continue;

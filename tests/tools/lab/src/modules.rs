@@ -32,21 +32,21 @@ impl Module {
 
 /// Keeps the files that the compiler reads. If we can't tell, because `lib.rs` is missing or a macro picks the file, all of them stay.
 pub fn compiled(mut sources: Sources) -> Sources {
-    if let Some(reached) = reached(&sources) {
+    if let Some(reached) = reachable_files(&sources) {
         sources.retain(|path, _| reached.contains(path));
     }
     sources
 }
 
-fn reached(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
+fn reachable_files(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
     sources.get(Path::new(LIBRARY))?;
     let mut reached = BTreeSet::new();
-    let mut open = vec![Module::at(Path::new(LIBRARY))];
-    while let Some(module) = open.pop() {
+    let mut pending = vec![Module::at(Path::new(LIBRARY))];
+    while let Some(module) = pending.pop() {
         if let Some(text) = sources.get(&module.file)
             && reached.insert(module.file.clone())
         {
-            open.extend(submodules(&module, text)?);
+            pending.extend(submodules(&module, text)?);
         }
     }
     Some(reached)
@@ -55,30 +55,30 @@ fn reached(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
 /// The files that `text` may refer to. Not all of them exist.
 fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
     let words = words(up_to_last_declaration(text));
-    let beside = module.file.parent()?;
+    let parent_dir = module.file.parent()?;
     let mut found = Vec::new();
     // For each open brace, the directory of the inline module that it starts, if it starts one.
     let mut braces: Vec<Option<PathBuf>> = Vec::new();
-    let (mut path_attribute, mut inline) = (None, None);
-    for at in 0..words.len() {
-        let inner = || braces.iter().flatten().last().map(PathBuf::as_path);
-        let named = |path: &str| Module::at(&inner().unwrap_or(beside).join(path));
-        match words[at..] {
-            ["{", ..] => braces.push(inline.take()),
+    let (mut path_attribute, mut next_inline_dir) = (None, None);
+    for index in 0..words.len() {
+        let inline_dir = || braces.iter().flatten().last().map(PathBuf::as_path);
+        let module_at = |path: &str| Module::at(&inline_dir().unwrap_or(parent_dir).join(path));
+        match words[index..] {
+            ["{", ..] => braces.push(next_inline_dir.take()),
             ["}", ..] => drop(braces.pop()),
             ["[", "path", "=", literal, "]", ..] => path_attribute = unquoted(literal),
             // With `#[cfg_attr(…, path = "…")]`, the compiler reads either this file or the usual one.
-            [",", "path", "=", literal, ..] => found.extend(unquoted(literal).map(named)),
+            [",", "path", "=", literal, ..] => found.extend(unquoted(literal).map(module_at)),
             ["include", "!", _, literal, ..] => {
-                found.push(Module::at(&beside.join(unquoted(literal)?)));
+                found.push(Module::at(&parent_dir.join(unquoted(literal)?)));
             }
             ["mod", "$", ..] => return None,
             ["mod", "r", "#", name, end, ..] | ["mod", name, end, ..] => {
-                let directory = inner().unwrap_or(&module.directory).join(name);
-                match (path_attribute.take().map(named), end) {
-                    (Some(named), "{") => inline = Some(named.file),
-                    (None, "{") => inline = Some(directory),
-                    (Some(named), _) => found.push(named),
+                let directory = inline_dir().unwrap_or(&module.directory).join(name);
+                match (path_attribute.take().map(module_at), end) {
+                    (Some(explicit), "{") => next_inline_dir = Some(explicit.file),
+                    (None, "{") => next_inline_dir = Some(directory),
+                    (Some(explicit), _) => found.push(explicit),
                     (None, _) => {
                         found.push(Module::at(&directory.join("mod.rs")));
                         let file = directory.with_extension("rs");
@@ -185,8 +185,8 @@ mod tests {
     #[test]
     fn every_file_of_every_skeleton_is_kept() {
         let solutions = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../solutions");
-        let folders = solutions.read_dir().unwrap().map(|it| it.unwrap().path());
-        let labs = Vec::from_iter(folders.filter(|it| it.join("src").is_dir()));
+        let dirs = solutions.read_dir().unwrap().map(|it| it.unwrap().path());
+        let labs = Vec::from_iter(dirs.filter(|it| it.join("src").is_dir()));
         assert!(!labs.is_empty());
         for lab in labs {
             let all = skeleton::derive(&lab).unwrap();

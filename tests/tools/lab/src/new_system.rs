@@ -7,7 +7,7 @@ mod workspace;
 use crate::archive::{File, Files};
 use crate::command_line::CommandLine;
 use crate::error::Error;
-use crate::installed::Carried;
+use crate::installed::EmbeddedRelease;
 use crate::{new, root, style};
 use std::path::Path;
 use template::Template;
@@ -15,7 +15,7 @@ use template::Template;
 /// In the manifest, each of these folders stands for the source of its package.
 const PACKAGES: [&str; 3] = ["labs/node", "tests/sim", "tests/tools/replay"];
 /// What these packages need besides.
-const NEEDED: [&str; 7] = [
+const SUPPORT_FILES: [&str; 7] = [
     "Cargo.toml",
     "LICENSE",
     "book/src/assets/live/html.js",
@@ -24,9 +24,9 @@ const NEEDED: [&str; 7] = [
     "tests/tools/lab/src/browser.rs",
     "tests/tools/lab/src/stamp.rs",
 ];
-const VENDORED: &str = "vendor/workbook";
+const VENDOR_DIR: &str = "vendor/workbook";
 /// Cargo or a dependency uses these names.
-const TAKEN: [&str; 13] = [
+const RESERVED_NAMES: [&str; 13] = [
     "build",
     "deps",
     "examples",
@@ -42,7 +42,7 @@ const TAKEN: [&str; 13] = [
     "tokio",
 ];
 
-pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error> {
+pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<(), Error> {
     let (name, git, library) = line.read(|line| {
         line.at_most(1)?;
         Ok((line.word(0), line.text("git"), line.text("with")))
@@ -53,36 +53,36 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
                 .into(),
         )
     })?;
-    let (folder, mut files) = (Path::new(&name), Files::new());
-    new::refuse_used(folder)?;
+    let (dir, mut files) = (Path::new(&name), Files::new());
+    new::require_unused(dir)?;
     let template = template_for(library.as_deref())?;
-    let (key, source) = match (git, carried) {
-        (Some(address), _) if address.contains("://") => ("git", address),
+    let (key, source) = match (git, embedded) {
+        (Some(url), _) if url.contains("://") => ("git", url),
         (Some(_), _) => {
             return Err(Error::Usage(
                 "--git needs a URL that starts with https://, ssh:// or file://".into(),
             ));
         }
-        (None, Some(carried)) => {
+        (None, Some(embedded)) => {
             let is_needed = |path: &String| {
                 PACKAGES
                     .iter()
-                    .chain(&NEEDED)
+                    .chain(&SUPPORT_FILES)
                     .any(|it| Path::new(path).starts_with(it))
             };
-            let needed = carried
+            let needed = embedded
                 .files()?
                 .into_iter()
                 .filter(|(path, _)| is_needed(path));
-            files.extend(needed.map(|(path, file)| (format!("{VENDORED}/{path}"), file)));
-            ("path", VENDORED.into())
+            files.extend(needed.map(|(path, file)| (format!("{VENDOR_DIR}/{path}"), file)));
+            ("path", VENDOR_DIR.into())
         }
         (None, None) => ("path", root::find()?.display().to_string()),
     };
     let source = source.replace('\\', "\\\\").replace('"', "\\\"");
     for (path, text) in template.texts() {
         let text = PACKAGES.iter().fold(
-            text.replace("@name", &package_name(folder)),
+            text.replace("@name", &package_name(dir)),
             |text, package| {
                 let inner = if key == "path" {
                     format!("/{package}")
@@ -103,7 +103,7 @@ pub fn command(line: &CommandLine, carried: Option<Carried>) -> Result<(), Error
             },
         );
     }
-    let note = workspace::create(folder, &files)?;
+    let note = workspace::create(dir, &files)?;
     style::put(&format!(
         "{name} is your crate. In that directory:\n{}",
         template.guide
@@ -126,8 +126,8 @@ fn template_for(library: Option<&str>) -> Result<Template, Error> {
 }
 
 /// The folder's name, as far as cargo accepts it.
-fn package_name(folder: &Path) -> String {
-    let name = folder
+fn package_name(dir: &Path) -> String {
+    let name = dir
         .file_name()
         .unwrap_or_default()
         .to_string_lossy()
@@ -137,7 +137,7 @@ fn package_name(folder: &Path) -> String {
             .filter(|it| !it.is_empty()),
     )
     .join("-");
-    match name.starts_with(char::is_alphabetic) && !TAKEN.contains(&name.as_str()) {
+    match name.starts_with(char::is_alphabetic) && !RESERVED_NAMES.contains(&name.as_str()) {
         true => name,
         false => format!("my-system-{name}").trim_end_matches('-').into(),
     }
@@ -149,7 +149,8 @@ mod tests {
 
     #[test]
     fn any_folder_gives_a_name_for_a_package() {
-        let names = ["../High Score/", "2pc", "sim", "系统"].map(|it| package_name(Path::new(it)));
+        let names =
+            ["../High Score/", "2pc", "sim", "系统"].map(|dir| package_name(Path::new(dir)));
         assert_eq!(
             names,
             ["high-score", "my-system-2pc", "my-system-sim", "my-system"]

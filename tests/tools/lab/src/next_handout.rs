@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// What the updater is built from, and started with.
-const SOURCES: [&str; 5] = [
+const UPDATER_SOURCES: [&str; 5] = [
     ".cargo/config.toml",
     "tests/sim/src/protocol.rs",
     "tests/tools/core",
@@ -20,12 +20,13 @@ const SOURCES: [&str; 5] = [
 /// The same command in the student's workbook. `None` if this workbook must do the work itself.
 pub fn delegated(line: &CommandLine) -> Result<Option<Command>, Error> {
     let is_first_call = line.command.program == Program::Update && bundle::unpacked().is_none();
-    let Some(folder) = line.word(0).filter(|_| is_first_call) else {
+    let Some(dir) = line.word(0).filter(|_| is_first_call) else {
         return Ok(None);
     };
     line.at_most(1)?;
-    let (handout, workbook) = (root::find()?, root::named(Path::new(&folder))?);
-    let sources = |root: &Path| archive::below(root, &SOURCES).map_err(Error::file("read", root));
+    let (handout, workbook) = (root::find()?, root::named(Path::new(&dir))?);
+    let sources =
+        |root: &Path| archive::below(root, &UPDATER_SOURCES).map_err(Error::file("read", root));
     if !root::is_handed_out(&handout)
         || sources(&handout)? != sources(&workbook)?
         || !has_valid_manifests(&workbook)

@@ -2,18 +2,21 @@
 
 use std::sync::{Mutex, PoisonError};
 
-static SAID: Mutex<Vec<String>> = Mutex::new(Vec::new());
+static PRINTED: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
 /// Says `text`, unless this process has said it already.
 pub fn say(text: &str) {
-    let mut said = SAID.lock().unwrap_or_else(PoisonError::into_inner);
-    if !said.iter().any(|one| one == text) {
+    let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
+    if !printed.iter().any(|note| note == text) {
         eprintln!("note: {text}");
-        said.push(text.to_string());
+        printed.push(text.to_string());
     }
 }
 
 /// Everything that was said so far.
-pub fn said() -> Vec<String> {
-    SAID.lock().unwrap_or_else(PoisonError::into_inner).clone()
+pub fn printed() -> Vec<String> {
+    PRINTED
+        .lock()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone()
 }

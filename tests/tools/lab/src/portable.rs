@@ -27,17 +27,17 @@ pub fn canonicalize(path: &Path) -> io::Result<PathBuf> {
 /// Like [`fs::rename`]. Windows refuses a rename while a virus scanner or an editor has the file open, so there it is retried for two
 /// seconds.
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
-    rename_with_pauses(from, to, || thread::sleep(PAUSE))
+    rename_with_pauses(from, to, || thread::sleep(RETRY_DELAY))
 }
 
-const PAUSE: Duration = Duration::from_millis(20);
-const RETRIES: u32 = 100;
+const RETRY_DELAY: Duration = Duration::from_millis(20);
+const MAX_RETRIES: u32 = 100;
 
 fn rename_with_pauses(from: &Path, to: &Path, mut pause: impl FnMut()) -> io::Result<()> {
-    for _ in 0..RETRIES {
+    for _ in 0..MAX_RETRIES {
         match fs::rename(from, to) {
             Err(error) if may_be_in_use(&error) => pause(),
-            done => return done,
+            result => return result,
         }
     }
     fs::rename(from, to)

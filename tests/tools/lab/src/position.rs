@@ -18,12 +18,13 @@ pub struct Position {
 impl Position {
     /// The stage that the learner chose or tested last, or else the first stage of the first lab.
     pub fn current(root: &Path) -> Option<Position> {
-        let stored = |file: &str| {
-            let (lab, stage) = stored(&fs::read_to_string(root.join(".lab").join(file)).ok()?)?;
+        let read_from = |file: &str| {
+            let (lab, stage) =
+                parse_current(&fs::read_to_string(root.join(".lab").join(file)).ok()?)?;
             Position::of(root, &lab, stage)
         };
-        stored("progress.json")
-            .or_else(|| stored("results.json"))
+        read_from("progress.json")
+            .or_else(|| read_from("results.json"))
             .or_else(|| Position::first(root))
     }
 
@@ -60,7 +61,7 @@ pub fn is_on_short_course(root: &Path) -> bool {
 }
 
 /// The field `current` of a stored file: `{"lab": "lock", "stage": 2}`.
-fn stored(json: &str) -> Option<(String, u32)> {
+fn parse_current(json: &str) -> Option<(String, u32)> {
     let json: String = json.split_whitespace().collect();
     let current = json.split_once(r#""current":{"#)?.1.split_once('}')?.0;
     let field = |name: &str| {
@@ -69,9 +70,7 @@ fn stored(json: &str) -> Option<(String, u32)> {
             .find_map(|field| field.strip_prefix(name))
     };
     let lab = field(r#""lab":"#)?.trim_matches('"');
-    let is_name = lab
-        .chars()
-        .all(|letter| letter.is_alphanumeric() || "-_".contains(letter));
+    let is_name = lab.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
     Some((
         is_name.then(|| lab.to_string())?,
         field(r#""stage":"#)?.parse().ok()?,
@@ -89,13 +88,13 @@ fn toml_values<'t>(text: &'t str, key: &str) -> impl Iterator<Item = &'t str> {
 
 /// The lab with the lowest `order` in its `lab.toml`.
 fn first_lab(root: &Path) -> Option<String> {
-    let folders = fs::read_dir(root.join("tests/graded")).ok()?.flatten();
-    let labs = folders.filter_map(|folder| {
-        let manifest = fs::read_to_string(folder.path().join("lab.toml")).ok()?;
+    let dirs = fs::read_dir(root.join("tests/graded")).ok()?.flatten();
+    let labs = dirs.filter_map(|dir| {
+        let manifest = fs::read_to_string(dir.path().join("lab.toml")).ok()?;
         let order = toml_values(&manifest, "order").find_map(|order| order.parse().ok());
         Some((
             order.unwrap_or(u32::MAX),
-            folder.file_name().into_string().ok()?,
+            dir.file_name().into_string().ok()?,
         ))
     });
     Some(labs.min()?.1)
@@ -103,19 +102,19 @@ fn first_lab(root: &Path) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::stored;
+    use super::parse_current;
 
     #[test]
     fn the_stored_stage_is_found_in_any_layout() {
         let lock = Some(("lock".to_string(), 2));
         assert_eq!(
-            stored(
+            parse_current(
                 "{\r\n  \"current\": {\r\n    \"lab\": \"lock\",\r\n    \"stage\": 2\r\n  }\r\n}"
             ),
             lock
         );
         assert_eq!(
-            stored(r#"{"current":{"stage":2,"lab":"lock"},"labs":{}}"#),
+            parse_current(r#"{"current":{"stage":2,"lab":"lock"},"labs":{}}"#),
             lock
         );
         for other in [
@@ -123,7 +122,7 @@ mod tests {
             r#"{"current":{"lab":"../x","stage":1}}"#,
             "{",
         ] {
-            assert_eq!(stored(other), None, "{other}");
+            assert_eq!(parse_current(other), None, "{other}");
         }
     }
 }

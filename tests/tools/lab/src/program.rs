@@ -21,7 +21,7 @@ pub struct Build {
     workspace: PathBuf,
     /// The workbook that owns the build folder.
     root: PathBuf,
-    folder: PathBuf,
+    dir: PathBuf,
 }
 
 impl Build {
@@ -30,7 +30,7 @@ impl Build {
             program,
             workspace: workspace.to_path_buf(),
             root: root.to_path_buf(),
-            folder: match program {
+            dir: match program {
                 // A page of the book starts this build, at any moment.
                 Program::Site => build_folder::of_book(root),
                 _ => build_folder::of(root),
@@ -39,38 +39,38 @@ impl Build {
     }
 
     fn package(&self) -> String {
-        format!("lab-{}", self.program.folder())
+        format!("lab-{}", self.program.dir())
     }
 
     /// The program's file, if it was built from the sources as they are now.
-    pub fn finished(&self) -> Option<PathBuf> {
+    pub fn cached_executable(&self) -> Option<PathBuf> {
         let stamp = fs::read_to_string(self.stamp_file()).ok()?;
         let file = PathBuf::from(stamp.split_once('\n')?.1);
-        (stamp == stamp_text(self.times(), &file)).then_some(file)
+        (stamp == stamp_text(self.sources_hash(), &file)).then_some(file)
     }
 
-    /// Builds the program, and returns its file. `tell` receives the steps of [`cargo::follow`].
-    pub fn run(&self, tell: impl FnMut(&str)) -> Result<PathBuf, Error> {
-        let _lock = build_folder::lock(&self.folder, &AtomicBool::new(false))?;
+    /// Builds the program, and returns its file. `on_progress` receives the steps of [`cargo::follow`].
+    pub fn run(&self, on_progress: impl FnMut(&str)) -> Result<PathBuf, Error> {
+        let _lock = build_folder::lock(&self.dir, &AtomicBool::new(false))?;
         // The command that had the folder may have built the same program.
-        if let Some(file) = self.finished() {
+        if let Some(file) = self.cached_executable() {
             return Ok(file);
         }
         build_folder::begin(&build_folder::of(&self.root), &self.root);
-        let (times, mut parts) = (self.times(), self.parts());
+        let (sources_hash, mut parts) = (self.sources_hash(), self.parts());
         if self.program == Program::Learn {
-            parts.push(Part::kit(&self.workspace));
+            parts.push(Part::simulator(&self.workspace));
         }
         let manifest = self.workspace.join("Cargo.toml");
-        freshness::before(&self.folder, &manifest, &parts)?.map_err(Error::Environment)?;
-        let file = self.compile(tell)?;
-        freshness::after(&self.folder, &parts)?;
+        freshness::before(&self.dir, &manifest, &parts)?.map_err(Error::Environment)?;
+        let file = self.compile(on_progress)?;
+        freshness::after(&self.dir, &parts)?;
         // Without a stamp, the next command asks cargo again.
-        let _ = fs::write(self.stamp_file(), stamp_text(times, &file));
+        let _ = fs::write(self.stamp_file(), stamp_text(sources_hash, &file));
         Ok(file)
     }
 
-    fn compile(&self, tell: impl FnMut(&str)) -> Result<PathBuf, Error> {
+    fn compile(&self, on_progress: impl FnMut(&str)) -> Result<PathBuf, Error> {
         let package = self.package();
         let mut command = cargo::command();
         command.args([
@@ -84,7 +84,7 @@ impl Build {
             // The first test needs the simulator, and a second processor would be idle meanwhile.
             command.arg("--lib");
         }
-        cargo::build_in(&mut command, &self.folder);
+        cargo::build_in(&mut command, &self.dir);
         cargo::with_progress(&mut command);
         command.current_dir(&self.workspace);
         command
@@ -103,7 +103,7 @@ impl Build {
             stdout?.read_to_string(&mut text).ok().map(|_| text)
         });
         let log = stderr
-            .map(|pipe| cargo::follow(pipe, tell))
+            .map(|pipe| cargo::follow(pipe, on_progress))
             .unwrap_or_default();
         // The exit code is ignored, because the program is useful even if the simulator does not compile.
         let _ = child.wait();
@@ -114,7 +114,7 @@ impl Build {
                 .filter(|line| !line.trim_start().starts_with("Compiling "));
             let log: Vec<&str> = lines.collect();
             let log = log.join("\n");
-            let advice = machine::fault(&log, &self.folder)
+            let advice = machine::fault(&log, &self.dir)
                 .map(|fault| format!("\nTo continue, {}, then try again.", fault.advice))
                 .unwrap_or_default();
             Error::Environment(format!(
@@ -125,9 +125,9 @@ impl Build {
 
     /// The workbook's own packages that the program is compiled from.
     fn parts(&self) -> Vec<Part> {
-        let part = |package: &str, folder: &str, more: &[&str]| {
-            let mut paths = vec![self.workspace.join("tests/tools").join(folder)];
-            paths.extend(more.iter().map(|file| self.workspace.join(file)));
+        let part = |package: &str, dir: &str, extra_paths: &[&str]| {
+            let mut paths = vec![self.workspace.join("tests/tools").join(dir)];
+            paths.extend(extra_paths.iter().map(|file| self.workspace.join(file)));
             Part {
                 name: package.to_string(),
                 paths,
@@ -138,7 +138,7 @@ impl Build {
         let mut parts = vec![
             part("lab", "lab", &[]),
             part("lab-core", "core", &["tests/sim/src/protocol.rs"]),
-            part(&self.package(), self.program.folder(), &[]),
+            part(&self.package(), self.program.dir(), &[]),
         ];
         if self.program == Program::Check {
             parts.push(part("lab-learn", "learn", &[]));
@@ -153,36 +153,36 @@ impl Build {
         parts
     }
 
-    fn times(&self) -> u64 {
+    fn sources_hash(&self) -> u64 {
         let mut paths: Vec<PathBuf> = self
             .parts()
             .into_iter()
             .flat_map(|part| part.paths)
             .collect();
         paths.push(self.workspace.join("Cargo.toml"));
-        freshness::times(&paths)
+        freshness::metadata_hash(&paths)
     }
 
     fn stamp_file(&self) -> PathBuf {
-        self.folder.join(self.package()).with_extension("stamp")
+        self.dir.join(self.package()).with_extension("stamp")
     }
 }
 
 /// The content of a stamp file. It covers the program's own time too, because a build from another release may replace the program.
-fn stamp_text(sources: u64, file: &Path) -> String {
-    let own = freshness::times(&[file.to_path_buf()]);
-    format!("{sources:016x} {own:016x}\n{}", file.display())
+fn stamp_text(sources_hash: u64, file: &Path) -> String {
+    let file_hash = freshness::metadata_hash(&[file.to_path_buf()]);
+    format!("{sources_hash:016x} {file_hash:016x}\n{}", file.display())
 }
 
 /// The one program that cargo's JSON messages name.
 fn executable(messages: &str) -> Option<PathBuf> {
-    let mut letters = messages.split_once(r#""executable":""#)?.1.chars();
+    let mut chars = messages.split_once(r#""executable":""#)?.1.chars();
     let mut path = String::new();
     loop {
-        match letters.next()? {
+        match chars.next()? {
             '"' => return Some(path.into()),
-            '\\' => path.push(letters.next()?),
-            letter => path.push(letter),
+            '\\' => path.push(chars.next()?),
+            c => path.push(c),
         }
     }
 }

@@ -2,109 +2,109 @@
 
 use std::ops::Range;
 
-/// If a comment, a string or a character literal begins at `at`, returns the index of the first byte after it.
-fn skip_text(source: &[u8], at: usize) -> Option<usize> {
-    match source[at] {
-        b'/' if source.get(at + 1) == Some(&b'/') => Some(line_end(source, at)),
-        b'/' if source.get(at + 1) == Some(&b'*') => Some(block_comment_end(source, at)),
-        b'"' => Some(string_end(source, at)),
-        b'r' => raw_string_end(source, at),
-        b'\'' => character_end(source, at),
+/// If a comment, a string or a character literal begins at `pos`, returns the index of the first byte after it.
+fn skip_text(source: &[u8], pos: usize) -> Option<usize> {
+    match source[pos] {
+        b'/' if source.get(pos + 1) == Some(&b'/') => Some(line_end(source, pos)),
+        b'/' if source.get(pos + 1) == Some(&b'*') => Some(block_comment_end(source, pos)),
+        b'"' => Some(string_end(source, pos)),
+        b'r' => raw_string_end(source, pos),
+        b'\'' => character_end(source, pos),
         _ => None,
     }
 }
 
-fn line_end(source: &[u8], at: usize) -> usize {
-    let rest = source[at..].iter().position(|byte| *byte == b'\n');
-    rest.map_or(source.len(), |length| at + length)
+fn line_end(source: &[u8], pos: usize) -> usize {
+    let rest = source[pos..].iter().position(|byte| *byte == b'\n');
+    rest.map_or(source.len(), |length| pos + length)
 }
 
 /// The end of a block comment, which may contain nested ones.
-fn block_comment_end(source: &[u8], mut at: usize) -> usize {
+fn block_comment_end(source: &[u8], mut pos: usize) -> usize {
     let mut depth = 0;
-    while at < source.len() {
-        match source.get(at..at + 2) {
+    while pos < source.len() {
+        match source.get(pos..pos + 2) {
             Some(b"/*") => {
                 depth += 1;
-                at += 2;
+                pos += 2;
             }
             Some(b"*/") => {
                 depth -= 1;
-                at += 2;
+                pos += 2;
                 if depth == 0 {
-                    return at;
+                    return pos;
                 }
             }
-            _ => at += 1,
+            _ => pos += 1,
         }
     }
     source.len()
 }
 
-fn string_end(source: &[u8], at: usize) -> usize {
-    let mut at = at + 1;
-    while at < source.len() {
-        match source[at] {
-            b'\\' => at += 2,
-            b'"' => return at + 1,
-            _ => at += 1,
+fn string_end(source: &[u8], pos: usize) -> usize {
+    let mut pos = pos + 1;
+    while pos < source.len() {
+        match source[pos] {
+            b'\\' => pos += 2,
+            b'"' => return pos + 1,
+            _ => pos += 1,
         }
     }
     source.len()
 }
 
 /// The end of a raw string: `r"…"` or `r#"…"#`, also after `b` or `c`. `None` for the identifiers `r` and `r#match`.
-fn raw_string_end(source: &[u8], at: usize) -> Option<usize> {
-    let before = at.checked_sub(1).map(|before| source[before]);
-    let is_prefixed = |byte: u8| (byte == b'b' || byte == b'c') && !word_before(source, at - 1);
-    if before.is_some_and(|byte| is_word(byte) && !is_prefixed(byte)) {
+fn raw_string_end(source: &[u8], pos: usize) -> Option<usize> {
+    let before = pos.checked_sub(1).map(|before| source[before]);
+    let is_prefixed = |byte: u8| (byte == b'b' || byte == b'c') && !follows_word(source, pos - 1);
+    if before.is_some_and(|byte| is_word_byte(byte) && !is_prefixed(byte)) {
         return None;
     }
-    let hashes = source[at + 1..]
+    let hashes = source[pos + 1..]
         .iter()
         .take_while(|byte| **byte == b'#')
         .count();
-    if source.get(at + 1 + hashes) != Some(&b'"') {
+    if source.get(pos + 1 + hashes) != Some(&b'"') {
         return None;
     }
-    let mut at = at + 2 + hashes;
-    while at < source.len() {
-        let closes = source[at] == b'"'
-            && source[at + 1..]
+    let mut pos = pos + 2 + hashes;
+    while pos < source.len() {
+        let closes = source[pos] == b'"'
+            && source[pos + 1..]
                 .iter()
                 .take(hashes)
                 .filter(|b| **b == b'#')
                 .count()
                 == hashes;
         if closes {
-            return Some(at + 1 + hashes);
+            return Some(pos + 1 + hashes);
         }
-        at += 1;
+        pos += 1;
     }
     Some(source.len())
 }
 
-fn word_before(source: &[u8], at: usize) -> bool {
-    at.checked_sub(1)
-        .is_some_and(|before| is_word(source[before]))
+fn follows_word(source: &[u8], pos: usize) -> bool {
+    pos.checked_sub(1)
+        .is_some_and(|before| is_word_byte(source[before]))
 }
 
 /// The end of a character literal such as `'x'` or `'\''`. `None` for the lifetime `'x`.
-fn character_end(source: &[u8], at: usize) -> Option<usize> {
-    if source.get(at + 1) == Some(&b'\\') {
+fn character_end(source: &[u8], pos: usize) -> Option<usize> {
+    if source.get(pos + 1) == Some(&b'\\') {
         let close = source
-            .get(at + 3..)?
+            .get(pos + 3..)?
             .iter()
             .position(|byte| *byte == b'\'')?;
-        return Some(at + 3 + close + 1);
+        return Some(pos + 3 + close + 1);
     }
     // A character may be up to four bytes long.
-    let end = (at + 2..=at + 5).find(|end| source.get(*end) == Some(&b'\''))?;
-    let inside = std::str::from_utf8(&source[at + 1..end]).ok()?;
+    let end = (pos + 2..=pos + 5).find(|end| source.get(*end) == Some(&b'\''))?;
+    let inside = std::str::from_utf8(&source[pos + 1..end]).ok()?;
     (inside.chars().count() == 1).then_some(end + 1)
 }
 
-fn is_word(byte: u8) -> bool {
+fn is_word_byte(byte: u8) -> bool {
     byte == b'_' || byte.is_ascii_alphanumeric() || byte >= 0x80
 }
 
@@ -130,53 +130,53 @@ pub fn functions(source: &str) -> Vec<Function> {
 
 fn next_function(source: &str, from: usize) -> Option<Function> {
     let bytes = source.as_bytes();
-    let mut at = from;
+    let mut pos = from;
     let mut start = None;
     let mut brackets = 0_i32;
-    while at < bytes.len() {
-        if let Some(end) = skip_text(bytes, at) {
-            at = end;
+    while pos < bytes.len() {
+        if let Some(end) = skip_text(bytes, pos) {
+            pos = end;
             continue;
         }
-        match (bytes[at], start) {
+        match (bytes[pos], start) {
             (b'(' | b'[', _) => brackets += 1,
             (b')' | b']', _) => brackets -= 1,
             (b'{', Some(start)) if brackets == 0 => {
-                let end = close(bytes, at)?;
-                let body = Some((at, end));
+                let end = block_end(bytes, pos)?;
+                let body = Some((pos, end));
                 return Some(Function { start, body, end });
             }
             (b';', Some(start)) if brackets == 0 => {
-                let (body, end) = (None, at + 1);
+                let (body, end) = (None, pos + 1);
                 return Some(Function { start, body, end });
             }
-            (b'f', None) if bytes[at..].starts_with(b"fn ") && !word_before(bytes, at) => {
-                start = Some(at);
+            (b'f', None) if bytes[pos..].starts_with(b"fn ") && !follows_word(bytes, pos) => {
+                start = Some(pos);
             }
             _ => {}
         }
-        at += 1;
+        pos += 1;
     }
     None
 }
 
 /// The byte after the brace that closes the one at `open`.
-fn close(bytes: &[u8], open: usize) -> Option<usize> {
+fn block_end(bytes: &[u8], open: usize) -> Option<usize> {
     let mut depth = 0;
-    let mut at = open;
-    while at < bytes.len() {
-        if let Some(end) = skip_text(bytes, at) {
-            at = end;
+    let mut pos = open;
+    while pos < bytes.len() {
+        if let Some(end) = skip_text(bytes, pos) {
+            pos = end;
             continue;
         }
-        match bytes[at] {
+        match bytes[pos] {
             b'{' => depth += 1,
             b'}' => depth -= 1,
             _ => {}
         }
-        at += 1;
+        pos += 1;
         if depth == 0 {
-            return Some(at);
+            return Some(pos);
         }
     }
     None
@@ -186,21 +186,21 @@ fn close(bytes: &[u8], open: usize) -> Option<usize> {
 pub fn code_only(source: &str) -> String {
     let bytes = source.as_bytes();
     let mut code = Vec::with_capacity(bytes.len());
-    let mut at = 0;
-    while at < bytes.len() {
-        match skip_text(bytes, at) {
+    let mut pos = 0;
+    while pos < bytes.len() {
+        match skip_text(bytes, pos) {
             Some(end) => {
                 let end = end.min(bytes.len());
                 code.extend(
-                    bytes[at..end]
+                    bytes[pos..end]
                         .iter()
                         .map(|b| if *b == b'\n' { b'\n' } else { b' ' }),
                 );
-                at = end;
+                pos = end;
             }
             None => {
-                code.push(bytes[at]);
-                at += 1;
+                code.push(bytes[pos]);
+                pos += 1;
             }
         }
     }
@@ -209,19 +209,19 @@ pub fn code_only(source: &str) -> String {
 
 /// Where each `//` comment stands, without its line end.
 pub fn line_comments(source: &str) -> impl Iterator<Item = Range<usize>> {
-    comments(source).filter(|at| source[at.start..].starts_with("//"))
+    comments(source).filter(|range| source[range.start..].starts_with("//"))
 }
 
 /// Where each comment stands, of either kind.
 pub fn comments(source: &str) -> impl Iterator<Item = Range<usize>> {
     let bytes = source.as_bytes();
-    let mut at = 0;
+    let mut pos = 0;
     std::iter::from_fn(move || {
-        while at < bytes.len() {
-            let start = at;
-            at = skip_text(bytes, at).unwrap_or(at + 1);
+        while pos < bytes.len() {
+            let start = pos;
+            pos = skip_text(bytes, pos).unwrap_or(pos + 1);
             if matches!(bytes[start..], [b'/', b'/' | b'*', ..]) {
-                return Some(start..at);
+                return Some(start..pos);
             }
         }
         None
@@ -230,28 +230,31 @@ pub fn comments(source: &str) -> impl Iterator<Item = Range<usize>> {
 
 /// The text of each of the [`tokens`].
 pub fn words(source: &str) -> Vec<&str> {
-    tokens(source).into_iter().map(|at| &source[at]).collect()
+    tokens(source)
+        .into_iter()
+        .map(|range| &source[range])
+        .collect()
 }
 
 /// Where each token stands: a word, a string or a character, or one byte of punctuation. Comments and white space are none.
 pub fn tokens(source: &str) -> Vec<Range<usize>> {
     let bytes = source.as_bytes();
     let mut tokens = Vec::new();
-    let mut at = 0;
-    while at < bytes.len() {
-        let is_comment = bytes[at..].starts_with(b"//") || bytes[at..].starts_with(b"/*");
-        let end = match skip_text(bytes, at) {
+    let mut pos = 0;
+    while pos < bytes.len() {
+        let is_comment = bytes[pos..].starts_with(b"//") || bytes[pos..].starts_with(b"/*");
+        let end = match skip_text(bytes, pos) {
             Some(end) => end.min(bytes.len()),
-            None if is_word(bytes[at]) => {
-                let rest = bytes[at..].iter().position(|byte| !is_word(*byte));
-                rest.map_or(bytes.len(), |length| at + length)
+            None if is_word_byte(bytes[pos]) => {
+                let rest = bytes[pos..].iter().position(|byte| !is_word_byte(*byte));
+                rest.map_or(bytes.len(), |length| pos + length)
             }
-            None => at + 1,
+            None => pos + 1,
         };
-        if !is_comment && !bytes[at].is_ascii_whitespace() {
-            tokens.push(at..end);
+        if !is_comment && !bytes[pos].is_ascii_whitespace() {
+            tokens.push(pos..end);
         }
-        at = end;
+        pos = end;
     }
     tokens
 }

@@ -1,6 +1,6 @@
 //! SHA-256. `lab new` lists the files that it writes, and this crate can have no dependency.
 
-const BLOCK: usize = 64;
+const BLOCK_LEN: usize = 64;
 
 const INITIAL_STATE: [u32; 8] = root_fractions(2);
 
@@ -40,12 +40,12 @@ const fn integer_root(number: u128, degree: u32) -> u128 {
 
 /// The hash as `sha256sum` prints it.
 pub fn hex(bytes: &[u8]) -> String {
-    let (blocks, rest) = bytes.as_chunks::<BLOCK>();
-    let bits = (bytes.len() as u64 * 8).to_be_bytes();
+    let (blocks, rest) = bytes.as_chunks::<BLOCK_LEN>();
+    let bit_len = (bytes.len() as u64 * 8).to_be_bytes();
     let mut padded = [rest, &[0x80]].concat();
-    let length = (padded.len() + bits.len()).next_multiple_of(BLOCK);
-    padded.resize(length - bits.len(), 0);
-    padded.extend(bits);
+    let padded_len = (padded.len() + bit_len.len()).next_multiple_of(BLOCK_LEN);
+    padded.resize(padded_len - bit_len.len(), 0);
+    padded.extend(bit_len);
     let mut state = INITIAL_STATE;
     for block in blocks.iter().chain(padded.as_chunks().0) {
         compress(&mut state, block);
@@ -53,41 +53,31 @@ pub fn hex(bytes: &[u8]) -> String {
     state.map(|word| format!("{word:08x}")).concat()
 }
 
-fn compress(state: &mut [u32; 8], block: &[u8; BLOCK]) {
+fn compress(state: &mut [u32; 8], block: &[u8; BLOCK_LEN]) {
     let mut schedule = [0; 64];
     for (word, bytes) in schedule.iter_mut().zip(block.as_chunks().0) {
         *word = u32::from_be_bytes(*bytes);
     }
-    for at in 16..64 {
-        let far = schedule[at - 15];
-        let near = schedule[at - 2];
-        schedule[at] = schedule[at - 16]
-            .wrapping_add(far.rotate_right(7) ^ far.rotate_right(18) ^ (far >> 3))
-            .wrapping_add(schedule[at - 7])
-            .wrapping_add(near.rotate_right(17) ^ near.rotate_right(19) ^ (near >> 10));
+    for i in 16..64 {
+        let w15 = schedule[i - 15];
+        let w2 = schedule[i - 2];
+        schedule[i] = schedule[i - 16]
+            .wrapping_add(w15.rotate_right(7) ^ w15.rotate_right(18) ^ (w15 >> 3))
+            .wrapping_add(schedule[i - 7])
+            .wrapping_add(w2.rotate_right(17) ^ w2.rotate_right(19) ^ (w2 >> 10));
     }
     let mut working = *state;
     for round in 0..64 {
         let [a, b, c, d, e, f, g, h] = working;
         let choice = (e & f) ^ (!e & g);
         let majority = (a & b) ^ (a & c) ^ (b & c);
-        let first = h
+        let t1 = h
             .wrapping_add(e.rotate_right(6) ^ e.rotate_right(11) ^ e.rotate_right(25))
             .wrapping_add(choice)
             .wrapping_add(ROUND_CONSTANTS[round])
             .wrapping_add(schedule[round]);
-        let second =
-            majority.wrapping_add(a.rotate_right(2) ^ a.rotate_right(13) ^ a.rotate_right(22));
-        working = [
-            first.wrapping_add(second),
-            a,
-            b,
-            c,
-            d.wrapping_add(first),
-            e,
-            f,
-            g,
-        ];
+        let t2 = majority.wrapping_add(a.rotate_right(2) ^ a.rotate_right(13) ^ a.rotate_right(22));
+        working = [t1.wrapping_add(t2), a, b, c, d.wrapping_add(t1), e, f, g];
     }
     for (word, added) in state.iter_mut().zip(working) {
         *word = word.wrapping_add(added);

@@ -20,18 +20,18 @@ pub fn read_sources(package: &Path) -> Result<Sources, Error> {
     Ok(sources)
 }
 
-/// All files under `folder`, as if that folder were `src`.
-pub fn read_as_sources(folder: &Path) -> Result<Sources, Error> {
+/// All files under `dir`, as if that folder were `src`.
+pub fn read_as_sources(dir: &Path) -> Result<Sources, Error> {
     let mut files = Sources::new();
-    collect(folder, Path::new(""), &mut files)?;
+    collect(dir, Path::new(""), &mut files)?;
     let in_src = |(path, text)| (Path::new("src").join(path), text);
     Ok(files.into_iter().map(in_src).collect())
 }
 
 fn collect(package: &Path, relative: &Path, sources: &mut Sources) -> Result<(), Error> {
-    let folder = package.join(relative);
-    for entry in fs::read_dir(&folder).map_err(Error::file("read", &folder))? {
-        let entry = entry.map_err(Error::file("read", &folder))?;
+    let dir = package.join(relative);
+    for entry in fs::read_dir(&dir).map_err(Error::file("read", &dir))? {
+        let entry = entry.map_err(Error::file("read", &dir))?;
         let relative = relative.join(entry.file_name());
         let path = entry.path();
         let kind = entry.file_type().map_err(Error::file("read", &path))?;
@@ -110,8 +110,8 @@ pub fn tasks(text: &str) -> Result<Vec<Task>, ParseError> {
         let Some(body) = next_body(text, start).filter(is_next_item) else {
             continue;
         };
-        let is_around = |last: &Task| start < last.body.1 && last.body != body;
-        if tasks.last().is_some_and(is_around) {
+        let encloses = |last: &Task| start < last.body.1 && last.body != body;
+        if tasks.last().is_some_and(encloses) {
             let message = format!("task {label} is inside another task: move it out");
             return Err((index + 1, message));
         }
@@ -168,28 +168,31 @@ pub fn is_learners(text: &str) -> impl Fn(usize) -> bool {
     let mut emptied = tasks(text).unwrap_or_default();
     emptied.retain(|task| !task.has_markers(text));
     let marked = Marked::read(text).ok();
-    move |at| {
-        let line = 1 + text[..at].matches('\n').count();
-        let is_in = |task: &Task| (task.body.0..task.body.1).contains(&at);
-        emptied.iter().any(is_in) || marked.as_ref().is_some_and(|all| all.is_learners(line))
+    move |offset| {
+        let line = 1 + text[..offset].matches('\n').count();
+        let is_in = |task: &Task| (task.body.0..task.body.1).contains(&offset);
+        emptied.iter().any(is_in)
+            || marked
+                .as_ref()
+                .is_some_and(|marked| marked.is_learners(line))
     }
 }
 
 /// `text` with the bodies of the chosen tasks taken out.
-pub fn empty(text: &str, tasks: &[Task], chosen: impl Fn(&Task) -> bool) -> String {
+pub fn empty(text: &str, tasks: &[Task], should_empty: impl Fn(&Task) -> bool) -> String {
     let mut skeleton = String::with_capacity(text.len());
     let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
-    let mut done = 0;
-    for task in tasks.iter().filter(|task| chosen(task)) {
+    let mut copied_to = 0;
+    for task in tasks.iter().filter(|task| should_empty(task)) {
         // Another task has emptied the same function.
-        if task.body.0 < done {
+        if task.body.0 < copied_to {
             continue;
         }
-        skeleton.push_str(&text[done..task.body.0]);
+        skeleton.push_str(&text[copied_to..task.body.0]);
         skeleton.push_str(&task.empty_body().replace('\n', line_end));
-        done = task.body.1;
+        copied_to = task.body.1;
     }
-    skeleton.push_str(&text[done..]);
+    skeleton.push_str(&text[copied_to..]);
     skeleton
 }
 
@@ -209,8 +212,8 @@ pub fn lay(package: &Path, sources: &Sources) -> Result<(), Error> {
         if fs::read(&path).is_ok_and(|old| old == text.as_bytes()) {
             continue;
         }
-        if let Some(folder) = path.parent() {
-            fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        if let Some(dir) = path.parent() {
+            fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         }
         fs::write(&path, text).map_err(Error::file("write", &path))?;
     }
@@ -274,8 +277,9 @@ impl Table {
         let handed_out = format!("{}{skeleton}", markers::SKELETON);
         assert_eq!(derive_file(&handed_out).unwrap(), Some(skeleton));
         let is_learners = is_learners(reference);
-        let places = ["send", "retry", "{}\n\n", "{}\n}"].map(|code| reference.find(code).unwrap());
-        assert_eq!(places.map(is_learners), [false, true, false, true]);
+        let offsets =
+            ["send", "retry", "{}\n\n", "{}\n}"].map(|code| reference.find(code).unwrap());
+        assert_eq!(offsets.map(is_learners), [false, true, false, true]);
     }
 
     #[test]

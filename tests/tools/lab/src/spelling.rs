@@ -9,23 +9,23 @@ pub fn normalized(word: &str) -> String {
 pub fn suggestion(word: &str, names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let word = normalized(word);
     let length = word.chars().count();
-    let most_edits = length / 3;
-    let mut close = Vec::new();
+    let max_edits = length / 3;
+    let mut candidates = Vec::new();
     for name in names {
         let name = name.as_ref();
         let edits = edit_distance(&word, &normalized(name));
-        let is_part = length >= 3 && normalized(name).contains(&word);
-        if !name.is_empty() && (edits <= most_edits || is_part) {
-            close.push((edits, format!("`{name}`")));
+        let is_substring = length >= 3 && normalized(name).contains(&word);
+        if !name.is_empty() && (edits <= max_edits || is_substring) {
+            candidates.push((edits, format!("`{name}`")));
         }
     }
-    close.sort();
-    close.dedup();
-    let Some(&(fewest, _)) = close.first() else {
+    candidates.sort();
+    candidates.dedup();
+    let Some(&(fewest, _)) = candidates.first() else {
         return String::new();
     };
-    close.retain(|(edits, _)| *edits == fewest);
-    let closest: Vec<String> = close.into_iter().map(|(_, name)| name).collect();
+    candidates.retain(|(edits, _)| *edits == fewest);
+    let closest: Vec<String> = candidates.into_iter().map(|(_, name)| name).collect();
     format!("\n  did you mean {}?", closest.join(" or "))
 }
 
@@ -59,7 +59,7 @@ mod tests {
     #[test]
     fn only_the_closest_names_are_suggested() {
         let names = ["rpc", "raft", "lock", "log", "hash-ring"];
-        for (word, meant) in [
+        for (word, expected) in [
             ("rcp", "`rpc`"),
             ("RAFFT", "`raft`"),
             ("läck", "`lock`"),
@@ -68,7 +68,7 @@ mod tests {
         ] {
             assert_eq!(
                 suggestion(word, names),
-                format!("\n  did you mean {meant}?")
+                format!("\n  did you mean {expected}?")
             );
         }
         for word in ["", "r", "paxos"] {

@@ -30,7 +30,7 @@ pub fn can_redraw_errors() -> bool {
     interactive() && std::io::stderr().is_terminal()
 }
 
-fn wanted() -> bool {
+fn color_allowed() -> bool {
     !PLAIN.load(Ordering::Relaxed)
         && !COLORLESS.load(Ordering::Relaxed)
         && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
@@ -38,26 +38,26 @@ fn wanted() -> bool {
 }
 
 pub fn errors_in_color() -> bool {
-    wanted() && std::io::stderr().is_terminal()
+    color_allowed() && std::io::stderr().is_terminal()
 }
 
 fn output_in_color() -> bool {
-    wanted() && std::io::stdout().is_terminal()
+    color_allowed() && std::io::stdout().is_terminal()
 }
 
-static UNREAD: AtomicBool = AtomicBool::new(false);
+static STDOUT_CLOSED: AtomicBool = AtomicBool::new(false);
 
 /// Writes to standard output. If the reader has gone (`cargo lab test | head`), the command still finishes and stores its
 /// results. Any other write error ends the process with exit code 3.
 pub fn put(text: &str) {
-    if is_unread() {
+    if is_stdout_closed() {
         return;
     }
     let mut out = std::io::stdout().lock();
     match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
         Ok(()) => {}
         Err(error) if error.kind() == ErrorKind::BrokenPipe => {
-            UNREAD.store(true, Ordering::Relaxed)
+            STDOUT_CLOSED.store(true, Ordering::Relaxed)
         }
         Err(error) => {
             eprintln!("error: cannot write to standard output: {error}");
@@ -67,8 +67,8 @@ pub fn put(text: &str) {
 }
 
 /// Whether the reader of standard output has gone.
-pub fn is_unread() -> bool {
-    UNREAD.load(Ordering::Relaxed)
+pub fn is_stdout_closed() -> bool {
+    STDOUT_CLOSED.load(Ordering::Relaxed)
 }
 
 /// Asks on the terminal; only `y` is yes.
@@ -97,16 +97,16 @@ pub enum Color {
 
 /// `text` for standard output.
 pub fn paint(color: Color, text: &str) -> String {
-    painted(output_in_color(), color, text)
+    paint_if(output_in_color(), color, text)
 }
 
 /// `text` for standard error.
 pub fn paint_error(color: Color, text: &str) -> String {
-    painted(errors_in_color(), color, text)
+    paint_if(errors_in_color(), color, text)
 }
 
-fn painted(wanted: bool, color: Color, text: &str) -> String {
-    if !wanted {
+fn paint_if(enabled: bool, color: Color, text: &str) -> String {
+    if !enabled {
         return text.to_string();
     }
     let code = match color {
@@ -121,23 +121,21 @@ fn painted(wanted: bool, color: Color, text: &str) -> String {
 
 /// Makes the control characters in untrusted text visible, so that a terminal does not execute them. Line ends and tabs stay.
 pub fn visible(text: &str) -> String {
-    let mut shown = String::with_capacity(text.len());
-    let mut characters = text.chars().peekable();
-    while let Some(character) = characters.next() {
-        match character {
-            '\n' | '\t' => shown.push(character),
-            '\r' if characters.peek() == Some(&'\n') => {}
-            '\r' => shown.push_str("\\r"),
-            '\x1b' => shown.push_str("\\x1b"),
+    let mut escaped = String::with_capacity(text.len());
+    let mut chars = text.chars().peekable();
+    while let Some(c) = chars.next() {
+        match c {
+            '\n' | '\t' => escaped.push(c),
+            '\r' if chars.peek() == Some(&'\n') => {}
+            '\r' => escaped.push_str("\\r"),
+            '\x1b' => escaped.push_str("\\x1b"),
             // Some of these turn the direction in which what follows is read.
-            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => {
-                shown.extend(character.escape_unicode())
-            }
-            other if other.is_control() => shown.extend(other.escape_unicode()),
-            other => shown.push(other),
+            '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => escaped.extend(c.escape_unicode()),
+            other if other.is_control() => escaped.extend(other.escape_unicode()),
+            other => escaped.push(other),
         }
     }
-    shown
+    escaped
 }
 
 /// A number with its noun in the singular or plural: `1 test`, `2 tests`.
@@ -151,13 +149,13 @@ pub fn count(number: usize, noun: &str) -> String {
 /// Drops escape sequences: `ESC [ … letter`.
 pub fn without_colors(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
-    let mut characters = text.chars();
-    while let Some(character) = characters.next() {
-        if character != '\x1b' {
-            plain.push(character);
-        } else if characters.next() == Some('[') {
+    let mut chars = text.chars();
+    while let Some(c) = chars.next() {
+        if c != '\x1b' {
+            plain.push(c);
+        } else if chars.next() == Some('[') {
             // Parameters end at the first letter.
-            let _ = characters.by_ref().find(char::is_ascii_alphabetic);
+            let _ = chars.by_ref().find(char::is_ascii_alphabetic);
         }
     }
     plain
@@ -167,7 +165,7 @@ pub fn without_colors(text: &str) -> String {
 mod tests {
     #[test]
     fn what_a_terminal_would_carry_out_is_shown_as_text() {
-        let shown = super::visible("\x1b[2J a\tb\r\nc\rd\u{9b}31m\u{202e}\n");
+        let escaped = super::visible("\x1b[2J a\tb\r\nc\rd\u{9b}31m\u{202e}\n");
         assert_eq!(shown, "\\x1b[2J a\tb\nc\\rd\\u{9b}31m\\u{202e}\n");
         assert_eq!(super::visible("größer → kleiner"), "größer → kleiner");
     }

@@ -22,10 +22,10 @@ pub const PORT: u16 = 4173;
 pub const OPENED: &str = "LAB_BOOK_OPENED";
 
 /// How many ports are tried after a taken one.
-const PORTS: u16 = 50;
+const MAX_EXTRA_PORTS: u16 = 50;
 
 /// The longest request that is read, in bytes.
-const REQUEST: u64 = 64 << 10;
+const MAX_REQUEST_BYTES: u64 = 64 << 10;
 
 /// The server. Dropping it frees the port.
 pub struct WaitingPage {
@@ -41,10 +41,10 @@ struct Shared {
 }
 
 impl WaitingPage {
-    /// Listens on the first free port from `wanted` on. `None` if there is none: the book's own server then says why.
-    pub fn start(root: &Path, wanted: Option<u16>) -> Option<WaitingPage> {
-        let wanted = wanted.unwrap_or(PORT);
-        let mut ports = wanted..=wanted.saturating_add(PORTS);
+    /// Listens on the first free port from `first_port` on. `None` if there is none: the book's own server then says why.
+    pub fn start(root: &Path, first_port: Option<u16>) -> Option<WaitingPage> {
+        let first_port = first_port.unwrap_or(PORT);
+        let mut ports = first_port..=first_port.saturating_add(MAX_EXTRA_PORTS);
         let listener =
             ports.find_map(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok())?;
         let port = listener.local_addr().ok()?.port();
@@ -53,15 +53,15 @@ impl WaitingPage {
             progress: Mutex::new("Starting the build".into()),
             is_stopped: AtomicBool::new(false),
         });
-        let site = Arc::clone(&shared);
+        let server = Arc::clone(&shared);
         let thread = thread::spawn(move || {
             let streams = listener
                 .incoming()
-                .take_while(|_| !site.is_stopped.load(Ordering::SeqCst));
+                .take_while(|_| !server.is_stopped.load(Ordering::SeqCst));
             for stream in streams.flatten() {
-                let site = Arc::clone(&site);
+                let server = Arc::clone(&server);
                 // A browser opens connections on which it sends nothing, so each has its own thread.
-                let _ = thread::Builder::new().spawn(move || site.answer(&stream));
+                let _ = thread::Builder::new().spawn(move || server.respond(&stream));
             }
         });
         Some(WaitingPage {
@@ -102,9 +102,9 @@ impl Drop for WaitingPage {
 }
 
 impl Shared {
-    fn answer(&self, mut stream: &TcpStream) -> io::Result<()> {
+    fn respond(&self, mut stream: &TcpStream) -> io::Result<()> {
         stream.set_read_timeout(Some(Duration::from_secs(10)))?;
-        let lines = BufReader::new(stream.take(REQUEST))
+        let lines = BufReader::new(stream.take(MAX_REQUEST_BYTES))
             .lines()
             .map_while(Result::ok);
         let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
@@ -116,23 +116,23 @@ impl Shared {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
-        let (status, kind, body) = if !head.iter().any(|line| is_local_host(line)) {
+        let (status, subtype, body) = if !head.iter().any(|line| is_local_host(line)) {
             (
                 "403 Forbidden",
                 "plain",
                 "open this page at 127.0.0.1 or localhost".into(),
             )
         } else if request.starts_with("GET /.lab/building ") {
-            let chapter = address_in_book(Position::current(&self.root).as_ref());
+            let chapter = path_in_book(Position::current(&self.root).as_ref());
             ("200 OK", "plain", format!("{chapter}\n{progress}"))
         } else {
-            ("200 OK", "html", page(&self.root, &progress))
+            ("200 OK", "html", render_page(&self.root, &progress))
         };
         let length = body.len();
-        let head = format!(
-            "Content-Type: text/{kind}; charset=utf-8\r\nContent-Length: {length}\r\nCache-Control: no-store\r\nConnection: close"
+        let headers = format!(
+            "Content-Type: text/{subtype}; charset=utf-8\r\nContent-Length: {length}\r\nCache-Control: no-store\r\nConnection: close"
         );
-        stream.write_all(format!("HTTP/1.1 {status}\r\n{head}\r\n\r\n{body}").as_bytes())
+        stream.write_all(format!("HTTP/1.1 {status}\r\n{headers}\r\n\r\n{body}").as_bytes())
     }
 }
 
@@ -145,16 +145,18 @@ fn is_local_host(line: &str) -> bool {
     matches!(host, Some("127.0.0.1" | "localhost"))
 }
 
-fn address_in_book(position: Option<&Position>) -> String {
-    position.map_or("/index.html".into(), |it| format!("/{}.html", it.page))
+fn path_in_book(position: Option<&Position>) -> String {
+    position.map_or("/index.html".into(), |position| {
+        format!("/{}.html", position.page)
+    })
 }
 
-fn page(root: &Path, progress: &str) -> String {
+fn render_page(root: &Path, progress: &str) -> String {
     let position = Position::current(root);
     let chapter = position
         .as_ref()
         .map_or("README.md".into(), Position::chapter);
-    let in_book = address_in_book(position.as_ref());
+    let in_book = path_in_book(position.as_ref());
     // On the short course, the learner has to meet the bug before the chapter explains it.
     let (advice, text) = match position::is_on_short_course(root) {
         true => (

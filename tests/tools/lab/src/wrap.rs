@@ -3,12 +3,15 @@
 use crate::style::without_colors;
 
 /// The deepest column at which a continued line begins.
-const DEEPEST: usize = 16;
+const MAX_LABEL_COLUMNS: usize = 16;
 
 /// Breaks each line of `text` that is wider than `width`. A word or a command that fits on no line stays whole.
 pub fn lines(text: &str, width: usize) -> String {
-    let broken: Vec<String> = text.split('\n').map(|one| line(one, width)).collect();
-    broken.join("\n")
+    let wrapped: Vec<String> = text
+        .split('\n')
+        .map(|line| wrap_line(line, width))
+        .collect();
+    wrapped.join("\n")
 }
 
 /// `text` with `margin` before each line.
@@ -36,26 +39,26 @@ pub fn quoted(margin: &str, line: &str, width: usize) -> String {
     }
 }
 
-fn line(text: &str, width: usize) -> String {
+fn wrap_line(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_string();
     }
-    let indent = indent_of(&without_colors(text)).min(width / 2);
-    let (mut broken, mut used, mut rest) = (String::new(), 0, text.trim_end());
+    let indent = hanging_indent(&without_colors(text)).min(width / 2);
+    let (mut wrapped, mut used, mut rest) = (String::new(), 0, text.trim_end());
     while !rest.is_empty() {
         let start = rest.trim_start_matches(' ');
         let (word, after) = start.split_at(end_of_word(start));
         let (mut gap, length) = (rest.len() - start.len(), columns(word));
         if used > 0 && used + gap + length > width {
-            broken.push('\n');
+            wrapped.push('\n');
             (used, gap) = (0, indent.min(width.saturating_sub(length)));
         }
-        broken.push_str(&" ".repeat(gap));
-        broken.push_str(word);
+        wrapped.push_str(&" ".repeat(gap));
+        wrapped.push_str(word);
         used += gap + length;
         rest = after;
     }
-    broken
+    wrapped
 }
 
 fn columns(text: &str) -> usize {
@@ -67,16 +70,18 @@ fn end_of_word(text: &str) -> usize {
     if text.starts_with("cargo lab ") {
         return text.len();
     }
-    let opened = text.trim_start_matches('(');
-    let from = match opened.strip_prefix("`cargo ") {
+    let unparenthesized = text.trim_start_matches('(');
+    let from = match unparenthesized.strip_prefix("`cargo ") {
         Some(inside) => text.len() - inside.len() + inside.find('`').unwrap_or(0),
         None => 0,
     };
-    text[from..].find(' ').map_or(text.len(), |at| from + at)
+    text[from..]
+        .find(' ')
+        .map_or(text.len(), |offset| from + offset)
 }
 
 /// The column at which a line continues: behind its list marker or an operation's bar, or behind a label that two spaces follow.
-fn indent_of(line: &str) -> usize {
+fn hanging_indent(line: &str) -> usize {
     let text = line.trim_start_matches(' ');
     let margin = line.len() - text.len();
     let (first, rest) = text.split_at(text.find(' ').unwrap_or(text.len()));
@@ -84,12 +89,14 @@ fn indent_of(line: &str) -> usize {
     if first == "-" || first.strip_suffix('.').is_some_and(is_number) {
         return margin + first.len() + 1;
     }
-    if first.starts_with('[') && first.chars().all(|it| "[=].".contains(it)) {
+    if first.starts_with('[') && first.chars().all(|c| "[=].".contains(c)) {
         return line.len() - rest.trim_start_matches(' ').len();
     }
     let label = text.find("  ").filter(|_| !rest.is_empty());
     let behind = label.map(|at| line.len() - text[at..].trim_start_matches(' ').len());
-    behind.filter(|column| *column <= DEEPEST).unwrap_or(margin)
+    behind
+        .filter(|column| *column <= MAX_LABEL_COLUMNS)
+        .unwrap_or(margin)
 }
 
 #[cfg(test)]
@@ -98,20 +105,20 @@ mod tests {
 
     #[test]
     fn a_line_continues_below_its_text() {
-        let broken = lines("  stage     one two three\n  1. one two three eighty\n", 24);
-        let wanted = "  stage     one two\n            three\n  1. one two three\n     eighty\n";
-        assert_eq!(broken, wanted);
+        let wrapped = lines("  stage     one two three\n  1. one two three eighty\n", 24);
+        let expected = "  stage     one two\n            three\n  1. one two three\n     eighty\n";
+        assert_eq!(wrapped, expected);
     }
 
     #[test]
     fn an_operation_continues_behind_the_bars() {
-        let broken = lines(
+        let wrapped = lines(
             "  [=]   Ann: Read → 7 at 5 ms\n    [.. Bob: Read → no answer",
             24,
         );
-        let wanted =
+        let expected =
             "  [=]   Ann: Read → 7 at\n        5 ms\n    [.. Bob: Read → no\n        answer";
-        assert_eq!(broken, wanted);
+        assert_eq!(wrapped, expected);
     }
 
     #[test]

@@ -6,7 +6,7 @@ use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
 
-const MAIN: &str = r#"fn main() {
+const STUB_MAIN: &str = r#"fn main() {
     let words: Vec<String> = std::env::args().skip(1).collect();
     println!("{} got {}", env!("CARGO_PKG_NAME"), words.join(" "));
     std::process::exit(7);
@@ -20,16 +20,16 @@ impl Workbook {
         let _ = fs::remove_dir_all(&workbook.0);
         let members = r#"["tests/sim", "tests/tools/*"]"#;
         workbook.write("Cargo.toml", &format!("[workspace]\nresolver = \"3\"\nmembers = {members}\n[profile.runner]\ninherits = \"dev\"\n"));
-        for (folder, package, file, text) in [
+        for (dir, package, file, text) in [
             ("sim", "sim", "lib.rs", ""),
-            ("tools/learn", "lab-learn", "main.rs", MAIN),
-            ("tools/check", "lab-check", "main.rs", MAIN),
+            ("tools/learn", "lab-learn", "main.rs", STUB_MAIN),
+            ("tools/check", "lab-check", "main.rs", STUB_MAIN),
         ] {
             workbook.write(
-                &format!("tests/{folder}/Cargo.toml"),
+                &format!("tests/{dir}/Cargo.toml"),
                 &format!("[package]\nname = \"{package}\"\nedition = \"2024\"\n"),
             );
-            workbook.write(&format!("tests/{folder}/src/{file}"), text);
+            workbook.write(&format!("tests/{dir}/src/{file}"), text);
         }
         workbook.write("tests/graded/catalogue.toml", "");
         workbook
@@ -52,7 +52,7 @@ impl Workbook {
 
     /// Runs a command with a cargo that cannot start.
     fn without_cargo(&self, line: &str) -> (i32, String, String) {
-        texts(
+        decode(
             self.command(line)
                 .env("CARGO", "no-such-cargo")
                 .output()
@@ -61,11 +61,11 @@ impl Workbook {
     }
 
     fn lab(&self, line: &str) -> (i32, String, String) {
-        texts(self.command(line).output().unwrap())
+        decode(self.command(line).output().unwrap())
     }
 }
 
-fn texts(output: Output) -> (i32, String, String) {
+fn decode(output: Output) -> (i32, String, String) {
     let text = |bytes| String::from_utf8(bytes).unwrap();
     (
         output.status.code().unwrap(),
@@ -79,12 +79,12 @@ fn the_front_door_has_no_dependency() {
     let lock = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../Cargo.lock");
     let lock = fs::read_to_string(lock).unwrap();
     let mut packages = lock.split("[[package]]");
-    let own = packages
+    let lab_package = packages
         .find(|package| package.contains("name = \"lab\""))
         .unwrap();
     assert!(
-        !own.contains("dependencies"),
-        "the first screen would wait for these:{own}"
+        !lab_package.contains("dependencies"),
+        "the first screen would wait for these:{lab_package}"
     );
 }
 
@@ -126,7 +126,7 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
 
     // An older file in the place of the source, which cargo alone would not notice.
     let main = "tests/tools/learn/src/main.rs";
-    workbook.write(main, &MAIN.replace("got", "has"));
+    workbook.write(main, &STUB_MAIN.replace("got", "has"));
     let file = File::options()
         .append(true)
         .open(workbook.0.join(main))
@@ -154,8 +154,8 @@ fn a_new_learner_who_chooses_a_lab_sees_its_first_task_during_the_build() {
     workbook.write("book/src/toy/1-sum.md", "### Task 1.1: add\nAdd them up.\n");
     workbook.write("tests/graded/toy/lab.toml", "[[stage]]\nslug = \"sum\"\n");
     let (_, out, _) = workbook.without_cargo("goto toy");
-    let wanted = "  read      book/src/toy/1-sum.md\n\n  Task 1.1: add\n  Add them up.\n";
-    assert!(out.contains(wanted), "{out}");
+    let expected = "  read      book/src/toy/1-sum.md\n\n  Task 1.1: add\n  Add them up.\n";
+    assert!(out.contains(expected), "{out}");
 
     // With progress, `goto` may lead to a later stage.
     workbook.write(".lab/progress.json", r#"{"version": 1}"#);
@@ -208,10 +208,10 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         .next()
         .unwrap();
     let get = |path: &str, host: &str| {
-        let (mut stream, mut answer) = (TcpStream::connect(address).unwrap(), String::new());
+        let (mut stream, mut response) = (TcpStream::connect(address).unwrap(), String::new());
         write!(stream, "GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n").unwrap();
-        stream.read_to_string(&mut answer).unwrap();
-        answer
+        stream.read_to_string(&mut response).unwrap();
+        response
     };
     let page = get("/", address);
     assert!(

@@ -22,9 +22,9 @@ impl Workspace {
         fs::write(path, text).unwrap();
     }
 
-    fn new_system(&self, folder: &str) -> Command {
+    fn new_system(&self, dir: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_lab"));
-        command.arg("new-system").arg(self.0.join(folder));
+        command.arg("new-system").arg(self.0.join(dir));
         command
     }
 }
@@ -37,18 +37,18 @@ impl Drop for Workspace {
 
 /// Checks the exit code, and returns all output.
 #[track_caller]
-fn exits(code: i32, command: &mut Command) -> String {
+fn assert_exits(code: i32, command: &mut Command) -> String {
     let output = command.output().unwrap();
-    let said = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
-    assert_eq!(output.status.code(), Some(code), "{said}");
-    said
+    let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
+    assert_eq!(output.status.code(), Some(code), "{text}");
+    text
 }
 
 #[track_caller]
-fn assert_loads(folder: &Path) {
-    let words = ["metadata", "--no-deps", "--format-version=1"];
-    let said = exits(0, lab::cargo::command().args(words).current_dir(folder));
-    assert!(!said.contains("will be ignored"), "{said}");
+fn assert_loads(dir: &Path) {
+    let args = ["metadata", "--no-deps", "--format-version=1"];
+    let output = assert_exits(0, lab::cargo::command().args(args).current_dir(dir));
+    assert!(!output.contains("will be ignored"), "{output}");
 }
 
 const GLOB: &str = "members = ['crates/*']";
@@ -62,8 +62,12 @@ fn the_crate_joins_only_a_workspace_that_claims_it() {
         ("members = ['crates/*']\nexclude = ['crates/lease']", false),
     ] {
         let workspace = Workspace::new("joins", lists);
-        let said = exits(0, &mut workspace.new_system("crates/app/../lease"));
-        assert_eq!(said.contains("[profile.dev]"), is_member, "{lists}: {said}");
+        let output = assert_exits(0, &mut workspace.new_system("crates/app/../lease"));
+        assert_eq!(
+            output.contains("[profile.dev]"),
+            is_member,
+            "{lists}: {output}"
+        );
         assert_loads(&workspace.0);
         assert_loads(&workspace.0.join("crates/lease"));
     }
@@ -72,20 +76,20 @@ fn the_crate_joins_only_a_workspace_that_claims_it() {
 #[test]
 fn a_crate_that_cannot_join_leaves_nothing_behind_and_the_advice_works() {
     // The first has the name of another member. The second makes a folder without a manifest match the glob.
-    for (folder, excluded) in [
+    for (dir, excluded) in [
         ("crates/app_", "crates/app_"),
         ("crates/new/lease", "crates/new"),
     ] {
         let workspace = Workspace::new("refused", GLOB);
-        let said = exits(2, &mut workspace.new_system(folder));
-        assert!(said.contains(&format!("add \"{excluded}\"")), "{said}");
+        let output = assert_exits(2, &mut workspace.new_system(dir));
+        assert!(output.contains(&format!("add \"{excluded}\"")), "{output}");
         assert_eq!(fs::read_dir(workspace.0.join("crates")).unwrap().count(), 1);
 
         workspace.write(
             "Cargo.toml",
             &format!("[workspace]\n{GLOB}\nexclude = ['{excluded}']"),
         );
-        exits(0, &mut workspace.new_system(folder));
+        assert_exits(0, &mut workspace.new_system(dir));
         assert_loads(&workspace.0);
     }
 }
@@ -94,8 +98,10 @@ fn a_crate_that_cannot_join_leaves_nothing_behind_and_the_advice_works() {
 fn the_crate_never_joins_a_workbook() {
     let workbook = Workspace::new("workbook", GLOB);
     workbook.write("tests/graded/catalogue.toml", "");
-    assert!(exits(2, &mut workbook.new_system("crates/lease")).contains("next to the workbook"));
-    exits(0, &mut workbook.new_system("lease"));
+    assert!(
+        assert_exits(2, &mut workbook.new_system("crates/lease")).contains("next to the workbook")
+    );
+    assert_exits(0, &mut workbook.new_system("lease"));
     assert_loads(&workbook.0);
     assert_loads(&workbook.0.join("lease"));
 }
@@ -103,7 +109,7 @@ fn the_crate_never_joins_a_workbook() {
 #[test]
 fn a_workspace_that_was_broken_before_is_no_obstacle() {
     let workspace = Workspace::new("broken", "members = ['gone']");
-    assert!(exits(0, &mut workspace.new_system("lease")).contains("couldn't load"));
+    assert!(assert_exits(0, &mut workspace.new_system("lease")).contains("couldn't load"));
     assert_loads(&workspace.0.join("lease"));
 }
 
@@ -115,7 +121,7 @@ fn an_unknown_library_or_an_unusable_protoc_creates_nothing() {
         command
             .args(["--with", library])
             .env("PROTOC", "no-such-protoc");
-        assert!(exits(code, &mut command).contains(text));
+        assert!(assert_exits(code, &mut command).contains(text));
         assert!(!workspace.0.join("lease").exists());
     }
 }

@@ -5,14 +5,14 @@ use lab_core::workbook::{Workbook, standing};
 
 /// Lines for the screen. `None` unless the stage is a challenge.
 pub fn next_steps(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<String> {
-    if lab.name != crate::cluster::LAB {
+    if lab.name != crate::cluster::CHALLENGES {
         return None;
     }
     let page = standing::page(lab, stage);
     let challenge = format!("{} {}", lab.name, stage.number());
     // A handout may leave out our designs.
     let chapter = std::fs::read_to_string(workbook.root.join(&page));
-    let compare = match chapter.is_ok_and(|it| it.contains("## Two designs")) {
+    let compare = match chapter.is_ok_and(|text| text.contains("## Two designs")) {
         true => format!("Read \"Two designs\" in {page}"),
         false => "Sketch a second design. Which costs would it reduce?".into(),
     };

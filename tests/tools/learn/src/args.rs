@@ -18,7 +18,7 @@ pub fn nothing(line: &CommandLine) -> Result<(), Error> {
 }
 
 /// The first word, or an error with an example of the command.
-fn lab(line: &CommandLine, example: &str) -> Result<String, Error> {
+fn require_lab(line: &CommandLine, example: &str) -> Result<String, Error> {
     let (name, title) = (line.command.name, line.command.title());
     let and_stage = if line.command.words.contains("STAGE") {
         " and an optional stage"
@@ -40,7 +40,7 @@ pub struct BookOptions {
 }
 
 impl BookOptions {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         Ok(BookOptions {
             port: line.number("port"),
             may_open: !line.flag("no-open"),
@@ -58,7 +58,7 @@ pub struct RunOptions {
 }
 
 impl RunOptions {
-    fn of(line: &CommandLine) -> Self {
+    fn parse(line: &CommandLine) -> Self {
         RunOptions {
             seeds: line.number("seeds"),
             seed: line.number("seed"),
@@ -92,13 +92,13 @@ pub struct Test {
 }
 
 impl Test {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         let mine = line.flag("mine");
         line.at_most(if mine { 1 } else { 3 })?;
         let run = if mine {
             RunOptions::default()
         } else {
-            RunOptions::of(line)
+            RunOptions::parse(line)
         };
         let seconds = if mine { None } else { line.number("seconds") };
         if seconds.is_some() && (run.seeds.or(run.seed).is_some() || run.schedule.is_some()) {
@@ -120,7 +120,7 @@ pub struct List {
 }
 
 impl List {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(1)?;
         Ok(List { lab: line.word(0) })
     }
@@ -132,10 +132,10 @@ pub struct Goto {
 }
 
 impl Goto {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(2)?;
         Ok(Goto {
-            lab: lab(line, "lock 3")?,
+            lab: require_lab(line, "lock 3")?,
             stage: line.word(1),
         })
     }
@@ -149,7 +149,7 @@ pub struct Hint {
 }
 
 impl Hint {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(2)?;
         if line.words.len() == 1 {
             return Err(Error::Usage(
@@ -178,12 +178,12 @@ pub struct Hunt {
 }
 
 impl Hunt {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(1)?;
         Ok(Hunt {
             word: line.word(0),
             yes: line.flag("yes"),
-            book: BookOptions::of(line)?,
+            book: BookOptions::parse(line)?,
         })
     }
 }
@@ -194,7 +194,7 @@ pub struct Short {
 }
 
 impl Short {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(0)?;
         Ok(Short {
             leave: line.flag("leave"),
@@ -205,7 +205,7 @@ impl Short {
 
 /// What the terminal shows of a run.
 #[derive(Default)]
-pub struct Shown {
+pub struct StepFilter {
     pub whole: bool,
     pub only: Option<String>,
     /// The number of a step.
@@ -217,7 +217,7 @@ pub struct Replay {
     pub lab: Option<String>,
     pub test: Option<String>,
     pub run: RunOptions,
-    pub shown: Shown,
+    pub steps: StepFilter,
     /// The number of the fault to leave out.
     pub without: Option<usize>,
     /// The step after which the reader takes over, and the reader's choices.
@@ -228,15 +228,15 @@ pub struct Replay {
     /// Only the page shows the run.
     pub is_quiet: bool,
     /// With `--open`.
-    pub player: Option<BookOptions>,
+    pub open: Option<BookOptions>,
 }
 
 impl Replay {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(2)?;
-        let player = line
+        let open = line
             .flag("open")
-            .then(|| BookOptions::of(line))
+            .then(|| BookOptions::parse(line))
             .transpose()?;
         let (from, without, save) = (
             line.number("from"),
@@ -262,8 +262,8 @@ impl Replay {
         Ok(Replay {
             lab: line.word(0),
             test: line.word(1),
-            run: RunOptions::of(line),
-            shown: Shown {
+            run: RunOptions::parse(line),
+            steps: StepFilter {
                 whole: line.flag("whole"),
                 only: line.text("only"),
                 at: line.number("at"),
@@ -273,7 +273,7 @@ impl Replay {
             choices,
             save,
             is_quiet: false,
-            player,
+            open,
         })
     }
 }
@@ -288,7 +288,7 @@ pub struct Explore {
 }
 
 impl Explore {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(2)?;
         let from = line.word(1);
         Ok(Explore {
@@ -300,7 +300,7 @@ impl Explore {
             },
             from,
             format: Format::of(line)?,
-            book: BookOptions::of(line)?,
+            book: BookOptions::parse(line)?,
         })
     }
 }
@@ -317,11 +317,11 @@ pub struct Part {
 }
 
 impl Part {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(2)?;
         Ok(Part {
             command: line.command.name,
-            lab: lab(line, "lock 2")?,
+            lab: require_lab(line, "lock 2")?,
             stage: line.word(1),
             stages: line.text("stages"),
             task: line.text("task"),
@@ -337,12 +337,12 @@ pub enum Reset {
 }
 
 impl Reset {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         if !line.flag("manifest") {
-            return Part::of(line).map(Reset::Code);
+            return Part::parse(line).map(Reset::Code);
         }
         line.at_most(1)?;
-        lab(line, "lock 2").map(Reset::Manifest)
+        require_lab(line, "lock 2").map(Reset::Manifest)
     }
 }
 
@@ -352,10 +352,10 @@ pub struct Bench {
 }
 
 impl Bench {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(2)?;
         Ok(Bench {
-            lab: lab(line, "cache")?,
+            lab: require_lab(line, "cache")?,
             filter: line.word(1),
         })
     }
@@ -366,7 +366,7 @@ pub struct Doctor {
 }
 
 impl Doctor {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(0)?;
         Ok(Doctor {
             port: line.number("port"),

@@ -12,7 +12,7 @@ const MANIFEST: &str = "tests/exercises/bench/Cargo.toml";
 
 pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let name = &workbook.lab(&args.lab)?.name;
-    let manifest = manifest(workbook)?;
+    let manifest = read_manifest(workbook)?;
     let features = features(&manifest, name);
     if features.is_empty() {
         let names = workbook.labs.iter().map(|lab| lab.name.as_str());
@@ -52,7 +52,7 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
 }
 
 /// The manifest of the benchmarks. It is empty in a workbook that was released without one, because none of its labs has a benchmark.
-fn manifest(workbook: &Workbook) -> Result<String, Error> {
+fn read_manifest(workbook: &Workbook) -> Result<String, Error> {
     let path = workbook.root.join(MANIFEST);
     match path.exists() || checksums::listed(&workbook.root)?.contains_key(MANIFEST) {
         true => fs::read_to_string(&path).map_err(Error::file("read", &path)),

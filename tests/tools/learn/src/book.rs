@@ -30,14 +30,14 @@ pub enum State {
 
 /// The running server. It ends with this process, or by [`Server::stop`].
 pub struct Server {
-    running: Arc<Running>,
-    folder: OutputFolder,
+    shared: Arc<Shared>,
+    dir: OutputDir,
     /// The address of the waiting page, and later of the book.
     pub address: Option<String>,
 }
 
 /// What [`Server::stop`] must end.
-struct Running {
+struct Shared {
     /// First cargo, then the book's program.
     child: Mutex<Option<Child>>,
     is_stopped: AtomicBool,
@@ -45,7 +45,7 @@ struct Running {
     page: Mutex<Option<WaitingPage>>,
 }
 
-impl Running {
+impl Shared {
     fn set_progress(&self, text: &str) {
         if let Ok(Some(page)) = self.page.lock().as_deref() {
             page.set_progress(text);
@@ -58,97 +58,97 @@ impl Running {
 }
 
 impl Server {
-    /// Builds and serves the book. Another thread calls `tell` with each new state.
+    /// Builds and serves the book. Another thread calls `on_state` with each new state.
     pub fn start(
         workbook: &Workbook,
         port: Option<u16>,
-        tell: impl Fn(State) + Send + 'static,
+        on_state: impl Fn(State) + Send + 'static,
     ) -> Server {
         let page = WaitingPage::start(&workbook.root, port);
         let port = page.as_ref().map(WaitingPage::port).or(port);
         let server = Server {
             address: page.as_ref().map(WaitingPage::address),
-            running: Arc::new(Running {
+            shared: Arc::new(Shared {
                 child: Mutex::default(),
                 is_stopped: AtomicBool::new(false),
                 page: Mutex::new(page),
             }),
-            folder: OutputFolder::free(workbook),
+            dir: OutputDir::claim(workbook),
         };
-        let running = Arc::clone(&server.running);
-        let paths = Paths::of(workbook, &server.folder);
+        let shared = Arc::clone(&server.shared);
+        let paths = Paths::new(workbook, &server.dir);
         // The thread lives as long as the server: the server ends with its parent, and that is this thread.
         thread::spawn(move || {
-            let why = match prepare(&paths, &running, &tell) {
-                Ok(program) => serve(&paths, &program, port, &running, &tell),
-                Err(why) => why,
+            let reason = match prepare(&paths, &shared, &on_state) {
+                Ok(program) => serve(&paths, &program, port, &shared, &on_state),
+                Err(reason) => reason,
             };
-            running.set_progress(&format!("The book was {why}"));
-            tell(State::Failed(why));
+            shared.set_progress(&format!("The book was {reason}"));
+            on_state(State::Failed(reason));
         });
         server
     }
 
     pub fn stop(&self) {
-        self.running.is_stopped.store(true, Ordering::Relaxed);
-        if let Ok(mut child) = self.running.child.lock()
+        self.shared.is_stopped.store(true, Ordering::Relaxed);
+        if let Ok(mut child) = self.shared.child.lock()
             && let Some(mut child) = child.take()
         {
             process::kill_group(&child);
             let _ = child.kill();
             let _ = child.wait();
         }
-        self.running.free_port();
+        self.shared.free_port();
         // A stale file is harmless, because other commands test the address before they use it.
-        let _ = fs::remove_file(self.folder.file("address"));
-        if self.folder.is_temporary {
-            let _ = fs::remove_dir_all(self.folder.file(""));
+        let _ = fs::remove_file(self.dir.file("address"));
+        if self.dir.is_temporary {
+            let _ = fs::remove_dir_all(self.dir.file(""));
         }
     }
 }
 
 /// The folder into which one window renders its book. Each window has its own, because a build first empties the folder.
-struct OutputFolder {
-    own_folder: PathBuf,
+struct OutputDir {
+    parent: PathBuf,
     name: String,
     /// Whether it is removed with the server: a hunt's folder, or one that is named after the process for lack of locks.
     is_temporary: bool,
     _lock: Option<File>,
 }
 
-impl OutputFolder {
+impl OutputDir {
     /// Takes `.lab/book`, or `.lab/book-2` and so on if other windows use the earlier ones.
-    fn free(workbook: &Workbook) -> OutputFolder {
-        let own_folder = &workbook.own_folder();
-        let _ = fs::create_dir_all(own_folder);
-        let folder = |name: String, mine: Option<File>| OutputFolder {
-            own_folder: own_folder.to_path_buf(),
+    fn claim(workbook: &Workbook) -> OutputDir {
+        let parent = &workbook.own_folder();
+        let _ = fs::create_dir_all(parent);
+        let dir = |name: String, lock: Option<File>| OutputDir {
+            parent: parent.to_path_buf(),
             name,
-            is_temporary: mine.is_none() || workbook.hunt.is_some(),
-            _lock: mine,
+            is_temporary: lock.is_none() || workbook.hunt.is_some(),
+            _lock: lock,
         };
         for number in 1.. {
             let name = match number {
                 1 => "book".to_string(),
                 _ => format!("book-{number}"),
             };
-            match durable::claim(&lock_of(&own_folder.join(&name))) {
-                Claim::Mine(lock) => return folder(name, Some(lock)),
+            match durable::claim(&lock_path(&parent.join(&name))) {
+                Claim::Mine(lock) => return dir(name, Some(lock)),
                 Claim::Taken => {}
                 Claim::Unknown => break,
             }
         }
-        folder(format!("book-of-{}", std::process::id()), None)
+        dir(format!("book-of-{}", std::process::id()), None)
     }
 
     /// The folder, or what belongs to it: `book.log`.
-    fn file(&self, ending: &str) -> PathBuf {
-        self.own_folder.join(&self.name).with_extension(ending)
+    fn file(&self, extension: &str) -> PathBuf {
+        self.parent.join(&self.name).with_extension(extension)
     }
 }
 
 /// The path of the lock file that a window holds while it uses the book's folder.
-fn lock_of(book: &Path) -> PathBuf {
+fn lock_path(book: &Path) -> PathBuf {
     let name = book.file_stem().unwrap_or_default().display();
     book.with_file_name(format!(".{name}.lock"))
 }
@@ -166,34 +166,34 @@ struct Paths {
 }
 
 impl Paths {
-    fn of(workbook: &Workbook, folder: &OutputFolder) -> Paths {
+    fn new(workbook: &Workbook, dir: &OutputDir) -> Paths {
         let (own, hunt) = (workbook.own_folder(), workbook.hunt.as_ref());
         Paths {
             root: workbook.root.clone(),
-            log: folder.file("log"),
+            log: dir.file("log"),
             // The chapters show the learner's own results, also in a hunt.
             results: workbook.root.join(".lab/results.json"),
             trace: own.join("traces/last.json"),
-            out: folder.file(""),
-            address: folder.file("address"),
-            hunt: hunt.map(|it| (it.name.clone(), workbook.lab_folder(&it.name))),
+            out: dir.file(""),
+            address: dir.file("address"),
+            hunt: hunt.map(|hunt| (hunt.name.clone(), workbook.lab_folder(&hunt.name))),
         }
     }
 }
 
 /// Builds the book's program, and makes every lab's tests work offline by the time that's done.
-fn prepare(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<PathBuf, String> {
-    let has_crates = download_for_labs(paths, running)?;
-    let program = build(paths, running, tell)?;
+fn prepare(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<PathBuf, String> {
+    let has_crates = download_for_labs(paths, shared)?;
+    let program = build(paths, shared, on_state)?;
     if !has_crates {
         // The network may be back. If it isn't, a test that needs a crate says what to do.
-        download_for_labs(paths, running)?;
+        download_for_labs(paths, shared)?;
     }
     Ok(program)
 }
 
 /// Returns whether the labs have all their crates now.
-fn download_for_labs(paths: &Paths, running: &Running) -> Result<bool, String> {
+fn download_for_labs(paths: &Paths, shared: &Shared) -> Result<bool, String> {
     let mut command =
         launcher::background(&cargo::download_for_labs()).map_err(|error| error.to_string())?;
     command
@@ -203,15 +203,15 @@ fn download_for_labs(paths: &Paths, running: &Running) -> Result<bool, String> {
         .stderr(Stdio::null());
     process::own_group(&mut command);
     let child = command.spawn().map_err(|error| error.to_string())?;
-    let has_crates = hold(&running.child, child);
-    if running.is_stopped.load(Ordering::Relaxed) {
+    let has_crates = wait_for(&shared.child, child);
+    if shared.is_stopped.load(Ordering::Relaxed) {
         return Err("stopped".into());
     }
     Ok(has_crates)
 }
 
 /// Returns the program, or why there is none.
-fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<PathBuf, String> {
+fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<PathBuf, String> {
     let mut cargo = cargo::build_book(&paths.root);
     lab::cargo::with_progress(&mut cargo);
     let mut command = launcher::background(&cargo).map_err(|error| error.to_string())?;
@@ -223,20 +223,20 @@ fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<Path
         .stderr(Stdio::piped());
     process::own_group(&mut command);
     let mut child = command.spawn().map_err(|error| error.to_string())?;
-    let (messages, steps) = (child.stdout.take(), child.stderr.take());
+    let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
     let mut is_first_step = true;
-    let show = |step: &str| {
-        running.set_progress(&format!("Building the book: {step}"));
+    let on_progress = |step: &str| {
+        shared.set_progress(&format!("Building the book: {step}"));
         if std::mem::take(&mut is_first_step) {
-            tell(State::Compiling);
+            on_state(State::Compiling);
         }
     };
-    let (built, programs, log) = thread::scope(|scope| {
-        let programs = scope.spawn(move || messages.map(|pipe| cargo::executables(pipe, "bin")));
-        let built = scope.spawn(|| hold(&running.child, child));
-        let log = steps.map(|pipe| lab::cargo::follow(pipe, show));
+    let (succeeded, programs, log) = thread::scope(|scope| {
+        let programs = scope.spawn(move || stdout.map(|pipe| cargo::executables(pipe, "bin")));
+        let succeeded = scope.spawn(|| wait_for(&shared.child, child));
+        let log = stderr.map(|pipe| lab::cargo::follow(pipe, on_progress));
         (
-            built.join().unwrap_or(false),
+            succeeded.join().unwrap_or(false),
             programs.join().ok().flatten(),
             log,
         )
@@ -246,26 +246,26 @@ fn build(paths: &Paths, running: &Running, tell: &impl Fn(State)) -> Result<Path
         .map_err(|error| Error::file("write", &paths.log)(error).to_string())?;
     // Only cargo knows where it puts things: a learner may have told it another place.
     match programs.unwrap_or_default().remove("lab-book") {
-        Some(program) if built => Ok(program),
+        Some(program) if succeeded => Ok(program),
         _ => Err(
             match machine::fault(&log, &build_folder::of_book(&paths.root)) {
                 Some(fault) => format!("not built: {}. To get it, {}", fault.cause, fault.advice),
-                None => format!("not built: {}", last_line(paths)),
+                None => format!("not built: {}", log_summary(paths)),
             },
         ),
     }
 }
 
 /// Keeps the child where `stop` finds it, and waits for its end.
-fn hold(running: &Mutex<Option<Child>>, child: Child) -> bool {
-    let put = |child: Option<Child>| match running.lock() {
-        Ok(mut running) => std::mem::replace(&mut *running, child),
+fn wait_for(shared: &Mutex<Option<Child>>, child: Child) -> bool {
+    let put = |child: Option<Child>| match shared.lock() {
+        Ok(mut shared) => std::mem::replace(&mut *shared, child),
         Err(_) => None,
     };
     drop(put(Some(child)));
     loop {
-        let ended = match running.lock() {
-            Ok(mut running) => match running.as_mut() {
+        let ended = match shared.lock() {
+            Ok(mut shared) => match shared.as_mut() {
                 Some(child) => child
                     .try_wait()
                     .ok()
@@ -288,11 +288,11 @@ fn serve(
     paths: &Paths,
     program: &Path,
     port: Option<u16>,
-    running: &Running,
-    tell: &impl Fn(State),
+    shared: &Shared,
+    on_state: &impl Fn(State),
 ) -> String {
-    running.set_progress("Rendering the pages");
-    let started = || -> Result<Child, Error> {
+    shared.set_progress("Rendering the pages");
+    let spawn_server = || -> Result<Child, Error> {
         let mut command = launcher::background(&Command::new(program))?;
         let log = File::create(&paths.log).map_err(Error::file("write", &paths.log))?;
         command
@@ -318,39 +318,39 @@ fn serve(
                 .env(crate::hunt::VARIABLE, name)
                 .env("LAB_CODE", code);
         }
-        if let Ok(own) = std::env::current_exe() {
+        if let Ok(current_exe) = std::env::current_exe() {
             // For the hint button: this runner, and not a cargo that would build it anew.
-            command.env("LAB_RUNNER", own);
+            command.env("LAB_RUNNER", current_exe);
         }
         process::own_group(&mut command);
         command.spawn().map_err(Error::file("start", program))
     };
-    let mut child = match started() {
+    let mut child = match spawn_server() {
         Ok(child) => child,
         Err(error) => return error.to_string(),
     };
-    let said = child.stdout.take();
-    if let Ok(mut running) = running.child.lock() {
-        *running = Some(child);
+    let stdout = child.stdout.take();
+    if let Ok(mut shared) = shared.child.lock() {
+        *shared = Some(child);
     }
-    for line in said
+    for line in stdout
         .into_iter()
         .flat_map(|pipe| BufReader::new(pipe).lines())
         .map_while(Result::ok)
     {
         if line == "rendered" {
-            running.free_port();
-        } else if let Some(at) = line.find("http://") {
-            let address = format!("{}/", line[at..].trim().trim_end_matches('/'));
+            shared.free_port();
+        } else if let Some(start) = line.find("http://") {
+            let address = format!("{}/", line[start..].trim().trim_end_matches('/'));
             // Without it a replay is shown in a book of its own.
             let _ = durable::replace(&paths.address, address.as_bytes());
-            tell(State::Serving(address));
+            on_state(State::Serving(address));
         }
     }
-    format!("stopped: {}", last_line(paths))
+    format!("stopped: {}", log_summary(paths))
 }
 
-fn last_line(Paths { root, log, .. }: &Paths) -> String {
+fn log_summary(Paths { root, log, .. }: &Paths) -> String {
     let text = match fs::read(log) {
         Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
         Err(error) => return Error::file("read", log)(error).to_string(),
@@ -375,59 +375,62 @@ pub fn open_replay(workbook: &Workbook, options: BookOptions) -> Result<(), Erro
 pub fn open_page(
     workbook: &Workbook,
     options: BookOptions,
-    name: &str,
+    label: &str,
     page: &str,
 ) -> Result<(), Error> {
-    if let Some(address) = running(workbook) {
-        show(name, &format!("{address}{page}"), options);
+    if let Some(address) = find_running_server(workbook) {
+        open_and_print(label, &format!("{address}{page}"), options);
         return Ok(());
     }
-    let (send, states) = std::sync::mpsc::channel();
+    let (sender, states) = std::sync::mpsc::channel();
     style::put("  book      building (takes about a minute the first time)\n");
     let server = Server::start(workbook, options.port, move |state| {
         // The receiver is gone once the command has ended.
-        let _ = send.send(state);
+        let _ = sender.send(state);
     });
     for state in states {
         match state {
             State::Compiling => {}
             State::Serving(address) => {
-                show(name, &format!("{address}{page}"), options);
+                open_and_print(label, &format!("{address}{page}"), options);
                 style::put("  serving until you press Ctrl-C\n");
             }
-            State::Failed(why) => {
+            State::Failed(reason) => {
                 server.stop();
-                return Err(Error::Environment(format!("the book: {why}")));
+                return Err(Error::Environment(format!("the book: {reason}")));
             }
         }
     }
     Ok(())
 }
 
-fn show(name: &str, address: &str, options: BookOptions) {
+fn open_and_print(label: &str, address: &str, options: BookOptions) {
     let opened = options.may_open && browser::open(address);
-    let beside = if opened {
+    let status = if opened {
         "   (opened)"
     } else {
         "   (open it in a browser)"
     };
-    style::put(&format!("  {name:<9} {address}{beside}\n"));
+    style::put(&format!("  {label:<9} {address}{status}\n"));
 }
 
 /// The address of a book that another `cargo lab` serves.
-fn running(workbook: &Workbook) -> Option<String> {
+fn find_running_server(workbook: &Workbook) -> Option<String> {
     let files = fs::read_dir(workbook.own_folder()).ok()?.flatten();
     let addresses = files
         .map(|file| file.path())
-        .filter(|path| path.extension().is_some_and(|ending| ending == "address"))
+        .filter(|path| {
+            path.extension()
+                .is_some_and(|extension| extension == "address")
+        })
         // Skip the address of a killed window, because another workbook may have its port by now.
-        .filter(|path| !matches!(durable::claim(&lock_of(path)), Claim::Mine(_)));
+        .filter(|path| !matches!(durable::claim(&lock_path(path)), Claim::Mine(_)));
     addresses
         .filter_map(|path| fs::read_to_string(path).ok())
-        .find(|address| answers(address))
+        .find(|address| is_listening(address))
 }
 
-fn answers(address: &str) -> bool {
-    let place = address.trim_start_matches("http://").trim_end_matches('/');
-    std::net::TcpStream::connect(place).is_ok()
+fn is_listening(address: &str) -> bool {
+    let host_and_port = address.trim_start_matches("http://").trim_end_matches('/');
+    std::net::TcpStream::connect(host_and_port).is_ok()
 }

@@ -16,15 +16,15 @@ use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
 /// The lab whose stages run in this way.
-pub const LAB: &str = "challenges";
+pub const CHALLENGES: &str = "challenges";
 /// The lab whose last stage runs in this way.
 pub const SHARDS: &str = "shards";
 /// The bank needs no later stage of the Raft lab.
 const RAFT_STAGES: usize = 5;
 
 /// Whether `cargo lab real` runs this lab as a cluster.
-pub fn runs(lab: &str) -> bool {
-    [LAB, SHARDS].contains(&lab)
+pub fn supports(lab: &str) -> bool {
+    [CHALLENGES, SHARDS].contains(&lab)
 }
 
 pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
@@ -32,7 +32,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
     let stage = match (&args.stage, results::last_tested(workbook)) {
         _ if lab.name == SHARDS => lab.stages.last().expect("a lab has stages"),
         (Some(stage), _) => workbook.stage(lab, stage)?,
-        (None, Some((last, stage))) if last.name == LAB => stage,
+        (None, Some((last, stage))) if last.name == CHALLENGES => stage,
         _ => {
             return Err(Error::Usage(
                 "give the number of a challenge, as in `cargo lab real challenges 4`".into(),
@@ -78,7 +78,7 @@ fn require_raft(workbook: &Workbook) -> Result<(), Error> {
 }
 
 fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command, Error> {
-    let refuse = |why: &str| Err(Error::Environment(why.into()));
+    let fail = |message: &str| Err(Error::Environment(message.into()));
     let (feature, library) = match (lab.name == SHARDS, args.solution) {
         (false, false) => ("learner", "challenges_lab"),
         (false, true) => ("reference", "challenges_solution"),
@@ -90,13 +90,13 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
         &fs::read_to_string(&manifest).map_err(Error::file("read", &manifest))?,
         feature,
     ) {
-        return refuse(
+        return fail(
             "this handout doesn't include the reference solution, so you can't use --solution",
         );
     }
     workbook.require_lib(&lab.name)?;
-    let folder = build_folder::of(&workbook.root);
-    let program = build_folder::programs(&folder).join(format!("cluster-{feature}"));
+    let dir = build_folder::of(&workbook.root);
+    let program = build_folder::programs(&dir).join(format!("cluster-{feature}"));
     if !program.is_file() {
         eprintln!(
             "note: the first run has to compile the network code and the web server, which takes about a minute"
@@ -124,17 +124,17 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
         command.args(["--config", &format!("profile.runner.{setting}")]);
     }
     command.current_dir(&workbook.root);
-    cargo::build_in(&mut command, &folder);
+    cargo::build_in(&mut command, &dir);
     let package = testing::package(workbook, lab, Side::Learner);
-    match cargo::with_lock(&package, &folder, &AtomicBool::new(false), || {
-        command.status().map_err(shop::no_cargo)
+    match cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
+        command.status().map_err(shop::cannot_start_cargo)
     })? {
         Ok(status) if status.success() => Ok(Command::new(program)),
-        Ok(_) => refuse(&format!(
+        Ok(_) => fail(&format!(
             "the code didn't compile; see cargo's errors above. {}",
-            advice_after_build(&folder)
+            advice_after_build(&dir)
         )),
-        Err(refused) => refuse(&refused.said),
+        Err(failure) => fail(&failure.said),
     }
 }
 

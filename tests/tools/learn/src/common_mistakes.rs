@@ -11,7 +11,7 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::Path;
 
 /// A word in the learner's code, and what to use instead.
-const WORDS: [(&str, &str); 4] = [
+const SUSPECT_WORDS: [(&str, &str); 4] = [
     (
         "HashMap",
         "its iteration order changes from run to run: use BTreeMap",
@@ -31,9 +31,9 @@ const WORDS: [(&str, &str); 4] = [
 ];
 
 /// The same for async code. A line must have the word, and the path before it if one is given.
-const ASYNC_WORDS: [(&str, &str, &str); 7] = [
-    ("", WORDS[0].0, WORDS[0].1),
-    ("", WORDS[1].0, WORDS[1].1),
+const SUSPECT_ASYNC_WORDS: [(&str, &str, &str); 7] = [
+    ("", SUSPECT_WORDS[0].0, SUSPECT_WORDS[0].1),
+    ("", SUSPECT_WORDS[1].0, SUSPECT_WORDS[1].1),
     (
         "tokio",
         "select",
@@ -68,14 +68,14 @@ pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -
     hints.extend(in_sources(workbook, &lab.name));
     if stages
         .iter()
-        .any(|it| built.program(&it.target()).is_none())
+        .any(|stage| built.program(&stage.target()).is_none())
     {
         hints.extend(in_errors(&built.said));
         hints.extend(crate::newer_rust::hint(workbook, lab, &built.said));
     }
     let label = paint(Color::Yellow, "hint:");
     let mut text = added_crates(workbook, lab);
-    text.extend(hints.iter().map(|it| format!("  {label} {it}\n")));
+    text.extend(hints.iter().map(|hint| format!("  {label} {hint}\n")));
     text
 }
 
@@ -91,14 +91,14 @@ pub fn added_crates(workbook: &Workbook, lab: &Lab) -> String {
 
 /// Hints for the learner's sources. A word gives no hint if the reference uses it in the same file.
 fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
-    let folder = workbook.lab_folder(lab);
-    let yours = learner_sources::texts(&folder);
-    let place =
-        |path: &Path, index: usize| format!("{}:{}", workbook.shown(&folder.join(path)), index + 1);
+    let dir = workbook.lab_folder(lab);
+    let yours = learner_sources::texts(&dir);
+    let location =
+        |path: &Path, index: usize| format!("{}:{}", workbook.shown(&dir.join(path)), index + 1);
     if workbook.has_world(lab) {
         let hints = yours.iter().flat_map(|(path, text)| {
             let hints = in_async_code(&code_only(text)).into_iter();
-            hints.map(|(index, hint)| format!("{}: {hint}", place(path, index)))
+            hints.map(|(index, hint)| format!("{}: {hint}", location(path, index)))
         });
         return hints.collect();
     }
@@ -114,9 +114,9 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
             .map(|text| code_only(text))
             .unwrap_or_default();
         for (index, line) in code_only(text).lines().enumerate() {
-            for (word, advice) in WORDS {
+            for (word, advice) in SUSPECT_WORDS {
                 if has_word(line, word) && !ours.lines().any(|line| has_word(line, word)) {
-                    hints.push(format!("{}: `{word}`: {advice}", place(path, index)));
+                    hints.push(format!("{}: `{word}`: {advice}", location(path, index)));
                 }
             }
         }
@@ -133,13 +133,14 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
     let all_biased = code.split("select!").skip(1).all(is_biased);
     let mut hints = Vec::new();
     for (index, line) in code.lines().enumerate() {
-        for (path, word, advice) in ASYNC_WORDS {
+        for (crate_name, word, advice) in SUSPECT_ASYNC_WORDS {
             let before = line.split(word).next().unwrap_or_default();
-            let last_root = before
-                .rsplit(|it: char| !it.is_alphanumeric())
-                .find(|it| ["std", "tokio", "services"].contains(it));
-            let is_it = has_word(line, word) && (path.is_empty() || last_root == Some(path));
-            if is_it && !(word == "select" && all_biased) {
+            let last_crate = before
+                .rsplit(|c: char| !c.is_alphanumeric())
+                .find(|name| ["std", "tokio", "services"].contains(name));
+            let is_match =
+                has_word(line, word) && (crate_name.is_empty() || last_crate == Some(crate_name));
+            if is_match && !(word == "select" && all_biased) {
                 hints.push((index, format!("`{word}`: {advice}")));
             }
         }
@@ -148,22 +149,23 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
 }
 
 /// Hints for what the compiler said.
-fn in_errors(said: &str) -> Vec<String> {
+fn in_errors(output: &str) -> Vec<String> {
     let mut hints = Vec::new();
     let borrows = ["error[E0502]", "error[E0499]", "error[E0503]"];
-    if borrows.iter().any(|code| said.contains(code)) && said.contains("cx") {
+    if borrows.iter().any(|code| output.contains(code)) && output.contains("cx") {
         hints.push(
             "cx.disk() borrows cx, so compute the value first: `let entry = f(cx.now()); cx.disk().append(\"log\", &entry)`".to_string(),
         );
     }
-    let lacks = |what: &str| {
-        let (bound, derived) = (format!("`{what}: "), format!("for `{what}`"));
-        said.contains(&bound) || said.contains(&derived)
+    let lacks_trait = |ty: &str| {
+        let (bound, derived) = (format!("`{ty}: "), format!("for `{ty}`"));
+        output.contains(&bound) || output.contains(&derived)
     };
-    if lacks("f64") || lacks("f32") {
+    if lacks_trait("f64") || lacks_trait("f32") {
         hints.push("a node's state has to implement Eq and Hash, and floats don't: use integers, such as microseconds".to_string());
     }
-    if said.contains("HashMap<") && (said.contains("Hash` is not") || said.contains(": Hash")) {
+    if output.contains("HashMap<") && (output.contains("Hash` is not") || output.contains(": Hash"))
+    {
         hints.push(
             "a node's state has to implement Hash, and HashMap doesn't: use BTreeMap".to_string(),
         );
@@ -173,10 +175,13 @@ fn in_errors(said: &str) -> Vec<String> {
 
 /// `word` not as a part of a longer one.
 fn has_word(line: &str, word: &str) -> bool {
-    line.match_indices(word).any(|(at, _)| {
-        let is_part = |character: char| character.is_alphanumeric() || character == '_';
-        let before = line[..at].chars().next_back().is_some_and(is_part);
-        let after = line[at + word.len()..].chars().next().is_some_and(is_part);
+    line.match_indices(word).any(|(start, _)| {
+        let is_word_char = |character: char| character.is_alphanumeric() || character == '_';
+        let before = line[..start].chars().next_back().is_some_and(is_word_char);
+        let after = line[start + word.len()..]
+            .chars()
+            .next()
+            .is_some_and(is_word_char);
         !before && !after
     })
 }
@@ -219,13 +224,13 @@ mod tests {
 
     #[test]
     fn a_borrowed_context_gets_its_remedy() {
-        let said =
+        let output =
             "error[E0502]: cannot borrow `*cx` as immutable because it is also borrowed as mutable";
-        assert!(in_errors(said)[0].contains("compute the value first"));
+        assert!(in_errors(output)[0].contains("compute the value first"));
         assert!(in_errors("error[E0308]: mismatched types").is_empty());
-        let said = "error[E0277]: the trait bound `f64: Hash` is not satisfied";
-        assert!(in_errors(said)[0].contains("integers"));
-        let said = "the trait bound `HashMap<u8, u8>: Hash` is not satisfied";
-        assert!(in_errors(said)[0].contains("BTreeMap"));
+        let output = "error[E0277]: the trait bound `f64: Hash` is not satisfied";
+        assert!(in_errors(output)[0].contains("integers"));
+        let output = "the trait bound `HashMap<u8, u8>: Hash` is not satisfied";
+        assert!(in_errors(output)[0].contains("BTreeMap"));
     }
 }

@@ -20,41 +20,42 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
-    let Some(view) = View::asked(workbook, args)? else {
+    let Some(view) = View::request(workbook, args)? else {
         return Ok(());
     };
     let yours = learner_sources::try_texts(&workbook.lab_folder(&args.lab))?;
     let mut diff = String::new();
-    if view.is_of_functions() {
-        for ours in view.functions() {
-            let own = functions::find(&yours, &ours, &view.ours).map_err(Error::Usage)?;
-            let hunks = unified(own.lines(&yours), ours.lines(&view.ours));
-            diff += &view.with_heading(&own.file, &ours.file, &hunks);
+    if view.shows_only_functions() {
+        for our_function in view.functions() {
+            let your_function =
+                functions::find(&yours, &our_function, &view.ours).map_err(Error::Usage)?;
+            let hunks = unified(your_function.lines(&yours), our_function.lines(&view.ours));
+            diff += &view.with_heading(&your_function.file, &our_function.file, &hunks);
         }
     } else {
-        let yours = view.visible(yours);
-        let ours = view.visible(view.ours.clone());
+        let yours = view.redact(yours);
+        let ours = view.redact(view.ours.clone());
         for (path, hunks) in differences(&yours, &ours) {
             diff += &view.with_heading(path, path, &hunks);
         }
     }
     style::put(&diff);
-    if diff.is_empty() && view.left_out().is_empty() {
+    if diff.is_empty() && view.withheld_files().is_empty() {
         style::put("your code is the same as our solution\n");
     }
-    view.say_what_is_hidden();
+    view.explain_omissions();
     Ok(())
 }
 
 /// Compares the learner's copy in a hunt with our code without the bug.
 pub fn hunt(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
-    let folder = hunt.code_folder();
-    let yours = learner_sources::try_texts(&workbook.root.join(&folder))?;
+    let dir = hunt.code_folder();
+    let yours = learner_sources::try_texts(&workbook.root.join(&dir))?;
     let ours = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
     let mut diff = String::new();
     for (path, hunks) in differences(&yours, &ours) {
         let path = slashed(path);
-        diff += &format!("--- {folder}/{path}\n+++ our {path}\n{}", painted(&hunks));
+        diff += &format!("--- {dir}/{path}\n+++ our {path}\n{}", colorize(&hunks));
     }
     style::put(match diff.is_empty() {
         true => "your fix is the same as ours\n",
@@ -77,19 +78,19 @@ fn differences<'s>(yours: &'s Sources, ours: &'s Sources) -> Vec<(&'s Path, Stri
 }
 
 pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
-    let Some(view) = View::asked(workbook, args)? else {
+    let Some(view) = View::request(workbook, args)? else {
         return Ok(());
     };
     let show = |path: &Path, code: &str| {
         let title = paint(Color::Bold, &view.title(path));
         style::put(&format!("\n{title}\n\n{}\n", code.trim_end()));
     };
-    if view.is_of_functions() {
+    if view.shows_only_functions() {
         for function in view.functions() {
             show(&function.file, function.lines(&view.ours));
         }
     } else {
-        for (path, text) in &view.visible(view.ours.clone()) {
+        for (path, text) in &view.redact(view.ours.clone()) {
             if view.needs(path) {
                 show(path, text);
             }
@@ -98,10 +99,10 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     if !view.is_excerpt() {
         say(&format!(
             "\nThis is only one way to solve it. To use it, run `cargo lab solution {} --write`, which backs up your code first.\n",
-            view.part.words()
+            view.part.to_args()
         ));
     }
-    view.say_what_is_hidden();
+    view.explain_omissions();
     Ok(())
 }
 
@@ -116,16 +117,16 @@ struct View<'w> {
 
 impl<'w> View<'w> {
     /// The stages of the named part that are done. If none is done, the learner is asked first; `None` if the answer is no.
-    fn asked(workbook: &'w Workbook, args: &'w args::Part) -> Result<Option<View<'w>>, Error> {
+    fn request(workbook: &'w Workbook, args: &'w args::Part) -> Result<Option<View<'w>>, Error> {
         reference::require(workbook, &args.lab)?;
-        let Some(part) = Part::of(workbook, args)? else {
+        let Some(part) = Part::select(workbook, args)? else {
             return Ok(None);
         };
         let progress = standing::load(workbook)?;
         let mut shown = part.stages();
         shown.retain(|stage| args.yes || progress.is_done(&args.lab, stage));
-        let asks = shown.is_empty();
-        if asks {
+        let must_ask = shown.is_empty();
+        if must_ask {
             shown = part.stages();
         }
         let reference = Reference::read(workbook, part.lab)?;
@@ -139,7 +140,7 @@ impl<'w> View<'w> {
         if view.part.task.is_some() && view.functions().is_empty() {
             return Err(view.part.not_a_function(&view.stage_command()));
         }
-        let is_wanted = !asks || confirm(&view.question(), &view.command())?;
+        let is_wanted = !must_ask || confirm(&view.question(), &view.command())?;
         Ok(is_wanted.then_some(view))
     }
 
@@ -154,11 +155,11 @@ impl<'w> View<'w> {
     }
 
     fn command(&self) -> String {
-        format!("{} {}", self.args.command, self.part.words())
+        format!("{} {}", self.args.command, self.part.to_args())
     }
 
     fn stage_command(&self) -> String {
-        format!("{} {}", self.args.command, self.part.stage_words())
+        format!("{} {}", self.args.command, self.part.stage_args())
     }
 
     fn functions(&self) -> Vec<Function> {
@@ -168,7 +169,7 @@ impl<'w> View<'w> {
     }
 
     /// Whether single functions are shown. On the short course, a whole file would be mostly lent code.
-    fn is_of_functions(&self) -> bool {
+    fn shows_only_functions(&self) -> bool {
         self.part.task.is_some() || !self.part.lab.lent.is_empty()
     }
 
@@ -191,13 +192,13 @@ impl<'w> View<'w> {
             return String::new();
         }
         let yours = format!("labs/{}/{}", self.args.lab, slashed(yours));
-        format!("--- {yours}\n+++ {}\n{}", self.title(ours), painted(hunks))
+        format!("--- {yours}\n+++ {}\n{}", self.title(ours), colorize(hunks))
     }
 
     fn hides(&self, task: &Task) -> bool {
         let stage = task.label.split('.').next().unwrap_or_default();
-        let is_of = |shown: &&Stage| shown.number().to_string() == stage;
-        !self.shown.iter().any(is_of)
+        let is_its_stage = |shown: &&Stage| shown.number().to_string() == stage;
+        !self.shown.iter().any(is_its_stage)
     }
 
     fn shows(&self, stage: u32) -> bool {
@@ -212,19 +213,19 @@ impl<'w> View<'w> {
 
     /// Whether our file can only be shown whole, and would give away a stage that is not shown.
     fn withholds(&self, path: &Path) -> bool {
-        let insists = self.args.yes && self.needs(path);
-        self.ours.contains_key(path) && self.reference.solves_more(&self.shown, path) && !insists
+        let is_forced = self.args.yes && self.needs(path);
+        self.ours.contains_key(path) && self.reference.solves_more(&self.shown, path) && !is_forced
     }
 
     /// The withheld files that the learner will miss.
-    fn left_out(&self) -> Vec<String> {
-        let files = self.ours.keys().filter(|_| !self.is_of_functions());
+    fn withheld_files(&self) -> Vec<String> {
+        let files = self.ours.keys().filter(|_| !self.shows_only_functions());
         let missed = files.filter(|path| self.needs(path) && self.withholds(path));
         missed.map(|path| slashed(path)).collect()
     }
 
     /// The sources without the withheld files, and with the other stages' tasks still to do.
-    fn visible(&self, mut sources: Sources) -> Sources {
+    fn redact(&self, mut sources: Sources) -> Sources {
         sources.retain(|path, _| !self.withholds(path));
         for (path, text) in &mut sources {
             if self.reference.is_whole(path) {
@@ -241,7 +242,7 @@ impl<'w> View<'w> {
         sources
     }
 
-    fn say_what_is_hidden(&self) {
+    fn explain_omissions(&self) {
         let command = self.command();
         if self.is_excerpt() {
             say(&format!(
@@ -249,7 +250,7 @@ impl<'w> View<'w> {
                 self.stage_command()
             ));
         }
-        for path in self.left_out() {
+        for path in self.withheld_files() {
             say(&format!(
                 "\n{path} is hidden because our version also solves other stages. To see it, run `cargo lab {command} --yes`.\n"
             ));
@@ -269,7 +270,7 @@ impl<'w> View<'w> {
 }
 
 /// A diff for the screen.
-fn painted(diff: &str) -> String {
+fn colorize(diff: &str) -> String {
     let lines = diff.lines().map(|line| {
         let shown = style::visible(line);
         let shown = match line.as_bytes().first() {

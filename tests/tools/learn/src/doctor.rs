@@ -25,48 +25,48 @@ use std::time::Duration;
 
 /// True if nothing that grading needs is missing; real systems are optional.
 pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> {
-    let mut good = toolchain(workbook);
-    good &= linker(workbook);
-    rustfmt();
-    good &= own_folder(workbook);
-    good &= disk(workbook);
-    good &= temporary_folder();
-    port(args.port);
-    browser();
-    if let Some(complaint) = Enforced::here().complaint() {
-        note("limits", &complaint);
+    let mut passed = check_toolchain(workbook);
+    passed &= check_linker(workbook);
+    check_rustfmt();
+    passed &= check_progress(workbook);
+    passed &= check_disk(workbook);
+    passed &= check_temp_dir();
+    check_port(args.port);
+    check_browser();
+    if let Some(problem) = Enforced::here().complaint() {
+        report_note("limits", &problem);
     } else {
-        fine(
+        report_ok(
             "limits",
             "wall time, CPU time, memory and output of each test",
         );
     }
     style::put("\n  real systems, for the exercises after each lab (optional)\n");
     if !cfg!(unix) {
-        note("all", "`cargo lab real` and `cargo lab shop` need WSL 2");
-        return Ok(good);
+        report_note("all", "`cargo lab real` and `cargo lab shop` need WSL 2");
+        return Ok(passed);
     }
-    for (program, labs) in programs(&workbook.labs) {
-        real_system(program, &labs);
+    for (program, labs) in needed_programs(&workbook.labs) {
+        check_real_system(program, &labs);
     }
-    Ok(good)
+    Ok(passed)
 }
 
-fn fine(what: &str, text: &str) {
+fn report_ok(what: &str, text: &str) {
     style::put(&format!(
         "  {}  {what:<13} {text}\n",
         paint(Color::Green, "ok      ")
     ));
 }
 
-fn note(what: &str, text: &str) {
+fn report_note(what: &str, text: &str) {
     style::put(&format!(
         "  {}  {what:<13} {text}\n",
         paint(Color::Yellow, "note    ")
     ));
 }
 
-fn missing(what: &str, text: &str) -> bool {
+fn report_missing(what: &str, text: &str) -> bool {
     style::put(&format!(
         "  {}  {what:<13} {text}\n",
         paint(Color::Red, "MISSING ")
@@ -81,36 +81,37 @@ fn version_of(program: &Path, flag: &str) -> Option<String> {
         memory_bytes: 64 << 30,
         ..Limits::default()
     };
-    let ran = process::run(program, &limits, &AtomicBool::new(false), |command| {
+    let outcome = process::run(program, &limits, &AtomicBool::new(false), |command| {
         command.arg(flag);
     });
-    let ran = ran.ok()?;
-    let line = style::without_colors(&ran.output)
+    let outcome = outcome.ok()?;
+    let line = style::without_colors(&outcome.output)
         .lines()
         .find(|line| !line.trim().is_empty())?
         .trim()
         .to_string();
-    (ran.end == End::Exited(0)).then_some(line)
+    (outcome.end == End::Exited(0)).then_some(line)
 }
 
-fn on_path(name: &str) -> Option<PathBuf> {
+fn find_on_path(name: &str) -> Option<PathBuf> {
     let file = format!("{name}{}", std::env::consts::EXE_SUFFIX);
     let path = std::env::var_os("PATH")?;
     std::env::split_paths(&path)
-        .map(|folder| folder.join(&file))
+        .map(|dir| dir.join(&file))
         .find(|path| path.is_file())
 }
 
-fn toolchain(workbook: &Workbook) -> bool {
-    let Some(found) = on_path("rustc").and_then(|rustc| version_of(&rustc, "--version")) else {
-        return missing(
+fn check_toolchain(workbook: &Workbook) -> bool {
+    let Some(found) = find_on_path("rustc").and_then(|rustc| version_of(&rustc, "--version"))
+    else {
+        return report_missing(
             "toolchain",
             "no rustc on PATH: install Rust from https://rustup.rs",
         );
     };
     let pin = match Pin::read(&workbook.root) {
         Ok(pin) => pin,
-        Err(error) => return missing("toolchain", &error.to_string()),
+        Err(error) => return report_missing("toolchain", &error.to_string()),
     };
 
     let installed = found.split(' ').nth(1).and_then(Version::parse);
@@ -123,9 +124,9 @@ fn toolchain(workbook: &Workbook) -> bool {
         if !lab::root::is_handed_out(&workbook.root) {
             text += ". If you aren't teaching a course, you can delete that file instead";
         }
-        return missing("toolchain", &text);
+        return report_missing("toolchain", &text);
     }
-    fine("toolchain", &found);
+    report_ok("toolchain", &found);
     true
 }
 
@@ -146,36 +147,36 @@ fn advice_on_toolchain(by_rustup: bool) -> &'static str {
 }
 
 /// Tries the linker, because it may not be `cc`: a cargo config or conda can choose another.
-fn linker(workbook: &Workbook) -> bool {
+fn check_linker(workbook: &Workbook) -> bool {
     let limits = LimitsTable::default().of_compiler();
     match linker::fault(&build_folder::of(&workbook.root), &limits) {
         Ok(None) => {
-            fine("linker", "links an empty program");
+            report_ok("linker", "links an empty program");
             true
         }
-        Ok(Some(fault)) if fault.cause.contains("linker `cc`") => missing(
+        Ok(Some(fault)) if fault.cause.contains("linker `cc`") => report_missing(
             "linker",
             "no cc on PATH: sudo apt install build-essential · xcode-select --install",
         ),
-        Ok(Some(fault)) => missing("linker", &format!("{}: {}", fault.cause, fault.advice)),
-        Err(error) => missing("linker", &error.to_string()),
+        Ok(Some(fault)) => report_missing("linker", &format!("{}: {}", fault.cause, fault.advice)),
+        Err(error) => report_missing("linker", &error.to_string()),
     }
 }
 
-fn rustfmt() {
-    match on_path("rustfmt").and_then(|rustfmt| version_of(&rustfmt, "--version")) {
-        Some(version) => fine("rustfmt", &version),
-        None => note(
+fn check_rustfmt() {
+    match find_on_path("rustfmt").and_then(|rustfmt| version_of(&rustfmt, "--version")) {
+        Some(version) => report_ok("rustfmt", &version),
+        None => report_note(
             "rustfmt",
             &format!("only the bug hunts need it: {GET_RUSTFMT}"),
         ),
     }
 }
 
-fn own_folder(workbook: &Workbook) -> bool {
+fn check_progress(workbook: &Workbook) -> bool {
     match Progress::load(workbook) {
         Ok(loaded) => {
-            fine(
+            report_ok(
                 "progress",
                 &workbook
                     .own_folder()
@@ -184,75 +185,75 @@ fn own_folder(workbook: &Workbook) -> bool {
                     .to_string(),
             );
             if let Some(warning) = loaded.warning {
-                note("progress", &warning);
+                report_note("progress", &warning);
             }
             if !durable::has_locks(&workbook.own_folder()) {
-                note(
+                report_note(
                     "locks",
                     "no file locking here: run only one `cargo lab` at a time",
                 );
             }
             true
         }
-        Err(error) => missing("progress", &error.to_string()),
+        Err(error) => report_missing("progress", &error.to_string()),
     }
 }
 
-fn temporary_folder() -> bool {
+fn check_temp_dir() -> bool {
     match temporary::has_room(temporary::FOR_A_BUILD) {
         Ok(()) => {
-            let folder = std::env::temp_dir().display().to_string();
-            fine("temporary", &folder);
+            let dir = std::env::temp_dir().display().to_string();
+            report_ok("temporary", &dir);
             true
         }
-        Err(error) => missing("temporary", &error.to_string()),
+        Err(error) => report_missing("temporary", &error.to_string()),
     }
 }
 
 /// What a build of everything takes, roughly.
-const ROOM_MIB: u64 = 3_000;
+const MIN_FREE_MIB: u64 = 3_000;
 
-fn disk(workbook: &Workbook) -> bool {
+fn check_disk(workbook: &Workbook) -> bool {
     let Some(free) = machine::free_mib(&workbook.root) else {
-        note("disk", "can't tell how much space is free");
+        report_note("disk", "can't tell how much space is free");
         return true;
     };
-    match free < ROOM_MIB {
+    match free < MIN_FREE_MIB {
         false => {
-            fine("disk", &format!("{free} MiB free"));
+            report_ok("disk", &format!("{free} MiB free"));
             true
         }
-        true => missing(
+        true => report_missing(
             "disk",
-            &format!("{free} MiB free, but a build needs up to {ROOM_MIB}: try `cargo clean`"),
+            &format!("{free} MiB free, but a build needs up to {MIN_FREE_MIB}: try `cargo clean`"),
         ),
     }
 }
 
-fn port(asked: Option<u16>) {
-    let port = asked.unwrap_or(lab::waiting_page::PORT);
+fn check_port(requested: Option<u16>) {
+    let port = requested.unwrap_or(lab::waiting_page::PORT);
     match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
-        Ok(_) => fine("port", &format!("{port} is free for the book")),
-        Err(error) if error.kind() == ErrorKind::AddrInUse => note(
+        Ok(_) => report_ok("port", &format!("{port} is free for the book")),
+        Err(error) if error.kind() == ErrorKind::AddrInUse => report_note(
             "port",
             &format!("{port} is in use, so the book will use the next free port"),
         ),
-        Err(error) if error.kind() == ErrorKind::AddrNotAvailable => note(
+        Err(error) if error.kind() == ErrorKind::AddrNotAvailable => report_note(
             "port",
             "can't serve the book without the address 127.0.0.1: run `ip link set lo up`",
         ),
-        Err(error) => note(
+        Err(error) => report_note(
             "port",
             &format!("can't use {port} ({error}): choose another port with --port"),
         ),
     }
 }
 
-fn browser() {
+fn check_browser() {
     let opener = lab::browser::opener();
-    match on_path(opener) {
-        Some(_) => fine("browser", &format!("opens with {opener}")),
-        None => note(
+    match find_on_path(opener) {
+        Some(_) => report_ok("browser", &format!("opens with {opener}")),
+        None => report_note(
             "browser",
             &format!("no {opener}: open the printed address yourself"),
         ),
@@ -260,56 +261,59 @@ fn browser() {
 }
 
 /// Each program that one of the labs needs, once, with the names of these labs.
-fn programs<'l>(labs: impl IntoIterator<Item = &'l Lab>) -> Vec<(&'l Program, String)> {
-    let mut all: Vec<(&Program, String)> = Vec::new();
+fn needed_programs<'l>(labs: impl IntoIterator<Item = &'l Lab>) -> Vec<(&'l Program, String)> {
+    let mut programs: Vec<(&Program, String)> = Vec::new();
     for lab in labs {
         for program in &lab.programs {
             let user = match &program.reason {
                 Some(reason) => format!("{} ({reason})", lab.name),
                 None => lab.name.clone(),
             };
-            match all.iter_mut().find(|(other, _)| other.name == program.name) {
+            match programs
+                .iter_mut()
+                .find(|(other, _)| other.name == program.name)
+            {
                 Some((_, users)) => *users += &format!(", {user}"),
-                None => all.push((program, user)),
+                None => programs.push((program, user)),
             }
         }
     }
-    all
+    programs
 }
 
 /// Says which of this lab's real systems are not here, and how to get them.
-pub fn missing_systems(lab: &Lab) {
-    for (program, labs) in programs([lab]) {
-        if installed(&program.name).is_none() {
-            not_here(program, &labs);
+pub fn report_missing_systems(lab: &Lab) {
+    for (program, labs) in needed_programs([lab]) {
+        if find_installed(&program.name).is_none() {
+            report_not_installed(program, &labs);
         }
     }
 }
 
 /// The program of a real system. Debian keeps PostgreSQL's server in a folder for each version, and the exercise finds it there.
-fn installed(program: &str) -> Option<PathBuf> {
-    let in_version = || {
+fn find_installed(program: &str) -> Option<PathBuf> {
+    let in_postgres_dirs = || {
         let versions = fs::read_dir("/usr/lib/postgresql").ok()?;
         let mut programs = versions
             .flatten()
             .map(|version| version.path().join("bin").join(program));
         programs.find(|path| path.is_file())
     };
-    on_path(program).or_else(in_version)
+    find_on_path(program).or_else(in_postgres_dirs)
 }
 
-fn real_system(program: &Program, labs: &str) {
-    match installed(&program.name) {
+fn check_real_system(program: &Program, labs: &str) {
+    match find_installed(&program.name) {
         Some(path) => {
             let version = version_of(&path, &program.version);
             let version = version.unwrap_or_else(|| path.display().to_string());
-            fine(&program.name, &format!("{version}   ({labs})"));
+            report_ok(&program.name, &format!("{version}   ({labs})"));
         }
-        None => not_here(program, labs),
+        None => report_not_installed(program, labs),
     }
 }
 
-fn not_here(program: &Program, labs: &str) {
+fn report_not_installed(program: &Program, labs: &str) {
     let absent = paint(Color::Yellow, "not here");
     style::put(&format!(
         "  {absent}  {:<13} for {labs}: {}\n",

@@ -20,7 +20,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{results, standing};
 
-pub use saved::{replay, try_paths};
+pub use saved::{replay, test_saved_paths};
 
 /// The test target of a lab that has scenes.
 const TARGET: &str = "explore";
@@ -54,13 +54,13 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
     workbook.require_lib(&lab.name)?;
     match args.format {
         Format::Json => {
-            style::put(&format!("{}\n", ask::answer(workbook, lab)?));
+            style::put(&format!("{}\n", ask::handle_request(workbook, lab)?));
             Ok(lab::error::GOOD)
         }
         Format::Junit => Err(Error::Usage(
             "`explore` doesn't support the junit format".into(),
         )),
-        Format::Text => open(workbook, lab, named.and_then(|it| it.stage), args),
+        Format::Text => open(workbook, lab, named.and_then(|named| named.stage), args),
     }
 }
 
@@ -76,13 +76,13 @@ fn open(
     stage: Option<&Stage>,
     args: &args::Explore,
 ) -> Result<u8, Error> {
-    let from = start::fragment(workbook, lab, stage, args)?;
+    let fragment = start::fragment(workbook, lab, stage, args)?;
     style::put("  building the scenes (takes about a minute the first time)\n");
-    if program::find(workbook, lab, false)?.is_err() {
+    if program::ensure_built(workbook, lab, false)?.is_err() {
         style::put("  your code doesn't compile yet: fix the errors and try again\n");
         return Ok(lab::error::NOT_GREEN);
     }
-    let page = format!("explore-{}.html{from}", lab.name);
+    let page = format!("explore-{}.html{fragment}", lab.name);
     book::open_page(workbook, args.book, "explore", &page)?;
     Ok(lab::error::GOOD)
 }

@@ -33,7 +33,7 @@ pub struct ShownHint {
     next_percent_left: Option<u64>,
     /// What is left to do after the third hint.
     #[serde(skip)]
-    way_out: String,
+    solution_offer: String,
 }
 
 /// The hint that would come next, or the last one that the course gives; of a stage that is done, [`give`] shows all.
@@ -91,8 +91,8 @@ pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<
         hints_used: used,
         percent_left: percent_after_hints(used),
         next_percent_left: (!done && level < rules().most).then(|| percent_after_hints(level + 1)),
-        way_out: match level {
-            3 if !done => take::way_out(workbook, lab, stage)?,
+        solution_offer: match level {
+            3 if !done => take::solution_offer(workbook, lab, stage)?,
             _ => String::new(),
         },
     })
@@ -100,22 +100,22 @@ pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<
 
 impl ShownHint {
     /// The hints as text for the terminal, with the cost of the next one.
-    pub fn shown(&self) -> String {
+    pub fn render(&self) -> String {
         let first = usize::from(self.level) + 1 - self.hints.len();
-        let mut shown = String::new();
+        let mut rendered = String::new();
         for (number, hint) in (first..).zip(&self.hints) {
             let text = hint.trim_end().replace('\n', "\n      ");
-            shown.push_str(&format!("  H{number}  {text}\n"));
+            rendered.push_str(&format!("  H{number}  {text}\n"));
         }
         if let Some(left) = self.next_percent_left
             && left < self.percent_left
         {
             let next = self.level + 1;
-            shown.push_str(&format!(
+            rendered.push_str(&format!(
                 "     (H{next} caps this stage at {left}% of its points)\n"
             ));
         }
-        readable::fit(&(shown + &self.way_out))
+        readable::fit(&(rendered + &self.solution_offer))
     }
 }
 
@@ -151,7 +151,7 @@ pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
                 stage.number(),
                 stage.title
             ));
-            style::put(&given.shown());
+            style::put(&given.render());
         }
         Format::Json => {
             let json = serde_json::to_string(&given)

@@ -77,21 +77,23 @@ fn confirm(question: &str, command: &str, hunt: &Hunt) -> Result<bool, Error> {
 
 fn enter(workbook: &Workbook, hunt: Hunt) -> Result<Workbook, Error> {
     let entered = hunt.enter(workbook)?;
-    folder::note_if_outdated(workbook, of(&entered))?;
+    folder::note_if_outdated(workbook, hunt_of(&entered))?;
     Ok(entered)
 }
 
-fn of(entered: &Workbook) -> &Hunt {
+fn hunt_of(entered: &Workbook) -> &Hunt {
     entered.hunt.as_ref().expect("a hunt was entered")
 }
 
 /// The hunt that a command for labs is about: the one that it names or, if it has no words, the one in whose folder it runs.
-pub fn meant_by(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>, Error> {
+pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>, Error> {
     if !COMMANDS.contains(&line.command.name) {
         return Ok(None);
     }
     let Some(word) = line.word(0) else {
-        let name = env::var(VARIABLE).ok().or_else(|| around(workbook));
+        let name = env::var(VARIABLE)
+            .ok()
+            .or_else(|| name_from_current_dir(workbook));
         return name.map(|name| find(workbook, &name)).transpose();
     };
     if !hunt::is_name(&word) || names::find(workbook, &word).is_ok() {
@@ -102,9 +104,11 @@ pub fn meant_by(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>,
 }
 
 /// The name of the hunt's folder in which the current folder is.
-fn around(workbook: &Workbook) -> Option<String> {
-    let here = env::current_dir().ok()?;
-    let inside = here.strip_prefix(workbook.root.join(hunt::CODE)).ok()?;
+fn name_from_current_dir(workbook: &Workbook) -> Option<String> {
+    let current_dir = env::current_dir().ok()?;
+    let inside = current_dir
+        .strip_prefix(workbook.root.join(hunt::CODE))
+        .ok()?;
     Some(inside.iter().next()?.to_str()?.to_string())
 }
 
@@ -147,14 +151,14 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
             if yes || hunt.is_solved(&workbook.root) || confirm(question, command, &hunt)? {
                 match command {
                     "diff" => compare::hunt(workbook, &hunt)?,
-                    _ => say(&texts::whole_story(workbook, &hunt)),
+                    _ => say(&texts::story_with_sources(workbook, &hunt)),
                 }
             }
         }
         "hint" => {
             line.read(only_name)?;
             let entered = enter(workbook, hunt)?;
-            say(&texts::next_hint(&entered, of(&entered))?);
+            say(&texts::next_hint(&entered, hunt_of(&entered))?);
         }
         _ => {
             let (entered, mut line) = (enter(workbook, hunt)?, line.clone());
@@ -170,13 +174,13 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
 /// The commands that build the hunt's code.
 fn run_code(entered: &Workbook, line: &CommandLine) -> Result<u8, Error> {
     match line.command.name {
-        "test" => test(entered, &line.read(args::Test::of)?).map(code),
-        "replay" => replay::replay(entered, &line.read(args::Replay::of)?).map(code),
+        "test" => test(entered, &line.read(args::Test::parse)?).map(code),
+        "replay" => replay::replay(entered, &line.read(args::Replay::parse)?).map(code),
         "watch" => {
             line.read(|line| line.at_most(1))?;
             window::run(entered, None)
         }
-        _ => window::run(entered, Some(line.read(BookOptions::of)?)),
+        _ => window::run(entered, Some(line.read(BookOptions::parse)?)),
     }
 }
 
@@ -193,7 +197,7 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
     let (results, _) = judge(entered, true, &AtomicBool::new(false))?;
     let is_solved = results.iter().all(StageResult::is_green);
     if is_solved {
-        say(&(texts::solved() + &texts::whole_story(entered, of(entered))));
+        say(&(texts::solved() + &texts::story_with_sources(entered, hunt_of(entered))));
     }
     Ok(is_solved)
 }
@@ -203,10 +207,10 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
 /// The bug's stage comes first, so a save that does not fix the bug builds one stage, as in a lab.
 pub fn judge(
     entered: &Workbook,
-    prints: bool,
+    print_results: bool,
     cancel: &AtomicBool,
 ) -> Result<(Vec<StageResult>, Built), Error> {
-    let hunt = of(entered);
+    let hunt = hunt_of(entered);
     let lab = entered.lab(&hunt.name)?;
     let mut stages = Vec::from_iter(&lab.stages);
     stages.sort_by_key(|stage| stage.number() != hunt.bug.stage);
@@ -217,13 +221,18 @@ pub fn judge(
             stages: vec![stage],
             test: None,
         };
-        let (result, built) =
-            test_command::run(entered, &selection, &Settings::default(), prints, cancel)?;
+        let (result, built) = test_command::run(
+            entered,
+            &selection,
+            &Settings::default(),
+            print_results,
+            cancel,
+        )?;
         results.extend(result);
         if cancel.load(Ordering::Relaxed) || !results.iter().all(StageResult::is_green) {
             return Ok((results, built));
         }
-        if !prints && style::interactive() {
+        if !print_results && style::interactive() {
             say(&format!("\x1b[K  stage {} passes\n", stage.number()));
         }
         last_built = built;

@@ -5,7 +5,7 @@
 
 mod authors;
 
-use crate::args::Shown;
+use crate::args::StepFilter;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::paths;
@@ -17,10 +17,10 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-fn file(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
-    let folder = workbook.own_folder().join("traces");
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    Ok(folder.join(name).with_extension("json"))
+fn trace_path(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
+    let dir = workbook.own_folder().join("traces");
+    fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+    Ok(dir.join(name).with_extension("json"))
 }
 
 /// The plain trace of the test's last failure.
@@ -50,12 +50,14 @@ pub fn publish_failure(
 pub fn publish(
     workbook: &Workbook,
     trace: Option<&TraceFile>,
-    beside: Option<&TraceFile>,
+    baseline: Option<&TraceFile>,
 ) -> Result<(), Error> {
-    for (name, trace) in [("beside", beside), ("last", trace)] {
+    for (name, trace) in [("beside", baseline), ("last", trace)] {
         match trace {
-            Some(trace) => durable::replace(&file(workbook, name)?, trace.to_json().as_bytes())?,
-            None => forget(&file(workbook, name)?)?,
+            Some(trace) => {
+                durable::replace(&trace_path(workbook, name)?, trace.to_json().as_bytes())?
+            }
+            None => forget(&trace_path(workbook, name)?)?,
         }
     }
     Ok(())
@@ -66,7 +68,7 @@ pub fn record<T>(
     workbook: &Workbook,
     run: impl FnOnce(&Path) -> Result<T, Error>,
 ) -> Result<(T, Option<TraceFile>), Error> {
-    let path = file(workbook, &format!("replay-{}", std::process::id()))?;
+    let path = trace_path(workbook, &format!("replay-{}", std::process::id()))?;
     let result = run(&path);
     let trace = read_from_test(workbook, &path);
     forget(&path)?;
@@ -74,13 +76,13 @@ pub fn record<T>(
 }
 
 /// The failure that was shown last of this test with this seed and these faults.
-pub fn shown_before(
+pub fn previously_shown(
     workbook: &Workbook,
     (lab, test): (&str, &str),
     seed: Option<u64>,
     keep: Option<&str>,
 ) -> Result<Option<TraceFile>, Error> {
-    let is_it = |file: &TraceFile| {
+    let is_same_failure = |file: &TraceFile| {
         let trace = &file.trace;
         (&*trace.lab, &*trace.test, trace.seed) == (lab, test, seed)
             && file.has_keys(keep.unwrap_or("none"))
@@ -88,11 +90,15 @@ pub fn shown_before(
             && trace
                 .replay
                 .as_ref()
-                .is_some_and(|it| it.from.or(it.without).is_none())
+                .is_some_and(|replay| replay.from.or(replay.without).is_none())
     };
     for name in ["last", "beside"] {
         // A damaged file is about to be replaced.
-        if let Some(trace) = read(&file(workbook, name)?).ok().flatten().filter(is_it) {
+        if let Some(trace) = read(&trace_path(workbook, name)?)
+            .ok()
+            .flatten()
+            .filter(is_same_failure)
+        {
             return Ok(Some(trace));
         }
     }
@@ -135,9 +141,13 @@ pub fn read(path: &Path) -> Result<Option<TraceFile>, Error> {
 }
 
 /// Prints the story of a run, or its nodes after one step.
-pub fn tell(trace: TraceFile, beside: Option<TraceFile>, shown: &Shown) -> Result<(), Error> {
-    let (run, beside) = (Run::new(trace), beside.map(Run::new));
-    let text = match shown.at {
+pub fn print(
+    trace: TraceFile,
+    baseline: Option<TraceFile>,
+    filter: &StepFilter,
+) -> Result<(), Error> {
+    let (run, baseline) = (Run::new(trace), baseline.map(Run::new));
+    let text = match filter.at {
         Some(number) => {
             let Some(nodes) = states(&run, number) else {
                 return Err(Error::Usage(format!(
@@ -153,11 +163,11 @@ pub fn tell(trace: TraceFile, beside: Option<TraceFile>, shown: &Shown) -> Resul
         }
         None => {
             let selection = Selection {
-                whole: shown.whole,
-                only: shown.only.clone().unwrap_or_default(),
+                whole: filter.whole,
+                only: filter.only.clone().unwrap_or_default(),
                 ..Selection::default()
             };
-            Story::of(&run, beside.as_ref(), &selection).text_within(readable::width())
+            Story::of(&run, baseline.as_ref(), &selection).text_within(readable::width())
         }
     };
     say(&style::visible(&text));

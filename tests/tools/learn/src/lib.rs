@@ -44,51 +44,51 @@ use lab_core::workbook::Workbook;
 
 /// Runs a command, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
-    let whole = Workbook::open()?;
-    if let Some(hunt) = hunt::meant_by(&whole, line)? {
-        return hunt::redirect(&whole, hunt, line);
+    let full_workbook = Workbook::open()?;
+    if let Some(hunt) = hunt::target_of(&full_workbook, line)? {
+        return hunt::redirect(&full_workbook, hunt, line);
     }
     // Points and hunts belong to the full course. All other commands see only the learner's tasks.
     let workbook = &match line.command.name {
-        "grade" | "hunt" | "short" => whole,
-        "test" if line.flag("mine") => whole,
-        _ => lab_core::short::view(whole)?,
+        "grade" | "hunt" | "short" => full_workbook,
+        "test" if line.flag("mine") => full_workbook,
+        _ => lab_core::short::view(full_workbook)?,
     };
     short::note_open_tasks(workbook);
     let line = &args::with_exact_names(workbook, line)?;
-    let good = |()| GOOD;
+    let success = |()| GOOD;
     match line.command.name {
-        "" => window::run(workbook, Some(line.read(BookOptions::of)?)),
+        "" => window::run(workbook, Some(line.read(BookOptions::parse)?)),
         "watch" => line
             .read(args::nothing)
             .and_then(|()| window::run(workbook, None)),
-        "short" => short::command(workbook, &line.read(args::Short::of)?).map(good),
-        "list" => list::list(workbook, &line.read(args::List::of)?).map(good),
+        "short" => short::command(workbook, &line.read(args::Short::parse)?).map(success),
+        "list" => list::list(workbook, &line.read(args::List::parse)?).map(success),
         "next" => line
             .read(args::nothing)
             .and_then(|()| list::next(workbook))
-            .map(good),
-        "goto" => list::goto(workbook, &line.read(args::Goto::of)?).map(good),
-        "test" => test_command::test(workbook, &line.read(args::Test::of)?).map(code),
-        "hint" => hint::command(workbook, &line.read(args::Hint::of)?).map(good),
-        "replay" => replay::replay(workbook, &line.read(args::Replay::of)?).map(code),
-        "explore" => explore::command(workbook, &line.read(args::Explore::of)?),
-        "hunt" => hunt::command(workbook, &line.read(args::Hunt::of)?),
-        "diff" => compare::diff(workbook, &line.read(args::Part::of)?).map(good),
+            .map(success),
+        "goto" => list::goto(workbook, &line.read(args::Goto::parse)?).map(success),
+        "test" => test_command::test(workbook, &line.read(args::Test::parse)?).map(code),
+        "hint" => hint::command(workbook, &line.read(args::Hint::parse)?).map(success),
+        "replay" => replay::replay(workbook, &line.read(args::Replay::parse)?).map(code),
+        "explore" => explore::command(workbook, &line.read(args::Explore::parse)?),
+        "hunt" => hunt::command(workbook, &line.read(args::Hunt::parse)?),
+        "diff" => compare::diff(workbook, &line.read(args::Part::parse)?).map(success),
         "solution" if line.flag("write") => {
-            take::take(workbook, &line.read(args::Part::of)?).map(good)
+            take::take(workbook, &line.read(args::Part::parse)?).map(success)
         }
-        "solution" => compare::solution(workbook, &line.read(args::Part::of)?).map(good),
-        "reset" => reset::reset(workbook, &line.read(args::Reset::of)?).map(good),
+        "solution" => compare::solution(workbook, &line.read(args::Part::parse)?).map(success),
+        "reset" => reset::reset(workbook, &line.read(args::Reset::parse)?).map(success),
         "grade" => grade::command(workbook, line).map(code),
         "real" | "shop" if !cfg!(unix) => Err(real::needs_unix()),
-        "real" if line.word(0).is_some_and(|lab| cluster::runs(&lab)) => {
-            cluster::command(workbook, &line.read(args::Cluster::of)?)
+        "real" if line.word(0).is_some_and(|lab| cluster::supports(&lab)) => {
+            cluster::command(workbook, &line.read(args::Cluster::parse)?)
         }
-        "real" => real::command(workbook, &line.read(args::Real::of)?),
-        "shop" => shop::command(workbook, &line.read(args::Shop::of)?),
-        "bench" => bench::command(workbook, &line.read(args::Bench::of)?),
-        "doctor" => match doctor::command(workbook, &line.read(args::Doctor::of)?)? {
+        "real" => real::command(workbook, &line.read(args::Real::parse)?),
+        "shop" => shop::command(workbook, &line.read(args::Shop::parse)?),
+        "bench" => bench::command(workbook, &line.read(args::Bench::parse)?),
+        "doctor" => match doctor::command(workbook, &line.read(args::Doctor::parse)?)? {
             true => Ok(GOOD),
             false => Ok(ENVIRONMENT),
         },

@@ -23,10 +23,10 @@ pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
     print(workbook, labs, None)
 }
 
-/// Prints these labs. If one lab is `open`, each other lab gets one line, so that the list fits the window.
-pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<(), Error> {
+/// Prints these labs. If one lab is `expanded`, each other lab gets one line, so that the list fits the window.
+pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Result<(), Error> {
     let progress = load(workbook)?;
-    let (lab, stage) = current(workbook, &progress)?;
+    let (current_lab, current_stage) = current(workbook, &progress)?;
     style::put(&format!("{}\n", totals(workbook, &progress)));
     if let Some(due) = workbook.catalogue.assignments.due_in_words() {
         style::put(&format!("{due}\n"));
@@ -36,31 +36,32 @@ pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<()
     style::put(&steps);
     // The steps stand in the place of the labs.
     let labs = if steps.is_empty() { labs } else { &[] };
-    for found in labs {
-        let name = paint(Color::Bold, &format!("{:<18}", found.name));
-        if open.is_some_and(|open| open.name != found.name) {
-            let done = found
+    for lab in labs {
+        let name = paint(Color::Bold, &format!("{:<18}", lab.name));
+        if expanded.is_some_and(|expanded| expanded.name != lab.name) {
+            let done = lab
                 .stages
                 .iter()
-                .filter(|it| progress.is_done(&found.name, it))
+                .filter(|stage| progress.is_done(&lab.name, stage))
                 .count();
             style::put(&format!(
                 "  {name} {done} of {} stages done\n",
-                found.stages.len()
+                lab.stages.len()
             ));
             continue;
         }
-        let gap = if open.is_none() { "\n" } else { "" };
-        style::put(&format!("{gap}  {name} {}\n", found.long_title()));
-        for one in contents::stages_in_order(&workbook.labs, found) {
-            let here = found.name == lab.name && one.number() == stage.number();
+        let gap = if expanded.is_none() { "\n" } else { "" };
+        style::put(&format!("{gap}  {name} {}\n", lab.long_title()));
+        for stage in contents::stages_in_order(&workbook.labs, lab) {
+            let is_current =
+                lab.name == current_lab.name && stage.number() == current_stage.number();
             style::put(&format!(
                 "{}\n",
-                line(workbook, &progress, found, one, here)
+                stage_line(workbook, &progress, lab, stage, is_current)
             ));
-            style::put(&stars(&progress, found, one));
+            style::put(&star_lines(&progress, lab, stage));
         }
-        style::put(&overview::below_stages(workbook, &progress, found)?);
+        style::put(&overview::below_stages(workbook, &progress, lab)?);
     }
     let mut stages = labs.iter().flat_map(|lab| &lab.stages);
     if stages.any(|stage| stage.own_tests) {
@@ -75,7 +76,7 @@ pub fn print(workbook: &Workbook, labs: &[Lab], open: Option<&Lab>) -> Result<()
 }
 
 /// One line for each star that the learner has earned in the stage.
-fn stars(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
+fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
     let mut text = String::new();
     for name in progress.stage(&lab.name, stage.number()).honours {
         let mut designs = lab.costs.0.values().flat_map(|test| test.values());
@@ -88,19 +89,25 @@ fn stars(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
     text
 }
 
-fn line(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage, here: bool) -> String {
-    let state = match (progress.is_done(&lab.name, stage), here) {
+fn stage_line(
+    workbook: &Workbook,
+    progress: &Progress,
+    lab: &Lab,
+    stage: &Stage,
+    is_current: bool,
+) -> String {
+    let state = match (progress.is_done(&lab.name, stage), is_current) {
         (true, _) => paint(Color::Green, "done   "),
         (false, true) => paint(Color::Bold, "current"),
         (false, false) => "       ".to_string(),
     };
-    let reached = stage_points(workbook, progress, lab, stage).in_hundredths();
+    let earned = stage_points(workbook, progress, lab, stage).in_hundredths();
     let pencil = if stage.own_tests { " ✎" } else { "" };
     let digits = lab.stages.len().to_string().len();
     let title = format!("{:>digits$} {}{pencil}", stage.number(), stage.title);
     let mut text = format!(
         "    {state} {title:<33} {:>5} of {} points",
-        reached.to_string(),
+        earned.to_string(),
         stage.points()
     );
     if let Some(remark) = workbook
@@ -123,7 +130,7 @@ fn line(workbook: &Workbook, progress: &Progress, lab: &Lab, stage: &Stage, here
 pub fn next(workbook: &Workbook) -> Result<(), Error> {
     match advance(workbook)? {
         Some(line) => say(&format!("{line}\n")),
-        None if !workbook.steps.is_empty() => style::put(&texts::ways_onward()),
+        None if !workbook.steps.is_empty() => style::put(&texts::course_finished()),
         None => {
             let totals = totals(workbook, &load(workbook)?);
             style::put(&format!("every stage is done: {totals}\n"));
@@ -137,10 +144,10 @@ pub fn advance(workbook: &Workbook) -> Result<Option<String>, Error> {
     let (lab, stage) = current(workbook, &progress)?;
     // Where nothing was chosen, the first open stage is the next one.
     if progress.current.is_none() && !progress.is_done(&lab.name, stage) {
-        return go(workbook, lab, stage).map(Some);
+        return set_current(workbook, lab, stage).map(Some);
     }
     match following(workbook, &progress, lab, stage) {
-        Some((lab, stage)) => go(workbook, lab, stage).map(Some),
+        Some((lab, stage)) => set_current(workbook, lab, stage).map(Some),
         None => Ok(None),
     }
 }
@@ -158,17 +165,17 @@ pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
             .or(lab.stages.first())
             .ok_or_else(|| Error::Usage(format!("the lab `{name}` has no stages yet")))?,
     };
-    say(&format!("{}\n", go(workbook, lab, stage)?));
+    say(&format!("{}\n", set_current(workbook, lab, stage)?));
     Ok(())
 }
 
-pub fn go(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
-    let place = StageId {
+pub fn set_current(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
+    let id = StageId {
         lab: lab.name.clone(),
         stage: stage.number(),
     };
     warn(Progress::update(workbook, |progress| {
-        progress.current = Some(place);
+        progress.current = Some(id);
     })?);
     Ok(format!(
         "now at {} {}: {} · {} · {}",

@@ -19,7 +19,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 /// The seconds between two lines of progress.
-pub const PROGRESS_INTERVAL: u64 = 10;
+pub const PROGRESS_INTERVAL_SECS: u64 = 10;
 
 /// Searches on after a run with these green `results`. Returns false if it finds a failure that costs points.
 pub fn run(
@@ -29,8 +29,8 @@ pub fn run(
     built: &Built,
     seconds: u64,
 ) -> Result<bool, Error> {
-    let names = passed_random_tests(selection, results);
-    if names.is_empty() {
+    let test_names = passed_random_tests(selection, results);
+    if test_names.is_empty() {
         say("  These tests don't use random runs, so there's nothing more to search.\n");
         return Ok(true);
     }
@@ -41,15 +41,15 @@ pub fn run(
         workbook,
         selection,
         built,
-        names,
-        is_over: AtomicBool::new(false),
+        test_names,
+        is_time_up: AtomicBool::new(false),
         rounds: AtomicU64::new(0),
         runs: AtomicU64::new(0),
     };
     let tick = |elapsed: u64| {
         if elapsed >= seconds {
-            search.is_over.store(true, Ordering::Relaxed);
-        } else if elapsed.is_multiple_of(PROGRESS_INTERVAL) {
+            search.is_time_up.store(true, Ordering::Relaxed);
+        } else if elapsed.is_multiple_of(PROGRESS_INTERVAL_SECS) {
             let round = search.rounds.load(Ordering::Relaxed) + 1;
             say(&format!("    {elapsed} of {seconds} s, round {round}\n"));
         }
@@ -75,12 +75,12 @@ pub fn run(
 
 /// Calls `tick` with the elapsed seconds while `work` runs.
 pub fn every_second<T>(tick: impl Fn(u64) + Send, work: impl FnOnce() -> T) -> T {
-    let began = Instant::now();
+    let start = Instant::now();
     thread::scope(|scope| {
         let (_working, ended) = mpsc::channel::<()>();
         scope.spawn(move || {
             for second in 1.. {
-                let wait = Duration::from_secs(second).saturating_sub(began.elapsed());
+                let wait = Duration::from_secs(second).saturating_sub(start.elapsed());
                 match ended.recv_timeout(wait) {
                     Err(RecvTimeoutError::Timeout) => tick(second),
                     _ => break,
@@ -94,7 +94,7 @@ pub fn every_second<T>(tick: impl Fn(u64) + Send, work: impl FnOnce() -> T) -> T
 fn passed_random_tests(selection: &Selection<'_>, results: &[StageResult]) -> BTreeSet<String> {
     let has_passed = |name: &String| {
         let mut all = results.iter().flat_map(StageResult::all);
-        all.any(|it| it.name == *name && it.verdict == Verdict::Passed)
+        all.any(|test| test.name == *name && test.verdict == Verdict::Passed)
     };
     selection
         .stages
@@ -110,8 +110,8 @@ struct Search<'a> {
     workbook: &'a Workbook,
     selection: &'a Selection<'a>,
     built: &'a Built,
-    names: BTreeSet<String>,
-    is_over: AtomicBool,
+    test_names: BTreeSet<String>,
+    is_time_up: AtomicBool,
     /// The rounds that have passed.
     rounds: AtomicU64,
     /// The runs of these rounds.
@@ -127,7 +127,7 @@ impl Search<'_> {
                 seed_key: Some(format!("{:016x}", RandomState::new().hash_one(()))),
                 skips_public_seeds: true,
                 until_one_fails: true,
-                filter: Filter::Among(self.names.clone()),
+                filter: Filter::Among(self.test_names.clone()),
                 ..Settings::default()
             };
             let results = testing::run_built(
@@ -136,20 +136,20 @@ impl Search<'_> {
                 stages,
                 self.built,
                 &settings,
-                &self.is_over,
+                &self.is_time_up,
                 |_| {},
             )?;
-            let is_over = self.is_over.load(Ordering::Relaxed);
+            let is_time_up = self.is_time_up.load(Ordering::Relaxed);
             // The time limit stops the tests that still run. These have no seed.
             let has_failure = |stage: &StageResult| {
-                stage
-                    .all()
-                    .any(|it| it.verdict != Verdict::Passed && (!is_over || it.seed.is_some()))
+                stage.all().any(|test| {
+                    test.verdict != Verdict::Passed && (!is_time_up || test.seed.is_some())
+                })
             };
             let tests = results.iter().flat_map(StageResult::all);
-            let runs = tests.filter_map(|it| it.runs).sum();
+            let runs = tests.filter_map(|test| test.runs).sum();
             let failed = results.into_iter().find(has_failure);
-            if failed.is_some() || is_over {
+            if failed.is_some() || is_time_up {
                 return Ok(failed);
             }
             self.rounds.fetch_add(1, Ordering::Relaxed);
@@ -162,7 +162,7 @@ impl Search<'_> {
         let lab = self.selection.lab;
         let seeded = failed
             .all()
-            .find(|it| it.verdict != Verdict::Passed && it.seed.is_some());
+            .find(|test| test.verdict != Verdict::Passed && test.seed.is_some());
         if let Some(test) = seeded {
             say("  Found a seed that fails. From now on, the test will try it first.\n");
             regressions::record(
@@ -180,14 +180,14 @@ impl Search<'_> {
                 filter: Filter::Named(test.name.clone()),
                 ..Settings::default()
             };
-            let (again, _) = test_command::run(
+            let (rerun, _) = test_command::run(
                 self.workbook,
                 &selection,
                 &settings,
                 true,
                 &AtomicBool::new(false),
             )?;
-            if regressions::most_telling(&again).is_some() {
+            if regressions::most_telling(&rerun).is_some() {
                 return Ok(failed.is_green());
             }
             say("  This failure didn't happen again, so your code may not be deterministic:\n");

@@ -21,7 +21,7 @@ const UNKNOWN_NAMES: [&str; 6] = [
     "error[E0599]",
 ];
 
-const UPDATE: &str = "update your Rust, for example with `rustup update`";
+const UPDATE_ADVICE: &str = "update your Rust, for example with `rustup update`";
 
 /// Returns a hint if updating Rust may fix the errors in the compiler's `output`.
 pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
@@ -43,12 +43,14 @@ pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
         ));
     }
     match pin::version_in_reflog(&workbook.root).filter(is_newer) {
-        Some(lost) => Some(format!(
-            "this workbook used to pin Rust {lost}, but now it uses your Rust {installed}. If \
-             this code compiled before, {UPDATE}"
+        Some(former) => Some(format!(
+            "this workbook used to pin Rust {former}, but now it uses your Rust {installed}. If \
+             this code compiled before, {UPDATE_ADVICE}"
         )),
         None => is_unstable.then(|| {
-            format!("Rust {installed} doesn't have this feature. If a later one does, {UPDATE}")
+            format!(
+                "Rust {installed} doesn't have this feature. If a later one does, {UPDATE_ADVICE}"
+            )
         }),
     }
 }

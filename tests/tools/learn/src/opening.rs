@@ -14,7 +14,7 @@ use std::slice;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// A slower test without a seed would keep the verdict waiting, because it must run again from its beginning.
-const MAX_SECONDS: f64 = 5.0;
+const MAX_RERUN_SECONDS: f64 = 5.0;
 
 /// The built tests of one stage.
 pub struct Replayer<'a> {
@@ -40,7 +40,7 @@ pub(crate) fn run_stages(
     stages: &[&Stage],
     settings: &Settings,
     cancel: &AtomicBool,
-    mut shown: impl FnMut(&StageResult),
+    mut on_result: impl FnMut(&StageResult),
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let built = testing::build(package, stages, cancel)?;
     let mut results = Vec::new();
@@ -55,12 +55,12 @@ pub(crate) fn run_stages(
         };
         let mut result = replayer.run(settings)?;
         // The verdict stands without its explanation.
-        if let Err(why) = replayer.add_explanation(&mut result, settings) {
+        if let Err(error) = replayer.add_explanation(&mut result, settings) {
             notes::say(&format!(
-                "can't show the steps that led to this failure: {why}"
+                "can't show the steps that led to this failure: {error}"
             ));
         }
-        shown(&result);
+        on_result(&result);
         results.push(result);
     }
     Ok((results, built))
@@ -83,7 +83,7 @@ impl Replayer<'_> {
 
     /// Explains the simplest failure, unless that would take long.
     fn add_explanation(&self, result: &mut StageResult, settings: &Settings) -> Result<(), Error> {
-        let is_slow = |test: &TestResult| test.seed.is_none() && test.seconds > MAX_SECONDS;
+        let is_slow = |test: &TestResult| test.seed.is_none() && test.seconds > MAX_RERUN_SECONDS;
         if !replayable_failure(result).is_some_and(is_slow)
             && self.is_quick(result, settings)?
             && let Some(file) = self.simplest_failure(result, settings)?
@@ -164,10 +164,10 @@ fn is_short(reported: Option<usize>, trace: Option<&Trace>) -> bool {
 
 /// The plain trace that a failed test has left.
 fn plain_trace(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, Error> {
-    let Some(folder) = &settings.failures else {
+    let Some(dir) = &settings.failures else {
         return Ok(None);
     };
-    let file = last_run::read(&folder.join(format!("{}.json", test.name)))?;
+    let file = last_run::read(&dir.join(format!("{}.json", test.name)))?;
     Ok(file.map(|file| file.trace))
 }
 

@@ -14,7 +14,7 @@ use std::fs;
 use std::sync::atomic::AtomicBool;
 
 /// Whether the lab has such a file. Where own tests earn points, a kept run would earn them for nothing.
-pub fn are_free(workbook: &Workbook, lab: &Lab) -> bool {
+pub fn are_ungraded(workbook: &Workbook, lab: &Lab) -> bool {
     workbook.graded_folder(&lab.name).join("mine.rs").is_file()
         && !lab.stages.iter().any(|stage| stage.own_tests)
 }
@@ -38,9 +38,9 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let is_graded = |name: &String| {
         lab.stages
             .iter()
-            .any(|it| name.starts_with(&format!("{}::", it.target())))
+            .any(|stage| name.starts_with(&format!("{}::", stage.target())))
     };
-    let (mut is_green, settings) = (
+    let (mut passed, settings) = (
         built.left_out.is_empty(),
         Settings {
             locates_fault: true,
@@ -52,24 +52,24 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         .filter(|it| !is_graded(it))
     {
         if let Some(mut result) = testing::run_own(&package, lab, name, &settings)? {
-            is_green &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
+            passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
             crate::test_command::shorten_replay(&mut result);
             style::put(&screen::one(&result));
         }
     }
-    Ok(is_green)
+    Ok(passed)
 }
 
 /// Adds the run to the file, as the test `name`.
-pub fn keep(
+pub fn save_run(
     workbook: &Workbook,
     (lab, stage): (&Lab, Option<&Stage>),
     trace: &Trace,
     name: &str,
 ) -> Result<(), Error> {
-    let refuse = |why: &str| Err(Error::Usage(format!("--save: {why}")));
+    let refuse = |reason: &str| Err(Error::Usage(format!("--save: {reason}")));
     let (stage, seed) = match (stage, trace.seed) {
-        _ if !are_free(workbook, lab) => {
+        _ if !are_ungraded(workbook, lab) => {
             return refuse(
                 "this lab doesn't support saved runs, but the test will try this run first from now on anyway",
             );
@@ -84,9 +84,7 @@ pub fn keep(
     };
     // No keyword of Rust has an underscore.
     let name = name.to_lowercase().replace([' ', '-'], "_");
-    let is_plain = name
-        .chars()
-        .all(|it| it.is_ascii_alphanumeric() || it == '_');
+    let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     if !is_plain || !name.starts_with(char::is_alphabetic) || !name.contains('_') {
         return refuse(
             "the name needs at least two words, made of letters and digits, such as `late_cancel`",
@@ -115,7 +113,7 @@ pub fn keep(
             lab.name
         );
     }
-    text += &source(trace, (&module, seed), &name);
+    text += &test_source(trace, (&module, seed), &name);
     durable::replace(&file, text.as_bytes())?;
     say(&format!(
         "  added the test `{name}` to labs/{0}/tests/mine.rs. Run it with `cargo lab test {0} --mine`\n",
@@ -132,23 +130,23 @@ fn declare_support(text: &mut String, module: &str) {
     }
 }
 
-fn source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
+fn test_source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
     let one_line = |text: &str| style::visible(text.lines().next().unwrap_or_default());
     let mut text = String::from("\n");
-    if let Some(broken) = &trace.violation {
+    if let Some(violation) = &trace.violation {
         text += &format!(
             "// This run broke {}: {}\n",
-            name_of(&broken.invariant),
-            one_line(&broken.message)
+            name_of(&violation.invariant),
+            one_line(&violation.message)
         );
     }
     text += &format!(
         "#[test]\nfn {name}() {{\n    let (part, seed) = ({}, {seed});\n    sim::KeptRun::of({module}::{}, part, seed)\n",
         trace.part, trace.test
     );
-    let mut others: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
+    let mut unlisted: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
     for fault in &trace.faults {
-        others.retain(|key| fault.key.split(',').all(|own| own != *key));
+        unlisted.retain(|key| fault.key.split(',').all(|listed| listed != *key));
         text += &format!(
             "        // At {} ms, {}.\n        .with({:?})\n",
             fault.t / 1000,
@@ -156,15 +154,15 @@ fn source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
             fault.key
         );
     }
-    text += &unlisted_keys(others);
+    text += &unlisted_keys(unlisted);
     text + "        .check();\n}\n"
 }
 
 /// The lines for the keys that belong to no listed fault.
 fn unlisted_keys(keys: Vec<&str>) -> String {
-    let is_of_clients =
+    let is_operation =
         |key: &&str| matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));
-    let (operations, faults): (Vec<_>, Vec<_>) = keys.into_iter().partition(is_of_clients);
+    let (operations, faults): (Vec<_>, Vec<_>) = keys.into_iter().partition(is_operation);
     let groups = [
         (
             "Faults that the replay doesn't list, such as a cut link that didn't lose any messages",

@@ -27,7 +27,7 @@ pub struct Part<'w> {
 
 impl<'w> Part<'w> {
     /// What the command line names; `None` if the learner was asked, and has chosen nothing.
-    pub fn of(workbook: &'w Workbook, args: &args::Part) -> Result<Option<Part<'w>>, Error> {
+    pub fn select(workbook: &'w Workbook, args: &args::Part) -> Result<Option<Part<'w>>, Error> {
         let lab = workbook.lab(&args.lab)?;
         let word = args.stage.as_deref();
         let stage = word.map(|word| names::stage(lab, word)).transpose()?;
@@ -37,7 +37,7 @@ impl<'w> Part<'w> {
             task: None,
         };
         if let Some(task) = &args.task {
-            return part.narrowed(workbook, task).map(Some);
+            return part.narrow_to_task(workbook, task).map(Some);
         }
         let bare_task = word.and_then(|word| names::find_task(lab, word));
         let Some((stage, task)) = bare_task.filter(|(stage, _)| stage.tasks.len() > 1) else {
@@ -63,7 +63,7 @@ impl<'w> Part<'w> {
     }
 
     /// The task of this part that `word` names.
-    fn narrowed(self, workbook: &Workbook, word: &str) -> Result<Part<'w>, Error> {
+    fn narrow_to_task(self, workbook: &Workbook, word: &str) -> Result<Part<'w>, Error> {
         let found = names::find_task(self.lab, word);
         let Some((stage, task)) = found.filter(|(stage, _)| self.has_stage(stage.number())) else {
             return Err(Error::Usage(format!(
@@ -107,7 +107,7 @@ impl<'w> Part<'w> {
             None => self
                 .stages()
                 .iter()
-                .flat_map(|it| it.tasks.clone())
+                .flat_map(|stage| stage.tasks.clone())
                 .collect(),
         }
     }
@@ -136,7 +136,7 @@ impl<'w> Part<'w> {
     }
 
     /// As a command takes it.
-    pub fn words(&self) -> String {
+    pub fn to_args(&self) -> String {
         let name = &self.lab.name;
         match (self.task, &self.stages) {
             (Some(task), _) => format!("{name} --task {task}"),
@@ -146,7 +146,7 @@ impl<'w> Part<'w> {
     }
 
     /// A task's whole stage, as a command takes it.
-    pub fn stage_words(&self) -> String {
+    pub fn stage_args(&self) -> String {
         format!("{} {}", self.lab.name, self.first_stage().number())
     }
 

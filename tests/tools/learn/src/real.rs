@@ -27,29 +27,32 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         ));
     }
     if name == "capstone" {
-        let words = [std::slice::from_ref(&args.lab), &args.options].concat();
-        return shop::run(workbook, args.solution, &words);
+        let arguments = [std::slice::from_ref(&args.lab), &args.options].concat();
+        return shop::run(workbook, args.solution, &arguments);
     }
     if !has_exercise(workbook, &lab.name) {
         return Err(Error::Environment(format!(
             "`{name}` has no exercise with a real system in this workbook; to test the lab, run `cargo lab test {name}`"
         )));
     }
-    doctor::missing_systems(lab);
-    let folder = build_folder::of(&workbook.root);
+    doctor::report_missing_systems(lab);
+    let dir = build_folder::of(&workbook.root);
     let program = format!("real{}", std::env::consts::EXE_SUFFIX);
-    if !build_folder::programs(&folder).join(program).is_file() {
+    if !build_folder::programs(&dir).join(program).is_file() {
         eprintln!("note: the first run has to compile the exercise, which takes about a minute");
     }
     // With the lab's feature only: else the clients of all labs would be compiled.
-    let of_lab = ["--no-default-features", "--features", name];
-    let cargo = |what: &str, words: &[&str]| {
+    let feature_args = ["--no-default-features", "--features", name];
+    let run_cargo = |subcommand: &str, arguments: &[&str]| {
         let mut command = cargo::allowing_warnings();
-        command.arg(what).arg("--manifest-path");
+        command.arg(subcommand).arg("--manifest-path");
         command.arg(workbook.root.join("Cargo.toml"));
-        cargo::build_in(&mut command, &folder);
-        command.args(["--package", "real"]).args(of_lab).args(words);
-        questions_if_interactive(&mut command);
+        cargo::build_in(&mut command, &dir);
+        command
+            .args(["--package", "real"])
+            .args(feature_args)
+            .args(arguments);
+        disable_prompts_unless_interactive(&mut command);
         let status = command.current_dir(&workbook.root).status();
         status.map_err(|error| {
             Error::Environment(format!(
@@ -59,18 +62,18 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     };
     // Others may build while the exercise runs.
     let package = testing::package(workbook, lab, Side::Learner);
-    let built = cargo::with_lock(&package, &folder, &AtomicBool::new(false), || {
-        cargo("build", &[])
+    let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
+        run_cargo("build", &[])
     })?;
     if !built.is_ok_and(|status| status.success()) {
         return Err(Error::Environment(format!(
             "the exercise didn't compile; see cargo's errors above. {}",
-            advice_after_build(&folder)
+            advice_after_build(&dir)
         )));
     }
     let options = args.options.iter().map(String::as_str);
-    let words: Vec<&str> = ["--", name].into_iter().chain(options).collect();
-    match cargo("run", &words)?.code() {
+    let arguments: Vec<&str> = ["--", name].into_iter().chain(options).collect();
+    match run_cargo("run", &arguments)?.code() {
         Some(code @ 0..=3) => Ok(code as u8),
         Some(130) | None => Err(Error::Interrupted),
         Some(_) => Err(Error::Environment(
@@ -89,7 +92,7 @@ pub fn needs_unix() -> Error {
 }
 
 /// An exercise asks only if its input is a terminal, and `--plain` promises no questions.
-pub fn questions_if_interactive(command: &mut Command) {
+pub fn disable_prompts_unless_interactive(command: &mut Command) {
     if !style::interactive() {
         command.stdin(Stdio::null());
     }

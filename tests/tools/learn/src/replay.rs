@@ -7,7 +7,7 @@ use crate::book;
 use crate::explore;
 use crate::last_run;
 use crate::test_command::{self, Selection};
-use detailed::tell;
+use detailed::rerun;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::build_folder;
@@ -25,15 +25,15 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 /// Returns false if the failure is still there.
 pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
-    if let Some(holds) = explore::replay(workbook, args)? {
-        return Ok(holds);
+    if let Some(passed) = explore::replay(workbook, args)? {
+        return Ok(passed);
     }
-    let result = match own(workbook, args)? {
+    let result = match replay_own_test(workbook, args)? {
         Some(result) => result,
-        None => recorded_or_run(workbook, args, &AtomicBool::new(false))?,
+        None => replay_graded_test(workbook, args, &AtomicBool::new(false))?,
     };
-    if let Some(player) = args.player {
-        book::open_replay(workbook, player)?;
+    if let Some(options) = args.open {
+        book::open_replay(workbook, options)?;
     }
     Ok(result.verdict == Verdict::Passed)
 }
@@ -47,7 +47,7 @@ pub fn command_for(lab: &Lab) -> String {
 }
 
 /// One of the learner's own tests on the learner's code, if that is what the words name.
-fn own(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
+fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
     let (Some(lab), Some(name)) = (&args.lab, args.test.as_deref()) else {
         return Ok(None);
     };
@@ -64,7 +64,7 @@ fn own(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, E
         return Ok(None);
     }
     let settings = args.run.settings(None);
-    tell(
+    rerun(
         workbook,
         (lab, None, name),
         (settings, args),
@@ -78,27 +78,27 @@ pub fn replay_last(workbook: &Workbook, is_quiet: bool, cancel: &AtomicBool) -> 
         is_quiet,
         ..args::Replay::default()
     };
-    match recorded_or_run(workbook, &args, cancel) {
+    match replay_graded_test(workbook, &args, cancel) {
         Err(_) if cancel.load(Ordering::Relaxed) => Ok(()),
-        done => done.map(|_result| ()),
+        result => result.map(|_result| ()),
     }
 }
 
 /// Shows the recorded failure if the arguments select it and it is available. Otherwise, runs the test that they select.
-fn recorded_or_run(
+fn replay_graded_test(
     workbook: &Workbook,
     args: &args::Replay,
     cancel: &AtomicBool,
 ) -> Result<TestResult, Error> {
-    if let Some(result) = recorded(workbook, args)? {
+    if let Some(result) = show_recorded(workbook, args)? {
         return Ok(result);
     }
-    let (lab, stage, settings) = choose(workbook, args)?;
+    let (lab, stage, settings) = select_run(workbook, args)?;
     let name = match &settings.filter {
         Filter::Named(name) => name.clone(),
         _ => String::new(),
     };
-    let result = tell(
+    let result = rerun(
         workbook,
         (lab, Some(stage), &name),
         (settings, args),
@@ -118,7 +118,7 @@ fn recorded_or_run(
 }
 
 /// Shows the last failure from its record, if another run would wait for a build, or could add nothing. The record has no details.
-fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
+fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
     if args.run.seed.is_some()
         || args.run.schedule.is_some()
         || args.run.keep.is_some()
@@ -128,25 +128,25 @@ fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResul
     {
         return Ok(None);
     }
-    let last = regressions::last(workbook).filter(|last| fits(last, args));
+    let last = regressions::last(workbook).filter(|last| matches_args(last, args));
     let Some((last, mut result)) = last.and_then(|last| Some((last.clone(), last.result?))) else {
         return Ok(None);
     };
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
-    let is_same = last.code.is_some() && last.code == freshness::content_hash(&package.parts);
+    let is_same_code = last.code.is_some() && last.code == freshness::content_hash(&package.parts);
     // After a save, the page names its test while the window compiles. It needs the verdict of the new code.
-    if !is_same && args.test.is_some() {
+    if !is_same_code && args.test.is_some() {
         return Ok(None);
     }
     let builder = package.target.as_deref().and_then(build_folder::builder);
-    if builder.is_none() && (!is_same || result.replay.is_some()) {
+    if builder.is_none() && (!is_same_code || result.replay.is_some()) {
         return Ok(None);
     }
     let trace = last_run::publish_failure(workbook, &last.lab, &last.test)?;
     let has_trace = trace.is_some();
     if !args.is_quiet {
         trace
-            .map(|it| last_run::tell(it, None, &args.shown))
+            .map(|it| last_run::print(it, None, &args.steps))
             .transpose()?;
         test_command::shorten_replay(&mut result);
         style::put(&screen::one(&result));
@@ -154,14 +154,14 @@ fn recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResul
     if !has_trace {
         style::put(NO_TRACE);
     }
-    if let Some(builder) = builder.filter(|_| has_trace || !is_same) {
-        let what = if is_same {
+    if let Some(builder) = builder.filter(|_| has_trace || !is_same_code) {
+        let caveat = if is_same_code {
             "without your fields and line numbers"
         } else {
             "but your code has changed since then"
         };
         say(&format!(
-            "  this is the run as it was recorded, {what}. {builder} is compiling; replay again when it's done\n"
+            "  this is the run as it was recorded, {caveat}. {builder} is compiling; replay again when it's done\n"
         ));
     }
     Ok(Some(result))
@@ -189,13 +189,13 @@ fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String,
     )))
 }
 
-fn choose<'w>(
+fn select_run<'w>(
     workbook: &'w Workbook,
     args: &args::Replay,
 ) -> Result<(&'w Lab, &'w Stage, Settings), Error> {
-    let chosen = args.run.seed.is_some() || args.run.schedule.is_some();
-    let last = regressions::last(workbook).filter(|last| fits(last, args));
-    if let (false, Some(last)) = (chosen, &last) {
+    let has_explicit_run = args.run.seed.is_some() || args.run.schedule.is_some();
+    let last = regressions::last(workbook).filter(|last| matches_args(last, args));
+    if let (false, Some(last)) = (has_explicit_run, &last) {
         let lab = workbook.lab(&last.lab)?;
         let stage = workbook.stage(lab, &last.stage.to_string())?;
         let settings = Settings {
@@ -225,7 +225,7 @@ fn choose<'w>(
     match (&stages[..], test) {
         ([stage], Some(test)) => {
             let mut settings = args.run.settings(Some(test.clone()));
-            let is_open = !chosen && settings.keep.is_none() && settings.seeds.is_none();
+            let is_open = !has_explicit_run && settings.keep.is_none() && settings.seeds.is_none();
             if let Some(failed) = last_run::failure(workbook, &lab.name, &test)?
                 .filter(|it| is_open && it.seed.is_some())
             {
@@ -242,7 +242,7 @@ fn choose<'w>(
 }
 
 /// Whether the recorded failure is one that the words ask for.
-fn fits(last: &Failure, args: &args::Replay) -> bool {
+fn matches_args(last: &Failure, args: &args::Replay) -> bool {
     args.lab.as_ref().is_none_or(|lab| *lab == last.lab)
         && args.test.as_ref().is_none_or(|test| *test == last.test)
 }

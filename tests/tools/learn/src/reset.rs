@@ -16,14 +16,14 @@ use lab_core::workbook::merge_base;
 use std::collections::BTreeSet;
 use std::fs;
 
-const SKELETON: &str = "the starter code";
+const STARTER_CODE: &str = "the starter code";
 
 pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     let args = match args {
         args::Reset::Manifest(lab) => return restore_manifest(workbook, workbook.lab(lab)?),
         args::Reset::Code(args) => args,
     };
-    let Some(part) = Part::of(workbook, args)? else {
+    let Some(part) = Part::select(workbook, args)? else {
         return Ok(());
     };
     let name = args.lab.as_str();
@@ -42,7 +42,7 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     if is_lent {
         short::lend(workbook, part.lab, &workbook.steps)?;
     }
-    let what = match part.task {
+    let summary = match part.task {
         Some(_) => format!("reset {}", part.title()),
         None if part.is_whole_lab() && !is_lent => {
             format!("reset labs/{name}/src to the starter code")
@@ -54,7 +54,7 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
         false if is_lent => "the tasks we filled in and your hints",
         false => "tests/mine.rs, points and hints",
     };
-    style::put(&format!("{what}; {own_tests} are unchanged\n"));
+    style::put(&format!("{summary}; {own_tests} are unchanged\n"));
     Ok(())
 }
 
@@ -66,33 +66,33 @@ fn reset_part(
     yes: bool,
 ) -> Result<bool, Error> {
     let mut change = Change::new(workbook, part)?;
-    let start = match part.task {
-        Some(_) => SKELETON.to_string(),
+    let restored_to = match part.task {
+        Some(_) => STARTER_CODE.to_string(),
         None => reset_whole_files(workbook, part, skeletons, &mut change)?,
     };
     change.replace_functions(skeletons)?;
-    let stage_command = format!("reset {}", part.stage_words());
-    if part.task.is_some() && change.list.is_empty() {
+    let stage_command = format!("reset {}", part.stage_args());
+    if part.task.is_some() && change.summary.is_empty() {
         return Err(part.not_a_function(&stage_command));
     }
     let question = format!(
-        "Resetting {} to {start} replaces:\n{}We'll save a copy in .lab/backup. Replace your code?",
+        "Resetting {} to {restored_to} replaces:\n{}We'll save a copy in .lab/backup. Replace your code?",
         part.title(),
-        change.list
+        change.summary
     );
-    let asks = change.touches_other_stages && !yes;
-    if asks && !confirm(&question, &format!("reset {}", part.words()))? {
+    let must_ask = change.touches_other_stages && !yes;
+    if must_ask && !confirm(&question, &format!("reset {}", part.to_args()))? {
         return Ok(false);
     }
     let name = &part.lab.name;
     let first = part.first_stage().number();
-    let wider = match part.lab.stages.last().map(Stage::number) {
+    let wider_command = match part.lab.stages.last().map(Stage::number) {
         _ if part.task.is_some() => stage_command,
         Some(last) if !part.has_stage(last) => format!("reset {name} --stages {first}-{last}"),
         _ => format!("reset {name}"),
     };
     change.apply(&format!(
-        "The rest of your code depends on this part. Change that code first, or reset more: `cargo lab {wider}`"
+        "The rest of your code depends on this part. Change that code first, or reset more: `cargo lab {wider_command}`"
     ))?;
     Ok(true)
 }
@@ -107,8 +107,8 @@ fn reset_whole_files(
     let name = &part.lab.name;
     let reference = Reference::read(workbook, part.lab)?;
     let previous = part.first_stage().number() - 1;
-    let own = finished::read(workbook, part.lab, previous);
-    let mut start = SKELETON.to_string();
+    let snapshot = finished::read(workbook, part.lab, previous);
+    let mut restored_to = STARTER_CODE.to_string();
     for path in BTreeSet::from_iter(
         part.stages()
             .iter()
@@ -117,14 +117,19 @@ fn reset_whole_files(
         if !skeletons.contains_key(&path) && !workbook.lab_folder(name).join(&path).exists() {
             continue;
         }
-        let text = if part.lab.stages_of(&path).iter().all(|it| *it > previous) {
+        let text = if part
+            .lab
+            .stages_of(&path)
+            .iter()
+            .all(|stage| *stage > previous)
+        {
             // A file that the skeleton lacks becomes empty, because a `mod` line may still name it.
             skeletons.get(&path).map_or("", String::as_str)
-        } else if let Some(text) = own.get(&path) {
-            start = format!("your code from when you first passed stage {previous}");
+        } else if let Some(text) = snapshot.get(&path) {
+            restored_to = format!("your code from when you first passed stage {previous}");
             text
         } else if let Some(text) = reference.after_stage(previous, &path) {
-            start = format!("our solution to stage {previous}");
+            restored_to = format!("our solution to stage {previous}");
             text
         } else {
             return Err(Error::Usage(format!(
@@ -135,7 +140,7 @@ fn reset_whole_files(
         };
         change.replace_file(&path, text)?;
     }
-    Ok(start)
+    Ok(restored_to)
 }
 
 /// Restores the files with which cargo works in the lab's folder, and leaves the code alone.
@@ -161,13 +166,13 @@ fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
 
 /// Puts the file for the learner's own tests where none is; true if it did.
 fn restore_own_tests(workbook: &Workbook, lab: &str) -> Result<bool, Error> {
-    let first = workbook.graded_folder(lab).join("mine.rs");
-    let own = workbook.lab_folder(lab).join("tests/mine.rs");
-    if own.exists() || own.is_symlink() || !first.is_file() {
+    let starter = workbook.graded_folder(lab).join("mine.rs");
+    let own_tests = workbook.lab_folder(lab).join("tests/mine.rs");
+    if own_tests.exists() || own_tests.is_symlink() || !starter.is_file() {
         return Ok(false);
     }
-    let folder = own.with_file_name("");
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    fs::copy(&first, &own).map_err(Error::file("copy", &first))?;
+    let dir = own_tests.with_file_name("");
+    fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+    fs::copy(&starter, &own_tests).map_err(Error::file("copy", &starter))?;
     Ok(true)
 }

@@ -13,7 +13,7 @@ use std::path::Path;
 use std::process::Command;
 
 /// The labs whose servers the shop uses.
-const LABS: [&str; 6] = [
+const SERVER_LABS: [&str; 6] = [
     "lock",
     "hash-ring",
     "cache",
@@ -23,37 +23,41 @@ const LABS: [&str; 6] = [
 ];
 
 pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
-    let mut words = vec!["shop".to_string()];
+    let mut arguments = vec!["shop".to_string()];
     for lab in &args.mine {
         require_finished(workbook, lab)?;
-        words.extend(["--mine".into(), lab.clone()]);
+        arguments.extend(["--mine".into(), lab.clone()]);
     }
     if let Some(port) = args.page.port {
-        words.extend(["--port".into(), port.to_string()]);
+        arguments.extend(["--port".into(), port.to_string()]);
     }
     let progress = standing::load(workbook)?;
-    let is_ending = is_ending(workbook, &progress, args)?;
+    let is_ending = is_short_course_ending(workbook, &progress, args)?;
     if is_ending {
         short::test_unchecked_steps(workbook)?;
         let progress = standing::load(workbook)?;
         say(&ending::unpassed_steps(workbook, &progress));
-        words.extend(ending::options(workbook, &progress));
+        arguments.extend(ending::options(workbook, &progress));
     }
     let solution = args.solution || is_ending;
     if solution {
-        words.push("--solution".into());
+        arguments.push("--solution".into());
     } else if let Ok(capstone) = workbook.lab("capstone") {
         // The background work of a later stage would stop all the rest at its `todo!()`.
         let stages = capstone.stages.iter();
         let done = stages.take_while(|stage| progress.is_done("capstone", stage));
-        words.extend(["--stages".into(), done.count().to_string()]);
+        arguments.extend(["--stages".into(), done.count().to_string()]);
     }
-    words.extend(args.page.may_open.then(|| "--open".into()));
-    run(workbook, solution, &words)
+    arguments.extend(args.page.may_open.then(|| "--open".into()));
+    run(workbook, solution, &arguments)
 }
 
 /// Whether this is the plain command on the short course. A learner who has gone on to the capstone wants their own shop.
-fn is_ending(workbook: &Workbook, progress: &Progress, args: &args::Shop) -> Result<bool, Error> {
+fn is_short_course_ending(
+    workbook: &Workbook,
+    progress: &Progress,
+    args: &args::Shop,
+) -> Result<bool, Error> {
     if workbook.steps.is_empty() || args.solution || !args.mine.is_empty() {
         return Ok(false);
     }
@@ -62,7 +66,7 @@ fn is_ending(workbook: &Workbook, progress: &Progress, args: &args::Shop) -> Res
 }
 
 /// Compiles the program with the learner's shop or with the reference's, and replaces this process by it.
-pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, Error> {
+pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<u8, Error> {
     let feature = match solution {
         true => "capstone-reference",
         false => "capstone",
@@ -71,35 +75,35 @@ pub fn run(workbook: &Workbook, solution: bool, words: &[String]) -> Result<u8, 
     if !solution {
         workbook.require_lib("capstone")?;
     }
-    let folder = build_folder::of(&workbook.root).join("shop");
+    let dir = build_folder::of(&workbook.root).join("shop");
     // The program names this folder to cargo without links. Given two names of one folder, cargo waits for its own lock.
-    let resolved = fs::create_dir_all(&folder).and_then(|()| fs::canonicalize(&folder));
-    let folder = resolved.map_err(Error::file("create", &folder))?;
-    if !folder.join("debug/real").is_file() {
+    let resolved = fs::create_dir_all(&dir).and_then(|()| fs::canonicalize(&dir));
+    let dir = resolved.map_err(Error::file("create", &dir))?;
+    if !dir.join("debug/real").is_file() {
         eprintln!(
             "note: the first run has to compile the shop, plus the clients and servers of its six services (about 200 crates).\n\
              This takes a few minutes. After that, only your changes are recompiled."
         );
     }
-    let built = cargo_for(workbook, "build", feature, &folder).status();
-    if !built.map_err(no_cargo)?.success() {
+    let built = cargo_for(workbook, "build", feature, &dir).status();
+    if !built.map_err(cannot_start_cargo)?.success() {
         return Err(Error::Environment(format!(
             "the shop didn't compile; see cargo's errors above. {}",
-            advice_after_build(&folder)
+            advice_after_build(&dir)
         )));
     }
-    let mut command = cargo_for(workbook, "run", feature, &folder);
-    command.args(["--quiet", "--"]).args(words);
-    real::questions_if_interactive(&mut command);
+    let mut command = cargo_for(workbook, "run", feature, &dir);
+    command.args(["--quiet", "--"]).args(arguments);
+    real::disable_prompts_unless_interactive(&mut command);
     hand_over(command)
 }
 
 /// The program starts cargo again for the servers, which then finds the same settings in its environment.
-fn cargo_for(workbook: &Workbook, what: &str, feature: &str, folder: &Path) -> Command {
+fn cargo_for(workbook: &Workbook, subcommand: &str, feature: &str, dir: &Path) -> Command {
     let mut command = cargo::allowing_warnings();
-    command.args([what, "--package", "real", "--no-default-features"]);
+    command.args([subcommand, "--package", "real", "--no-default-features"]);
     command.args(["--features", feature, "--target-dir"]);
-    command.arg(folder).env("CARGO_BUILD_BUILD_DIR", folder);
+    command.arg(dir).env("CARGO_BUILD_BUILD_DIR", dir);
     // As in `tests/proofs/scripts/real.sh`: the learner waits for the compiler, not for the servers.
     command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
     command.env("CARGO_PROFILE_DEV_LTO", "false");
@@ -107,7 +111,7 @@ fn cargo_for(workbook: &Workbook, what: &str, feature: &str, folder: &Path) -> C
     command
 }
 
-pub fn no_cargo(error: std::io::Error) -> Error {
+pub fn cannot_start_cargo(error: std::io::Error) -> Error {
     Error::Environment(format!(
         "cannot start cargo ({error}): run `cargo lab doctor`"
     ))
@@ -115,9 +119,9 @@ pub fn no_cargo(error: std::io::Error) -> Error {
 
 #[cfg(unix)]
 pub fn hand_over(mut command: Command) -> Result<u8, Error> {
-    Err(no_cargo(std::os::unix::process::CommandExt::exec(
-        &mut command,
-    )))
+    Err(cannot_start_cargo(
+        std::os::unix::process::CommandExt::exec(&mut command),
+    ))
 }
 
 #[cfg(not(unix))]
@@ -129,7 +133,10 @@ fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
     let has_server = |lab: &&str| {
         workbook.has_reference(lab) && workbook.root.join("labs/servers").join(lab).is_dir()
     };
-    let missing: Vec<&str> = LABS.into_iter().filter(|lab| !has_server(lab)).collect();
+    let missing: Vec<&str> = SERVER_LABS
+        .into_iter()
+        .filter(|lab| !has_server(lab))
+        .collect();
     let missing = match feature {
         _ if !missing.is_empty() => format!("our servers for {}", missing.join(", ")),
         _ if real::has_exercise(workbook, feature) => return Ok(()),
@@ -142,10 +149,10 @@ fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
 }
 
 fn require_finished(workbook: &Workbook, name: &str) -> Result<(), Error> {
-    if !LABS.contains(&name) {
+    if !SERVER_LABS.contains(&name) {
         return Err(Error::Usage(format!(
             "the shop doesn't use a server from `{name}`; --mine takes {}",
-            LABS.join(", ")
+            SERVER_LABS.join(", ")
         )));
     }
     let (lab, progress) = (workbook.lab(name)?, standing::load(workbook)?);

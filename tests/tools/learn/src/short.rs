@@ -31,10 +31,10 @@ pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
     if args.leave {
         return leave(workbook);
     }
-    let is_on = |lab| !short::lent(workbook, lab).is_empty();
-    let needs_no_answer = args.yes || workbook.labs.iter().any(is_on);
+    let has_lent_code = |lab| !short::lent(workbook, lab).is_empty();
+    let is_confirmed = args.yes || workbook.labs.iter().any(has_lent_code);
     require_steps(workbook)?;
-    if !needs_no_answer && !part::confirm(QUESTION, "short")? {
+    if !is_confirmed && !part::confirm(QUESTION, "short")? {
         return Ok(());
     }
     say(&begin(workbook)?);
@@ -64,17 +64,17 @@ fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
 /// Lends our code to all labs. Returns a line for each lab in which the learner has written a task that we would lend.
 pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     let steps = require_steps(workbook)?;
-    let (mut kept, mut has_lent) = (String::new(), false);
+    let (mut notices, mut has_lent) = (String::new(), false);
     for lab in &workbook.labs {
-        let Some(own) = lend(workbook, lab, &steps)? else {
+        let Some(own_tasks) = lend(workbook, lab, &steps)? else {
             continue;
         };
         let lent = short::lent(workbook, lab);
         let tasks = lab.stages.iter().flat_map(|stage| &stage.tasks);
-        let written = tasks.filter(|task| !own.contains(task) && !lent.contains(*task));
+        let written = tasks.filter(|task| !own_tasks.contains(task) && !lent.contains(*task));
         let written = written.count();
         if written > 0 && !lent.is_empty() {
-            kept += &format!(
+            notices += &format!(
                 "{0}: kept your code in {1}. If it doesn't work with ours, `cargo lab reset {0}` backs it up and starts over.\n",
                 lab.name,
                 style::count(written, "other task")
@@ -83,7 +83,7 @@ pub fn begin(workbook: &Workbook) -> Result<String, Error> {
         has_lent |= !lent.is_empty();
     }
     match has_lent {
-        true => Ok(kept),
+        true => Ok(notices),
         false => Err(Error::Usage(
             "you've already started every task, so the short course has nothing to fill in".into(),
         )),
@@ -92,30 +92,30 @@ pub fn begin(workbook: &Workbook) -> Result<String, Error> {
 
 /// Lends our code to the open tasks of one lab. Returns the learner's tasks, unless the course lends nothing in this lab.
 pub fn lend(workbook: &Workbook, lab: &Lab, steps: &[Step]) -> Result<Option<Vec<String>>, Error> {
-    let Some(own) = short::own_tasks(steps, lab) else {
+    let Some(own_tasks) = short::own_tasks(steps, lab) else {
         return Ok(None);
     };
     let changed = with_sources(workbook, lab, |yours, ours| {
-        lending::lend(yours, ours, &own)
+        lending::lend(yours, ours, &own_tasks)
     })?;
     write(workbook, lab, &changed)?;
-    Ok(Some(own))
+    Ok(Some(own_tasks))
 }
 
 /// Prints a note if the lent tasks aren't the ones that the course lends, as after an interrupted
 /// command or a `git pull` that changed the steps.
 pub fn note_open_tasks(view: &Workbook) {
     for lab in &view.labs {
-        let Some(own) = short::own_tasks(&view.steps, lab) else {
+        let Some(own_tasks) = short::own_tasks(&view.steps, lab) else {
             continue;
         };
-        if own.iter().any(|task| lab.lent.contains(task)) {
+        if own_tasks.iter().any(|task| lab.lent.contains(task)) {
             return notes::say("the course has new steps: run `cargo lab short` to open them");
         }
         let yours = learner_sources::texts(&view.lab_folder(&lab.name));
         if lending::untouched(&yours)
             .iter()
-            .any(|it| !own.contains(it))
+            .any(|task| !own_tasks.contains(task))
         {
             return notes::say(&format!(
                 "only some of our tasks are filled in: run `cargo lab short` to fill in the rest, or {} to remove our code",
@@ -175,7 +175,7 @@ pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
         short::step(view, lab, stage).is_some() && !progress.is_done(&lab.name, stage);
     progress.current = progress.current.filter(|_| is_open_step);
     let (lab, stage) = standing::current(view, &progress)?;
-    list::go(view, lab, stage)?;
+    list::set_current(view, lab, stage)?;
     results::start_again(view, lab, stage, &progress)?;
     Ok((lab, stage))
 }
@@ -186,8 +186,9 @@ fn leave(workbook: &Workbook) -> Result<(), Error> {
     for lab in &workbook.labs {
         let count = short::lent(workbook, lab).len();
         if count > 0 {
-            let taken = with_sources(workbook, lab, lending::take_back)?
-                .map_err(|why| Error::Usage(format!("{}: {why}. Fix that first", lab.name)))?;
+            let taken = with_sources(workbook, lab, lending::take_back)?.map_err(|problem| {
+                Error::Usage(format!("{}: {problem}. Fix that first", lab.name))
+            })?;
             labs.push((lab, count, taken));
         }
     }
@@ -208,12 +209,14 @@ fn leave(workbook: &Workbook) -> Result<(), Error> {
             ));
         }
     }
-    let progress = standing::warn(Progress::update(workbook, |it| it.current = None)?);
+    let progress = standing::warn(Progress::update(workbook, |progress| {
+        progress.current = None
+    })?);
     let (lab, stage) = standing::current(workbook, &progress)?;
     results::start_again(workbook, lab, stage, &progress)?;
     say(&format!(
         "Your own functions are unchanged. You're taking the full course, {}\n",
-        list::go(workbook, lab, stage)?
+        list::set_current(workbook, lab, stage)?
     ));
     Ok(())
 }
@@ -243,6 +246,6 @@ fn write(workbook: &Workbook, lab: &Lab, files: &Sources) -> Result<(), Error> {
             slashed(path)
         )));
     }
-    let folder = workbook.lab_folder(&lab.name);
-    learner_sources::put(&folder, &learner_sources::files(files), false)
+    let dir = workbook.lab_folder(&lab.name);
+    learner_sources::put(&dir, &learner_sources::files(files), false)
 }

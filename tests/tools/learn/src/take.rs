@@ -17,7 +17,7 @@ const QUESTION: &str = "We'll save a copy in .lab/backup. Replace your code?";
 
 pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     reference::require(workbook, &args.lab)?;
-    let Some(part) = Part::of(workbook, args)? else {
+    let Some(part) = Part::select(workbook, args)? else {
         return Ok(());
     };
     let reference = Reference::read(workbook, part.lab)?;
@@ -33,13 +33,14 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         Some(task) if !reference.stands_alone(task) => {
             return Err(Error::Usage(format!(
                 "our solution to {title} is more than one function, so you have to take the whole stage: `cargo lab solution {} --write`",
-                part.stage_words()
+                part.stage_args()
             )));
         }
         Some(_) => {}
         None => {
-            let whole = BTreeSet::from_iter(stages.iter().flat_map(|it| reference.whole_files(it)));
-            for (path, text) in ours.iter().filter(|(path, _)| whole.contains(*path)) {
+            let whole_files =
+                BTreeSet::from_iter(stages.iter().flat_map(|it| reference.whole_files(it)));
+            for (path, text) in ours.iter().filter(|(path, _)| whole_files.contains(*path)) {
                 change.replace_file(path, text)?;
                 if reference.solves_more(&stages, path) {
                     warnings += &format!("Our {} also solves later stages.\n", slashed(path));
@@ -48,16 +49,16 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         }
     }
     change.replace_functions(&ours)?;
-    let list = &change.list;
-    let question = format!("Our solution to {title} replaces:\n{list}{warnings}{QUESTION}");
-    if !args.yes && !confirm(&question, &format!("solution {} --write", part.words()))? {
+    let summary = &change.summary;
+    let question = format!("Our solution to {title} replaces:\n{summary}{warnings}{QUESTION}");
+    if !args.yes && !confirm(&question, &format!("solution {} --write", part.to_args()))? {
         return Ok(());
     }
-    change.apply(&advice(&part))?;
+    change.apply(&conflict_advice(&part))?;
     part.set_taken(workbook, true)?;
     say(&format!("copied our solution to {title} into your lab\n"));
     if args.yes {
-        say(&format!("{list}{warnings}"));
+        say(&format!("{summary}{warnings}"));
     }
     Ok(())
 }
@@ -71,21 +72,21 @@ fn take_lab(
     let name = &part.lab.name;
     let stages = part.stages();
     let progress = standing::load(workbook)?;
-    let open = stages
+    let unfinished = stages
         .iter()
-        .filter(|it| !progress.is_done(name, it))
+        .filter(|stage| !progress.is_done(name, stage))
         .count();
     let mut question = format!("Our solution replaces every file in labs/{name}/src.\n");
-    if open > 0 {
+    if unfinished > 0 {
         question += &format!(
-            "You haven't finished {open} of the {} stages of {name}. To replace less, name a stage or use --task.\n",
+            "You haven't finished {unfinished} of the {} stages of {name}. To replace less, name a stage or use --task.\n",
             stages.len()
         );
     }
     question += QUESTION;
     // A script needs no --yes for a finished lab.
-    let asks = !yes && (open > 0 || style::interactive());
-    if asks && !confirm(&question, &format!("solution {name} --write"))? {
+    let must_ask = !yes && (unfinished > 0 || style::interactive());
+    if must_ask && !confirm(&question, &format!("solution {name} --write"))? {
         return Ok(());
     }
     let files = learner_sources::files(&reference.solution(&stages));
@@ -97,10 +98,10 @@ fn take_lab(
 }
 
 /// What to do if our code and the learner's do not compile together.
-fn advice(part: &Part) -> String {
+fn conflict_advice(part: &Part) -> String {
     let mut advice = format!(
         "Our code doesn't fit with the rest of yours. You can read it with `cargo lab solution {}` and adapt it by hand.",
-        part.words()
+        part.to_args()
     );
     if part.task.is_none() && !part.lab.independent && !part.has_stage(1) {
         advice += &format!(
@@ -113,18 +114,18 @@ fn advice(part: &Part) -> String {
 }
 
 /// The lines that follow the last hint; empty in a handout without the reference.
-pub fn way_out(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
+pub fn solution_offer(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
     let name = &lab.name;
     if !workbook.has_reference(name) {
         return Ok(String::new());
     }
     let reference = Reference::read(workbook, lab)?;
     let yours = learner_sources::texts(&workbook.lab_folder(name));
-    let is_open = |task: &&String| {
+    let is_todo = |task: &&String| {
         let todo = format!("todo!(\"task {task}\")");
         yours.values().any(|text| text.contains(&todo))
     };
-    let offer = match stage.tasks.iter().find(is_open).or(stage.tasks.last()) {
+    let offer = match stage.tasks.iter().find(is_todo).or(stage.tasks.last()) {
         Some(task) if reference.stands_alone(task) => {
             format!("a single task, for example:\n    cargo lab solution {name} --task {task}")
         }

@@ -15,7 +15,7 @@ const STOP_MARKING_PASTES: &str = "\x1b[?2004l";
 
 /// While this lives, keys come one by one, are not echoed, and none of them stops the output.
 pub struct Keys {
-    before: Option<InputMode>,
+    original_mode: Option<InputMode>,
     needs_enter: bool,
 }
 
@@ -26,22 +26,22 @@ pub const CTRL_Z: u8 = 26;
 pub const QUIT: u8 = b'q';
 
 impl Keys {
-    /// Starts a thread that reads standard input and sends each input to `send`, up to a key that closes the window.
+    /// Starts a thread that reads standard input and sends each input to `sender`, up to a key that closes the window.
     pub fn listen<T: Send + 'static>(
-        send: Sender<T>,
-        wrap: impl Fn(Input) -> T + Send + 'static,
+        sender: Sender<T>,
+        to_event: impl Fn(Input) -> T + Send + 'static,
     ) -> Keys {
         let mut keys = Keys {
-            before: InputMode::current().ok(),
+            original_mode: InputMode::current().ok(),
             needs_enter: false,
         };
-        let needs_enter = !keys.take();
+        let needs_enter = !keys.enable_single_keys();
         keys.needs_enter = needs_enter;
         thread::spawn(move || {
             while let Some(input) = input::read(needs_enter) {
                 // A read that is still pending when the process ends can block the console for the shell.
                 let is_last = matches!(input, Input::Key(QUIT | CTRL_C | CTRL_D));
-                if send.send(wrap(input)).is_err() || is_last {
+                if sender.send(to_event(input)).is_err() || is_last {
                     break;
                 }
             }
@@ -55,18 +55,23 @@ impl Keys {
     }
 
     /// Switches the terminal to single keys, and returns whether that worked.
-    fn take(&self) -> bool {
-        let before = self.before.as_ref();
-        let is_taken = before.is_some_and(|before| before.with_single_keys().apply().is_ok());
-        if is_taken {
+    fn enable_single_keys(&self) -> bool {
+        let original_mode = self.original_mode.as_ref();
+        let is_enabled = original_mode
+            .is_some_and(|original_mode| original_mode.with_single_keys().apply().is_ok());
+        if is_enabled {
             style::put(MARK_PASTES);
         }
-        is_taken
+        is_enabled
     }
 
-    fn give_back(&self) {
+    fn restore(&self) {
         // This fails only if the terminal is gone.
-        if self.before.as_ref().is_some_and(|it| it.apply().is_ok()) {
+        if self
+            .original_mode
+            .as_ref()
+            .is_some_and(|mode| mode.apply().is_ok())
+        {
             style::put(STOP_MARKING_PASTES);
         }
     }
@@ -75,10 +80,10 @@ impl Keys {
     #[cfg(unix)]
     pub fn suspend(&self) {
         use rustix::process::{Signal, kill_current_process_group};
-        self.give_back();
+        self.restore();
         // The whole job, as the terminal does it. Returns when the job goes on.
         let _ = kill_current_process_group(Signal::TSTP);
-        self.take();
+        self.enable_single_keys();
     }
 
     /// The shells of Windows cannot suspend a job.
@@ -88,12 +93,12 @@ impl Keys {
 
 impl Drop for Keys {
     fn drop(&mut self) {
-        self.give_back();
+        self.restore();
     }
 }
 
 /// An empty screen. What stood on it moves up into the terminal's history, as if more lines had been printed.
-pub fn clean_screen() -> String {
+pub fn clear_screen() -> String {
     let lines = height() - 1;
     format!("{}\x1b[H\x1b[J", "\n".repeat(lines))
 }

@@ -46,19 +46,19 @@ pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<
     let (stages, test) = match (words.get(1), words.get(2)) {
         (None, _) => (lab.stages.iter().collect(), None),
         (Some(word), None) if lab.find_stage(word).is_none() => {
-            (vec![stage_of(lab, word)?], Some(word))
+            (vec![stage_with_test(lab, word)?], Some(word))
         }
         (Some(word), test) => (vec![workbook.stage(lab, word)?], test),
     };
     let test = match (test, &stages[..]) {
-        (Some(word), [stage]) => Some(test_of(lab, stage, word)?.name.clone()),
+        (Some(word), [stage]) => Some(find_test(lab, stage, word)?.name.clone()),
         _ => None,
     };
     Ok(Selection { lab, stages, test })
 }
 
 /// The test that `word` means; the error names all.
-fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Error> {
+fn find_test<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Error> {
     let mut tests = stage.all_tests();
     tests.find(|test| test.is_called(word)).ok_or_else(|| {
         let names: Vec<&str> = stage.all_tests().map(|test| &*test.name).collect();
@@ -73,14 +73,14 @@ fn test_of<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Erro
 }
 
 /// The stage that has the test of this name.
-fn stage_of<'l>(lab: &'l Lab, test: &str) -> Result<&'l Stage, Error> {
-    let has = |stage: &&Stage| stage.all_tests().any(|one| one.is_called(test));
-    lab.stages.iter().find(has).ok_or_else(|| {
+fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
+    let has_test = |stage: &&Stage| stage.all_tests().any(|test| test.is_called(name));
+    lab.stages.iter().find(has_test).ok_or_else(|| {
         let slugs = lab.stages.iter().map(|stage| &stage.slug);
         let tests = lab.stages.iter().flat_map(Stage::all_tests);
-        let similar = suggestion(test, slugs.chain(tests.map(|one| &one.name)));
+        let similar = suggestion(name, slugs.chain(tests.map(|test| &test.name)));
         Error::Usage(format!(
-            "the lab `{}` has no stage or test `{test}`; `cargo lab list` shows the stages{similar}{}",
+            "the lab `{}` has no stage or test `{name}`; `cargo lab list` shows the stages{similar}{}",
             lab.name,
             lab.why_missing()
         ))
@@ -91,7 +91,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.mine {
         let lab = select(workbook, &args.words)?.lab;
         let unit_tests_pass = unit_tests::run(workbook, lab)?;
-        let others_pass = match own_tests::are_free(workbook, lab) {
+        let others_pass = match own_tests::are_ungraded(workbook, lab) {
             true => own_tests::run(workbook, lab)?,
             false => learner_tests::command(workbook, lab)?,
         };
@@ -101,7 +101,8 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     let selection = select(workbook, &args.words)?;
     let settings = args.run.settings(selection.test.clone());
     let tick = |elapsed: u64| {
-        if settings.seeds.is_some() && elapsed.is_multiple_of(3 * longer_search::PROGRESS_INTERVAL)
+        if settings.seeds.is_some()
+            && elapsed.is_multiple_of(3 * longer_search::PROGRESS_INTERVAL_SECS)
         {
             eprintln!(
                 "  still running after {elapsed} s; use --seconds for a search with a time limit"
@@ -117,18 +118,18 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         &selection.stages,
         &built,
     ));
-    let chosen = settings.is_partial() || selection.test.is_some();
-    let paths_hold = chosen || explore::try_paths(workbook, selection.lab)?;
-    if let Some(line) = first_step(workbook, &selection, &results) {
+    let is_partial = settings.is_partial() || selection.test.is_some();
+    let paths_pass = is_partial || explore::test_saved_paths(workbook, selection.lab)?;
+    if let Some(line) = starting_advice(workbook, &selection, &results) {
         say(&format!("  {line}\n"));
     }
-    let is_green = results.iter().all(StageResult::is_green) && paths_hold;
+    let is_green = results.iter().all(StageResult::is_green) && paths_pass;
     match args.seconds {
         Some(seconds) if is_green => {
             return longer_search::run(workbook, &selection, &results, &built, seconds);
         }
         Some(_) => say("  These tests have to pass before the longer search can start.\n"),
-        None if is_green && !chosen => {
+        None if is_green && !is_partial => {
             say(&next_steps(workbook, &selection, args.words.is_empty()))
         }
         None => {}
@@ -151,7 +152,7 @@ fn next_steps(workbook: &Workbook, selection: &Selection<'_>, is_current: bool) 
 }
 
 /// Where to begin with a stage of which nothing is written yet.
-fn first_step(
+fn starting_advice(
     workbook: &Workbook,
     selection: &Selection<'_>,
     results: &[StageResult],
@@ -159,17 +160,17 @@ fn first_step(
     if workbook.hunt.is_some() {
         return None;
     }
-    let red = results.iter().find(|result| !result.is_green())?;
-    let stage = selection.lab.stage(red.stage)?;
+    let failing = results.iter().find(|result| !result.is_green())?;
+    let stage = selection.lab.stage(failing.stage)?;
     // Starter code has no `todo!`, so its tests fail like those of a wrong solution.
     let is_untouched = || {
         let name = &selection.lab.name;
         let skeletons = skeleton::derive(&workbook.solution_folder(name));
         let yours = learner_sources::texts(&workbook.lab_folder(name));
         let mut files = stage.files.iter().map(Path::new);
-        skeletons.is_ok_and(|given| files.all(|file| given.get(file) == yours.get(file)))
+        skeletons.is_ok_and(|starter| files.all(|file| starter.get(file) == yours.get(file)))
     };
-    if red.count(Verdict::Todo) < red.tests.len() && !is_untouched() {
+    if failing.count(Verdict::Todo) < failing.tests.len() && !is_untouched() {
         return None;
     }
     let (files, page) = (
@@ -199,26 +200,26 @@ pub fn with_short_replays(result: &StageResult) -> StageResult {
     result
 }
 
-/// Builds, runs and records. Unless it `prints` the results, the caller does.
+/// Builds, runs and records. Unless it `print_results` the results, the caller does.
 pub fn run(
     workbook: &Workbook,
     selection: &Selection<'_>,
     settings: &Settings,
-    prints: bool,
+    print_results: bool,
     cancel: &AtomicBool,
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let lab = selection.lab;
     workbook.require_lib(&lab.name)?;
     let package = testing::package(workbook, lab, Side::Learner);
-    let code = freshness::content_hash(&package.parts);
+    let code_hash = freshness::content_hash(&package.parts);
     let mut settings = settings.clone();
     settings.first_failure = Some(screen::first_failure);
     settings.locates_fault = true;
     if !settings.is_partial() {
         settings.failures = Some(trace::folder_of_failures(workbook, &lab.name)?);
     }
-    let keeps_each = selection.stages.len() > 1 && !settings.is_partial();
-    let mut kept = Ok(());
+    let saves_each_stage = selection.stages.len() > 1 && !settings.is_partial();
+    let mut saved = Ok(());
     let (results, built) = opening::run_stages(
         workbook,
         &package,
@@ -228,7 +229,7 @@ pub fn run(
         cancel,
         |result| {
             if !cancel.load(Ordering::Relaxed) {
-                match (prints, settings.is_partial()) {
+                match (print_results, settings.is_partial()) {
                     (true, true) => style::put(&screen::stage(&lab.name, result)),
                     (true, false) => {
                         style::put(&screen::stage(&lab.name, &with_short_replays(result)))
@@ -236,32 +237,32 @@ pub fn run(
                     (false, _) => {}
                 }
                 // Ctrl-C in a later stage takes nothing away.
-                if keeps_each && kept.is_ok() {
+                if saves_each_stage && saved.is_ok() {
                     let one = std::slice::from_ref(result);
-                    kept = keep(workbook, selection, one, code).map(drop);
+                    saved = save_results(workbook, selection, one, code_hash).map(drop);
                 }
             }
         },
     )?;
-    kept?;
+    saved?;
     if !settings.is_partial() && !cancel.load(Ordering::Relaxed) {
-        let progress = keep(workbook, selection, &results, code)?;
-        if prints {
-            say(&earlier_stage(workbook, lab, &results, &progress));
+        let progress = save_results(workbook, selection, &results, code_hash)?;
+        if print_results {
+            say(&earlier_stage_advice(workbook, lab, &results, &progress));
         }
     }
     Ok((results, built))
 }
 
 /// Stores the progress, the failing seeds, and the results for the book's pages.
-fn keep(
+fn save_results(
     workbook: &Workbook,
     selection: &Selection<'_>,
     results: &[StageResult],
-    code: Option<u64>,
+    code_hash: Option<u64>,
 ) -> Result<Progress, Error> {
     let lab = selection.lab;
-    regressions::record(workbook, &lab.name, results, code)?;
+    regressions::record(workbook, &lab.name, results, code_hash)?;
     let stage = selection.stages.first().copied();
     let before = standing::load(workbook)?;
     let progress = results::keep(workbook, lab, stage, results)?;
@@ -271,13 +272,13 @@ fn keep(
         && progress.is_done(&lab.name, stage)
         && !before.is_done(&lab.name, stage)
     {
-        finished::keep(workbook, lab, stage);
+        finished::save(workbook, lab, stage);
     }
     Ok(progress)
 }
 
 /// Recommends an earlier stage, if the failing stage builds on one that is not done.
-pub fn earlier_stage(
+pub fn earlier_stage_advice(
     workbook: &Workbook,
     lab: &Lab,
     results: &[StageResult],
@@ -310,15 +311,15 @@ fn missing_stages<'l>(
     results: &[StageResult],
     progress: &Progress,
 ) -> Vec<&'l Stage> {
-    let red = results.iter().find(|result| !result.is_green());
+    let failing = results.iter().find(|result| !result.is_green());
     // A hunt begins with its bug's stage.
-    let Some(red) = red.filter(|_| !lab.independent && lab.original.is_none()) else {
+    let Some(failing) = failing.filter(|_| !lab.independent && lab.original.is_none()) else {
         return Vec::new();
     };
     let is_missing = |stage: &&Stage| {
-        let reached = progress.stage(&lab.name, stage.number());
-        let is_ours = reached.taken && reached.red.is_empty();
-        stage.number() < red.stage && !is_ours && !progress.is_green(&lab.name, stage)
+        let stage_progress = progress.stage(&lab.name, stage.number());
+        let is_ours = stage_progress.taken && stage_progress.red.is_empty();
+        stage.number() < failing.stage && !is_ours && !progress.is_green(&lab.name, stage)
     };
     lab.stages.iter().filter(is_missing).collect()
 }

@@ -15,7 +15,7 @@ use std::sync::atomic::AtomicBool;
 /// Returns true unless a test fails. A lab without unit tests is not compiled.
 pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let sources = learner_sources::texts(&workbook.lab_folder(&lab.name));
-    if !sources.values().any(|text| has_test(text)) {
+    if !sources.values().any(|text| has_test_attribute(text)) {
         return Ok(true);
     }
     let package = testing::package(workbook, lab, Side::Learner);
@@ -29,17 +29,17 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         "  Your unit tests in labs/{}/src (not graded):\n",
         lab.name
     ));
-    let mut is_green = true;
+    let mut passed = true;
     for result in testing::run_unit_tests(&package, lab, program)? {
-        is_green &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
+        passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
         style::put(&screen::one(&result));
     }
     style::put("\n");
-    Ok(is_green)
+    Ok(passed)
 }
 
 /// Whether an attribute has the word `test`, as in `#[tokio::test]` or `#[cfg(test)]`.
-fn has_test(source: &str) -> bool {
+fn has_test_attribute(source: &str) -> bool {
     let words = rust_text::words(source);
     let mut attributes = words.split(|word| *word == "#").skip(1);
     attributes.any(|rest| {

@@ -19,7 +19,7 @@ impl Untested {
     ///
     /// The current stage doesn't count, because the learner may have written it here, before its tests could run.
     pub fn find(workbook: &Workbook, progress: &Progress) -> Untested {
-        Untested::besides(
+        Untested::find_except(
             standing::current(workbook, progress).ok(),
             workbook,
             progress,
@@ -28,13 +28,17 @@ impl Untested {
 
     /// Whether any stage is written but has never run, including the current one.
     pub fn any(workbook: &Workbook, progress: &Progress) -> bool {
-        !Untested::besides(None, workbook, progress)
+        !Untested::find_except(None, workbook, progress)
             .stages
             .is_empty()
     }
 
-    fn besides(own: Option<(&Lab, &Stage)>, workbook: &Workbook, progress: &Progress) -> Untested {
-        let own = own.map(|(lab, stage)| (&lab.name, stage.number()));
+    fn find_except(
+        except: Option<(&Lab, &Stage)>,
+        workbook: &Workbook,
+        progress: &Progress,
+    ) -> Untested {
+        let except = except.map(|(lab, stage)| (&lab.name, stage.number()));
         let mut found = Vec::new();
         for lab in &workbook.labs {
             let yours = workbook.lab_folder(&lab.name);
@@ -44,9 +48,9 @@ impl Untested {
             for stage in &lab.stages {
                 // A stage that only changes earlier code has no `todo!`, and counts as the stage before it does.
                 is_untested = !progress.knows(&lab.name, stage.number())
-                    && own != Some((&lab.name, stage.number()))
+                    && except != Some((&lab.name, stage.number()))
                     && has_no_todo(&yours, stage)
-                    && (is_untested || begins_with_todo(&reference, stage));
+                    && (is_untested || skeleton_has_todo(&reference, stage));
                 if is_untested && assigned.has(stage.number()) {
                     found.push(StageId {
                         lab: lab.name.clone(),
@@ -66,26 +70,26 @@ impl Untested {
 
     /// One line of advice, until each of the stages has run.
     pub fn advice(&self, progress: &Progress) -> Option<String> {
-        let has_run = |it: &StageId| progress.knows(&it.lab, it.stage);
+        let has_run = |id: &StageId| progress.knows(&id.lab, id.stage);
         let line = format!("  Moved from another computer? {}.\n", self.remedy);
         (!self.stages.iter().all(has_run)).then_some(line)
     }
 }
 
-fn todo_of(stage: &Stage) -> String {
+fn todo_prefix(stage: &Stage) -> String {
     format!("todo!(\"task {}.", stage.number())
 }
 
 /// False if the files are missing, as in a lab from a release without this stage.
 pub fn has_no_todo(package: &Path, stage: &Stage) -> bool {
     let mut texts = texts(package, stage).peekable();
-    texts.peek().is_some() && texts.all(|text| !text.contains(&todo_of(stage)))
+    texts.peek().is_some() && texts.all(|text| !text.contains(&todo_prefix(stage)))
 }
 
-fn begins_with_todo(reference: &Path, stage: &Stage) -> bool {
+fn skeleton_has_todo(reference: &Path, stage: &Stage) -> bool {
     let mut skeletons =
         texts(reference, stage).filter_map(|text| skeleton::derive_file(&text).ok()?);
-    skeletons.any(|text| text.contains(&todo_of(stage)))
+    skeletons.any(|text| text.contains(&todo_prefix(stage)))
 }
 
 /// The stage's files that the package has.

@@ -7,7 +7,7 @@ use std::thread;
 use std::time::Duration;
 
 /// The time between two polls.
-const PERIOD: Duration = Duration::from_millis(100);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// What has changed.
 #[derive(Clone, Copy)]
@@ -20,11 +20,11 @@ pub enum Change {
 
 /// The watched folder of the lab. `next` can change it.
 #[derive(Clone)]
-pub struct Folder(Arc<Mutex<PathBuf>>);
+pub struct WatchedDir(Arc<Mutex<PathBuf>>);
 
-impl Folder {
-    pub fn new(path: PathBuf) -> Folder {
-        Folder(Arc::new(Mutex::new(path)))
+impl WatchedDir {
+    pub fn new(path: PathBuf) -> WatchedDir {
+        WatchedDir(Arc::new(Mutex::new(path)))
     }
 
     pub fn set(&self, path: PathBuf) {
@@ -39,29 +39,29 @@ impl Folder {
     }
 }
 
-/// Calls `changed` after each change of the lab or of the file `progress`, until it returns false.
+/// Calls `on_change` after each change of the lab or of the file `progress_file`, until it returns false.
 pub fn start(
-    folder: &Folder,
-    progress: PathBuf,
-    changed: impl Fn(Change) -> bool + Send + 'static,
+    watched: &WatchedDir,
+    progress_file: PathBuf,
+    on_change: impl Fn(Change) -> bool + Send + 'static,
 ) {
-    let folder = folder.clone();
-    let mut seen = (folder.get(), stamp::below(own(&folder.get())));
-    let mut reached = stamp::file(&progress);
+    let watched = watched.clone();
+    let mut seen = (watched.get(), stamp::below(own(&watched.get())));
+    let mut reached = stamp::file(&progress_file);
     thread::spawn(move || {
         loop {
-            thread::sleep(PERIOD);
-            let now = stamp::file(&progress);
-            if now != reached && !changed(Change::Progress) {
+            thread::sleep(POLL_INTERVAL);
+            let now = stamp::file(&progress_file);
+            if now != reached && !on_change(Change::Progress) {
                 return;
             }
             reached = now;
-            let path = folder.get();
+            let path = watched.get();
             let now = (path.clone(), stamp::below(own(&path)));
             // Switching to another lab is not a save. The switch has already requested a test.
             let is_saved = now.0 == seen.0 && now.1 != seen.1;
             seen = now;
-            if is_saved && !changed(Change::Saved) {
+            if is_saved && !on_change(Change::Saved) {
                 return;
             }
         }

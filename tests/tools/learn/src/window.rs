@@ -45,7 +45,7 @@ use std::thread;
 enum Event {
     Input(Input),
     Changed(Change),
-    Ran(Result<(Vec<StageResult>, Built), Error>),
+    Tested(Result<(Vec<StageResult>, Built), Error>),
     Replayed(Result<(), Error>),
     Book(State),
 }
@@ -54,16 +54,16 @@ struct Window<'w> {
     workbook: &'w Workbook,
     lab: &'w Lab,
     stage: &'w Stage,
-    send: Sender<Event>,
-    watched: watch::Folder,
+    sender: Sender<Event>,
+    watched: watch::WatchedDir,
     /// Set to stop the run that is under way.
     running: Option<Arc<AtomicBool>>,
     /// Test again when the present run has ended.
-    again: bool,
+    is_retest_pending: bool,
     /// `None` until the book has a state to report.
     book: Option<State>,
     server: Option<Server>,
-    opened: bool,
+    has_opened_book: bool,
     may_open: bool,
     /// Until it's answered, keys go to this question.
     question: Option<Question>,
@@ -79,9 +79,9 @@ struct Window<'w> {
     /// Whether the last run has a failure to fix.
     has_failure: bool,
     /// Whether the last failure has a run that `p` can draw.
-    has_picture: bool,
+    has_diagram: bool,
     /// `p` was pressed, and waits for the replay or for the book.
-    awaits_picture: bool,
+    awaits_diagram: bool,
     keys: Option<Keys>,
 }
 
@@ -89,25 +89,25 @@ struct Window<'w> {
 pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> {
     let (lab, stage) = standing::current(workbook, &standing::load(workbook)?)?;
     // From here on this is the current stage, also once it is done: only `n` goes on.
-    list::go(workbook, lab, stage)?;
-    let (send, events) = mpsc::channel();
-    let changed = send.clone();
-    let watched = watch::Folder::new(workbook.lab_folder(&lab.name));
+    list::set_current(workbook, lab, stage)?;
+    let (sender, events) = mpsc::channel();
+    let change_sender = sender.clone();
+    let watched = watch::WatchedDir::new(workbook.lab_folder(&lab.name));
     watch::start(&watched, Progress::file(workbook), move |change| {
-        changed.send(Event::Changed(change)).is_ok()
+        change_sender.send(Event::Changed(change)).is_ok()
     });
     let interactive = style::interactive();
     let mut window = Window {
         workbook,
         lab,
         stage,
-        send: send.clone(),
+        sender: sender.clone(),
         watched,
         running: None,
-        again: false,
+        is_retest_pending: false,
         book: None,
         server: None,
-        opened: false,
+        has_opened_book: false,
         may_open: book.is_some_and(|book| book.may_open) && interactive && workbook.hunt.is_none(),
         question: None,
         moved: None,
@@ -116,34 +116,34 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         task_on_screen: None,
         outcome_on_screen: None,
         has_failure: false,
-        has_picture: false,
-        awaits_picture: false,
-        keys: interactive.then(|| Keys::listen(send.clone(), Event::Input)),
+        has_diagram: false,
+        awaits_diagram: false,
+        keys: interactive.then(|| Keys::listen(sender.clone(), Event::Input)),
     };
     thread::scope(|scope| {
         if let Some(book) = book {
-            let tell = move |state| {
+            let on_state = move |state| {
                 // The loop may be over.
-                let _ = send.send(Event::Book(state));
+                let _ = sender.send(Event::Book(state));
             };
-            let server = Server::start(workbook, book.port, tell);
+            let server = Server::start(workbook, book.port, on_state);
             // The front door may have opened the waiting page, which turns into the book.
-            window.opened =
+            window.has_opened_book =
                 server.address.is_some() && server.address == std::env::var(OPENED).ok();
             window.server = Some(server);
         }
-        let ended = window
+        let result = window
             .begin(scope)
-            .and_then(|()| window.take_events(scope, &events));
+            .and_then(|()| window.event_loop(scope, &events));
         window.stop();
-        ended
+        result
     })
 }
 
-type Scope<'s, 'e> = &'s thread::Scope<'s, 'e>;
+type Scope<'scope, 'env> = &'scope thread::Scope<'scope, 'env>;
 
 impl<'w> Window<'w> {
-    fn take_events<'s>(
+    fn event_loop<'s>(
         &mut self,
         scope: Scope<'s, '_>,
         events: &Receiver<Event>,
@@ -157,18 +157,18 @@ impl<'w> Window<'w> {
                 Event::Input(Input::Key(CTRL_C)) => return Err(Error::Interrupted),
                 Event::Input(Input::Key(QUIT | CTRL_D)) => return Ok(0),
                 Event::Input(Input::Key(CTRL_Z)) => self.suspend(),
-                Event::Input(input) => self.input(scope, input)?,
+                Event::Input(input) => self.on_input(scope, input)?,
                 Event::Changed(Change::Saved) => {
                     self.moved = None;
                     self.test(scope)?;
                 }
-                Event::Changed(Change::Progress) => self.follow(scope)?,
-                Event::Ran(result) => self.ran(scope, result)?,
-                Event::Replayed(result) => self.replayed(scope, result)?,
-                Event::Book(state) => self.book_changed(state)?,
+                Event::Changed(Change::Progress) => self.on_progress_changed(scope)?,
+                Event::Tested(result) => self.on_tested(scope, result)?,
+                Event::Replayed(result) => self.on_replayed(scope, result)?,
+                Event::Book(state) => self.on_book_state(state)?,
             }
             self.show_question();
-            if style::is_unread() {
+            if style::is_stdout_closed() {
                 return Ok(0);
             }
         }
@@ -197,8 +197,8 @@ impl<'w> Window<'w> {
     where
         'w: 's,
     {
-        self.show_place()?;
-        if self.is_way_in() {
+        self.show_header()?;
+        if self.is_entry_stage() {
             self.show_open_task()?;
         }
         self.start_run(scope);
@@ -214,11 +214,11 @@ impl<'w> Window<'w> {
         self.question = None;
         if let Some(cancel) = &self.running {
             cancel.store(true, Ordering::Relaxed);
-            self.again = true;
+            self.is_retest_pending = true;
             return Ok(());
         }
-        self.follow_lending(std::slice::from_ref(self.lab))?;
-        self.show_place()?;
+        self.reload_if_lending_changed(std::slice::from_ref(self.lab))?;
+        self.show_header()?;
         self.start_run(scope);
         Ok(())
     }
@@ -229,14 +229,15 @@ impl<'w> Window<'w> {
     {
         style::put("\n");
         self.outcome_on_screen = None;
-        (self.has_failure, self.has_picture, self.awaits_picture) = (false, false, false);
+        (self.has_failure, self.has_diagram, self.awaits_diagram) = (false, false, false);
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
             return say(&format!("  {error}\n"));
         }
-        let prints = self.keys.is_none();
+        let print_results = self.keys.is_none();
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
-        let (send, workbook, lab, stage) = (self.send.clone(), self.workbook, self.lab, self.stage);
+        let (sender, workbook, lab, stage) =
+            (self.sender.clone(), self.workbook, self.lab, self.stage);
         scope.spawn(move || {
             let selection = Selection {
                 lab,
@@ -245,28 +246,28 @@ impl<'w> Window<'w> {
             };
             let settings = Settings::default();
             let result = match workbook.hunt {
-                Some(_) => hunt::judge(workbook, prints, &cancel),
-                None => test_command::run(workbook, &selection, &settings, prints, &cancel),
+                Some(_) => hunt::judge(workbook, print_results, &cancel),
+                None => test_command::run(workbook, &selection, &settings, print_results, &cancel),
             };
             // The loop may be over.
-            let _ = send.send(Event::Ran(result));
+            let _ = sender.send(Event::Tested(result));
         });
     }
 
     /// Notes that a run has ended. If a save stopped that run, starts the next one and returns true.
-    fn is_overtaken<'s>(&mut self, scope: Scope<'s, '_>) -> Result<bool, Error>
+    fn restart_if_pending<'s>(&mut self, scope: Scope<'s, '_>) -> Result<bool, Error>
     where
         'w: 's,
     {
         self.running = None;
-        let again = std::mem::take(&mut self.again);
-        if again {
+        let is_retest_pending = std::mem::take(&mut self.is_retest_pending);
+        if is_retest_pending {
             self.test(scope)?;
         }
-        Ok(again)
+        Ok(is_retest_pending)
     }
 
-    fn ran<'s>(
+    fn on_tested<'s>(
         &mut self,
         scope: Scope<'s, '_>,
         result: Result<(Vec<StageResult>, Built), Error>,
@@ -274,7 +275,7 @@ impl<'w> Window<'w> {
     where
         'w: 's,
     {
-        if self.is_overtaken(scope)? {
+        if self.restart_if_pending(scope)? {
             return Ok(());
         }
         let (mut results, built) = match result {
@@ -292,7 +293,7 @@ impl<'w> Window<'w> {
         self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
         let outcome = Outcome { result, built };
         self.has_failure = outcome.failure().is_some();
-        self.has_picture = outcome.failure().is_some_and(|test| test.replay.is_some());
+        self.has_diagram = outcome.failure().is_some_and(|test| test.replay.is_some());
         if self.keys.is_none() {
             return self.print_outcome(&outcome);
         }
@@ -301,14 +302,14 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
-    fn key<'s>(&mut self, scope: Scope<'s, '_>, key: u8) -> Result<(), Error>
+    fn on_key<'s>(&mut self, scope: Scope<'s, '_>, key: u8) -> Result<(), Error>
     where
         'w: 's,
     {
         self.moved = None;
         let on_screen = self.outcome_on_screen.take();
         if let (Some(hunt), b'h' | b'i' | b'l' | b'n') = (&self.workbook.hunt, key) {
-            return self.key_in_hunt(hunt, key);
+            return self.on_key_in_hunt(hunt, key);
         }
         match key {
             b'\n' | b'\r' | b't' => self.test(scope),
@@ -317,7 +318,7 @@ impl<'w> Window<'w> {
                 self.replay(scope, false);
                 Ok(())
             }
-            b'p' => self.picture(scope),
+            b'p' => self.show_diagram(scope),
             b'i' => self.show_instructions(),
             b'b' => {
                 self.open_book(true);
@@ -342,34 +343,34 @@ impl<'w> Window<'w> {
         }
     }
 
-    fn next<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
+    fn advance<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
     where
         'w: 's,
     {
         let Some(line) = list::advance(self.workbook)? else {
             say(&match self.workbook.steps.is_empty() {
                 true => "  every stage is done\n".into(),
-                false => crate::short::texts::ways_onward(),
+                false => crate::short::texts::course_finished(),
             });
             return Ok(());
         };
         say(&format!("  {line}\n"));
         let (lab, stage) = standing::current(self.workbook, &standing::load(self.workbook)?)?;
-        self.go(scope, lab, stage)
+        self.switch_to(scope, lab, stage)
     }
 
     /// Switches to the stage that `cargo lab goto` or another window has chosen.
-    fn follow<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
+    fn on_progress_changed<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
     where
         'w: 's,
     {
-        if self.follow_lending(&self.workbook.labs)? {
-            return self.go(scope, self.lab, self.stage);
+        if self.reload_if_lending_changed(&self.workbook.labs)? {
+            return self.switch_to(scope, self.lab, self.stage);
         }
         let progress = standing::load(self.workbook)?;
         let (lab, stage) = standing::current(self.workbook, &progress)?;
-        let is_here = lab.name == self.lab.name && stage.number() == self.stage.number();
-        if is_here || progress.current.is_none() || self.workbook.hunt.is_some() {
+        let is_same_stage = lab.name == self.lab.name && stage.number() == self.stage.number();
+        if is_same_stage || progress.current.is_none() || self.workbook.hunt.is_some() {
             return Ok(());
         }
         self.moved = Some(format!(
@@ -379,10 +380,15 @@ impl<'w> Window<'w> {
             lab.name,
             stage.number()
         ));
-        self.go(scope, lab, stage)
+        self.switch_to(scope, lab, stage)
     }
 
-    fn go<'s>(&mut self, scope: Scope<'s, '_>, lab: &'w Lab, stage: &'w Stage) -> Result<(), Error>
+    fn switch_to<'s>(
+        &mut self,
+        scope: Scope<'s, '_>,
+        lab: &'w Lab,
+        stage: &'w Stage,
+    ) -> Result<(), Error>
     where
         'w: 's,
     {

@@ -23,10 +23,10 @@ impl Command {
             text += &format!("\n{}\n", self.details);
         }
         text += &format!("\noptions for `{}`\n", self.title());
-        for (name, meaning) in self.options.iter().chain(&COMMON) {
+        for (name, description) in self.options.iter().chain(&COMMON) {
             let value = WITH_VALUE.iter().find(|(other, _)| other == name);
             let option = format!("--{name} {}", value.map_or("", |(_, value)| value));
-            text += &format!("  {option:<17} {meaning}\n");
+            text += &format!("  {option:<17} {description}\n");
         }
         text + "\nexit codes: 0 success, 1 didn't pass, 2 usage, 3 environment, 130 Ctrl-C\n"
     }

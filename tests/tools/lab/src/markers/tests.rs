@@ -48,8 +48,8 @@ fn starter_code_takes_its_place_and_keeps_the_line_ends() {
     let reference = "fn f() -> u8 {\n    // lab: starter if a {\n    // lab: starter     b();\n    // lab: starter }\n    // lab: starter\n    // lab: starter 0\n    // lab: yours\n    1 + 1\n}\n";
     let expected = "fn f() -> u8 {\n    if a {\n        b();\n    }\n\n    0\n}\n";
     assert_eq!(skeleton(reference), expected);
-    let windows = |text: &str| text.replace('\n', "\r\n");
-    assert_eq!(skeleton(&windows(reference)), windows(expected));
+    let with_crlf = |text: &str| text.replace('\n', "\r\n");
+    assert_eq!(skeleton(&with_crlf(reference)), with_crlf(expected));
     assert_eq!(strip(reference), "fn f() -> u8 {\n    1 + 1\n}\n");
 }
 
@@ -70,7 +70,7 @@ fn a_marker_in_a_string_is_text() {
 
 #[test]
 fn a_wrong_marker_is_reported_with_its_line() {
-    let wrong = [
+    let cases = [
         ("\n// lab: mine\n", 2, "is not a marker"),
         ("\n//lab: yours\nfn a() {}\n", 2, "is not a marker"),
         ("/// lab: yours\nfn a() {}\n", 1, "is not a marker"),
@@ -95,8 +95,11 @@ fn a_wrong_marker_is_reported_with_its_line() {
             "isn't followed by a whole item",
         ),
     ];
-    for (text, line, words) in wrong {
-        let (at, message) = Marked::read(text).err().expect(text);
-        assert!(at == line && message.contains(words), "{text}: {message}");
+    for (text, expected_line, expected_text) in cases {
+        let (line, message) = Marked::read(text).err().expect(text);
+        assert!(
+            line == expected_line && message.contains(expected_text),
+            "{text}: {message}"
+        );
     }
 }

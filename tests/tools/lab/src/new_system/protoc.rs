@@ -8,17 +8,17 @@ use std::process::Command;
 const RELEASES: &str = "https://github.com/protocolbuffers/protobuf/releases";
 
 pub fn check() -> Result<(), Error> {
-    let chosen = env::var("PROTOC").ok();
-    let program = chosen.as_deref().unwrap_or("protoc");
+    let from_env = env::var("PROTOC").ok();
+    let program = from_env.as_deref().unwrap_or("protoc");
     let version = match Command::new(program).arg("--version").output() {
         Ok(output) => String::from_utf8_lossy(&output.stdout).trim().to_string(),
         Err(_) => String::new(),
     };
-    verdict(chosen.as_deref(), &version, (consts::OS, consts::ARCH)).map_err(Error::Environment)
+    validate(from_env.as_deref(), &version, (consts::OS, consts::ARCH)).map_err(Error::Environment)
 }
 
-/// `chosen` is the value of `PROTOC`, and `version` is what the program has printed.
-fn verdict(chosen: Option<&str>, version: &str, platform: (&str, &str)) -> Result<(), String> {
+/// `from_env` is the value of `PROTOC`, and `version` is what the program has printed.
+fn validate(from_env: Option<&str>, version: &str, platform: (&str, &str)) -> Result<(), String> {
     let is_bundled = matches!(
         platform,
         ("linux", "x86" | "x86_64" | "aarch64" | "powerpc64")
@@ -26,16 +26,16 @@ fn verdict(chosen: Option<&str>, version: &str, platform: (&str, &str)) -> Resul
             | ("windows", _)
     );
     let is_accepted = version.starts_with("libprotoc 3.") && !version.starts_with("libprotoc 3.0.");
-    if is_accepted || (is_bundled && chosen.is_none()) {
+    if is_accepted || (is_bundled && from_env.is_none()) {
         return Ok(());
     }
-    let found = match (chosen, version) {
+    let found = match (from_env, version) {
         (Some(path), "") => format!("PROTOC is \"{path}\", which doesn't report a version"),
         (Some(_), _) => format!("the one in PROTOC is {version}"),
         (None, "") => "there isn't one on the PATH".to_string(),
         (None, _) => format!("the one on the PATH is {version}"),
     };
-    let remedy = match platform {
+    let advice = match platform {
         _ if is_bundled => "Unset PROTOC, so that the build uses its own copy.".to_string(),
         ("macos", _) => format!(
             "Homebrew's `protobuf` is too new. Get release 21.12, which calls itself 3.21.12:
@@ -51,7 +51,7 @@ Add the last line to ~/.zshrc too, so that your editor and other terminals see i
         ),
     };
     Err(format!(
-        "building `raft` needs `protoc` 3.1 to 3.21, but {found}.\n{remedy}\nThen run this command again."
+        "building `raft` needs `protoc` 3.1 to 3.21, but {found}.\n{advice}\nThen run this command again."
     ))
 }
 
@@ -61,17 +61,17 @@ mod tests {
 
     #[test]
     fn apple_silicon_needs_a_protoc_of_version_3() {
-        let verdict = |version| verdict(None, version, ("macos", "aarch64"));
-        assert_eq!(verdict("libprotoc 3.21.12"), Ok(()));
+        let validate = |version| validate(None, version, ("macos", "aarch64"));
+        assert_eq!(validate("libprotoc 3.21.12"), Ok(()));
         for version in ["", "libprotoc 3.0.2", "libprotoc 33.1"] {
-            assert!(verdict(version).is_err_and(|it| it.contains("osx-aarch_64.zip")));
+            assert!(validate(version).is_err_and(|message| message.contains("osx-aarch_64.zip")));
         }
     }
 
     #[test]
     fn the_bundled_protoc_serves_unless_the_user_has_chosen_another() {
-        let verdict = |chosen| verdict(chosen, "libprotoc 33.1", ("linux", "x86_64"));
-        assert_eq!(verdict(None), Ok(()));
-        assert!(verdict(Some("protoc")).is_err_and(|it| it.contains("Unset PROTOC")));
+        let validate = |from_env| validate(from_env, "libprotoc 33.1", ("linux", "x86_64"));
+        assert_eq!(validate(None), Ok(()));
+        assert!(validate(Some("protoc")).is_err_and(|message| message.contains("Unset PROTOC")));
     }
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 
 const MANIFEST: &str = include_str!("common/Cargo.toml.txt");
 
-const COMMON: [(&str, &str); 5] = [
+const COMMON_FILES: [(&str, &str); 5] = [
     (".cargo/config.toml", include_str!("common/config.toml.txt")),
     (".gitignore", include_str!("common/gitignore.txt")),
     ("examples/replay.rs", include_str!("common/replay.rs.txt")),
@@ -91,7 +91,7 @@ impl Template {
     pub fn texts(&self) -> BTreeMap<String, String> {
         let manifest = MANIFEST.replace("@dependencies", self.dependencies);
         let mut texts = BTreeMap::from([("Cargo.toml".to_string(), manifest)]);
-        for (path, text) in COMMON.iter().chain(self.files) {
+        for (path, text) in COMMON_FILES.iter().chain(self.files) {
             texts.insert(path.to_string(), text.to_string());
         }
         for (name, text) in self.steps {

@@ -34,7 +34,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
         "reset" if line.flag("manifest") => set_lab(words, named()?.whole_lab()),
         "diff" | "solution" | "reset" => set_stage_or_task(words, named()?)?,
         "test" | "goto" | "hint" => set_stage(words, named()?)?,
-        "real" if named()?.lab.name == cluster::LAB => set_stage(words, named()?)?,
+        "real" if named()?.lab.name == cluster::CHALLENGES => set_stage(words, named()?)?,
         "replay" if words.len() == 3 => {
             set_stage(words, named()?)?;
             // The test's name is enough.
@@ -57,7 +57,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
 fn without_labels(words: &[String]) -> Vec<String> {
     let mut kept: Vec<String> = Vec::new();
     for word in words {
-        if word.starts_with(|it: char| it.is_ascii_digit()) {
+        if word.starts_with(|c: char| c.is_ascii_digit()) {
             kept.pop_if(|label| ["stage", "task"].contains(&label.to_lowercase().as_str()));
         }
         kept.push(word.clone());
@@ -67,7 +67,9 @@ fn without_labels(words: &[String]) -> Vec<String> {
 
 /// As [`set_stage`], but a task's number stays, because the command asks what it stands for.
 fn set_stage_or_task(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Error> {
-    let task = words.last().and_then(|it| names::find_task(named.lab, it));
+    let task = words
+        .last()
+        .and_then(|word| names::find_task(named.lab, word));
     set_stage(words, named)?;
     if let (Some((_, task)), [_, stage]) = (task, &mut words[..]) {
         stage.clone_from(task);
@@ -98,8 +100,10 @@ fn set_stage(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Error> {
     set_lab(words, named.lab);
     if let Some(stage) = named.stage {
         // As in `vouchers 3.1`.
-        let second = words.get(1).and_then(|it| names::find_stage(named.lab, it));
-        if second.is_some_and(|it| it.number() == stage.number()) {
+        let second = words
+            .get(1)
+            .and_then(|word| names::find_stage(named.lab, word));
+        if second.is_some_and(|other| other.number() == stage.number()) {
             words.remove(1);
         }
         words.insert(1, stage.number().to_string());

@@ -1,6 +1,6 @@
 //! The arguments of the commands that start real processes.
 
-use super::{BookOptions, lab};
+use super::{BookOptions, require_lab};
 use crate::cluster;
 use lab::command_line::CommandLine;
 use lab::error::Error;
@@ -13,15 +13,15 @@ pub struct Real {
 }
 
 impl Real {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(1)?;
-        let lab = lab(line, "lock")?;
-        let is_for_lab = |(name, _): &&(&str, &str)| {
+        let lab = require_lab(line, "lock")?;
+        let is_forwarded = |(name, _): &&(&str, &str)| {
             let is_for_cluster = ["check", "port", "no-open", "own-raft"].contains(name);
             *name == "yes" || (lab == "capstone" && !is_for_cluster)
         };
         let mut options = Vec::new();
-        for (name, _) in line.command.options.iter().filter(is_for_lab) {
+        for (name, _) in line.command.options.iter().filter(is_forwarded) {
             match line.text(name) {
                 Some(_) if matches!(*name, "solution" | "ours" | "yes") => {
                     options.push(format!("--{name}"));
@@ -46,7 +46,7 @@ pub struct Shop {
 }
 
 impl Shop {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         if line.flag("mine") == line.words.is_empty() {
             return Err(Error::Usage(
                 "to use your own servers, pass --mine followed by their labs, as in `cargo lab shop --mine lock raft`"
@@ -56,7 +56,7 @@ impl Shop {
         Ok(Shop {
             solution: line.flag("solution"),
             mine: line.words.clone(),
-            page: BookOptions::of(line)?,
+            page: BookOptions::parse(line)?,
         })
     }
 }
@@ -73,15 +73,15 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    pub fn of(line: &CommandLine) -> Result<Self, Error> {
-        let lab = lab(line, cluster::LAB)?;
-        let is_bank = lab == cluster::SHARDS;
-        line.at_most(if is_bank { 1 } else { 2 })?;
+    pub fn parse(line: &CommandLine) -> Result<Self, Error> {
+        let lab = require_lab(line, cluster::CHALLENGES)?;
+        let is_shards = lab == cluster::SHARDS;
+        line.at_most(if is_shards { 1 } else { 2 })?;
         let check = line.flag("check");
         let seconds = check
             .then(|| line.text("seconds"))
             .flatten()
-            .map_or(Ok(30), |it| it.parse());
+            .map_or(Ok(30), |text| text.parse());
         // A longer load could fill the history.
         let Ok(seconds @ 1..=240) = seconds else {
             return Err(Error::Usage(
@@ -90,13 +90,13 @@ impl Cluster {
         };
         Ok(Cluster {
             lab,
-            own_raft: is_bank && line.flag("own-raft"),
+            own_raft: is_shards && line.flag("own-raft"),
             stage: line.word(1),
             solution: line.flag("solution"),
             check,
             seconds,
             seed: line.number("seed"),
-            page: BookOptions::of(line)?,
+            page: BookOptions::parse(line)?,
         })
     }
 }

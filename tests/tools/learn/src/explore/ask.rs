@@ -20,13 +20,13 @@ use std::time::Duration;
 /// The test that answers.
 const TEST: &str = "by_hand";
 /// The longest question, in bytes.
-const LONGEST: u64 = 1 << 20;
+const MAX_REQUEST_BYTES: u64 = 1 << 20;
 /// The most output of the compiler or of the code that the page shows.
-const SHOWN: usize = 20_000;
+const MAX_OUTPUT_BYTES: usize = 20_000;
 
 /// What the page asks.
 #[derive(Deserialize)]
-struct Question {
+struct Request {
     #[serde(default)]
     scene: String,
     #[serde(default)]
@@ -42,89 +42,93 @@ struct Question {
 }
 
 /// The answer to the question on standard input, as JSON. What is wrong with the learner's code is an answer too.
-pub fn answer(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
+pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
     let mut text = String::new();
-    let read = std::io::stdin().take(LONGEST).read_to_string(&mut text);
-    let question: Result<Question, _> = read
+    let read = std::io::stdin()
+        .take(MAX_REQUEST_BYTES)
+        .read_to_string(&mut text);
+    let request: Result<Request, _> = read
         .map_err(|error| error.to_string())
         .and_then(|_| serde_json::from_str(&text).map_err(|error| error.to_string()));
-    let question = question.map_err(|why| {
+    let request = request.map_err(|reason| {
         Error::Usage(format!(
-            "`explore --format json` is for the explorer's page, and expects a request on standard input ({why})"
+            "`explore --format json` is for the explorer's page, and expects a request on standard input ({reason})"
         ))
     })?;
-    let program = match program::find(workbook, lab, true)? {
+    let program = match program::ensure_built(workbook, lab, true)? {
         Ok(program) => program,
-        Err(said) => return Ok(json!({ "not_built": end_of(&said) })),
+        Err(output) => return Ok(json!({ "not_built": tail(&output) })),
     };
-    let trace = match &question.from {
+    let trace = match &request.from {
         None => None,
         Some(from) => match start::trace(workbook, lab, from)? {
             Ok(path) => Some(path),
-            Err(why) => return Ok(json!({ "error": why })),
+            Err(reason) => return Ok(json!({ "error": reason })),
         },
     };
-    let mut answer = ask(workbook, lab, &program.file, &question, trace)?;
-    let scene = answer["frame"]["scene"].as_str().unwrap_or(&question.scene);
+    let mut response = run_scene(workbook, lab, &program.file, &request, trace)?;
+    let scene = response["frame"]["scene"]
+        .as_str()
+        .unwrap_or(&request.scene);
     if let Some(error) = program.left_out.get(scene) {
-        return Ok(json!({ "not_built": error, "scenes": answer["scenes"] }));
+        return Ok(json!({ "not_built": error, "scenes": response["scenes"] }));
     }
-    if question.save {
-        let kept = saved::keep(workbook, lab, &answer)?;
-        answer["saved"] = kept;
+    if request.save {
+        let kept = saved::save(workbook, lab, &response)?;
+        response["saved"] = kept;
     }
-    Ok(answer)
+    Ok(response)
 }
 
-fn ask(
+fn run_scene(
     workbook: &Workbook,
     lab: &Lab,
     program: &Path,
-    question: &Question,
+    request: &Request,
     trace: Option<PathBuf>,
 ) -> Result<Value, Error> {
-    let folder = TestFolder::new()?;
-    let file = folder.join("question.json");
+    let dir = TestFolder::new()?;
+    let file = dir.join("question.json");
     let nonce = process::random_hex();
     let text = json!({
         "nonce": nonce,
-        "scene": question.scene,
-        "path": question.path,
-        "newest": question.newest,
+        "scene": request.scene,
+        "path": request.path,
+        "newest": request.newest,
         "trace": trace,
     });
     fs::write(&file, text.to_string()).map_err(Error::file("write", &file))?;
-    let usual = lab.limits();
+    let lab_limits = lab.limits();
     let limits = Limits {
-        wall: usual.wall.min(Duration::from_secs(10)),
-        cpu_seconds: usual.cpu_seconds.min(10),
-        ..usual
+        wall: lab_limits.wall.min(Duration::from_secs(10)),
+        cpu_seconds: lab_limits.cpu_seconds.min(10),
+        ..lab_limits
     };
-    let ran = process::run(program, &limits, &AtomicBool::new(false), |command| {
-        folder.give_to(command, &workbook.lab_folder(&lab.name));
+    let outcome = process::run(program, &limits, &AtomicBool::new(false), |command| {
+        dir.give_to(command, &workbook.lab_folder(&lab.name));
         command
             .args(["--ignored", "--exact", TEST, "--nocapture"])
             .arg("--test-threads=1")
             .env("LAB_INTERACTIVE", &file);
     })?;
-    let said = Output::parse(&ran.output, TEST, &lab.name).printed;
-    let told = fs::read_to_string(folder.join("question.answer")).ok();
+    let output = Output::parse(&outcome.output, TEST, &lab.name).printed;
+    let told = fs::read_to_string(dir.join("question.answer")).ok();
     let told = told.and_then(|text| serde_json::from_str::<Value>(&text).ok());
     let told = told.filter(|told| told["nonce"] == nonce.as_str());
-    let mut answer = told.unwrap_or_else(|| {
+    let mut response = told.unwrap_or_else(|| {
         // The process ended before it could answer, so report how it ended.
-        let (verdict, message) = channel::judge(&ran, None);
+        let (verdict, message) = channel::judge(&outcome, None);
         json!({ "ended": { "verdict": verdict.word(), "message": message } })
     });
-    answer["output"] = end_of(&said).into();
-    Ok(answer)
+    response["output"] = tail(&output).into();
+    Ok(response)
 }
 
 /// The last part of a long text.
-fn end_of(text: &str) -> &str {
-    let mut from = text.len().saturating_sub(SHOWN);
-    while !text.is_char_boundary(from) {
-        from += 1;
+fn tail(text: &str) -> &str {
+    let mut start = text.len().saturating_sub(MAX_OUTPUT_BYTES);
+    while !text.is_char_boundary(start) {
+        start += 1;
     }
-    &text[from..]
+    &text[start..]
 }

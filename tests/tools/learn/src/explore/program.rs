@@ -27,23 +27,27 @@ pub struct Program {
 }
 
 /// The program, or the compiler's errors. Cargo runs only if a file has changed, because it takes longer than playing a path.
-pub fn find(workbook: &Workbook, lab: &Lab, quiet: bool) -> Result<Result<Program, String>, Error> {
-    let folder = workbook.own_folder().join("explore");
-    let file = folder.join(format!("{}.json", lab.name));
+pub fn ensure_built(
+    workbook: &Workbook,
+    lab: &Lab,
+    quiet: bool,
+) -> Result<Result<Program, String>, Error> {
+    let cache_dir = workbook.own_folder().join("explore");
+    let cache_file = cache_dir.join(format!("{}.json", lab.name));
     let mut package = testing::package(workbook, lab, Side::Learner);
     let stamp = freshness::content_hash(&package.parts);
-    let known = fs::read_to_string(&file).ok();
-    let known = known.and_then(|text| serde_json::from_str::<Program>(&text).ok());
-    if let Some(known) = known
+    let cached = fs::read_to_string(&cache_file).ok();
+    let cached = cached.and_then(|text| serde_json::from_str::<Program>(&text).ok());
+    if let Some(cached) = cached
         && stamp.is_some()
-        && known.stamp == stamp
-        && known.file.is_file()
+        && cached.stamp == stamp
+        && cached.file.is_file()
     {
-        return Ok(Ok(known));
+        return Ok(Ok(cached));
     }
     package.quiet = quiet;
     // The build replaces the program that it names, also where a file changes meanwhile.
-    let _ = fs::remove_file(&file);
+    let _ = fs::remove_file(&cache_file);
     let built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
     let Some(program) = built.programs.get(TARGET) else {
         return Ok(Err(built.explained()));
@@ -63,10 +67,10 @@ pub fn find(workbook: &Workbook, lab: &Lab, quiet: bool) -> Result<Result<Progra
     if freshness::content_hash(&package.parts) != stamp {
         return Ok(Ok(program));
     }
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
+    fs::create_dir_all(&cache_dir).map_err(Error::file("create", &cache_dir))?;
     // Without it the next question asks cargo again.
     if let Ok(text) = serde_json::to_string(&program) {
-        durable::replace(&file, text.as_bytes())?;
+        durable::replace(&cache_file, text.as_bytes())?;
     }
     Ok(Ok(program))
 }

@@ -19,25 +19,32 @@ use std::sync::atomic::AtomicBool;
 const TEST: &str = "saved_paths";
 
 /// Saves the events that the learner has chosen in the explorer as a regression. Returns its name, or why it was not saved.
-pub fn keep(workbook: &Workbook, lab: &Lab, answer: &Value) -> Result<Value, Error> {
-    let frame = &answer["frame"];
+pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, Error> {
+    let frame = &response["frame"];
     let steps = frame["path"].as_array().filter(|steps| !steps.is_empty());
-    let (Some(scene), Some(steps), Some(kit)) =
-        (frame["scene"].as_str(), steps, answer["kit"].as_u64())
+    let (Some(scene), Some(steps), Some(sim_version)) =
+        (frame["scene"].as_str(), steps, response["kit"].as_u64())
     else {
         return Ok(json!({ "error": "there are no steps to save yet" }));
     };
     let steps = steps.iter().filter_map(Value::as_str).map(str::to_owned);
     let invariant = frame["broken"]["invariant"].as_str().unwrap_or_default();
-    let kit = u32::try_from(kit).unwrap_or_default();
-    let kept = regressions::keep_path(workbook, &lab.name, kit, scene, steps.collect(), invariant)?;
-    Ok(match kept {
+    let sim_version = u32::try_from(sim_version).unwrap_or_default();
+    let saved = regressions::keep_path(
+        workbook,
+        &lab.name,
+        sim_version,
+        scene,
+        steps.collect(),
+        invariant,
+    )?;
+    Ok(match saved {
         Ok(name) => json!({
             "name": name,
             "file": format!(".lab/regressions/{}.json", lab.name),
             "command": format!("cargo lab replay {} {name}", lab.name),
         }),
-        Err(why) => json!({ "error": why }),
+        Err(reason) => json!({ "error": reason }),
     })
 }
 
@@ -53,43 +60,43 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
     {
         return Ok(None);
     }
-    let (played, trace) =
+    let (outcome, trace) =
         last_run::record(workbook, |path| play(workbook, lab, Some((name, path))))?;
     last_run::publish(workbook, trace.as_ref(), None)?;
     if let Some(trace) = trace {
-        last_run::tell(trace, None, &args.shown)?;
+        last_run::print(trace, None, &args.steps)?;
     }
-    style::put(&played.shown());
-    if let Some(player) = args.player {
-        book::open_replay(workbook, player)?;
+    style::put(&outcome.render());
+    if let Some(options) = args.open {
+        book::open_replay(workbook, options)?;
     }
-    Ok(Some(played.verdict == Verdict::Passed))
+    Ok(Some(outcome.verdict == Verdict::Passed))
 }
 
 /// Plays every saved path of the lab again, if there is one; true if none breaks anything.
-pub fn try_paths(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
+pub fn test_saved_paths(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let paths = regressions::paths(workbook, &lab.name);
     if paths.is_empty() || !has_scenes(workbook, lab) {
         return Ok(true);
     }
-    let played = play(workbook, lab, None)?;
+    let outcome = play(workbook, lab, None)?;
     style::put(&format!(
         "  {} saved from the explorer: {}\n",
         lab.name,
         paths.join(", ")
     ));
-    style::put(&played.shown());
-    Ok(played.verdict == Verdict::Passed)
+    style::put(&outcome.render());
+    Ok(outcome.verdict == Verdict::Passed)
 }
 
-struct Played {
+struct Outcome {
     verdict: Verdict,
     message: String,
     output: String,
 }
 
-impl Played {
-    fn shown(&self) -> String {
+impl Outcome {
+    fn render(&self) -> String {
         let color = match self.verdict {
             Verdict::Passed => Color::Green,
             Verdict::Todo => Color::Yellow,
@@ -105,12 +112,12 @@ impl Played {
 }
 
 /// Plays one path and records it, or all of them.
-fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Played, Error> {
+fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<Outcome, Error> {
     workbook.require_lib(&lab.name)?;
-    let program = match program::find(workbook, lab, false)? {
+    let program = match program::ensure_built(workbook, lab, false)? {
         Ok(program) => program,
         Err(_) => {
-            return Ok(Played {
+            return Ok(Outcome {
                 verdict: Verdict::NotBuilt,
                 message: format!("the target `{TARGET}` doesn't compile"),
                 output: String::new(),
@@ -127,7 +134,7 @@ fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Pl
     };
     let evidence = test.run(&lab.limits(), &AtomicBool::new(false), |command| {
         command.env_remove("LAB_PATH");
-        if let Some((name, trace)) = one {
+        if let Some((name, trace)) = only {
             command.env("LAB_PATH", name).env("LAB_TRACE", trace);
         }
     })?;
@@ -136,16 +143,16 @@ fn play(workbook: &Workbook, lab: &Lab, one: Option<(&str, &Path)>) -> Result<Pl
             let errors: Vec<String> = program.left_out.into_values().collect();
             (Verdict::NotBuilt, errors.join("\n"))
         }
-        judged => judged,
+        other => other,
     };
     let output = evidence.printed();
     let message = match &evidence.record {
-        Some(said) if verdict != Verdict::Passed => {
-            format!("{}: {message}", said.invariant)
+        Some(record) if verdict != Verdict::Passed => {
+            format!("{}: {message}", record.invariant)
         }
         _ => message,
     };
-    Ok(Played {
+    Ok(Outcome {
         verdict,
         message: message.trim_end().to_owned(),
         output,

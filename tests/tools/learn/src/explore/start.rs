@@ -20,43 +20,45 @@ pub fn fragment(
     args: &args::Explore,
 ) -> Result<String, Error> {
     if let Some(from) = &args.from {
-        return Ok(format!("#from={}", encoded(from)));
+        return Ok(format!("#from={}", percent_encode(from)));
     }
     let Some(file) = &args.schedule else {
         let tested = results::last_tested(workbook).filter(|(tested, _)| tested.name == lab.name);
         let stage = stage.or(tested.map(|(_, stage)| stage));
         let scene = stage.and_then(|stage| stage.scene.as_ref());
-        return Ok(scene.map_or(String::new(), |it| format!("#scene={}", encoded(it))));
+        return Ok(scene.map_or(String::new(), |name| {
+            format!("#scene={}", percent_encode(name))
+        }));
     };
-    let here = workbook.root.join(file);
-    let file = if file.is_file() { file } else { &here };
+    let in_workbook = workbook.root.join(file);
+    let file = if file.is_file() { file } else { &in_workbook };
     let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
-    Ok(schedule(&text))
+    Ok(schedule_fragment(&text))
 }
 
 /// A schedule as a part of an address.
-fn schedule(text: &str) -> String {
+fn schedule_fragment(text: &str) -> String {
     let mut parts = Vec::new();
     for line in text.trim_start_matches('\u{feff}').lines().map(str::trim) {
         // As the explorer prints it: `   3  deliver …`.
         let line = line.trim_start_matches(|c: char| c.is_ascii_digit()).trim();
         match line.strip_prefix("scene ") {
-            Some(scene) => parts.insert(0, format!("scene={}", encoded(scene))),
+            Some(scene) => parts.insert(0, format!("scene={}", percent_encode(scene))),
             None if line.is_empty() || line.starts_with('#') => {}
-            None => parts.push(format!("step={}", encoded(line))),
+            None => parts.push(format!("step={}", percent_encode(line))),
         }
     }
     format!("#{}", parts.join("&"))
 }
 
 /// Percent-encoded, so that any text is one value of an address.
-fn encoded(text: &str) -> String {
-    let plain = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
-    let one = |byte: u8| match plain(byte) {
+fn percent_encode(text: &str) -> String {
+    let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
+    let encode = |byte: u8| match is_safe(byte) {
         true => char::from(byte).to_string(),
         false => format!("%{byte:02X}"),
     };
-    text.bytes().map(one).collect()
+    text.bytes().map(encode).collect()
 }
 
 /// The trace of the run that `from` names, or why there is none.
@@ -64,10 +66,10 @@ pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBu
     if from == "last" {
         return last_failure(workbook, lab);
     }
-    let plain = |c: char| c.is_ascii_alphanumeric() || "-_/".contains(c);
+    let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_/".contains(c);
     let traces = workbook.root.join("book/src/assets/traces");
     let path = traces.join(format!("{from}.json"));
-    Ok(match from.chars().all(plain) && path.is_file() {
+    Ok(match from.chars().all(is_safe) && path.is_file() {
         true => Ok(path),
         false => Err(format!("the book has no run {from:?}")),
     })
@@ -82,9 +84,9 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
             lab.name
         )));
     };
-    let folder = workbook.own_folder().join("traces");
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    let path = folder.join("explored.json");
+    let dir = workbook.own_folder().join("traces");
+    fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+    let path = dir.join("explored.json");
     trace::forget(&path)?;
     let settings = Settings {
         seed: last.seed,
@@ -116,12 +118,12 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
 
 #[cfg(test)]
 mod tests {
-    use super::{encoded, schedule};
+    use super::{percent_encode, schedule_fragment};
 
     #[test]
     fn a_step_is_one_value_of_an_address() {
         let step = "deliver 1>2 Vote { term: 1 } | cut 2";
-        let text = encoded(step);
+        let text = percent_encode(step);
         assert_eq!(
             text,
             "deliver%201%3E2%20Vote%20%7B%20term%3A%201%20%7D%20%7C%20cut%202"
@@ -131,7 +133,7 @@ mod tests {
     #[test]
     fn a_schedule_is_read_as_the_explorer_prints_it() {
         let text = "\u{feff}# mine\r\n\n   1  ask 0@1 Lock\n  12  tick\nscene plain\n";
-        let address = "#scene=plain&step=ask%200%401%20Lock&step=tick";
-        assert_eq!(schedule(text), address);
+        let expected = "#scene=plain&step=ask%200%401%20Lock&step=tick";
+        assert_eq!(schedule_fragment(text), expected);
     }
 }

@@ -14,9 +14,9 @@ pub fn print(workbook: &Workbook, labs: &[Lab]) -> Result<(), Error> {
     let mut lines = String::new();
     for lab in labs {
         for hunt in hunt::of_lab(workbook, lab)? {
-            let state = state(workbook, &progress, lab, &hunt).unwrap_or_default();
+            let status = status_label(workbook, &progress, lab, &hunt).unwrap_or_default();
             let (name, minutes, scope) = (&hunt.name, hunt.minutes, hunt.scope());
-            lines += &format!("  {state:<7} {name:<20} {minutes:>3} min   {scope}\n");
+            lines += &format!("  {status:<7} {name:<20} {minutes:>3} min   {scope}\n");
         }
     }
     style::put(&lines);
@@ -33,7 +33,12 @@ pub fn print(workbook: &Workbook, labs: &[Lab]) -> Result<(), Error> {
 }
 
 /// A word in seven columns, unless the hunt still waits for its stages.
-fn state(workbook: &Workbook, progress: &Progress, lab: &Lab, hunt: &Hunt) -> Option<String> {
+fn status_label(
+    workbook: &Workbook,
+    progress: &Progress,
+    lab: &Lab,
+    hunt: &Hunt,
+) -> Option<String> {
     if hunt.is_solved(&workbook.root) {
         Some(paint(Color::Green, "solved "))
     } else if hunt.is_started(&workbook.root) {
@@ -46,8 +51,8 @@ fn state(workbook: &Workbook, progress: &Progress, lab: &Lab, hunt: &Hunt) -> Op
 /// The lines below a lab's stages in `cargo lab list`.
 pub fn below_stages(workbook: &Workbook, progress: &Progress, lab: &Lab) -> Result<String, Error> {
     let line = |hunt: &Hunt| {
-        let state = state(workbook, progress, lab, hunt)?;
-        Some(format!("    {state} hunt {}\n", hunt.name))
+        let status = status_label(workbook, progress, lab, hunt)?;
+        Some(format!("    {status} hunt {}\n", hunt.name))
     };
     let hunts = hunt::of_lab(workbook, lab)?;
     Ok(hunts.iter().filter_map(line).collect())

@@ -49,18 +49,18 @@ pub fn story(hunt: &Hunt) -> String {
     let title = format!("Bug {}: {}", hunt.bug.id, hunt.bug.title);
     let mut text = format!("  {}\n", paint(Color::Bold, &title));
     let paragraphs = hunt.bug.story.split("\n\n");
-    for paragraph in paragraphs.filter(|it| !it.starts_with('#')) {
+    for paragraph in paragraphs.filter(|paragraph| !paragraph.starts_with('#')) {
         text += &format!("\n  {}\n", without_markup(&paragraph.replace('\n', " ")));
     }
     text
 }
 
 /// The [`story`], with the addresses of its sources and the place of its diff.
-pub fn whole_story(workbook: &Workbook, hunt: &Hunt) -> String {
+pub fn story_with_sources(workbook: &Workbook, hunt: &Hunt) -> String {
     let mut text = story(hunt);
     let links = hunt.bug.story.split("](http").skip(1);
-    for (address, _) in links.filter_map(|link| link.split_once(')')) {
-        text += &format!("    http{address}\n");
+    for (url_rest, _) in links.filter_map(|link| link.split_once(')')) {
+        text += &format!("    http{url_rest}\n");
     }
     let file = workbook.shown(&hunt.bug.file);
     text + &format!("\n  The changed lines are in {file}.\n")

@@ -19,7 +19,7 @@ pub(super) fn add(workbook: &Workbook, TraceFile { trace, facts }: &mut TraceFil
     };
     for (path, text) in learner_sources::texts(&workbook.lab_folder(&lab.name)) {
         let path = slashed(&path);
-        if is_provided(&text) && !lab.stages.iter().any(|it| it.files.contains(&path)) {
+        if is_provided(&text) && !lab.stages.iter().any(|stage| stage.files.contains(&path)) {
             facts.provided_files.push(path);
         }
     }

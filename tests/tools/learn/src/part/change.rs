@@ -2,7 +2,7 @@
 
 use super::Part;
 use super::functions::{self, Function};
-use crate::longer_search::{PROGRESS_INTERVAL, every_second};
+use crate::longer_search::{PROGRESS_INTERVAL_SECS, every_second};
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::rust_text::words;
@@ -23,43 +23,43 @@ use std::sync::atomic::AtomicBool;
 pub struct Change<'p> {
     workbook: &'p Workbook,
     part: &'p Part<'p>,
-    folder: PathBuf,
-    before: Files,
+    dir: PathBuf,
+    originals: Files,
     /// All files with the replacements so far. A file that is not UTF-8 has one character for each byte.
     texts: Sources,
     changed: BTreeSet<PathBuf>,
     /// A line for each replacement.
-    pub list: String,
+    pub summary: String,
     /// Whether a replaced file also has the work of a stage outside of the part.
     pub touches_other_stages: bool,
     may_break_build: bool,
-    has_whole_file: bool,
+    replaces_whole_file: bool,
 }
 
 impl<'p> Change<'p> {
     pub fn new(workbook: &'p Workbook, part: &'p Part<'p>) -> Result<Change<'p>, Error> {
-        let folder = workbook.lab_folder(&part.lab.name);
-        let mut before = Files::new();
+        let dir = workbook.lab_folder(&part.lab.name);
+        let mut originals = Files::new();
         let mut texts = Sources::new();
-        for path in learner_sources::with_unused_texts(&folder).into_keys() {
-            let file = folder.join(&path);
+        for path in learner_sources::with_unused_texts(&dir).into_keys() {
+            let file = dir.join(&path);
             let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
             let text = String::from_utf8(bytes.clone())
                 .unwrap_or_else(|_| bytes.iter().copied().map(char::from).collect());
             texts.insert(path.clone(), text);
-            before.insert(path, bytes);
+            originals.insert(path, bytes);
         }
         Ok(Change {
             workbook,
             part,
-            folder,
-            before,
+            dir,
+            originals,
             texts: lab::modules::compiled(texts),
             changed: BTreeSet::new(),
-            list: String::new(),
+            summary: String::new(),
             touches_other_stages: false,
             may_break_build: false,
-            has_whole_file: false,
+            replaces_whole_file: false,
         })
     }
 
@@ -68,40 +68,40 @@ impl<'p> Change<'p> {
         let mut wanted = functions::of_tasks(ours, &self.part.tasks());
         wanted.retain(|function| !self.changed.contains(&function.file));
         for function in &wanted {
-            let own = functions::find(&self.texts, function, ours).map_err(|why| {
+            let yours = functions::find(&self.texts, function, ours).map_err(|problem| {
                 Error::Usage(format!(
-                    "{why}, or start the whole lab over with `cargo lab reset {}`",
+                    "{problem}, or start the whole lab over with `cargo lab reset {}`",
                     self.part.lab.name
                 ))
             })?;
-            self.replace_function(&own, function, &ours[&function.file]);
+            self.replace_function(&yours, function, &ours[&function.file]);
         }
         Ok(())
     }
 
-    fn replace_function(&mut self, own: &Function, ours: &Function, our_text: &str) {
-        let text = self.texts.entry(own.file.clone()).or_default();
+    fn replace_function(&mut self, yours: &Function, ours: &Function, our_text: &str) {
+        let text = self.texts.entry(yours.file.clone()).or_default();
         let body = &our_text[ours.body.clone()];
         if let ["{", "todo", "!", "(", _, ")", "}"] = words(body)[..] {
-            text.replace_range(own.body.clone(), &with_line_ends_of(text, body));
+            text.replace_range(yours.body.clone(), &with_line_ends_of(text, body));
         } else {
             // Our body needs our names of the parameters.
             let code = with_line_ends_of(text, &our_text[ours.after_name(our_text)]);
-            text.replace_range(own.after_name(text), &code);
+            text.replace_range(yours.after_name(text), &code);
             self.may_break_build = true;
         }
-        self.changed.insert(own.file.clone());
-        self.list += &format!(
+        self.changed.insert(yours.file.clone());
+        self.summary += &format!(
             "  `{}` in {} (task {})\n",
-            own.path,
-            slashed(&own.file),
+            yours.path,
+            slashed(&yours.file),
             ours.tasks.join(", ")
         );
     }
 
     pub fn replace_file(&mut self, path: &Path, new: &str) -> Result<(), Error> {
-        let file = self.folder.join(path);
-        if file.exists() && !self.before.contains_key(path) {
+        let file = self.dir.join(path);
+        if file.exists() && !self.originals.contains_key(path) {
             return Err(Error::Usage(format!(
                 "can't back up and replace {}, because it's unreadable or in a symlinked directory",
                 self.workbook.shown(&file)
@@ -110,8 +110,8 @@ impl<'p> Change<'p> {
         let text = self.texts.entry(path.to_path_buf()).or_default();
         *text = with_line_ends_of(text, new);
         self.changed.insert(path.to_path_buf());
-        (self.may_break_build, self.has_whole_file) = (true, true);
-        self.list += &format!("  all of {}", slashed(path));
+        (self.may_break_build, self.replaces_whole_file) = (true, true);
+        self.summary += &format!("  all of {}", slashed(path));
         let mut others = self.part.lab.stages_of(path);
         others.retain(|stage| !self.part.has_stage(*stage));
         if let Some(others) = others
@@ -119,17 +119,17 @@ impl<'p> Change<'p> {
             .map(StageSet::only)
             .reduce(StageSet::union)
         {
-            self.list += &format!(", including any work on {}", others.in_words());
+            self.summary += &format!(", including any work on {}", others.in_words());
             self.touches_other_stages = true;
         }
-        self.list += "\n";
+        self.summary += "\n";
         Ok(())
     }
 
     /// Backs up the lab, and writes the files. If only the old code compiles, it is restored, and the error ends with `advice`.
     pub fn apply(&self, advice: &str) -> Result<(), Error> {
         let changed = self.changed.iter();
-        let files: Files = changed.map(|it| (it.clone(), self.bytes(it))).collect();
+        let files: Files = changed.map(|it| (it.clone(), self.encode(it))).collect();
         backup::replace(self.workbook, &self.part.lab.name, &files, false)?;
         if !self.may_break_build {
             return Ok(());
@@ -145,7 +145,7 @@ impl<'p> Change<'p> {
                 "your lab wouldn't compile with this change, so your code has been restored. The compiler said:\n  {error}\n{advice}"
             )));
         }
-        learner_sources::put(&self.folder, &files, false)?;
+        learner_sources::put(&self.dir, &files, false)?;
         say(&format!(
             "your lab didn't compile before this change, and it still doesn't:\n  {error}\n"
         ));
@@ -153,9 +153,9 @@ impl<'p> Change<'p> {
     }
 
     /// The new file, in the encoding of the old one.
-    fn bytes(&self, path: &Path) -> Vec<u8> {
+    fn encode(&self, path: &Path) -> Vec<u8> {
         let text = &self.texts[path];
-        match self.before.get(path) {
+        match self.originals.get(path) {
             Some(old) if str::from_utf8(old).is_err() => {
                 let characters = text.chars();
                 characters.map(|it| it.try_into().unwrap_or(b'?')).collect()
@@ -165,11 +165,11 @@ impl<'p> Change<'p> {
     }
 
     fn restore(&self) -> Result<(), Error> {
-        let mut old = self.before.clone();
+        let mut old = self.originals.clone();
         old.retain(|path, _| self.changed.contains(path));
-        learner_sources::put(&self.folder, &old, false)?;
+        learner_sources::put(&self.dir, &old, false)?;
         for added in self.changed.iter().filter(|path| !old.contains_key(*path)) {
-            let file = self.folder.join(added);
+            let file = self.dir.join(added);
             fs::remove_file(&file).map_err(Error::file("remove", &file))?;
         }
         Ok(())
@@ -182,16 +182,21 @@ impl<'p> Change<'p> {
         }
         let mut package = testing::package(self.workbook, self.part.lab, Side::Learner);
         package.quiet = true;
-        let mut targets: Vec<String> = self.part.stages().iter().map(|it| it.target()).collect();
-        targets.retain(|_| self.has_whole_file);
+        let mut targets: Vec<String> = self
+            .part
+            .stages()
+            .iter()
+            .map(|stage| stage.target())
+            .collect();
+        targets.retain(|_| self.replaces_whole_file);
         let tick = |seconds: u64| {
-            if seconds.is_multiple_of(PROGRESS_INTERVAL) {
+            if seconds.is_multiple_of(PROGRESS_INTERVAL_SECS) {
                 eprintln!("  still compiling after {seconds} s");
             }
         };
         let never = AtomicBool::new(false);
         let built = every_second(tick, || cargo::build_tests(&package, &targets, &never))?;
-        let has_programs = targets.iter().all(|it| built.program(it).is_some());
+        let has_programs = targets.iter().all(|target| built.program(target).is_some());
         // A lab of independent stages has its programs despite an error.
         let compiles = has_programs && built.left_out.is_empty() && built.errors().next().is_none();
         Ok((!compiles).then(|| built.first_error()))

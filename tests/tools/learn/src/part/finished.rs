@@ -10,22 +10,22 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::PathBuf;
 
-fn folder(workbook: &Workbook, lab: &Lab, stage: u32) -> PathBuf {
+fn snapshot_dir(workbook: &Workbook, lab: &Lab, stage: u32) -> PathBuf {
     workbook
         .own_folder()
         .join(format!("finished/{}/{stage}", lab.name))
 }
 
 /// Keeps the code with which `stage` has just passed for the first time. A failure must not hide that result, so it is only a note.
-pub fn keep(workbook: &Workbook, lab: &Lab, stage: &Stage) {
-    if let Err(error) = copy(workbook, lab, stage) {
+pub fn save(workbook: &Workbook, lab: &Lab, stage: &Stage) {
+    if let Err(error) = try_save(workbook, lab, stage) {
         notes::say(&format!(
             "`cargo lab reset` won't be able to restore this version of your code: {error}"
         ));
     }
 }
 
-fn copy(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
+fn try_save(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
     let Some(next) = lab.stage(stage.number() + 1) else {
         return Ok(());
     };
@@ -36,14 +36,14 @@ fn copy(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
     {
         return Ok(());
     }
-    let yours = workbook.lab_folder(&lab.name);
-    let mut code = learner_sources::with_unused_texts(&yours);
+    let lab_dir = workbook.lab_folder(&lab.name);
+    let mut code = learner_sources::with_unused_texts(&lab_dir);
     // An unreadable source file has to be an error, or the copy would silently lack it.
-    code.extend(learner_sources::try_texts(&yours)?);
-    skeleton::lay(&folder(workbook, lab, stage.number()), &code)
+    code.extend(learner_sources::try_texts(&lab_dir)?);
+    skeleton::lay(&snapshot_dir(workbook, lab, stage.number()), &code)
 }
 
 /// Empty if nothing was kept.
 pub fn read(workbook: &Workbook, lab: &Lab, stage: u32) -> Sources {
-    learner_sources::with_unused_texts(&folder(workbook, lab, stage))
+    learner_sources::with_unused_texts(&snapshot_dir(workbook, lab, stage))
 }

@@ -20,14 +20,16 @@ pub struct Function {
 impl Function {
     /// The signature after the function's name, and the body.
     pub fn after_name(&self, text: &str) -> Range<usize> {
-        let name = text[self.start..].find(['(', '<']).unwrap_or_default();
-        self.start + name..self.body.end
+        let name_end = text[self.start..].find(['(', '<']).unwrap_or_default();
+        self.start + name_end..self.body.end
     }
 
     /// Its lines, without the doc comment.
     pub fn lines<'s>(&self, sources: &'s Sources) -> &'s str {
         let text = &sources[&self.file];
-        let start = text[..self.start].rfind('\n').map_or(0, |at| at + 1);
+        let start = text[..self.start]
+            .rfind('\n')
+            .map_or(0, |newline| newline + 1);
         &text[start..self.body.end]
     }
 
@@ -35,11 +37,11 @@ impl Function {
         words(&sources[&self.file][self.start..self.body.start])
     }
 
-    fn is_of(&self, tasks: &[String]) -> bool {
+    fn has_any_task(&self, tasks: &[String]) -> bool {
         self.tasks.iter().any(|task| tasks.contains(task))
     }
 
-    fn has_place_of(&self, other: &Function) -> bool {
+    fn has_same_location(&self, other: &Function) -> bool {
         self.file == other.file && self.path == other.path
     }
 }
@@ -47,14 +49,14 @@ impl Function {
 /// The functions that have the label of one of these tasks.
 pub fn of_tasks(sources: &Sources, tasks: &[String]) -> Vec<Function> {
     let mut functions = all(sources);
-    functions.retain(|function| function.is_of(tasks));
+    functions.retain(|function| function.has_any_task(tasks));
     functions
 }
 
 fn all(sources: &Sources) -> Vec<Function> {
     let mut functions = Vec::new();
     for (file, text) in sources {
-        if file.extension().is_none_or(|ending| ending != "rs") {
+        if file.extension().is_none_or(|extension| extension != "rs") {
             continue;
         }
         // Where the labels cannot be read, the names remain.
@@ -63,11 +65,11 @@ fn all(sources: &Sources) -> Vec<Function> {
             let Some(body) = next_body(text, start) else {
                 continue;
             };
-            let own = tasks.iter().filter(|task| task.body == body);
+            let labels = tasks.iter().filter(|task| task.body == body);
             functions.push(Function {
                 file: file.clone(),
                 path,
-                tasks: own.map(|task| task.label.clone()).collect(),
+                tasks: labels.map(|task| task.label.clone()).collect(),
                 start,
                 body: body.0..body.1,
             });
@@ -79,10 +81,10 @@ fn all(sources: &Sources) -> Vec<Function> {
 /// The path and the start of each function. A task can stand inside of a given function.
 fn with_inner_functions(text: &str) -> Vec<(String, usize)> {
     let mut found = Vec::new();
-    for (path, place) in function_path::all(text) {
-        found.push((path.clone(), place.start));
-        let inside = place.start + "fn ".len();
-        for (inner, start) in with_inner_functions(&text[inside..place.end]) {
+    for (path, range) in function_path::all(text) {
+        found.push((path.clone(), range.start));
+        let inside = range.start + "fn ".len();
+        for (inner, start) in with_inner_functions(&text[inside..range.end]) {
             found.push((format!("{path}::{inner}"), inside + start));
         }
     }
@@ -92,25 +94,33 @@ fn with_inner_functions(text: &str) -> Vec<(String, usize)> {
 /// The learner's version of the function `wanted` in `ours`, or why it cannot be found.
 pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Function, String> {
     let mut others = all(ours);
-    others.retain(|other| !other.has_place_of(wanted));
+    others.retain(|other| !other.has_same_location(wanted));
     let mut candidates = all(yours);
-    candidates.retain(|own| own.path == wanted.path || own.is_of(&wanted.tasks));
-    candidates.retain(|own| !others.iter().any(|other| other.has_place_of(own)));
+    candidates
+        .retain(|candidate| candidate.path == wanted.path || candidate.has_any_task(&wanted.tasks));
+    candidates.retain(|candidate| {
+        !others
+            .iter()
+            .any(|other| other.has_same_location(candidate))
+    });
     // The name counts most, because a new helper may stand between a label and its function.
-    let likeness = |own: &Function| {
+    let rank = |candidate: &Function| {
         [
-            own.path == wanted.path,
-            own.file == wanted.file,
-            own.is_of(&wanted.tasks),
-            own.signature(yours) == wanted.signature(ours),
+            candidate.path == wanted.path,
+            candidate.file == wanted.file,
+            candidate.has_any_task(&wanted.tasks),
+            candidate.signature(yours) == wanted.signature(ours),
         ]
     };
-    let best = candidates.iter().map(likeness).max();
-    candidates.retain(|own| Some(likeness(own)) == best);
+    let best = candidates.iter().map(rank).max();
+    candidates.retain(|candidate| Some(rank(candidate)) == best);
 
     let name = format!("`{}` (task {})", wanted.path, wanted.tasks.join(", "));
     let file = &candidates.first().unwrap_or(wanted).file;
-    if yours.get(file).is_some_and(|text| !has_paired_braces(text)) {
+    if yours
+        .get(file)
+        .is_some_and(|text| !has_balanced_braces(text))
+    {
         return Err(format!(
             "{} has an unmatched brace or quote, so it's not clear where {name} ends. Fix that first",
             slashed(file)
@@ -128,7 +138,7 @@ pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Functi
     }
 }
 
-fn has_paired_braces(text: &str) -> bool {
+fn has_balanced_braces(text: &str) -> bool {
     let code = code_only(text);
     code.matches('{').count() == code.matches('}').count()
 }

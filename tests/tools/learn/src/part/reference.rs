@@ -34,8 +34,8 @@ impl<'w> Reference<'w> {
     pub fn read(workbook: &Workbook, lab: &'w Lab) -> Result<Reference<'w>, Error> {
         let mut after_stage = BTreeMap::new();
         for number in lab.stages.iter().map(Stage::number) {
-            for folder in workbook.proofs(&lab.name, &format!("variants/after-stage-{number}")) {
-                let mut files = skeleton::read_as_sources(&folder)?;
+            for dir in workbook.proofs(&lab.name, &format!("variants/after-stage-{number}")) {
+                let mut files = skeleton::read_as_sources(&dir)?;
                 files.remove(Path::new("src/README.md"));
                 after_stage.insert(number, files);
             }
@@ -55,11 +55,11 @@ impl<'w> Reference<'w> {
     /// The stage's files with markers. The files of a variant fit only each other, so the next stage replaces them all.
     pub fn whole_files(&self, stage: &Stage) -> BTreeSet<PathBuf> {
         // In a step of the short course, the other files only have our code.
-        let named = match stage.has_lent_tasks {
+        let listed = match stage.has_lent_tasks {
             true => &stage.own_files,
             false => &stage.files,
         };
-        let mut files: BTreeSet<PathBuf> = named.iter().map(PathBuf::from).collect();
+        let mut files: BTreeSet<PathBuf> = listed.iter().map(PathBuf::from).collect();
         for (_, variant) in self.after_stage.range(stage.number() - 1..=stage.number()) {
             files.extend(variant.keys().cloned());
         }
@@ -73,7 +73,7 @@ impl<'w> Reference<'w> {
     }
 
     /// The last of `stages` that has this among its whole files.
-    fn last_with(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
+    fn last_stage_with(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
         let last = stages
             .iter()
             .rfind(|it| self.whole_files(it).contains(path));
@@ -82,7 +82,7 @@ impl<'w> Reference<'w> {
 
     /// The stage whose variant stands in for this file of the reference, in the solution of `stages`.
     pub fn variant_of(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
-        let last = self.last_with(stages, path)?;
+        let last = self.last_stage_with(stages, path)?;
         self.after_stage(last, path).map(|_| last)
     }
 
@@ -102,7 +102,7 @@ impl<'w> Reference<'w> {
         if !self.is_whole(path) || self.variant_of(stages, path).is_some() {
             return false;
         }
-        match self.last_with(stages, path) {
+        match self.last_stage_with(stages, path) {
             Some(last) => self.lab.stages_of(path).iter().any(|other| *other > last),
             None => stages.len() < self.lab.stages.len(),
         }
@@ -110,12 +110,12 @@ impl<'w> Reference<'w> {
 
     /// Whether the task's functions are all of its solution: their files have no marker outside of the tasks' bodies.
     pub fn stands_alone(&self, task: &str) -> bool {
-        let has_own_items = |function: &Function| {
+        let has_outside_markers = |function: &Function| {
             let text = &self.sources[&function.file];
             let tasks = skeleton::tasks(text).unwrap_or_default();
             markers::any(&skeleton::empty(text, &tasks, |_| true))
         };
         let functions = functions::of_tasks(&self.sources, &[task.to_string()]);
-        !functions.is_empty() && !functions.iter().any(has_own_items)
+        !functions.is_empty() && !functions.iter().any(has_outside_markers)
     }
 }

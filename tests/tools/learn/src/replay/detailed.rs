@@ -15,15 +15,15 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile, name_of};
 
-const MORE: &str = "takes --at STEP for all fields, --only TEXT for the steps that mention a value, --whole,\n  \
+const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the steps that mention a value, --whole,\n  \
                     --without FAULT, --from STEP to take over, and --open for a diagram.\n";
 
 /// Runs a test of the learner's code, and prints what happened and how it ended. An own test has no stage.
-pub(super) fn tell(
+pub(super) fn rerun(
     workbook: &Workbook,
     (lab, stage, name): (&Lab, Option<&Stage>, &str),
     (mut settings, args): (Settings, &args::Replay),
-    test: impl Fn(&Package, &Settings) -> Result<Option<TestResult>, Error>,
+    run_test: impl Fn(&Package, &Settings) -> Result<Option<TestResult>, Error>,
 ) -> Result<Option<TestResult>, Error> {
     workbook.require_lib(&lab.name)?;
     let mut package = testing::package(workbook, lab, Side::Learner);
@@ -31,15 +31,15 @@ pub(super) fn tell(
     let mut run = |settings: &mut Settings| {
         let (result, mut trace) = last_run::record(workbook, |path| {
             settings.trace = Some(path.to_path_buf());
-            test(&package, settings)
+            run_test(&package, settings)
         })?;
         package.quiet = true;
         if let Some(TraceFile { trace, .. }) = &mut trace {
-            trace.replay = Some(about(workbook, (lab, stage), trace));
+            trace.replay = Some(replay_info(workbook, (lab, stage), trace));
         }
         Ok::<_, Error>((result, trace))
     };
-    let mut beside = last_run::shown_before(
+    let mut baseline = last_run::previously_shown(
         workbook,
         (&lab.name, name),
         settings.seed,
@@ -47,11 +47,11 @@ pub(super) fn tell(
     )?;
     // Details are slow, so only the script or swarm that has failed gets them.
     let failed = last_run::failure(workbook, &lab.name, name)?
-        .filter(|it| it.seed.is_none() && settings.seed.is_none());
+        .filter(|trace| trace.seed.is_none() && settings.seed.is_none());
     settings.part = failed
         .iter()
-        .chain(beside.as_ref().map(|it| &it.trace))
-        .map(|it| it.part)
+        .chain(baseline.as_ref().map(|file| &file.trace))
+        .map(|trace| trace.part)
         .find(|part| *part > 0);
     let (mut result, mut trace) = run(&mut settings)?;
     if let Some(part) = trace
@@ -62,55 +62,55 @@ pub(super) fn tell(
         settings.part = Some(part);
         (result, trace) = run(&mut settings)?;
     }
-    beside = beside.filter(|it| {
+    baseline = baseline.filter(|it| {
         trace
             .as_ref()
             .is_some_and(|now| now.trace != it.trace && now.trace.part == it.trace.part)
     });
     if let Some((number, before)) = args.without.zip(trace.as_ref()) {
-        leave_out(number, &before.trace, &mut settings)?;
-        (beside, (result, trace)) = (trace.take(), run(&mut settings)?);
+        leave_out_fault(number, &before.trace, &mut settings)?;
+        (baseline, (result, trace)) = (trace.take(), run(&mut settings)?);
     }
     if let Some((step, before)) = args.from.zip(trace.as_ref()) {
         take_over((step, &args.choices), before, &mut settings)?;
-        beside = beside.filter(|_| args.without.is_some()).or(trace);
+        baseline = baseline.filter(|_| args.without.is_some()).or(trace);
         (result, trace) = run(&mut settings)?;
     }
     let Some(mut result) = result else {
         return Ok(None);
     };
     if let Some(TraceFile { trace, .. }) = &mut trace {
-        note_changes(args, trace, &mut result)?;
+        record_changes(args, trace, &mut result)?;
     }
     // The page keeps its run while the code does not compile.
     if trace.is_some() {
-        last_run::publish(workbook, trace.as_ref(), beside.as_ref())?;
+        last_run::publish(workbook, trace.as_ref(), baseline.as_ref())?;
     }
     match (&args.save, trace) {
-        (Some(name), Some(file)) => own_tests::keep(workbook, (lab, stage), &file.trace, name)?,
+        (Some(name), Some(file)) => own_tests::save_run(workbook, (lab, stage), &file.trace, name)?,
         (_, Some(_)) if args.is_quiet => {}
-        (_, trace) => print(lab, (trace, beside), &result, args)?,
+        (_, trace) => print(lab, (trace, baseline), &result, args)?,
     }
     Ok(Some(result))
 }
 
-fn about(workbook: &Workbook, (lab, stage): (&Lab, Option<&Stage>), trace: &Trace) -> Replay {
+fn replay_info(workbook: &Workbook, (lab, stage): (&Lab, Option<&Stage>), trace: &Trace) -> Replay {
     let questions = trace
         .violation
         .as_ref()
-        .and_then(|it| lab.questions.get(name_of(&it.invariant)));
+        .and_then(|violation| lab.questions.get(name_of(&violation.invariant)));
     Replay {
         stage: stage.map(Stage::number),
         questions: questions.cloned().unwrap_or_default(),
         // A takeover counts the events before it, so the trace must have them all.
         can_take_over: !workbook.has_world(&lab.name) && trace.folded == 0,
-        can_keep: own_tests::are_free(workbook, lab) && stage.is_some() && trace.seed.is_some(),
+        can_keep: own_tests::are_ungraded(workbook, lab) && stage.is_some() && trace.seed.is_some(),
         ..Replay::default()
     }
 }
 
 /// Writes into the trace what the reader has changed. A run that waits for the reader's next choice has not failed.
-fn note_changes(
+fn record_changes(
     args: &args::Replay,
     trace: &mut Trace,
     result: &mut TestResult,
@@ -132,29 +132,33 @@ fn note_changes(
 
 fn print(
     lab: &Lab,
-    (trace, beside): (Option<TraceFile>, Option<TraceFile>),
+    (trace, baseline): (Option<TraceFile>, Option<TraceFile>),
     result: &TestResult,
     args: &args::Replay,
 ) -> Result<(), Error> {
-    let head = trace.as_ref().map(|it| it.trace.head());
+    let head = trace.as_ref().map(|file| file.trace.head());
     trace
-        .map(|it| last_run::tell(it, beside, &args.shown))
+        .map(|it| last_run::print(it, baseline, &args.steps))
         .transpose()?;
     match &head {
         Some(head) if !head.offers.is_empty() => {
-            let earlier: String = args.choices.iter().map(|it| format!("{it},")).collect();
+            let earlier: String = args
+                .choices
+                .iter()
+                .map(|choice| format!("{choice},"))
+                .collect();
             say(&format!("\n  Continue with --choose {earlier}NUMBER\n"));
             return Ok(());
         }
         Some(head) if head.violation.is_some() && result.verdict != Verdict::Todo => {
             style::put(&screen::printed(result));
-            let more = format!("  `{}` {MORE}", super::command_for(lab));
-            say(&format!("\n{}", paint(Color::Dim, &more)));
+            let help = format!("  `{}` {OPTIONS_HELP}", super::command_for(lab));
+            say(&format!("\n{}", paint(Color::Dim, &help)));
             return Ok(());
         }
         _ => style::put(&screen::one(result)),
     }
-    let passes = match (args.without, head.as_ref().and_then(|it| it.seed)) {
+    let success_message = match (args.without, head.as_ref().and_then(|head| head.seed)) {
         (Some(number), _) => format!("  without fault {number}, the run passes\n"),
         (_, Some(_)) => format!(
             "  this run passes, but your change might only avoid the fault. Check with `cargo lab test {}`\n",
@@ -163,7 +167,7 @@ fn print(
         _ => "  the failure is gone: this run passes now\n".into(),
     };
     match result.verdict {
-        Verdict::Passed => say(&paint(Color::Green, &passes)),
+        Verdict::Passed => say(&paint(Color::Green, &success_message)),
         _ if head.is_none() => style::put(NO_TRACE),
         _ => {}
     }
@@ -171,16 +175,16 @@ fn print(
 }
 
 /// Changes the settings to those of this very run, with these faults.
-fn pin(trace: &Trace, kept: &[String], settings: &mut Settings) {
+fn pin_run(trace: &Trace, kept: &[String], settings: &mut Settings) {
     settings.keep = trace.seed.map(|_| regressions::keep_of(kept));
     (settings.seed, settings.part) = (trace.seed, Some(trace.part));
 }
 
-fn leave_out(number: usize, trace: &Trace, settings: &mut Settings) -> Result<(), Error> {
+fn leave_out_fault(number: usize, trace: &Trace, settings: &mut Settings) -> Result<(), Error> {
     let others = trace
         .kept_without(number)
-        .map_err(|why| Error::Usage(format!("--without {number}: {why}")))?;
-    pin(trace, &others, settings);
+        .map_err(|reason| Error::Usage(format!("--without {number}: {reason}")))?;
+    pin_run(trace, &others, settings);
     Ok(())
 }
 
@@ -190,7 +194,11 @@ fn take_over(
     settings: &mut Settings,
 ) -> Result<(), Error> {
     let trace = &file.trace;
-    if !trace.replay.as_ref().is_some_and(|it| it.can_take_over) {
+    if !trace
+        .replay
+        .as_ref()
+        .is_some_and(|replay| replay.can_take_over)
+    {
         return Err(Error::Usage(
             "--from: you can't take over a run of async code, or a replay that follows only some of the nodes. You can still turn off a fault with --without"
                 .into(),
@@ -203,7 +211,7 @@ fn take_over(
             run.length()
         )));
     };
-    pin(trace, &trace.kept, settings);
+    pin_run(trace, &trace.kept, settings);
     settings.takeover = [&[events], choices].concat();
     Ok(())
 }

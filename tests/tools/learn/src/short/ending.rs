@@ -9,7 +9,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::progress::Progress;
 
 /// For each lab, which functions of its steps the shop calls. `tests/proofs/browser/ending.mjs` compares this with a run.
-const FUNCTIONS: [(&str, &str); 6] = [
+const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
     (
         "raft",
         "Your `is_up_to_date`, `on_request_vote` and `on_vote` elect the leader. Your `store` and `advance_commit` replicate \
@@ -37,7 +37,7 @@ const FUNCTIONS: [(&str, &str); 6] = [
 /// Says which of the learner's servers the shop won't use, and how to change that. The learner needs this before the long build.
 pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     let mut lines = String::new();
-    for (name, _) in FUNCTIONS {
+    for (name, _) in FUNCTIONS_BY_LAB {
         let mut steps = Vec::from_iter((1..).zip(short::path(workbook)));
         steps.retain(|(_, (lab, stage))| lab.name == name && !progress.is_green(name, stage));
         lines += &match steps[..] {
@@ -66,36 +66,36 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
 /// The options of the shop's program. A lab's server is the learner's if all steps of the lab are green.
 pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     let steps = short::path(workbook);
-    let (mut words, mut functions) = (Vec::new(), String::new());
-    for (name, calls) in FUNCTIONS {
-        let open_step = steps
+    let (mut arguments, mut functions) = (Vec::new(), String::new());
+    for (name, calls) in FUNCTIONS_BY_LAB {
+        let failing_step = steps
             .iter()
             .position(|(lab, stage)| lab.name == name && !progress.is_green(name, stage));
-        let text = match open_step {
-            Some(at) => format!("Using our server, because step {} doesn't pass.", at + 1),
+        let text = match failing_step {
+            Some(index) => format!("Using our server, because step {} doesn't pass.", index + 1),
             None => {
-                words.extend(["--mine".into(), name.into()]);
+                arguments.extend(["--mine".into(), name.into()]);
                 format!("Using your server. {calls}")
             }
         };
         functions += &format!("{name}: {text}\n");
     }
-    let to_do = paint(
+    let instructions = paint(
         Color::Bold,
         "Open the page, start a flash sale, and kill the leader while the seats are selling.",
     );
     let list = wrap::indented("- ", &functions);
-    let greeting = format!("\nOur ticket shop is open.\n\n{list}\n{to_do}");
+    let greeting = format!("\nOur ticket shop is open.\n\n{list}\n{instructions}");
     let is_finished = steps
         .iter()
         .all(|(lab, stage)| progress.is_done(&lab.name, stage));
-    words.extend(["--greeting".into(), fit(&greeting)]);
-    words.extend(["--functions".into(), functions]);
-    words.extend([
+    arguments.extend(["--greeting".into(), fit(&greeting)]);
+    arguments.extend(["--functions".into(), functions]);
+    arguments.extend([
         "--farewell".into(),
         fit(&texts::after_the_shop(is_finished)),
     ]);
-    words
+    arguments
 }
 
 #[cfg(test)]

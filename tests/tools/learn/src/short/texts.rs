@@ -27,9 +27,9 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
             false if current.is_some_and(is_here) => paint(Color::Bold, "current"),
             false => " ".repeat(7),
         };
-        let place = format!("{} {}", lab.name, stage.number());
+        let stage_name = format!("{} {}", lab.name, stage.number());
         let (title, tasks) = (&stage.title, stage.tasks.join(", "));
-        text += &format!("  {state} {number:>2}  {place:<19} {title:<26} {tasks}\n");
+        text += &format!("  {state} {number:>2}  {stage_name:<19} {title:<26} {tasks}\n");
     }
     text
 }
@@ -49,24 +49,24 @@ pub fn earlier_step(workbook: &Workbook, progress: &Progress, next: &Stage) -> S
 const FINISHED: &str = "You've finished the short course.";
 
 /// What a learner can do when every step is done.
-pub fn ways_onward() -> String {
+pub fn course_finished() -> String {
     let finished = paint(Color::Green, FINISHED);
     let shop = "  shop      Sell tickets with your code, then kill the leader: `cargo lab shop`";
-    format!("  {finished}\n{shop}\n{}", onward())
+    format!("  {finished}\n{shop}\n{}", next_steps())
 }
 
 /// The same after the shop, which a learner can also start before the last step.
 pub fn after_the_shop(is_finished: bool) -> String {
-    let standing = match is_finished {
+    let status = match is_finished {
         true => paint(Color::Green, FINISHED),
         false => {
             "You haven't finished the short course yet. Run `cargo lab` to see your task.".into()
         }
     };
-    format!("  {standing}\n{}", onward())
+    format!("  {status}\n{}", next_steps())
 }
 
-fn onward() -> String {
+fn next_steps() -> String {
     format!(
         "  next      Design another system: `cargo lab goto vouchers`
             Write tests that find the bugs in our code: `cargo lab goto testing`

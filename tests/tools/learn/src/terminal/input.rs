@@ -20,7 +20,7 @@ pub enum Input {
 /// Waits for the next input. Returns `None` if the terminal is gone.
 pub fn read(needs_enter: bool) -> Option<Input> {
     loop {
-        if let Some(input) = meaning(&read_burst(needs_enter)?, needs_enter) {
+        if let Some(input) = interpret(&read_burst(needs_enter)?, needs_enter) {
             return Some(input);
         }
     }
@@ -55,7 +55,7 @@ fn read_available(needs_enter: bool) -> Option<Vec<u8>> {
 }
 
 /// Returns `None` for keys that we have no use for, such as the arrows.
-fn meaning(burst: &str, needs_enter: bool) -> Option<Input> {
+fn interpret(burst: &str, needs_enter: bool) -> Option<Input> {
     // Ctrl-C has to work even if the end of a paste never arrives.
     if burst.contains(char::from(CTRL_C)) {
         return Some(Input::Key(CTRL_C));
@@ -80,8 +80,8 @@ fn without_escape_sequences(burst: &str) -> Vec<char> {
     while let Some(character) = rest.next() {
         if character != '\x1b' {
             typed.push(character);
-        } else if matches!(rest.find(|it| *it != '\x1b'), Some('[' | 'O')) {
-            let _last = rest.find(|it| it.is_ascii_alphabetic() || *it == '~');
+        } else if matches!(rest.find(|c| *c != '\x1b'), Some('[' | 'O')) {
+            let _ = rest.find(|c| c.is_ascii_alphabetic() || *c == '~');
         }
     }
     typed
@@ -89,15 +89,15 @@ fn without_escape_sequences(burst: &str) -> Vec<char> {
 
 #[cfg(test)]
 mod tests {
-    use super::{CTRL_C, Input, meaning};
+    use super::{CTRL_C, Input, interpret};
 
     #[test]
     fn a_key_only_counts_if_it_comes_alone_and_was_not_pasted() {
-        assert_eq!(meaning("n", false), Some(Input::Key(b'n')));
+        assert_eq!(interpret("n", false), Some(Input::Key(b'n')));
         for text in ["nn", "n\n", "git push\n", "\x1b[200~n\x1b[201~"] {
-            assert_eq!(meaning(text, false), Some(Input::Text), "{text:?}");
+            assert_eq!(interpret(text, false), Some(Input::Text), "{text:?}");
         }
-        let interrupted = meaning("\x1b[200~no end\x03", false);
+        let interrupted = interpret("\x1b[200~no end\x03", false);
         assert_eq!(interrupted, Some(Input::Key(CTRL_C)));
     }
 
@@ -105,16 +105,16 @@ mod tests {
     fn a_held_arrow_key_is_neither_text_nor_in_the_way_of_the_next_key() {
         for special in ["\x1b[A", "\x1bOB", "\x1b[1;5C", "\x1b[5~", "\x1bn"] {
             let held = special.repeat(30);
-            assert_eq!(meaning(&held, false), None, "{special:?}");
-            assert_eq!(meaning(&(held + "l"), false), Some(Input::Key(b'l')));
+            assert_eq!(interpret(&held, false), None, "{special:?}");
+            assert_eq!(interpret(&(held + "l"), false), Some(Input::Key(b'l')));
         }
     }
 
     #[test]
     fn where_keys_need_enter_it_belongs_to_the_key_before_it() {
-        assert_eq!(meaning("r\r\n", true), Some(Input::Key(b'r')));
-        assert_eq!(meaning("n\n", true), Some(Input::Key(b'n')));
-        assert_eq!(meaning("\r\n", true), Some(Input::Key(b'\r')));
-        assert_eq!(meaning("hh\r\n", true), Some(Input::Text));
+        assert_eq!(interpret("r\r\n", true), Some(Input::Key(b'r')));
+        assert_eq!(interpret("n\n", true), Some(Input::Key(b'n')));
+        assert_eq!(interpret("\r\n", true), Some(Input::Key(b'\r')));
+        assert_eq!(interpret("hh\r\n", true), Some(Input::Text));
     }
 }

@@ -4,15 +4,17 @@ use lab::{style, wrap};
 use lab_core::report::readable::cut;
 
 /// At least this many columns are visible from the first mark on.
-const VISIBLE: usize = 20;
+const MIN_VISIBLE_COLUMNS: usize = 20;
 
 pub fn fit(error: &str, width: usize) -> String {
     let plain = style::without_colors(error);
     let first_mark = plain
         .lines()
-        .filter(|line| is_marks(line))
+        .filter(|line| is_marks_line(line))
         .find_map(|line| line.find('^'));
-    let shift = first_mark.map_or(0, |column| (column + VISIBLE).saturating_sub(width));
+    let shift = first_mark.map_or(0, |column| {
+        (column + MIN_VISIBLE_COLUMNS).saturating_sub(width)
+    });
     let mut fitted = String::new();
     for (colored, plain) in error.trim_end().lines().zip(plain.lines()) {
         fitted += &match split_gutter(plain) {
@@ -27,7 +29,7 @@ pub fn fit(error: &str, width: usize) -> String {
 
 /// Moves code or marks `shift` columns to the left. The label behind the marks gets a line of its own.
 fn fit_quoted_line(gutter: &str, text: &str, shift: usize, width: usize) -> String {
-    let is_label = |letter: char| is_marks(gutter) && !" ^-+~_|/".contains(letter);
+    let is_label = |c: char| is_marks_line(gutter) && !" ^-+~_|/".contains(c);
     let (quoted, label) = text.split_at(text.find(is_label).unwrap_or(text.len()));
     let shifted: String = quoted.chars().skip(shift).collect();
     let line = cut(format!("{gutter}{shifted}").trim_end(), width);
@@ -37,13 +39,13 @@ fn fit_quoted_line(gutter: &str, text: &str, shift: usize, width: usize) -> Stri
     }
 }
 
-fn is_marks(line: &str) -> bool {
+fn is_marks_line(line: &str) -> bool {
     line.trim_start().starts_with('|')
 }
 
 /// Splits a line behind `47 | `, or behind the same without a number.
 fn split_gutter(line: &str) -> Option<(&str, &str)> {
-    let rest = line.trim_start_matches(|it: char| it == ' ' || it.is_ascii_digit());
+    let rest = line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit());
     let text = rest.strip_prefix("| ")?;
     Some(line.split_at(line.len() - text.len()))
 }

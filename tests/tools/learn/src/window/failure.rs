@@ -2,7 +2,7 @@
 
 use super::header;
 use super::layout::{Layout, Part};
-use super::outcome::{ROWS_BELOW, add_printed, command_for_all_tests, indented};
+use super::outcome::{FOOTER_ROWS, add_printed, command_for_all_tests, indented};
 use lab::style::{self, Color, paint};
 use lab::wrap;
 use lab_core::report::{costs, screen};
@@ -15,20 +15,20 @@ const COLUMNS: usize = 80;
 const ROWS: usize = 24;
 
 pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
-    let word = paint(Color::Red, test.word());
-    layout.add_prose(Part::Top, &format!("  {word} {}\n", test.shown()));
+    let status = paint(Color::Red, test.word());
+    layout.add_prose(Part::Top, &format!("  {status} {}\n", test.shown()));
     let verdict = screen::verdict(test);
     // Without an explanation, the other lines are a panic's text or a list of faults.
-    let is_drawn = test.verdict == Verdict::Failed && test.explanation.is_some();
-    let parts = verdict.split_once('\n').filter(|_| is_drawn);
+    let has_drawing = test.verdict == Verdict::Failed && test.explanation.is_some();
+    let parts = verdict.split_once('\n').filter(|_| has_drawing);
     let (sentence, drawing) = parts.unwrap_or((&verdict, ""));
     layout.add_prose(Part::Verdict, &indented(sentence));
     layout.add_prose(Part::Drawing, &indented(drawing));
-    if let Some(place) = &test.location
+    if let Some(location) = &test.location
         && test.verdict == Verdict::Panicked
-        && !test.message.contains(place)
+        && !test.message.contains(location)
     {
-        layout.add_prose(Part::Verdict, &format!("    at {place}\n"));
+        layout.add_prose(Part::Verdict, &format!("    at {location}\n"));
     }
     layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
     if let Some(explanation) = &test.explanation {
@@ -61,6 +61,10 @@ pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &Tes
     layout.add_header(&format!("{}\n  book\n{stage_line}", header::NAME));
     layout.add_prose(Part::Top, &screen::heading(&lab.name, result));
     add_failure(&mut layout, lab, stage, test);
-    let text = format!("{}\n  {}\n", layout.render(ROWS - ROWS_BELOW), header::KEYS);
+    let text = format!(
+        "{}\n  {}\n",
+        layout.render(ROWS - FOOTER_ROWS),
+        header::KEYS
+    );
     style::without_colors(&text)
 }

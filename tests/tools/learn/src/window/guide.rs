@@ -17,10 +17,10 @@ use lab_core::workbook::progress::Progress;
 use lab_core::workbook::standing;
 
 /// A task's prose is hard to read in longer lines.
-const WIDEST: usize = 100;
+const MAX_TASK_COLUMNS: usize = 100;
 
 /// The rows around a task while the tests are built: the header above, and the progress below.
-const ROWS_AROUND: usize = 9;
+const ROWS_AROUND_TASK: usize = 9;
 
 impl Window<'_> {
     fn chapter(&self) -> Chapter {
@@ -35,14 +35,16 @@ impl Window<'_> {
     /// A task as the chapter has it.
     fn task(&self, number: &str) -> Option<Task> {
         let mut task = self.chapter().task(number)?;
-        self.add_given(&mut task);
+        self.add_provided_code(&mut task);
         Some(task)
     }
 
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
-        let reached = standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
+        let stage_progress =
+            standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
         let fails = |test: &Test| {
-            reached.tests.get(&test.name) != Some(&true) || reached.red.contains(&test.name)
+            stage_progress.tests.get(&test.name) != Some(&true)
+                || stage_progress.red.contains(&test.name)
         };
         let sources = learner_sources::texts(&self.workbook.lab_folder(&self.lab.name));
         let Some(open) = first_open(self.stage, &sources, fails) else {
@@ -72,7 +74,7 @@ impl Window<'_> {
 
     /// Whether a newcomer may start at this stage. They have no book yet, so the window shows
     /// whole tasks.
-    pub(super) fn is_way_in(&self) -> bool {
+    pub(super) fn is_entry_stage(&self) -> bool {
         self.is_first_stage() || (self.lab.name == standing::SHOP && self.stage.number() == 1)
     }
 
@@ -88,11 +90,11 @@ impl Window<'_> {
         }
         let title = paint(Color::Bold, &task.title);
         let rows = match self.keys {
-            Some(_) => terminal::height().saturating_sub(ROWS_AROUND),
+            Some(_) => terminal::height().saturating_sub(ROWS_AROUND_TASK),
             None => usize::MAX,
         };
-        match self.is_way_in() || short::step(self.workbook, self.lab, self.stage).is_some() {
-            true => style::put(&task.shown_for(task_width(), rows)),
+        match self.is_entry_stage() || short::step(self.workbook, self.lab, self.stage).is_some() {
+            true => style::put(&task.render_within(task_width(), rows)),
             false => say(&format!("\n  {title}\n")),
         }
         say(&self.outlook(&task));
@@ -117,7 +119,7 @@ impl Window<'_> {
     }
 
     /// What the finished stage has achieved.
-    pub(super) fn achievement(&self) -> String {
+    pub(super) fn recap(&self) -> String {
         let (lab, stage) = (self.lab, self.stage);
         let done = format!("{} {} is done", lab.name, stage.number());
         let mut text = format!("\n  {}: {}\n", paint(Color::Green, &done), stage.title);
@@ -142,12 +144,13 @@ impl Window<'_> {
         }
         let mut text = String::new();
         // A stage is done without the learner's own tests, but not all of its points are earned.
-        let own = learner_tests::names(self.workbook, lab, stage);
-        let open = progress.open_own_points(&lab.name, stage, &own);
-        if open > Points::default() {
+        let own_tests = learner_tests::names(self.workbook, lab, stage);
+        let remaining = progress.open_own_points(&lab.name, stage, &own_tests);
+        if remaining > Points::default() {
             let command = format!("`cargo lab test {} --mine`", lab.name);
-            text +=
-                &format!("  points you can still earn with your own tests: {open} ({command})\n");
+            text += &format!(
+                "  points you can still earn with your own tests: {remaining} ({command})\n"
+            );
         }
         text += "\n";
         text += &self.offers(&progress);
@@ -158,7 +161,7 @@ impl Window<'_> {
         if let Some((lab, stage)) = standing::following(self.workbook, &progress, lab, stage) {
             text += &self.next_line(lab, stage);
             if lab.name != self.lab.name {
-                text.extend(self.stage_put_off(&progress));
+                text.extend(self.postponed_stage_line(&progress));
             }
         }
         Ok(text)
@@ -175,7 +178,7 @@ impl Window<'_> {
     }
 
     /// Says why `next` passes over the following stage of this lab.
-    fn stage_put_off(&self, progress: &Progress) -> Option<String> {
+    fn postponed_stage_line(&self, progress: &Progress) -> Option<String> {
         let (name, number) = (&self.lab.name, self.stage.number() + 1);
         let stage = self.lab.stage(number)?;
         let later = stage.before.as_ref()?;
@@ -237,12 +240,12 @@ fn first_open<'s>(
 }
 
 fn put_task(task: &Task) {
-    style::put(&task.shown(task_width()));
+    style::put(&task.render(task_width()));
 }
 
 /// The whole task, if it fits in `rows` rows.
 pub(super) fn task_within(task: &Task, rows: usize) -> Option<String> {
-    Some(task.shown_for(task_width(), rows)).filter(|text| text.lines().count() <= rows)
+    Some(task.render_within(task_width(), rows)).filter(|text| text.lines().count() <= rows)
 }
 
 /// What the screen shows of a task that doesn't fit.
@@ -252,7 +255,7 @@ pub(super) fn task_heading(task: &Task) -> String {
 }
 
 fn task_width() -> usize {
-    readable::width().min(WIDEST)
+    readable::width().min(MAX_TASK_COLUMNS)
 }
 
 #[cfg(test)]
@@ -273,7 +276,7 @@ mod tests {
                 assert_eq!(open, Some(&stage.tasks[0]), "{page}");
                 let chapter = Chapter::read(&root, &standing::pages(lab, stage));
                 assert!(
-                    stage.tasks.iter().all(|it| chapter.task(it).is_some()),
+                    stage.tasks.iter().all(|task| chapter.task(task).is_some()),
                     "{page}"
                 );
             }

@@ -16,36 +16,36 @@ pub(super) const NAME: &str = "Distributed systems patterns";
 pub(super) const KEYS: &str = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
 
 impl Window<'_> {
-    pub(super) fn book_changed(&mut self, state: State) -> Result<(), Error> {
-        let is_news = !matches!(state, State::Compiling);
+    pub(super) fn on_book_state(&mut self, state: State) -> Result<(), Error> {
+        let changes_book_line = !matches!(state, State::Compiling);
         self.book = Some(state);
         self.open_book(false);
-        if let Some(outcome) = self.outcome_on_screen.take_if(|_| is_news) {
+        if let Some(outcome) = self.outcome_on_screen.take_if(|_| changes_book_line) {
             // One more line would push the header off a full screen.
             self.draw_outcome(&outcome)?;
             self.outcome_on_screen = Some(outcome);
-        } else if is_news {
+        } else if changes_book_line {
             self.show_book_line();
         }
-        if self.awaits_picture && self.running.is_none() {
-            self.open_picture();
+        if self.awaits_diagram && self.running.is_none() {
+            self.open_diagram();
         }
         Ok(())
     }
 
     /// Opens the stage's page, or the waiting page. Without a browser, the user can copy the address.
-    pub(super) fn open_book(&mut self, asked: bool) {
+    pub(super) fn open_book(&mut self, is_requested: bool) {
         let address = match &self.book {
             Some(State::Serving(address)) => Some(format!("{address}{}", self.page())),
             Some(State::Failed(_)) => None,
             _ => self.waiting_address().cloned(),
         };
         if let Some(address) = address
-            && (asked || (self.may_open && !self.opened))
+            && (is_requested || (self.may_open && !self.has_opened_book))
         {
-            self.opened = browser::open(&address);
+            self.has_opened_book = browser::open(&address);
         }
-        if asked {
+        if is_requested {
             self.show_book_line();
         }
     }
@@ -73,10 +73,14 @@ impl Window<'_> {
     fn book_line(&self) -> String {
         match &self.book {
             Some(State::Serving(address)) => {
-                let beside = if self.opened { "   (opened)" } else { "" };
-                format!("{address}{}{beside}", self.page())
+                let suffix = if self.has_opened_book {
+                    "   (opened)"
+                } else {
+                    ""
+                };
+                format!("{address}{}{suffix}", self.page())
             }
-            Some(State::Failed(why)) => why.clone(),
+            Some(State::Failed(reason)) => reason.clone(),
             _ if !self.workbook.steps.is_empty() => {
                 "building; for now, press i to read your task".into()
             }
@@ -107,7 +111,7 @@ impl Window<'_> {
         Ok(())
     }
 
-    pub(super) fn show_place(&mut self) -> Result<(), Error> {
+    pub(super) fn show_header(&mut self) -> Result<(), Error> {
         let (header, page) = (self.new_screen()?, standing::page(self.lab, self.stage));
         say(&match &self.workbook.hunt {
             Some(hunt) => header + &texts::instructions(hunt),
@@ -125,9 +129,9 @@ impl Window<'_> {
         let mut text = String::new();
         if self.keys.is_some() {
             // From the top, so that the verdicts are always in the same place.
-            style::put(&terminal::clean_screen());
+            style::put(&terminal::clear_screen());
             // Said before, and out of sight by now.
-            for note in notes::said() {
+            for note in notes::printed() {
                 text.push_str(&format!("{} {note}\n", paint(Color::Yellow, "note:")));
             }
         }
@@ -155,8 +159,8 @@ impl Window<'_> {
 
 /// Only the first of the stage's files has its whole path: `labs/rpc/src/client.rs, server.rs`.
 pub(super) fn stage_line(lab: &Lab, stage: &Stage) -> String {
-    let folder = format!(", labs/{}/src/", lab.name);
-    let files = standing::files(lab, stage).replace(&folder, ", ");
+    let prefix = format!(", labs/{}/src/", lab.name);
+    let files = standing::files(lab, stage).replace(&prefix, ", ");
     let (name, number, title) = (&lab.name, stage.number(), &stage.title);
     format!("  stage     {name} {number}: {title} · {files}\n")
 }

@@ -47,7 +47,7 @@ const BOOK_LABEL: &str = "  book";
 const ALL: usize = usize::MAX;
 
 /// While there is room, each entry lets one part grow to a number of rows.
-const URGENCY: [(Part, usize); 29] = [
+const PRIORITIES: [(Part, usize); 29] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
     (Part::Top, ALL),
@@ -158,22 +158,22 @@ impl Layout {
     /// The screen in at most `room` rows. A part that is cut says so.
     pub fn render(&self, mut room: usize) -> String {
         let mut shares = BTreeMap::new();
-        for (part, most) in URGENCY {
-            let wanted = self.rows(part).min(most);
+        for (part, max_rows) in PRIORITIES {
+            let wanted = self.rows(part).min(max_rows);
             let share = shares.entry(part).or_insert(0);
-            let more = room.min(wanted - *share);
-            *share += more;
-            room -= more;
+            let granted = room.min(wanted - *share);
+            *share += granted;
+            room -= granted;
         }
         self.parts
             .iter()
-            .flat_map(|(part, rows)| shortened(*part, rows, shares[part]))
+            .flat_map(|(part, rows)| truncate(*part, rows, shares[part]))
             .map(|row| row + "\n")
             .collect()
     }
 }
 
-fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
+fn truncate(part: Part, rows: &[String], share: usize) -> Vec<String> {
     if share == rows.len() || matches!(part, Part::Files | Part::Advice) {
         return rows[..share].to_vec();
     }
@@ -187,10 +187,10 @@ fn shortened(part: Part, rows: &[String], share: usize) -> Vec<String> {
         kept -= 1;
     }
     let left_out = rows.len() - kept;
-    let mark = [format!("    … {}", style::count(left_out, "more line"))];
+    let ellipsis = [format!("    … {}", style::count(left_out, "more line"))];
     match part {
-        Part::Printed => [&mark, &rows[left_out..]].concat(),
-        _ => [&rows[..kept], &mark].concat(),
+        Part::Printed => [&ellipsis, &rows[left_out..]].concat(),
+        _ => [&rows[..kept], &ellipsis].concat(),
     }
 }
 

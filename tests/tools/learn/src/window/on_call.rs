@@ -13,16 +13,16 @@ pub(super) const KEYS: &str = "p picture  r replay  i info  h hint  b book  l li
 
 impl Window<'_> {
     /// The keys `h`, `i`, `l` and `n`.
-    pub(super) fn key_in_hunt(&mut self, hunt: &Hunt, key: u8) -> Result<(), Error> {
+    pub(super) fn on_key_in_hunt(&mut self, hunt: &Hunt, key: u8) -> Result<(), Error> {
         let root = &self.workbook.root;
         say("\n");
         match key {
             b'h' => self.offer_hint_in_hunt(hunt)?,
-            b'i' if hunt.is_solved(root) => say(&texts::whole_story(self.workbook, hunt)),
+            b'i' if hunt.is_solved(root) => say(&texts::story_with_sources(self.workbook, hunt)),
             b'i' => say(&(texts::report(hunt) + &texts::instructions(hunt))),
             _ => {
-                let whole = Workbook::at(root.clone())?;
-                overview::print(&whole, &whole.labs)?;
+                let full_workbook = Workbook::at(root.clone())?;
+                overview::print(&full_workbook, &full_workbook.labs)?;
             }
         }
         Ok(())
@@ -30,8 +30,8 @@ impl Window<'_> {
 
     /// A new hint needs a yes, because it gives away a part of the hunt.
     fn offer_hint_in_hunt(&mut self, hunt: &Hunt) -> Result<(), Error> {
-        let reached = standing::load(self.workbook)?.stage(&hunt.name, hunt.bug.stage);
-        let level = usize::from(reached.hints_used) + 1;
+        let progress = standing::load(self.workbook)?.stage(&hunt.name, hunt.bug.stage);
+        let level = usize::from(progress.hints_used) + 1;
         if level > hunt.hints.len() {
             return self.show_hint_in_hunt();
         }

@@ -17,10 +17,10 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::slice;
 
 /// The keys with the empty line above them, and the cursor's line.
-pub(super) const ROWS_BELOW: usize = 3;
+pub(super) const FOOTER_ROWS: usize = 3;
 
 /// The most passed tests that stand above the to-dos, so that a long list does not hide the first green one.
-const GREEN_ROWS: usize = 2;
+const MAX_PASSED_ON_TOP: usize = 2;
 
 /// What a run of the window's stage has found.
 pub(super) struct Outcome {
@@ -34,7 +34,7 @@ impl Outcome {
         regressions::most_telling(slice::from_ref(&self.result)).map(|(_, test)| test)
     }
 
-    fn is_all_to_do(&self) -> bool {
+    fn is_all_todo(&self) -> bool {
         self.result.all().all(|test| test.verdict == Verdict::Todo)
     }
 
@@ -53,8 +53,8 @@ impl Window<'_> {
         say(&self.hints(outcome));
         if outcome.result.is_green() {
             say(&match &self.workbook.hunt {
-                Some(hunt) => texts::solved() + &texts::whole_story(self.workbook, hunt),
-                None => self.achievement() + &self.next_steps()?,
+                Some(hunt) => texts::solved() + &texts::story_with_sources(self.workbook, hunt),
+                None => self.recap() + &self.next_steps()?,
             });
         } else if outcome.is_built() {
             self.show_open_task()?;
@@ -64,7 +64,7 @@ impl Window<'_> {
 
     /// Fills the terminal. What the compiler has printed moves up into the terminal's history.
     pub(super) fn draw_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
-        let room = terminal::height().saturating_sub(ROWS_BELOW);
+        let room = terminal::height().saturating_sub(FOOTER_ROWS);
         let mut layout = Layout::new(readable::width());
         layout.add_header(&self.new_screen()?);
         match &self.workbook.hunt {
@@ -93,7 +93,7 @@ impl Window<'_> {
             add_compile_error(layout, outcome);
         } else if outcome.result.is_green() {
             add_tests(layout, &outcome.result);
-            layout.add_prose(Part::Verdict, &self.achievement());
+            layout.add_prose(Part::Verdict, &self.recap());
             layout.add_prose(Part::Next, &self.next_steps()?);
         } else {
             match outcome.failure() {
@@ -117,7 +117,7 @@ impl Window<'_> {
 
     fn summary(&self, Outcome { result, built }: &Outcome) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
-        let earlier = test_command::earlier_stage(
+        let earlier = test_command::earlier_stage_advice(
             self.workbook,
             self.lab,
             slice::from_ref(result),
@@ -142,13 +142,14 @@ impl Window<'_> {
             return Ok(());
         };
         layout.add_prose(Part::Outlook, &self.outlook(&task));
-        let whole = |other_rows| {
-            guide::task_within(&task, room.saturating_sub(other_rows)).filter(|_| self.is_way_in())
+        let full_task = |other_rows| {
+            guide::task_within(&task, room.saturating_sub(other_rows))
+                .filter(|_| self.is_entry_stage())
         };
-        let mut text = whole(layout.height());
+        let mut text = full_task(layout.height());
         // A list of nothing but to-dos says little more than the summary, so it makes room.
-        if text.is_none() && outcome.is_all_to_do() {
-            text = whole(layout.height() - layout.rows(Part::Tests));
+        if text.is_none() && outcome.is_all_todo() {
+            text = full_task(layout.height() - layout.rows(Part::Tests));
             if text.is_some() {
                 layout.remove(Part::Tests);
             }
@@ -166,7 +167,7 @@ pub(super) fn command_for_all_tests(lab: &Lab, stage: &Stage) -> String {
 
 /// Shows the first error, because later errors often follow from it.
 fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
-    let not_built = result.all().find(|it| it.verdict == Verdict::NotBuilt);
+    let not_built = result.all().find(|test| test.verdict == Verdict::NotBuilt);
     let reason = not_built.map_or("", |test| &test.message);
     let (first_line, advice) = reason.split_once('\n').unwrap_or((reason, ""));
     let Some(error) = built.rendered_error(first_line) else {
@@ -188,10 +189,10 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     let mut listed = test_command::with_short_replays(result);
     listed
         .tests
-        .sort_by_key(|it| (it.verdict == Verdict::Passed, it.costs.is_empty()));
+        .sort_by_key(|test| (test.verdict == Verdict::Passed, test.costs.is_empty()));
     if !result.is_green() {
         let passed = result.count(Verdict::Passed);
-        listed.tests.rotate_right(passed.min(GREEN_ROWS));
+        listed.tests.rotate_right(passed.min(MAX_PASSED_ON_TOP));
     }
     layout.add_prose(Part::Tests, &screen::overview(&listed));
     for test in listed.tests.iter().rev() {

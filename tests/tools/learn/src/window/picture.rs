@@ -11,36 +11,36 @@ use std::sync::atomic::AtomicBool;
 
 impl<'w> Window<'w> {
     /// Draws the failure of the last run. Without a book, prints it.
-    pub(super) fn picture<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
+    pub(super) fn show_diagram<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
     where
         'w: 's,
     {
         if self.running.is_some() {
             say("  the tests are still running; press p when they're done\n");
-        } else if !self.has_picture {
+        } else if !self.has_diagram {
             say("  there's no diagram to show, because no simulated run has failed\n");
         } else {
-            self.awaits_picture = true;
+            self.awaits_diagram = true;
             self.replay(scope, matches!(self.book, Some(State::Serving(_))));
         }
         Ok(())
     }
 
     /// Opens the replay page, if the book is served. Without a browser, the user can copy the address.
-    pub(super) fn open_picture(&mut self) {
+    pub(super) fn open_diagram(&mut self) {
         if let Some(State::Serving(book)) = &self.book {
             let address = format!("{book}replay.html");
-            let beside = match browser::open(&address) {
+            let status = match browser::open(&address) {
                 true => "opened",
                 false => "open it in a browser",
             };
-            say(&format!("  diagram   {address}   ({beside})\n"));
-            self.awaits_picture = false;
+            say(&format!("  diagram   {address}   ({status})\n"));
+            self.awaits_diagram = false;
         }
     }
 
     /// Why `p` has printed the run as text.
-    fn without_book(&self) -> String {
+    fn text_fallback_notice(&self) -> String {
         match (&self.server, &self.book) {
             (Some(_), None | Some(State::Compiling)) => {
                 "The book isn't built yet, so the run is shown above as text. The diagram will open when the book is ready.".into()
@@ -62,15 +62,15 @@ impl<'w> Window<'w> {
         }
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
-        let (send, workbook) = (self.send.clone(), self.workbook);
+        let (sender, workbook) = (self.sender.clone(), self.workbook);
         scope.spawn(move || {
             let result = replay::replay_last(workbook, is_quiet, &cancel);
             // The loop may be over.
-            let _ = send.send(Event::Replayed(result));
+            let _ = sender.send(Event::Replayed(result));
         });
     }
 
-    pub(super) fn replayed<'s>(
+    pub(super) fn on_replayed<'s>(
         &mut self,
         scope: Scope<'s, '_>,
         result: Result<(), Error>,
@@ -78,17 +78,17 @@ impl<'w> Window<'w> {
     where
         'w: 's,
     {
-        if self.is_overtaken(scope)? {
+        if self.restart_if_pending(scope)? {
             return Ok(());
         }
         if let Err(error) = result {
             say(&format!("  {error}\n"));
-            self.awaits_picture = false;
-        } else if self.awaits_picture {
-            self.open_picture();
+            self.awaits_diagram = false;
+        } else if self.awaits_diagram {
+            self.open_diagram();
         }
-        if self.awaits_picture {
-            say(&format!("\n  {}\n", self.without_book()));
+        if self.awaits_diagram {
+            say(&format!("\n  {}\n", self.text_fallback_notice()));
         }
         self.show_keys();
         Ok(())

@@ -12,7 +12,7 @@ use lab_core::workbook::standing;
 
 const ERASE_ROW: &str = "\r\x1b[K";
 /// The answer is only echoed up to this length, so that the question stays on one row.
-const ECHOED: usize = 3;
+const MAX_ECHOED_CHARS: usize = 3;
 
 /// What happens if the answer is yes.
 #[derive(Clone, Copy)]
@@ -42,7 +42,9 @@ impl<'w> Window<'w> {
     /// Puts the open question on the cursor's row.
     pub(super) fn show_question(&self) {
         if let Some(Question { text, answer, .. }) = &self.question {
-            style::put(&format!("{ERASE_ROW}  {text} [y/N] {answer:.ECHOED$}"));
+            style::put(&format!(
+                "{ERASE_ROW}  {text} [y/N] {answer:.MAX_ECHOED_CHARS$}"
+            ));
         }
     }
 
@@ -54,7 +56,7 @@ impl<'w> Window<'w> {
     }
 
     /// Handles a key, or adds it to the answer if a question is open.
-    pub(super) fn input<'s>(&mut self, scope: Scope<'s, '_>, input: Input) -> Result<(), Error>
+    pub(super) fn on_input<'s>(&mut self, scope: Scope<'s, '_>, input: Input) -> Result<(), Error>
     where
         'w: 's,
     {
@@ -64,7 +66,7 @@ impl<'w> Window<'w> {
             return Ok(());
         };
         let Some(mut question) = self.question.take() else {
-            return self.key(scope, key);
+            return self.on_key(scope, key);
         };
         match key {
             b' '..=b'~' => question.answer.push(key.into()),
@@ -72,8 +74,8 @@ impl<'w> Window<'w> {
             b'\x08' | b'\x7f' => drop(question.answer.pop()),
             _ => {}
         }
-        let has_ended = matches!(key, b'\n' | b'\r');
-        if !has_ended && !self.keys.as_ref().is_some_and(Keys::needs_enter) {
+        let is_enter = matches!(key, b'\n' | b'\r');
+        if !is_enter && !self.keys.as_ref().is_some_and(Keys::needs_enter) {
             self.question = Some(question);
             return Ok(());
         }
@@ -85,7 +87,7 @@ impl<'w> Window<'w> {
         match question.action {
             Action::Hint { level } => self.show_hint(level),
             Action::HintInHunt => self.show_hint_in_hunt(),
-            Action::Next => self.next(scope),
+            Action::Next => self.advance(scope),
             Action::BeginShortCourse => self.begin_short(scope),
         }
     }
@@ -106,7 +108,7 @@ impl<'w> Window<'w> {
 
     fn show_hint(&self, level: u8) -> Result<(), Error> {
         let given = hint::give(self.workbook, self.lab, self.stage, level)?;
-        style::put(&given.shown());
+        style::put(&given.render());
         Ok(())
     }
 
@@ -117,7 +119,7 @@ impl<'w> Window<'w> {
     {
         let (name, number) = (&self.lab.name, self.stage.number());
         if standing::load(self.workbook)?.is_done(name, self.stage) {
-            return self.next(scope);
+            return self.advance(scope);
         }
         let text = format!("You haven't finished {name} {number}. Skip it?");
         self.ask(&text, Action::Next);

@@ -53,22 +53,22 @@ impl<'w> Window<'w> {
                 return Ok(());
             }
         }
-        self.open_again()?;
+        self.reload_workbook()?;
         let (lab, stage) = command::go_to_open_step(self.workbook)?;
-        self.go(scope, lab, stage)
+        self.switch_to(scope, lab, stage)
     }
 
     /// Follows a command that has lent or taken back tasks of these labs. Otherwise lent code would earn points here.
     /// Returns whether there was such a command.
-    pub(super) fn follow_lending(&mut self, labs: &[Lab]) -> Result<bool, Error> {
+    pub(super) fn reload_if_lending_changed(&mut self, labs: &[Lab]) -> Result<bool, Error> {
         let is_stale = |lab: &Lab| short::lent(self.workbook, lab) != lab.lent;
         match self.workbook.hunt.is_none() && labs.iter().any(is_stale) {
-            true => self.open_again().map(|()| true),
+            true => self.reload_workbook().map(|()| true),
             false => Ok(false),
         }
     }
 
-    fn open_again(&mut self) -> Result<(), Error> {
+    fn reload_workbook(&mut self) -> Result<(), Error> {
         // A run that is under way still borrows the old workbook. This happens a few times in a window's life.
         self.workbook = Box::leak(Box::new(short::view(Workbook::open()?)?));
         let progress = standing::load(self.workbook)?;
@@ -79,23 +79,23 @@ impl<'w> Window<'w> {
     }
 
     /// Adds to a step's task which given and lent code it needs.
-    pub(super) fn add_given(&self, task: &mut Task) {
+    pub(super) fn add_provided_code(&self, task: &mut Task) {
         let step = short::step(self.workbook, self.lab, self.stage);
-        if let Some(given) = step.and_then(|(_, step)| step.given.get(&task.number)) {
-            task.add(given);
+        if let Some(provided) = step.and_then(|(_, step)| step.given.get(&task.number)) {
+            task.add(provided);
         }
     }
 
     /// The obvious version of a task. It stands in for the chapter's text, which has the fix.
     pub(super) fn obvious_version(&self, number: &str) -> Option<Task> {
         let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
-        let how = step.obvious.get(number)?;
+        let instructions = step.obvious.get(number)?;
         let text = format!(
-            "### Task {number}: try the obvious version first\n{how}\n\n\
+            "### Task {number}: try the obvious version first\n{instructions}\n\n\
              Leave the doc comment for later, because it describes the finished version. Save, see \
              what the tests say, and then read on in the book."
         );
-        Chapter::of(&text).task(number)
+        Chapter::new(&text).task(number)
     }
 
     /// While a test fails, the task before `open` whose obvious version has to be fixed first.
@@ -119,19 +119,19 @@ impl<'w> Window<'w> {
     pub(super) fn after_step(&self, progress: &Progress) -> String {
         let step = short::step(self.workbook, self.lab, self.stage);
         let mut text = String::new();
-        if let Some(picture) = step.and_then(|(_, step)| step.ending.as_ref()) {
+        if let Some(page) = step.and_then(|(_, step)| step.ending.as_ref()) {
             let book = match &self.book {
                 Some(State::Serving(address)) => address,
                 _ => "the book's page ",
             };
-            text += &format!("  see       Your code at work: {book}{picture}\n");
+            text += &format!("  see       Your code at work: {book}{page}\n");
         }
         match standing::following(self.workbook, progress, self.lab, self.stage) {
             Some((lab, stage)) => {
                 let earlier = texts::earlier_step(self.workbook, progress, stage);
                 text + &self.next_line(lab, stage) + &earlier
             }
-            None => text + &texts::ways_onward(),
+            None => text + &texts::course_finished(),
         }
     }
 }
