@@ -21,6 +21,7 @@ fn main() -> io::Result<()> {
     let packed = Path::new("packed/workbook.tar");
     let root = Path::new("../../..");
     let is_release = env::var_os("PROFILE").is_some_and(|profile| profile == "release");
+
     let workbook = if packed.is_file() {
         println!("cargo::rerun-if-changed={}", packed.display());
         let files = archive::read(&fs::read(packed)?, archive::is_of_workbook);
@@ -37,6 +38,7 @@ fn main() -> io::Result<()> {
     } else {
         Vec::new()
     };
+
     let out_dir = env::var_os("OUT_DIR").unwrap_or_default();
     fs::write(Path::new(&out_dir).join("workbook.tar"), workbook)
 }

@@ -6,6 +6,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
+use std::ops::Range;
 use std::path::Path;
 
 /// Path below the workbook's folder, with `/` → file.
@@ -35,6 +36,7 @@ impl File {
         if !self.is_program {
             return Ok(());
         }
+
         let mut permissions = fs::metadata(path)?.permissions();
         // Who may read it may run it.
         permissions.set_mode(permissions.mode() | (permissions.mode() & 0o444) >> 2);
@@ -119,6 +121,7 @@ pub fn is_of_workbook(path: &str) -> bool {
     if path == LABS_CONFIG || EDITOR_SETTINGS.contains(&path) {
         return true;
     }
+
     let mut rest = path;
     while let Some((dir, name)) = rest.rsplit_once('/') {
         if !is_included(dir, name) {
@@ -145,6 +148,7 @@ pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
         let Ok(metadata) = fs::symlink_metadata(&path) else {
             continue;
         };
+
         if metadata.is_dir() {
             for entry in fs::read_dir(&path).map_err(add_path)? {
                 let entry = entry.map_err(add_path)?.file_name();
@@ -198,6 +202,21 @@ fn is_program(_: &fs::Metadata) -> bool {
 /// The size in which tar counts.
 const BLOCK_LEN: usize = 512;
 
+// The fields of a header. Numbers are written in octal, and text is padded with zero bytes.
+const NAME: Range<usize> = 0..100;
+const MODE: Range<usize> = 100..108;
+const UID: Range<usize> = 108..116;
+const GID: Range<usize> = 116..124;
+const SIZE: Range<usize> = 124..136;
+const MTIME: Range<usize> = 136..148;
+const CHECKSUM: Range<usize> = 148..156;
+const TYPE_FLAG: Range<usize> = 156..157;
+const MAGIC_AND_VERSION: Range<usize> = 257..265;
+const PREFIX: Range<usize> = 345..500;
+
+/// The [`TYPE_FLAG`] of a regular file.
+const REGULAR_FILE: &str = "0";
+
 /// Packs `files`; an error names a path that is too long.
 pub fn write(files: &Files) -> io::Result<Vec<u8>> {
     let mut archive = Vec::new();
@@ -212,37 +231,38 @@ pub fn write(files: &Files) -> io::Result<Vec<u8>> {
 }
 
 fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK_LEN]> {
-    let slashes = path.match_indices('/');
-    let splits = slashes.map(|(at, _)| (&path[..at], &path[at + 1..]));
-    let (dir, name) = std::iter::once(("", path))
+    let splits = path
+        .match_indices('/')
+        .map(|(slash, _)| (&path[..slash], &path[slash + 1..]));
+    let (prefix, name) = std::iter::once(("", path))
         .chain(splits)
-        .find(|(_, name)| name.len() <= 100)
-        .filter(|(dir, _)| dir.len() <= 155)
+        .find(|(_, name)| name.len() <= NAME.len())
+        .filter(|(prefix, _)| prefix.len() <= PREFIX.len())
         .ok_or_else(|| io::Error::other(format!("{path}: the path is too long for the archive")))?;
-    let mut header = [0; BLOCK_LEN];
-    let mut put = |at: usize, text: &str| {
-        header[at..at + text.len()].copy_from_slice(text.as_bytes());
+    let mode = if file.is_program {
+        "0000755"
+    } else {
+        "0000644"
     };
-    put(0, name);
-    put(
-        100,
-        if file.is_program {
-            "0000755"
-        } else {
-            "0000644"
-        },
-    );
-    put(108, "0000000");
-    put(116, "0000000");
-    put(124, &format!("{:011o}", file.bytes.len()));
-    put(136, "00000000000");
-    // The checksum counts its own place as spaces.
-    put(148, "        ");
-    put(156, "0");
-    put(257, "ustar\x0000");
-    put(345, dir);
+
+    let mut header = [0; BLOCK_LEN];
+    let mut put = |field: Range<usize>, text: &str| {
+        header[field.start..][..text.len()].copy_from_slice(text.as_bytes());
+    };
+    put(NAME, name);
+    put(MODE, mode);
+    put(UID, "0000000");
+    put(GID, "0000000");
+    put(SIZE, &format!("{:011o}", file.bytes.len()));
+    put(MTIME, "00000000000");
+    // The checksum is computed as if its own field held spaces.
+    put(CHECKSUM, "        ");
+    put(TYPE_FLAG, REGULAR_FILE);
+    put(MAGIC_AND_VERSION, "ustar\x0000");
+    put(PREFIX, prefix);
+
     let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
-    header[148..155].copy_from_slice(format!("{sum:06o}\0").as_bytes());
+    header[CHECKSUM].copy_from_slice(format!("{sum:06o}\0 ").as_bytes());
     Ok(header)
 }
 
@@ -253,17 +273,18 @@ pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> 
         if header[0] == 0 {
             return Some(files);
         }
-        let size = octal(&header[124..136])?;
+
+        let size = octal(&header[SIZE])?;
         // Folders, and what `git archive` says of the commit, are of no use here.
-        if header[156] == b'0' {
-            let (dir, name) = (text(&header[345..500])?, text(&header[..100])?);
-            let path = match dir {
+        if &header[TYPE_FLAG] == REGULAR_FILE.as_bytes() {
+            let name = text(&header[NAME])?;
+            let path = match text(&header[PREFIX])? {
                 "" => name.to_string(),
-                dir => format!("{dir}/{name}"),
+                prefix => format!("{prefix}/{name}"),
             };
             if wanted(&path) {
                 let bytes = rest.get(..size)?.to_vec();
-                let is_program = octal(&header[100..108])? & 0o100 != 0;
+                let is_program = octal(&header[MODE])? & 0o100 != 0;
                 files.insert(path, File { bytes, is_program });
             }
         }
@@ -300,6 +321,7 @@ mod tests {
             ),
             (long, file(BLOCK_LEN + 1, false)),
         ]);
+
         let archive = write(&files).unwrap();
         assert_eq!(read(&archive, |_| true), Some(files.clone()));
         assert_eq!(
@@ -307,6 +329,7 @@ mod tests {
             None
         );
         assert_eq!(read(&archive[..BLOCK_LEN + 10], |_| true), None);
+
         let too_long = Files::from([("c".repeat(101), file(1, false))]);
         assert!(write(&too_long).is_err());
     }

@@ -19,12 +19,14 @@ pub fn open(url: &str) -> bool {
     if no_display {
         return false;
     }
+
     let mut command = Command::new(opener());
     command
         .arg(url)
         .stdin(Stdio::null())
         .stdout(Stdio::null())
         .stderr(Stdio::null());
+
     // Ctrl-C in the terminal must not reach the browser.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);

@@ -14,6 +14,15 @@ use std::time::Duration;
 /// The profile of all that is built there, and of the runner itself, by the alias in `.cargo/config.toml`.
 pub const PROFILE: &str = "runner";
 
+/// The file that a command locks while it builds.
+const LOCK_FILE: &str = "turn";
+
+/// The file that describes the last command to take the lock.
+const HOLDER_FILE: &str = "builder";
+
+/// The file with the path of the workbook that owns the directory.
+const OWNER_FILE: &str = "workbook";
+
 /// The folder for the workbook at `root`.
 pub fn of(root: &Path) -> PathBuf {
     target_dir(root).join("lab").join(key(root))
@@ -69,21 +78,20 @@ fn target_dir(root: &Path) -> PathBuf {
             .take(3)
             .find(|dir| dir.join(lock).is_file())
     };
+
     let from_our_lock = ancestor_with(LOCK_FILE).and_then(|dir| {
         dir.ancestors()
             .find(|parent| parent.ends_with("lab"))?
             .parent()
     });
     let from_program = from_our_lock.or_else(|| ancestor_with(".cargo-lock")?.parent());
+
     match (from_env, from_program) {
         (Some(from_env), _) if from_env.is_absolute() => from_env,
         (_, Some(from_program)) => from_program.to_path_buf(),
         _ => root.join("target"),
     }
 }
-
-/// The file that a command locks while it builds.
-const LOCK_FILE: &str = "turn";
 
 /// Records which workbook owns the folder, and removes the folders of workbooks that were moved or deleted.
 pub fn begin(dir: &Path, root: &Path) {
@@ -95,11 +103,9 @@ pub fn begin(dir: &Path, root: &Path) {
             let _ = fs::remove_dir_all(other.path());
         }
     }
+
     let _ = fs::write(dir.join(OWNER_FILE), root.display().to_string());
 }
-
-/// The file that names the workbook.
-const OWNER_FILE: &str = "workbook";
 
 /// The lock of a build folder. It is released when it is dropped, or when the process ends.
 pub struct BuildLock {
@@ -124,8 +130,9 @@ pub fn lock(dir: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Error>
             Err(TryLockError::Error(_)) => break None,
         }
     };
+
     // Only a person reads it.
-    let _ = fs::write(dir.join("builder"), describe_this_command());
+    let _ = fs::write(dir.join(HOLDER_FILE), describe_this_command());
     Ok(Some(BuildLock { _lock: lock }))
 }
 
@@ -151,9 +158,10 @@ fn describe_this_command() -> String {
 }
 
 fn holder(dir: &Path) -> String {
-    let name = fs::read_to_string(dir.join("builder")).unwrap_or_default();
-    match name.is_empty() {
-        true => "another `cargo lab`".to_string(),
-        false => name,
+    let name = fs::read_to_string(dir.join(HOLDER_FILE)).unwrap_or_default();
+    if name.is_empty() {
+        "another `cargo lab`".to_string()
+    } else {
+        name
     }
 }

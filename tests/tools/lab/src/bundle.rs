@@ -50,12 +50,16 @@ impl Release {
             .filter_map(solved_lab)
             .filter(is_graded)
             .collect();
+
         for lab in &labs {
             let dir = format!("labs/{lab}/");
             let own_tests = format!("{dir}tests/mine.rs");
-            let starter_tests = files.get(&format!("tests/graded/{lab}/mine.rs"));
-            let starter_tests = starter_tests.or_else(|| files.get(&own_tests)).cloned();
+            let starter_tests = files
+                .get(&format!("tests/graded/{lab}/mine.rs"))
+                .or_else(|| files.get(&own_tests))
+                .cloned();
             let skeleton = derive_skeleton(&files, lab)?;
+
             let is_generated = |relative: &str| GENERATED.contains(&relative);
             files.retain(|path, _| path.strip_prefix(&dir).is_none_or(is_generated));
             files.extend(starter_tests.map(|file| (own_tests, file)));
@@ -83,6 +87,7 @@ fn derive_skeleton(files: &Files, lab: &str) -> Result<Files, Error> {
         if !relative.starts_with("src/") {
             continue;
         }
+
         let mut file: File = file.clone();
         if let Ok(text) = std::str::from_utf8(&file.bytes) {
             let derived =

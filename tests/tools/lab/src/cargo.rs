@@ -31,6 +31,7 @@ pub fn command() -> Command {
             command.env_remove(name);
         }
     }
+
     // A config may ask for a bar, which draws over lines, or for silence.
     command
         .env("CARGO_TERM_PROGRESS_WHEN", "never")
@@ -57,7 +58,9 @@ pub fn with_progress(command: &mut Command) {
 /// Reads cargo's standard error to its end, and calls `on_progress` with each step: `12 of 45: serde, toml`. A build that has nothing
 /// to do has no step. Returns what cargo printed, without the bars.
 pub fn follow(pipe: impl Read, mut on_progress: impl FnMut(&str)) -> String {
-    let (mut log, mut is_compiling) = (String::new(), false);
+    let mut log = String::new();
+    let mut is_compiling = false;
+
     // Cargo ends each bar with a carriage return.
     for chunk in BufReader::new(pipe).split(b'\r').map_while(Result::ok) {
         for line in String::from_utf8_lossy(&chunk).lines() {
@@ -83,7 +86,8 @@ pub fn follow(pipe: impl Read, mut on_progress: impl FnMut(&str)) -> String {
 mod tests {
     #[test]
     fn bars_become_steps_and_the_other_lines_are_the_log() {
-        let printed = "    Building [=>   ] 1/45: fresh\r   Compiling syn v3.0.10\n    Building [==>  ] 12/45: syn, toml     \r      \rerror: no linker\n";
+        let printed = "    Building [=>   ] 1/45: fresh\r   Compiling syn v3.0.10\n    Building \
+            [==>  ] 12/45: syn, toml     \r      \rerror: no linker\n";
         let mut steps = Vec::new();
         let log = super::follow(printed.as_bytes(), |step| steps.push(step.to_string()));
         assert_eq!(steps, ["12 of 45: syn, toml"]);

@@ -31,7 +31,8 @@ impl Chapter {
     /// Joins these pages of the workbook at `root`. A page that can't be read counts as empty.
     pub fn read(root: &Path, pages: &[String]) -> Chapter {
         let read = |page| fs::read_to_string(root.join(page)).unwrap_or_default();
-        Chapter::new(&Vec::from_iter(pages.iter().map(read)).join("\n"))
+        let texts: Vec<String> = pages.iter().map(read).collect();
+        Chapter::new(&texts.join("\n"))
     }
 
     /// The chapter with this Markdown.
@@ -44,6 +45,7 @@ impl Chapter {
         let mut parts = self.0.split(FULL_ONLY);
         let mut text = parts.next().unwrap_or_default().to_string();
         text.extend(parts.filter_map(|part| Some(part.split_once("</span>")?.1)));
+
         let mut is_checkpoint = false;
         let lines = text.split_inclusive('\n').filter(|line| {
             is_checkpoint &= line.starts_with('>');
@@ -87,6 +89,7 @@ impl Chapter {
             .by_ref()
             .filter(|(offset, _)| fence_at(*offset).is_none());
         let title = prose.find_map(|(_, line)| heading(line).filter(|text| is_wanted(text)))?;
+
         let mut blocks = Vec::new();
         while let Some((offset, line)) = lines.next() {
             let text = line.trim().trim_start_matches(FULL_ONLY);
@@ -116,6 +119,7 @@ impl Chapter {
                 add_prose(&mut blocks, indent, text.trim_start_matches("> "));
             }
         }
+
         for block in &mut blocks {
             if let Block::Prose(text) = block {
                 *text = without_markup(text);
@@ -150,9 +154,10 @@ impl Task {
     /// longer than `rows`.
     pub fn render_within(&self, width: usize, rows: usize) -> String {
         let text = self.render(width);
-        match text.lines().count() <= rows {
-            true => text,
-            false => text.replace("\n\n", "\n"),
+        if text.lines().count() <= rows {
+            text
+        } else {
+            text.replace("\n\n", "\n")
         }
     }
 }
@@ -168,8 +173,11 @@ fn heading(line: &str) -> Option<&str> {
 fn describe_types(arguments: &str) -> String {
     let (file, names) = arguments.split_once(' ').unwrap_or_default();
     let file = learners_file(file);
-    let names = names.trim_end_matches('}').split(' ');
-    let names = Vec::from_iter(names.filter_map(|name| name.split(':').next()));
+    let names: Vec<&str> = names
+        .trim_end_matches('}')
+        .split(' ')
+        .filter_map(|name| name.split(':').next())
+        .collect();
     format!("Provided in {file}: {}", names.join(", "))
 }
 
@@ -203,6 +211,7 @@ pub fn without_markup(text: &str) -> String {
         let text: String = [first].into_iter().chain(later).collect();
         text.replace(['*', '['], "")
     };
+
     let parts: Vec<String> = html::strip(text)
         .split('`')
         .enumerate()
@@ -276,8 +285,8 @@ mod tests {
         Yours.<!-- design --> Press <KBD class=\"k\">i</KBD><!-- a > `b`\r\nc --> if 1 < 2 > 0:\n\
         `Vec<u8>`, <https://a.org>.\n<!--\nA note.\n-->\n| a<!-- b --> |\n~~~\n## <b>\n~~~\n";
         let shown = Chapter(text.into()).task("1.1").unwrap().render(80);
-        let expected = "\n  Task 1.1: add\n  Yours. Press i if 1 < 2 > 0: `Vec<u8>`, <https://a.org>.\n      \
-        | a |\n      ## <b>\n";
+        let expected = "\n  Task 1.1: add\n  Yours. Press i if 1 < 2 > 0: `Vec<u8>`, \
+            <https://a.org>.\n      | a |\n      ## <b>\n";
         assert_eq!(without_colors(&shown), expected);
     }
 

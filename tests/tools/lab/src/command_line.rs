@@ -34,7 +34,8 @@ impl CommandLine {
     /// Options may stand anywhere, as `--name value` or `--name=value`. This also applies `--plain`.
     pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<CommandLine, Error> {
         let mut arguments = without_comment(arguments);
-        let (mut words, mut options) = (Vec::new(), Vec::new());
+        let mut words = Vec::new();
+        let mut options = Vec::new();
         let mut options_ended = false;
         while let Some(argument) = arguments.next() {
             let word = utf8(&argument)?;
@@ -49,6 +50,7 @@ impl CommandLine {
                 }
             }
         }
+
         let name = if words.is_empty() {
             String::new()
         } else {
@@ -60,6 +62,7 @@ impl CommandLine {
                 suggestion(&name, COMMANDS.iter().map(|command| command.name))
             ))
         })?;
+
         let rest = arguments.collect();
         let line = CommandLine {
             command,
@@ -126,6 +129,7 @@ impl CommandLine {
             "the help of `{}` lacks --{name}",
             self.command.name
         );
+
         let mut value = None;
         for option in self.options.iter().filter(|option| option.name == name) {
             option.was_read.set(true);
@@ -200,6 +204,7 @@ fn parse_option(
         };
         return word.chars().skip(1).map(short).collect();
     };
+
     let (name, inline_value) = match long.split_once('=') {
         Some((name, value)) => (name, Some(OsString::from(value))),
         None => (long, None),
@@ -213,6 +218,7 @@ fn parse_option(
         let similar = suggestion(name, known.map(|(other, _)| format!("--{other}")));
         return Err(Error::Usage(format!("{unknown}{similar}")));
     }
+
     let takes_value = WITH_VALUE.iter().any(|(other, _)| *other == name);
     let value = match inline_value {
         Some(_) if !takes_value => {
@@ -225,6 +231,7 @@ fn parse_option(
             .ok_or_else(|| usage_error(&format!("--{name} needs a value")))?,
         None => OsString::new(),
     };
+
     let text = value.to_string_lossy();
     match name {
         "port" if text.parse::<u16>().is_err() => Err(usage_error(&format!(

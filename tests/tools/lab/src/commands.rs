@@ -55,6 +55,7 @@ pub const COMMON: [(&str, &str); 3] = [
 ];
 
 type OptionHelp = (&'static str, &'static str);
+
 const PORT: OptionHelp = ("port", "the first port to try for the book (default: 4173)");
 const NO_OPEN: OptionHelp = ("no-open", "print the address without opening a browser");
 const SEEDS: OptionHelp = ("seeds", "run each random test with N seeds");
@@ -70,6 +71,24 @@ const TASK: OptionHelp = (
     "only this task; a bare 2.3 can also mean all of stage 2",
 );
 const STAGES: OptionHelp = ("stages", "only these stages");
+
+const CHECK_DETAILS: &str = "\
+To run a single check:
+  check files                     everything that doesn't need a compiler: skeletons, diffs, \
+                                  points, links
+  check generated                 the manifests and the table of contents match lab.toml
+  check links                     links and included code exist, and all Markdown renders
+  check release                   tests/release.sha256 matches the files
+  check stages [LAB [N…]]         each stage passes without the tasks of later stages
+  check tasks [LAB [N…]]          each task makes the tests pass that the chapter says it will
+  check short [LAB]               each short course step fails at first and with its obvious \
+                                  version, then passes
+  check hunts [LAB [NAME…]]       each hunt fails with its bug, and passes once it's fixed
+  check further [LAB [ID…]]       the tests catch each of the further wrong solutions
+  check foreign [LAB [ID…]]       the tests catch the mistakes in a solution they weren't \
+                                  written for
+  check variants [LAB [NAME…]]    each correct variant passes
+  check mutants [LAB [FILE…]]     the tests catch each mutation from cargo-mutants";
 
 /// In the order of the help.
 pub static COMMANDS: &[Command] = &[
@@ -116,7 +135,8 @@ pub static COMMANDS: &[Command] = &[
         program: Program::Learn,
         summary: "take the short course: all six patterns in 15 hours",
         details: "You write the key functions of each pattern, and we fill in the other tasks.\n\
-                  Our code doesn't earn points. On a new computer, this command also restores your progress.",
+                  Our code doesn't earn points. On a new computer, this command also restores your \
+                  progress.",
         options: &[
             ("leave", "remove the code we filled in, and keep your own"),
             YES,
@@ -151,8 +171,9 @@ pub static COMMANDS: &[Command] = &[
         words: "[LAB STAGE]",
         program: Program::Learn,
         summary: "show the next hint for a stage",
-        details: "Each stage has three hints. They're free, except in a course's handout, where hint 2 costs 10% of the\n\
-                  stage's points and hint 3 brings that to 30%, unless your instructor has set different rules.",
+        details: "Each stage has three hints. They're free, except in a course's handout, where \
+                  hint 2 costs 10% of the\nstage's points and hint 3 brings that to 30%, unless \
+                  your instructor has set different rules.",
         options: &[
             ("yes", "in a course, pay for the hint without asking"),
             ("format", "text or json; json never asks"),
@@ -163,7 +184,8 @@ pub static COMMANDS: &[Command] = &[
         words: "[LAB [TEST]]",
         program: Program::Learn,
         summary: "step through the last failure; --open shows a diagram",
-        details: "TEST is a graded test, one of your own tests, or a run that you saved in the explorer.",
+        details: "TEST is a graded test, one of your own tests, or a run that you saved in the \
+                  explorer.",
         options: &[
             ("open", "show the run as a diagram in your browser"),
             ("whole", "show every step, without collapsing any"),
@@ -212,7 +234,8 @@ pub static COMMANDS: &[Command] = &[
         program: Program::Learn,
         summary: "find the one bug in a copy of our solution",
         details: "Without a hunt, it lists the hunts. Once you've started one, `test`, `watch`,\n\
-                  `replay`, `hint`, `reset`, `diff` and `solution` accept its name in place of a lab.",
+                  `replay`, `hint`, `reset`, `diff` and `solution` accept its name in place of a \
+                  lab.",
         options: &[YES, PORT, NO_OPEN],
     },
     Command {
@@ -228,8 +251,9 @@ pub static COMMANDS: &[Command] = &[
         words: "LAB [STAGE]",
         program: Program::Learn,
         summary: "show our solution; --write copies it into your lab",
-        details: "Stuck on one task? `cargo lab solution lock --task 2.3 --write` copies only that one.\n\
-                  If our task or stage doesn't compile with the rest of your code, your code is restored.",
+        details: "Stuck on one task? `cargo lab solution lock --task 2.3 --write` copies only that \
+                  one.\nIf our task or stage doesn't compile with the rest of your code, your code \
+                  is restored.",
         options: &[
             TASK,
             STAGES,
@@ -279,7 +303,9 @@ pub static COMMANDS: &[Command] = &[
         words: "LAB [CHALLENGE]",
         program: Program::Learn,
         summary: "run a lab with its real system, or your design as real processes",
-        details: "A design is your solution to a challenge or to `shards`. Other labs only take --yes.\n--ours and the options that name a system are for the capstone, which never kills a system that you name.",
+        details: "A design is your solution to a challenge or to `shards`. Other labs only take \
+                  --yes.\n--ours and the options that name a system are for the capstone, which \
+                  never kills a system that you name.",
         options: &[
             ("yes", "download Kafka or build Consul without asking"),
             ("solution", "run our solution instead of your code"),
@@ -309,8 +335,9 @@ pub static COMMANDS: &[Command] = &[
         words: "[--mine LAB…]",
         program: Program::Learn,
         summary: "run the capstone's ticket shop, and open it in your browser",
-        details: "The page lets you sell seats, and kill, pause or restart any process. Ctrl-C stops them all.\nThe shop runs on our servers. In the short \
-                  course, our shop uses your server for each lab whose steps pass.",
+        details: "The page lets you sell seats, and kill, pause or restart any process. Ctrl-C \
+                  stops them all.\nThe shop runs on our servers. In the short course, our shop \
+                  uses your server for each lab whose steps pass.",
         options: &[
             ("solution", "run our shop instead of yours"),
             ("mine", "use your own servers from these finished labs"),
@@ -347,7 +374,8 @@ pub static COMMANDS: &[Command] = &[
         words: "FOLDER",
         program: Program::FrontDoor,
         summary: "create a crate for your own system, with simulation tests",
-        details: "The crate has a path dependency on this workbook's simulator. An installed `lab` copies the simulator into the crate.",
+        details: "The crate has a path dependency on this workbook's simulator. An installed `lab` \
+                  copies the simulator into the crate.",
         options: &[
             ("git", "use the workbook at this git URL instead"),
             (
@@ -361,7 +389,8 @@ pub static COMMANDS: &[Command] = &[
         words: "[FOLDER]",
         program: Program::Update,
         summary: "update an older workbook to this release, keeping your work",
-        details: "An installed `lab` updates the workbook you're in. From a clone, pass the older workbook's directory.",
+        details: "An installed `lab` updates the workbook you're in. From a clone, pass the older \
+                  workbook's directory.",
         options: &[("undo", "undo the last update")],
     },
     Command {
@@ -377,7 +406,8 @@ pub static COMMANDS: &[Command] = &[
         words: "FOLDER",
         program: Program::Site,
         summary: "build the book as a static site, with interactive diagrams",
-        details: "Interactive diagrams contain the compiled reference solution, so a handout's site leaves them out by default.",
+        details: "Interactive diagrams contain the compiled reference solution, so a handout's \
+                  site leaves them out by default.",
         options: &[(
             "references",
             "build the interactive diagrams from this full workbook",
@@ -396,19 +426,7 @@ pub static COMMANDS: &[Command] = &[
         words: "[LAB]",
         program: Program::Check,
         summary: "for authors: check skeletons, solutions, bugs and links",
-        details: "To run a single check:\n  \
-                  check files                     everything that doesn't need a compiler: skeletons, diffs, points, links\n  \
-                  check generated                 the manifests and the table of contents match lab.toml\n  \
-                  check links                     links and included code exist, and all Markdown renders\n  \
-                  check release                   tests/release.sha256 matches the files\n  \
-                  check stages [LAB [N…]]         each stage passes without the tasks of later stages\n  \
-                  check tasks [LAB [N…]]          each task makes the tests pass that the chapter says it will\n  \
-                  check short [LAB]               each short course step fails at first and with its obvious version, then passes\n  \
-                  check hunts [LAB [NAME…]]       each hunt fails with its bug, and passes once it's fixed\n  \
-                  check further [LAB [ID…]]       the tests catch each of the further wrong solutions\n  \
-                  check foreign [LAB [ID…]]       the tests catch the mistakes in a solution they weren't written for\n  \
-                  check variants [LAB [NAME…]]    each correct variant passes\n  \
-                  check mutants [LAB [FILE…]]     the tests catch each mutation from cargo-mutants",
+        details: CHECK_DETAILS,
         options: &[
             ("write", "write the generated files"),
             ("sample", "also run a tenth of the further wrong solutions"),

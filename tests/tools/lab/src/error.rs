@@ -100,7 +100,8 @@ fn advice(source: &io::Error, path: &Path) -> &'static str {
             "The disk is full, but nothing was lost. Free up some space and try again"
         }
         _ if crate::portable::may_be_in_use(source) => {
-            "Close the program that has the file open, or check that you have write permission. Then try again"
+            "Close the program that has the file open, or check that you have write permission. \
+             Then try again"
         }
         io::ErrorKind::PermissionDenied => "Check who owns the file (`ls -l`), then try again",
         io::ErrorKind::NotFound if has_component(path, &["labs"]) => {

@@ -27,9 +27,10 @@ pub fn all(text: &str) -> Vec<Fence<'_>> {
         if delimiter.len() < 3 || language.contains('`') {
             continue;
         }
-        let closing =
-            lines.find(|(_, line)| line.starts_with(delimiter) && line.ends_with(delimiter));
-        let closing = closing.map_or(text.len()..text.len(), |(place, _)| place);
+
+        let closing = lines
+            .find(|(_, line)| line.starts_with(delimiter) && line.ends_with(delimiter))
+            .map_or(text.len()..text.len(), |(range, _)| range);
         fences.push(Fence {
             language: language.trim(),
             place: opening.start..closing.end,
@@ -50,9 +51,12 @@ mod tests {
     #[test]
     fn a_block_ends_at_a_mark_of_its_own_kind_and_length() {
         let text = "```a``` b\n~~~ diff \r\n```\r\n~~~~\r\n````md\n```diff\n```\n````\n```\nopen";
-        let blocks = super::all(text).into_iter();
+        let blocks: Vec<_> = super::all(text)
+            .into_iter()
+            .map(|fence| (fence.language, &text[fence.code]))
+            .collect();
         assert_eq!(
-            Vec::from_iter(blocks.map(|fence| (fence.language, &text[fence.code]))),
+            blocks,
             [("diff", "```\r\n"), ("md", "```diff\n```\n"), ("", "open")]
         );
     }

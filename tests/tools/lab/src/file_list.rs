@@ -25,8 +25,9 @@ pub fn add(files: &mut Files) {
 
 /// The hashes of all files but those in which a learner works.
 pub fn of(files: &Files) -> Hashes {
-    let listed = files.iter().filter(|(path, _)| is_listed(path));
-    listed
+    files
+        .iter()
+        .filter(|(path, _)| is_listed(path))
         .map(|(path, file)| (path.clone(), hash(&file.bytes)))
         .collect()
 }

@@ -26,17 +26,20 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
         .then(|| WaitingPage::start(root, line.number("port")))
         .flatten();
     let address = page.as_ref().map(WaitingPage::address);
+
     if has_book || line.command.name == "watch" {
-        match position::is_on_short_course(root) {
-            // The full chapter would give the step's bug away.
-            true => show_position(root, None, None),
-            false => show_position(root, Position::current(root), address.as_deref()),
+        if position::is_on_short_course(root) {
+            // The full chapter would give away the step's bug.
+            show_position(root, None, None);
+        } else {
+            show_position(root, Position::current(root), address.as_deref());
         }
     } else if let Some(position) = goto_target(root, line) {
         show_position(root, Some(position), None);
     }
     let opened_address = address
         .filter(|address| !line.flag("no-open") && style::interactive() && browser::open(address));
+
     let description = match line.command.program {
         Program::Learn => "cargo lab and the simulator".to_string(),
         _ => format!("the program for `{}`", line.command.name),
@@ -57,6 +60,7 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
     if can_redraw {
         eprint!("\r{:72}\r", "");
     }
+
     let mut command = Command::new(built?);
     command.envs(opened_address.map(|address| (OPENED, address)));
     Ok(command)

@@ -47,6 +47,7 @@ impl Part {
         let world = Part::world(root, lab, &graded);
         let dependencies = world.as_ref().unwrap_or(&simulator);
         let own_paths = [dir.join("src"), graded];
+
         let part = |name: String, paths: Vec<PathBuf>, is_own_tests| Part {
             name,
             paths,
@@ -115,16 +116,22 @@ fn take_snapshot(part: &Part) -> Result<Snapshot, String> {
                 path.display()
             ));
         }
+
         let mut content = DefaultHasher::new();
-        match metadata.len() > MAX_HASHED_BYTES {
-            true => (mtime(&metadata), metadata.len()).hash(&mut content),
-            // The compiler will say that it cannot be read.
-            false => hash_contents(&path, &mut content).unwrap_or_default(),
+        let time = mtime(&metadata);
+        if metadata.len() > MAX_HASHED_BYTES {
+            (time, metadata.len()).hash(&mut content);
+        } else {
+            // The compiler will report an unreadable file.
+            let _ = hash_contents(&path, &mut content);
         }
         let mut real_path = DefaultHasher::new();
         fs::canonicalize(&path).ok().hash(&mut real_path);
-        let (content, real_path, time) = (content.finish(), real_path.finish(), mtime(&metadata));
-        let hashes = Hashes { content, real_path };
+
+        let hashes = Hashes {
+            content: content.finish(),
+            real_path: real_path.finish(),
+        };
         snapshot.insert(format!("{name:?}"), Source { hashes, time });
     }
     Ok(Snapshot(snapshot))
@@ -173,21 +180,25 @@ fn hash_contents(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
 /// The files below `paths`, sorted by name, without hidden files and Markdown.
 fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
     let mut files = Vec::new();
-    let mut pending: Vec<(PathBuf, PathBuf)> = Vec::new();
-    let named = |(number, path): (usize, &PathBuf)| (number.to_string().into(), path.clone());
-    pending.extend(paths.iter().enumerate().map(named));
+    let mut pending: Vec<(PathBuf, PathBuf)> = paths
+        .iter()
+        .enumerate()
+        .map(|(index, path)| (index.to_string().into(), path.clone()))
+        .collect();
     let mut visited = Vec::new();
     while let Some((name, path)) = pending.pop() {
         if !path.is_dir() {
             files.push((name, path));
             continue;
         }
+
         // A link may lead to a folder above it.
         let real_path = fs::canonicalize(&path).unwrap_or_default();
         if visited.contains(&real_path) {
             continue;
         }
         visited.push(real_path);
+
         for entry in fs::read_dir(&path).into_iter().flatten().flatten() {
             let file = entry.file_name();
             let text = file.to_string_lossy();
@@ -196,6 +207,7 @@ fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
             }
         }
     }
+
     files.sort();
     files
 }
@@ -216,8 +228,11 @@ impl Record {
         let parse_line = |line: &str| {
             let mut words = line.splitn(3, ' ');
             let mut number = || words.next()?.parse().ok();
-            let (content, real_path) = (number()?, number()?);
-            Some((words.next()?.to_string(), Hashes { content, real_path }))
+            let hashes = Hashes {
+                content: number()?,
+                real_path: number()?,
+            };
+            Some((words.next()?.to_string(), hashes))
         };
         Record {
             hashes: text.lines().map(parse_line).collect(),
@@ -249,6 +264,7 @@ impl Record {
                 .into_iter()
                 .map(|(name, source)| (name, source.hashes)),
         );
+
         let lines = all
             .iter()
             .map(|(name, hashes)| format!("{} {} {name}\n", hashes.content, hashes.real_path));
@@ -263,10 +279,12 @@ impl Record {
 pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), String>, Error> {
     reset_future_mtimes(dir);
     for part in parts {
-        let (record, snapshot) = match take_snapshot(part) {
-            Ok(snapshot) => (Record::read(dir, part), snapshot),
+        let snapshot = match take_snapshot(part) {
+            Ok(snapshot) => snapshot,
             Err(reason) => return Ok(Err(reason)),
         };
+
+        let record = Record::read(dir, part);
         let is_missed = record
             .mtimes_of_changed(&snapshot)
             .iter()
@@ -274,6 +292,7 @@ pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), 
         if is_missed && let Err(reason) = clean(dir, manifest, part) {
             return Ok(Err(reason));
         }
+
         // The record last: a runner that is stopped between the two cleans again.
         record.write(snapshot)?;
     }
@@ -306,6 +325,7 @@ fn clean(dir: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
     // Cargo only cleans a directory with this mark, and it only marks the directories that it creates itself.
     let tag = dir.join("CACHEDIR.TAG");
     fs::write(&tag, CACHE_TAG).map_err(|error| Error::file("write", &tag)(error).to_string())?;
+
     let mut command = cargo::command();
     command.args(["clean", "--manifest-path"]).arg(manifest);
     command.args(part.packages.iter().flat_map(|name| ["--package", name]));
@@ -314,6 +334,7 @@ fn clean(dir: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
         command.arg("--target").args(platform.file_name());
     }
     cargo::build_in(&mut command, dir);
+
     match command.output() {
         Ok(output) if output.status.success() => Ok(()),
         Ok(output) => Err(format!(
@@ -342,6 +363,7 @@ fn reset_future_mtimes(dir: &Path) {
     if !entries(&dir.join("built-from")).iter().any(is_in_future) {
         return;
     }
+
     let mut pending = entries(dir);
     while let Some(path) = pending.pop() {
         if path.is_dir() {

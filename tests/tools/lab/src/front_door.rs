@@ -18,6 +18,7 @@ pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<
         // An old console prints escape codes as text until a program enables them, which `std` cannot do.
         style::set_colorless();
     }
+
     let mut command = match (CommandLine::parse(arguments.to_vec()), embedded) {
         (Ok(line), _) if is_own(&line) => return answer(&line, embedded),
         (Ok(line), Some(embedded)) if line.command.program == Program::Update => {
@@ -36,6 +37,7 @@ pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<
             program_for(&line, &root::find()?, root::from_cargo())?
         }
     };
+
     command.args(without_comment(arguments.to_vec()));
     hand_over(command)
 }
@@ -47,11 +49,8 @@ fn program_for(
     workspace: Option<PathBuf>,
 ) -> Result<Command, Error> {
     let workspace = workspace.as_deref().unwrap_or(root);
-    ensure_built(
-        &Build::new(line.command.program, workspace, workspace),
-        line,
-        root,
-    )
+    let build = Build::new(line.command.program, workspace, workspace);
+    ensure_built(&build, line, root)
 }
 
 fn ensure_built(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
@@ -69,6 +68,7 @@ fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Err
         Some(dir) => root::named(Path::new(&dir))?,
         None => root::around()?.ok_or_else(root::no_workbook)?,
     };
+
     let release = build_folder::of(&root).join("release");
     embedded.unpack(&release)?;
     let mut command = ensure_built(&Build::new(Program::Update, &release, &root), line, &root)?;
@@ -78,14 +78,17 @@ fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Err
 
 /// The workbook's own `cargo lab`, because tests, reports and runner change together.
 fn other_release(root: &Path) -> Command {
-    let advice = match root::is_handed_out(root) {
-        // A handout gets its updates from the course.
-        true => "",
-        false => ". Run `lab update` to bring the workbook up to date",
+    // A handout gets its updates from the course.
+    let advice = if root::is_handed_out(root) {
+        ""
+    } else {
+        ". Run `lab update` to bring the workbook up to date"
     };
     notes::say(&format!(
-        "this workbook and the installed `lab` are from different releases, so the workbook's own `cargo lab` will run instead{advice}"
+        "this workbook and the installed `lab` are from different releases, so the workbook's own \
+         `cargo lab` will run instead{advice}"
     ));
+
     let mut command = Command::new("cargo");
     command.arg("lab");
     command
@@ -95,15 +98,15 @@ fn other_release(root: &Path) -> Command {
 #[cfg(unix)]
 fn hand_over(mut command: Command) -> Result<u8, Error> {
     let error = std::os::unix::process::CommandExt::exec(&mut command);
-    Err(Error::file("start", Path::new(command.get_program()))(
-        error,
-    ))
+    let program = Path::new(command.get_program());
+    Err(Error::file("start", program)(error))
 }
 
 #[cfg(not(unix))]
 fn hand_over(mut command: Command) -> Result<u8, Error> {
-    let status = command.status();
-    let status = status.map_err(Error::file("start", Path::new(command.get_program())))?;
+    let status = command
+        .status()
+        .map_err(Error::file("start", Path::new(command.get_program())))?;
     let code = status.code().and_then(|code| u8::try_from(code).ok());
     Ok(code.unwrap_or(crate::error::ENVIRONMENT))
 }

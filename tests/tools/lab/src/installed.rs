@@ -22,9 +22,10 @@ impl EmbeddedRelease {
 
     /// Whether the workbook at `root` has this release. Between releases it has no list, so the runner's sources are compared.
     pub fn is_release_of(self, root: &Path) -> bool {
-        let prefix = match root.join(LIST).is_file() {
-            true => LIST,
-            false => "tests/tools/",
+        let prefix = if root.join(LIST).is_file() {
+            LIST
+        } else {
+            "tests/tools/"
         };
         let is_same = |(path, file): (String, archive::File)| {
             fs::read(root.join(path)).is_ok_and(|bytes| bytes == file.bytes)
@@ -37,10 +38,12 @@ impl EmbeddedRelease {
     pub fn unpack(self, dir: &Path) -> Result<(), Error> {
         let mut hasher = DefaultHasher::new();
         self.0.hash(&mut hasher);
-        let (stamp, hash) = (dir.join(".unpacked"), hasher.finish().to_string());
+        let hash = hasher.finish().to_string();
+        let stamp = dir.join(".unpacked");
         if fs::read_to_string(&stamp).is_ok_and(|text| text == hash) {
             return Ok(());
         }
+
         if dir.exists() {
             fs::remove_dir_all(dir).map_err(Error::file("remove", dir))?;
         }

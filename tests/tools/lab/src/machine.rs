@@ -87,8 +87,8 @@ fn free_mib_if_low(directory: &Path) -> Option<u64> {
 /// The free disk space at `directory`, or `None` if we can't tell.
 #[cfg(unix)]
 pub fn free_mib(directory: &Path) -> Option<u64> {
-    let table = Command::new("df").arg("-Pk").arg(directory).output().ok()?;
-    let table = String::from_utf8_lossy(&table.stdout);
+    let output = Command::new("df").arg("-Pk").arg(directory).output().ok()?;
+    let table = String::from_utf8_lossy(&output.stdout);
     let available_kib = table.lines().nth(1)?.split_whitespace().nth(3)?;
     available_kib.parse::<u64>().ok().map(|kib| kib / 1024)
 }

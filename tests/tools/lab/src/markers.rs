@@ -83,7 +83,8 @@ fn parse<'t>(line: &'t str, comment: &str) -> Result<Marker<'t>, String> {
         other => match other.strip_prefix("// lab: starter ") {
             Some(code) => Ok(Marker::Starter(code)),
             None => Err(format!(
-                "`{other}` is not a marker: write `// lab: ` and then `yours`, `yours begin`, `yours end`, `yours file` or `starter CODE`"
+                "`{other}` is not a marker: write `// lab: ` and then `yours`, `yours begin`, \
+                 `yours end`, `yours file` or `starter CODE`"
             )),
         },
     }
@@ -92,14 +93,17 @@ fn parse<'t>(line: &'t str, comment: &str) -> Result<Marker<'t>, String> {
 impl<'t> Marked<'t> {
     pub fn read(text: &'t str) -> Result<Marked<'t>, ParseError> {
         let code = code_only(text);
-        let lines = text.split_inclusive('\n').zip(code.split_inclusive('\n'));
-        let lines = lines.map(|(text, code)| Line {
-            text,
-            code: code.trim().to_string(),
-            marker: None,
-            is_learners: false,
-        });
-        let mut lines: Vec<Line<'t>> = lines.collect();
+        let mut lines: Vec<Line<'t>> = text
+            .split_inclusive('\n')
+            .zip(code.split_inclusive('\n'))
+            .map(|(text, code)| Line {
+                text,
+                code: code.trim().to_string(),
+                marker: None,
+                is_learners: false,
+            })
+            .collect();
+
         for comment in
             line_comments(text).filter(|range| marker_text(&text[range.clone()]).is_some())
         {
@@ -107,6 +111,7 @@ impl<'t> Marked<'t> {
             let marker = parse(lines[index].text, &text[comment]);
             lines[index].marker = Some(marker.map_err(|message| (index + 1, message))?);
         }
+
         let mut marked = Marked { lines };
         marked.find_learners_lines()?;
         Ok(marked)
@@ -160,7 +165,8 @@ impl<'t> Marked<'t> {
                 (Some(Marker::Starter(_)), _) => continue,
                 (Some(Marker::Item | Marker::Begin), Some(begin)) => {
                     return fail(&format!(
-                        "the region that starts on line {} is still open: close it with `// lab: yours end`",
+                        "the region that starts on line {} is still open: close it with \
+                         `// lab: yours end`",
                         begin + 1
                     ));
                 }
@@ -179,15 +185,18 @@ impl<'t> Marked<'t> {
                     Some(end) => self.item_start(index)..end + 1,
                     None => {
                         return fail(
-                            "this marker isn't followed by a whole item, field, variant or statement: use `// lab: yours begin` and `// lab: yours end`",
+                            "this marker isn't followed by a whole item, field, variant or \
+                             statement: use `// lab: yours begin` and `// lab: yours end`",
                         );
                     }
                 },
             };
+
             for line in &mut self.lines[lines] {
                 line.is_learners = true;
             }
         }
+
         match open_region {
             Some(begin) => Err((begin + 1, "this region has no `// lab: yours end`".into())),
             None => Ok(()),
@@ -196,7 +205,9 @@ impl<'t> Marked<'t> {
 
     /// The first line of the documentation and the attributes that stand directly above the marker.
     fn item_start(&self, marker: usize) -> usize {
-        let (mut start, mut depth) = (marker, 0);
+        let mut start = marker;
+        // We're going backward, so this is negative inside a multi-line attribute.
+        let mut depth = 0;
         for (index, line) in self.lines[..marker].iter().enumerate().rev() {
             if depth == 0 && line.text.trim_start().starts_with("///") {
                 start = index;
@@ -226,6 +237,7 @@ impl<'t> Marked<'t> {
             if depth < 0 || (depth == 0 && index == marker + 1 && line.code.starts_with('}')) {
                 return None;
             }
+
             let ends = match code.peek() {
                 _ if depth > 0 => false,
                 _ if line.code.ends_with(';') => true,
@@ -264,6 +276,7 @@ fn join(lines: impl Iterator<Item = Option<String>>) -> String {
             after_gap = true;
             continue;
         };
+
         let opens = |last: &String| last.trim_end().ends_with(['{', '(', '[']);
         if after_gap
             && is_blank(&line)
@@ -271,6 +284,7 @@ fn join(lines: impl Iterator<Item = Option<String>>) -> String {
         {
             continue;
         }
+
         if after_gap && line.trim_start().starts_with(['}', ')', ']']) {
             kept.pop_if(|last| is_blank(last));
             let is_alone = matches!(line.trim(), "}" | "}," | "};");
@@ -284,9 +298,11 @@ fn join(lines: impl Iterator<Item = Option<String>>) -> String {
                 continue;
             }
         }
+
         after_gap = false;
         kept.push(line);
     }
+
     if after_gap {
         kept.pop_if(|last| is_blank(last));
     }

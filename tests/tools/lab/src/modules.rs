@@ -59,7 +59,9 @@ fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
     let mut found = Vec::new();
     // For each open brace, the directory of the inline module that it starts, if it starts one.
     let mut braces: Vec<Option<PathBuf>> = Vec::new();
-    let (mut path_attribute, mut next_inline_dir) = (None, None);
+    let mut path_attribute = None;
+    let mut next_inline_dir = None;
+
     for index in 0..words.len() {
         let inline_dir = || braces.iter().flatten().last().map(PathBuf::as_path);
         let module_at = |path: &str| Module::at(&inline_dir().unwrap_or(parent_dir).join(path));
@@ -95,9 +97,12 @@ fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
 /// Every save waits for this search. Declarations are usually at the top of a file, so we don't split the rest into words.
 fn up_to_last_declaration(text: &str) -> &str {
     let text = text.trim_start_matches('\u{feff}');
-    let starts = ["mod ", "mod\t", "mod\n", "mod\r", "include!"].into_iter();
-    let present = starts.filter(|start| text.contains(start));
-    let Some(last) = present.filter_map(|start| text.rfind(start)).max() else {
+    let last = ["mod ", "mod\t", "mod\n", "mod\r", "include!"]
+        .into_iter()
+        .filter(|start| text.contains(start))
+        .filter_map(|start| text.rfind(start))
+        .max();
+    let Some(last) = last else {
         return "";
     };
     text[last..]
@@ -119,10 +124,10 @@ mod tests {
     /// The paths below `src` that `compiled` drops.
     fn dropped(files: &[(&str, &str)]) -> Vec<String> {
         let source = |(path, text): &(&str, &str)| (Path::new("src").join(path), text.to_string());
-        let all = Sources::from_iter(files.iter().map(source));
+        let all: Sources = files.iter().map(source).collect();
         let kept = compiled(all.clone());
-        let dropped = all.keys().filter(|path| !kept.contains_key(*path));
-        dropped
+        all.keys()
+            .filter(|path| !kept.contains_key(*path))
             .map(|path| slashed(path.strip_prefix("src").unwrap()))
             .collect()
     }
@@ -185,13 +190,20 @@ mod tests {
     #[test]
     fn every_file_of_every_skeleton_is_kept() {
         let solutions = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../solutions");
-        let dirs = solutions.read_dir().unwrap().map(|it| it.unwrap().path());
-        let labs = Vec::from_iter(dirs.filter(|it| it.join("src").is_dir()));
+        let labs: Vec<_> = solutions
+            .read_dir()
+            .unwrap()
+            .map(|entry| entry.unwrap().path())
+            .filter(|dir| dir.join("src").is_dir())
+            .collect();
         assert!(!labs.is_empty());
         for lab in labs {
             let all = skeleton::derive(&lab).unwrap();
             let kept = compiled(all.clone());
-            assert_eq!(Vec::from_iter(kept.keys()), Vec::from_iter(all.keys()));
+            assert_eq!(
+                kept.keys().collect::<Vec<_>>(),
+                all.keys().collect::<Vec<_>>()
+            );
         }
     }
 }

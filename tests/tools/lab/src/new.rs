@@ -30,18 +30,22 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
         Some(embedded) => Release::of(embedded.files()?)?,
         None => Release::here()?,
     };
+
     let start_history = |staging: &Path| match outer_repository(staging, &dir) {
         Some(outer) => Ok(format!(
-            ". It's inside the repository at {outer}, so it doesn't get one of its own. Commit it there"
+            ". It's inside the repository at {outer}, so it doesn't get one of its own. Commit it \
+             there"
         )),
         None => commit(staging).map(|()| ", set up as a git repository with a first commit".into()),
     };
     let history = match create(&dir, &release.files, start_history)? {
         Ok(history) => history,
         Err(reason) => format!(
-            ". It has no git history, because {reason}. The workbook doesn't need one, but you can run `git init` there later"
+            ". It has no git history, because {reason}. The workbook doesn't need one, but you can \
+             run `git init` there later"
         ),
     };
+
     // Bash, zsh, PowerShell and cmd all read double quotes.
     let is_plain = name
         .chars()
@@ -81,12 +85,13 @@ pub fn require_unused(dir: &Path) -> Result<(), Error> {
         Ok(mut entries) => entries.next().is_none(),
         Err(error) => error.kind() == ErrorKind::NotFound,
     };
-    match is_free {
-        true => Ok(()),
-        false => Err(Error::Usage(format!(
+    if is_free {
+        Ok(())
+    } else {
+        Err(Error::Usage(format!(
             "{} already exists: choose another name",
             dir.display()
-        ))),
+        )))
     }
 }
 
@@ -106,8 +111,8 @@ fn create_staging_dir(dir: &Path) -> Result<PathBuf, Error> {
 
 fn write_files(files: &Files, dir: &Path) -> Result<(), Error> {
     for (path, file) in files {
-        file.put(&dir.join(path))
-            .map_err(Error::file("write", &dir.join(path)))?;
+        let path = dir.join(path);
+        file.put(&path).map_err(Error::file("write", &path))?;
     }
     Ok(())
 }
@@ -128,19 +133,21 @@ fn git(dir: &Path, args: &[&str]) -> Result<String, String> {
     for name in ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_PREFIX"] {
         git.env_remove(name);
     }
-    let output = git.current_dir(dir).args(args).output();
-    let output = output.map_err(|error| match error.kind() {
-        ErrorKind::NotFound => "git is not installed".to_string(),
-        _ => format!("git won't start ({error})"),
-    })?;
-    match output.status.success() {
-        true => Ok(String::from_utf8_lossy(&output.stdout).trim().to_string()),
-        false => {
-            let stderr = String::from_utf8_lossy(&output.stderr);
-            let stderr = stderr.lines().find(|line| !line.starts_with("hint:"));
-            Err(format!("git said: {}", stderr.unwrap_or("nothing")))
-        }
+
+    let output = git
+        .current_dir(dir)
+        .args(args)
+        .output()
+        .map_err(|error| match error.kind() {
+            ErrorKind::NotFound => "git is not installed".to_string(),
+            _ => format!("git won't start ({error})"),
+        })?;
+    if !output.status.success() {
+        let stderr = String::from_utf8_lossy(&output.stderr);
+        let message = stderr.lines().find(|line| !line.starts_with("hint:"));
+        return Err(format!("git said: {}", message.unwrap_or("nothing")));
     }
+    Ok(String::from_utf8_lossy(&output.stdout).trim().to_string())
 }
 
 /// Creates a git repository with a first commit. The error completes a sentence after "because".
@@ -149,6 +156,7 @@ fn commit(dir: &Path) -> Result<(), String> {
     run(&["init", "--quiet"])?;
     // The directory only has our files, which the user's own ignore rules must not drop.
     run(&["add", "--all", "--force"])?;
+
     let mut args = Vec::new();
     if run(&["config", "user.email"]).is_err() {
         // A user who has not configured a name in git still gets a first commit.
@@ -156,6 +164,7 @@ fn commit(dir: &Path) -> Result<(), String> {
     }
     args.extend(["commit", "--quiet", "--no-verify", "--no-gpg-sign"]);
     args.extend(["--message", "Begin the workbook"]);
+
     let committed = run(&args);
     if committed.is_err() {
         let _ = fs::remove_dir_all(dir.join(".git"));

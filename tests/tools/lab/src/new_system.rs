@@ -14,6 +14,7 @@ use template::Template;
 
 /// In the manifest, each of these folders stands for the source of its package.
 const PACKAGES: [&str; 3] = ["labs/node", "tests/sim", "tests/tools/replay"];
+
 /// What these packages need besides.
 const SUPPORT_FILES: [&str; 7] = [
     "Cargo.toml",
@@ -24,7 +25,9 @@ const SUPPORT_FILES: [&str; 7] = [
     "tests/tools/lab/src/browser.rs",
     "tests/tools/lab/src/stamp.rs",
 ];
+
 const VENDOR_DIR: &str = "vendor/workbook";
+
 /// Cargo or a dependency uses these names.
 const RESERVED_NAMES: [&str; 13] = [
     "build",
@@ -53,9 +56,11 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
                 .into(),
         )
     })?;
-    let (dir, mut files) = (Path::new(&name), Files::new());
+    let dir = Path::new(&name);
     new::require_unused(dir)?;
     let template = template_for(library.as_deref())?;
+
+    let mut files = Files::new();
     let (key, source) = match (git, embedded) {
         (Some(url), _) if url.contains("://") => ("git", url),
         (Some(_), _) => {
@@ -64,45 +69,30 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
             ));
         }
         (None, Some(embedded)) => {
-            let is_needed = |path: &String| {
-                PACKAGES
-                    .iter()
-                    .chain(&SUPPORT_FILES)
-                    .any(|it| Path::new(path).starts_with(it))
-            };
-            let needed = embedded
-                .files()?
-                .into_iter()
-                .filter(|(path, _)| is_needed(path));
-            files.extend(needed.map(|(path, file)| (format!("{VENDOR_DIR}/{path}"), file)));
+            files = vendored_files(embedded)?;
             ("path", VENDOR_DIR.into())
         }
         (None, None) => ("path", root::find()?.display().to_string()),
     };
+
     let source = source.replace('\\', "\\\\").replace('"', "\\\"");
     for (path, text) in template.texts() {
-        let text = PACKAGES.iter().fold(
-            text.replace("@name", &package_name(dir)),
-            |text, package| {
-                let inner = if key == "path" {
-                    format!("/{package}")
-                } else {
-                    String::new()
-                };
-                text.replace(
-                    &format!("@{package}"),
-                    &format!("{key} = \"{source}{inner}\""),
-                )
-            },
-        );
-        files.insert(
-            path,
-            File {
-                bytes: text.into(),
-                is_program: false,
-            },
-        );
+        let mut text = text.replace("@name", &package_name(dir));
+        for package in PACKAGES {
+            let dependency = if key == "path" {
+                format!("{key} = \"{source}/{package}\"")
+            } else {
+                format!("{key} = \"{source}\"")
+            };
+            text = text.replace(&format!("@{package}"), &dependency);
+        }
+        let file = File {
+            bytes: text.into(),
+            is_program: false,
+        };
+        files.insert(path, file);
     }
+
     let note = workspace::create(dir, &files)?;
     style::put(&format!(
         "{name} is your crate. In that directory:\n{}",
@@ -112,6 +102,22 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
         style::put(&format!("\n{note}"));
     }
     Ok(())
+}
+
+/// Returns the files of `release` that the new crate needs, moved to [`VENDOR_DIR`].
+fn vendored_files(release: EmbeddedRelease) -> Result<Files, Error> {
+    let is_needed = |path: &String| {
+        PACKAGES
+            .iter()
+            .chain(&SUPPORT_FILES)
+            .any(|prefix| Path::new(path).starts_with(prefix))
+    };
+    Ok(release
+        .files()?
+        .into_iter()
+        .filter(|(path, _)| is_needed(path))
+        .map(|(path, file)| (format!("{VENDOR_DIR}/{path}"), file))
+        .collect())
 }
 
 /// The template around this library, if this machine can build it.
@@ -131,15 +137,15 @@ fn package_name(dir: &Path) -> String {
         .file_name()
         .unwrap_or_default()
         .to_string_lossy()
-        .to_lowercase();
-    let name = Vec::from_iter(
-        name.split(|it: char| !it.is_ascii_alphanumeric())
-            .filter(|it| !it.is_empty()),
-    )
-    .join("-");
-    match name.starts_with(char::is_alphabetic) && !RESERVED_NAMES.contains(&name.as_str()) {
-        true => name,
-        false => format!("my-system-{name}").trim_end_matches('-').into(),
+        .to_lowercase()
+        .split(|c: char| !c.is_ascii_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .collect::<Vec<_>>()
+        .join("-");
+    if name.starts_with(char::is_alphabetic) && !RESERVED_NAMES.contains(&name.as_str()) {
+        name
+    } else {
+        format!("my-system-{name}").trim_end_matches('-').into()
     }
 }
 

@@ -24,7 +24,9 @@ pub fn delegated(line: &CommandLine) -> Result<Option<Command>, Error> {
         return Ok(None);
     };
     line.at_most(1)?;
-    let (handout, workbook) = (root::find()?, root::named(Path::new(&dir))?);
+
+    let handout = root::find()?;
+    let workbook = root::named(Path::new(&dir))?;
     let sources =
         |root: &Path| archive::below(root, &UPDATER_SOURCES).map_err(Error::file("read", root));
     if !root::is_handed_out(&handout)
@@ -33,6 +35,7 @@ pub fn delegated(line: &CommandLine) -> Result<Option<Command>, Error> {
     {
         return Ok(None);
     }
+
     let mut command = cargo::command();
     command
         .args(["--quiet", "lab", "update", "."])

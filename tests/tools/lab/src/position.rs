@@ -35,8 +35,8 @@ impl Position {
 
     /// The stage with this number, if the lab has one.
     pub fn of(root: &Path, lab: &str, stage: u32) -> Option<Position> {
-        let manifest = root.join("tests/graded").join(lab).join("lab.toml");
-        let manifest = fs::read_to_string(manifest).ok()?;
+        let path = root.join("tests/graded").join(lab).join("lab.toml");
+        let manifest = fs::read_to_string(path).ok()?;
         // The stages are listed in order, starting with 1.
         let (_, slug) = (1..)
             .zip(toml_values(&manifest, "slug"))
@@ -57,7 +57,8 @@ impl Position {
 /// Whether the learner was on the short course when the runner last stored its results.
 pub fn is_on_short_course(root: &Path) -> bool {
     let json = fs::read_to_string(root.join(".lab/results.json")).unwrap_or_default();
-    String::from_iter(json.split_whitespace()).contains(r#""short":true"#)
+    let compact: String = json.split_whitespace().collect();
+    compact.contains(r#""short":true"#)
 }
 
 /// The field `current` of a stored file: `{"lab": "lock", "stage": 2}`.
@@ -69,21 +70,19 @@ fn parse_current(json: &str) -> Option<(String, u32)> {
             .split(',')
             .find_map(|field| field.strip_prefix(name))
     };
+
     let lab = field(r#""lab":"#)?.trim_matches('"');
     let is_name = lab.chars().all(|c| c.is_alphanumeric() || "-_".contains(c));
-    Some((
-        is_name.then(|| lab.to_string())?,
-        field(r#""stage":"#)?.parse().ok()?,
-    ))
+    let stage = field(r#""stage":"#)?.parse().ok()?;
+    is_name.then(|| (lab.to_string(), stage))
 }
 
 /// The value of each line `key = value` of a TOML text, without quotes.
 fn toml_values<'t>(text: &'t str, key: &str) -> impl Iterator<Item = &'t str> {
-    let pairs = text
-        .lines()
-        .filter_map(|line| line.split('#').next()?.split_once('='));
-    let values = pairs.filter(move |(name, _)| name.trim() == key);
-    values.map(|(_, value)| value.trim().trim_matches(['"', '\'']))
+    text.lines()
+        .filter_map(|line| line.split('#').next()?.split_once('='))
+        .filter(move |(name, _)| name.trim() == key)
+        .map(|(_, value)| value.trim().trim_matches(['"', '\'']))
 }
 
 /// The lab with the lowest `order` in its `lab.toml`.
@@ -92,12 +91,10 @@ fn first_lab(root: &Path) -> Option<String> {
     let labs = dirs.filter_map(|dir| {
         let manifest = fs::read_to_string(dir.path().join("lab.toml")).ok()?;
         let order = toml_values(&manifest, "order").find_map(|order| order.parse().ok());
-        Some((
-            order.unwrap_or(u32::MAX),
-            dir.file_name().into_string().ok()?,
-        ))
+        let name = dir.file_name().into_string().ok()?;
+        Some((order.unwrap_or(u32::MAX), name))
     });
-    Some(labs.min()?.1)
+    labs.min().map(|(_, name)| name)
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use crate::{build_folder, cargo, machine};
 use std::fs;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::process::Stdio;
+use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 use std::thread;
 
@@ -56,21 +56,25 @@ impl Build {
         if let Some(file) = self.cached_executable() {
             return Ok(file);
         }
+
         build_folder::begin(&build_folder::of(&self.root), &self.root);
-        let (sources_hash, mut parts) = (self.sources_hash(), self.parts());
+        let sources_hash = self.sources_hash();
+        let mut parts = self.parts();
         if self.program == Program::Learn {
             parts.push(Part::simulator(&self.workspace));
         }
+
         let manifest = self.workspace.join("Cargo.toml");
         freshness::before(&self.dir, &manifest, &parts)?.map_err(Error::Environment)?;
         let file = self.compile(on_progress)?;
         freshness::after(&self.dir, &parts)?;
+
         // Without a stamp, the next command asks cargo again.
         let _ = fs::write(self.stamp_file(), stamp_text(sources_hash, &file));
         Ok(file)
     }
 
-    fn compile(&self, on_progress: impl FnMut(&str)) -> Result<PathBuf, Error> {
+    fn cargo_command(&self) -> Command {
         let package = self.package();
         let mut command = cargo::command();
         command.args([
@@ -88,6 +92,11 @@ impl Build {
         cargo::with_progress(&mut command);
         command.current_dir(&self.workspace);
         command
+    }
+
+    fn compile(&self, on_progress: impl FnMut(&str)) -> Result<PathBuf, Error> {
+        let mut command = self.cargo_command();
+        command
             .stdin(Stdio::null())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
@@ -97,8 +106,10 @@ impl Build {
                 "cannot start {cargo} ({error}): install Rust from https://rustup.rs"
             ))
         })?;
-        let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
-        let messages = thread::spawn(move || {
+
+        let stdout = child.stdout.take();
+        let stderr = child.stderr.take();
+        let stdout_reader = thread::spawn(move || {
             let mut text = String::new();
             stdout?.read_to_string(&mut text).ok().map(|_| text)
         });
@@ -107,20 +118,24 @@ impl Build {
             .unwrap_or_default();
         // The exit code is ignored, because the program is useful even if the simulator does not compile.
         let _ = child.wait();
-        let messages = messages.join().ok().flatten().unwrap_or_default();
-        executable(&messages).ok_or_else(|| {
-            let lines = log
-                .lines()
-                .filter(|line| !line.trim_start().starts_with("Compiling "));
-            let log: Vec<&str> = lines.collect();
-            let log = log.join("\n");
-            let advice = machine::fault(&log, &self.dir)
-                .map(|fault| format!("\nTo continue, {}, then try again.", fault.advice))
-                .unwrap_or_default();
-            Error::Environment(format!(
-                "cannot build {package}, the program for this command. Cargo said:\n{log}{advice}"
-            ))
-        })
+        let messages = stdout_reader.join().ok().flatten().unwrap_or_default();
+
+        executable(&messages).ok_or_else(|| self.build_error(&log))
+    }
+
+    fn build_error(&self, log: &str) -> Error {
+        let package = self.package();
+        let log = log
+            .lines()
+            .filter(|line| !line.trim_start().starts_with("Compiling "))
+            .collect::<Vec<_>>()
+            .join("\n");
+        let advice = machine::fault(&log, &self.dir)
+            .map(|fault| format!("\nTo continue, {}, then try again.", fault.advice))
+            .unwrap_or_default();
+        Error::Environment(format!(
+            "cannot build {package}, the program for this command. Cargo said:\n{log}{advice}"
+        ))
     }
 
     /// The workbook's own packages that the program is compiled from.
@@ -135,6 +150,7 @@ impl Build {
                 is_own_tests: false,
             }
         };
+
         let mut parts = vec![
             part("lab", "lab", &[]),
             part("lab-core", "core", &["tests/sim/src/protocol.rs"]),

@@ -22,7 +22,8 @@ pub fn around() -> Result<Option<PathBuf>, Error> {
 pub fn no_workbook() -> Error {
     let current_dir = env::current_dir().unwrap_or_default();
     Error::Environment(format!(
-        "there is no workbook in {}. Change to your workbook's directory, or create one with `lab new my-workbook`",
+        "there is no workbook in {}. Change to your workbook's directory, or create one with \
+         `lab new my-workbook`",
         current_dir.display()
     ))
 }
@@ -30,20 +31,25 @@ pub fn no_workbook() -> Error {
 /// The workbook in the folder that the user has named.
 pub fn named(dir: &Path) -> Result<PathBuf, Error> {
     let root = crate::portable::canonicalize(dir).map_err(Error::file("open", dir))?;
-    match is_workbook(&root) {
-        true => Ok(root),
-        false => Err(Error::Usage(format!(
-            "{} isn't a workbook (it has no tests/graded/catalogue.toml): pass the workbook's top directory",
+    if is_workbook(&root) {
+        Ok(root)
+    } else {
+        Err(Error::Usage(format!(
+            "{} isn't a workbook (it has no tests/graded/catalogue.toml): pass the workbook's top \
+             directory",
             dir.display()
-        ))),
+        )))
     }
 }
 
 /// The workbook whose package `lab` cargo has started, if it has. With `--manifest-path`, this is not the current folder.
 pub fn from_cargo() -> Option<PathBuf> {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
-    let root = package.ancestors().nth(3).filter(|dir| is_workbook(dir));
-    root.map(Path::to_path_buf)
+    package
+        .ancestors()
+        .nth(3)
+        .filter(|dir| is_workbook(dir))
+        .map(Path::to_path_buf)
 }
 
 /// The workbook that a command works on.

@@ -60,6 +60,7 @@ fn raw_string_end(source: &[u8], pos: usize) -> Option<usize> {
     if before.is_some_and(|byte| is_word_byte(byte) && !is_prefixed(byte)) {
         return None;
     }
+
     let hashes = source[pos + 1..]
         .iter()
         .take_while(|byte| **byte == b'#')
@@ -67,6 +68,7 @@ fn raw_string_end(source: &[u8], pos: usize) -> Option<usize> {
     if source.get(pos + 1 + hashes) != Some(&b'"') {
         return None;
     }
+
     let mut pos = pos + 2 + hashes;
     while pos < source.len() {
         let closes = source[pos] == b'"'
@@ -98,6 +100,7 @@ fn character_end(source: &[u8], pos: usize) -> Option<usize> {
             .position(|byte| *byte == b'\'')?;
         return Some(pos + 3 + close + 1);
     }
+
     // A character may be up to four bytes long.
     let end = (pos + 2..=pos + 5).find(|end| source.get(*end) == Some(&b'\''))?;
     let inside = std::str::from_utf8(&source[pos + 1..end]).ok()?;
@@ -138,6 +141,7 @@ fn next_function(source: &str, from: usize) -> Option<Function> {
             pos = end;
             continue;
         }
+
         match (bytes[pos], start) {
             (b'(' | b'[', _) => brackets += 1,
             (b')' | b']', _) => brackets -= 1,
@@ -147,8 +151,11 @@ fn next_function(source: &str, from: usize) -> Option<Function> {
                 return Some(Function { start, body, end });
             }
             (b';', Some(start)) if brackets == 0 => {
-                let (body, end) = (None, pos + 1);
-                return Some(Function { start, body, end });
+                return Some(Function {
+                    start,
+                    body: None,
+                    end: pos + 1,
+                });
             }
             (b'f', None) if bytes[pos..].starts_with(b"fn ") && !follows_word(bytes, pos) => {
                 start = Some(pos);
@@ -169,6 +176,7 @@ fn block_end(bytes: &[u8], open: usize) -> Option<usize> {
             pos = end;
             continue;
         }
+
         match bytes[pos] {
             b'{' => depth += 1,
             b'}' => depth -= 1,

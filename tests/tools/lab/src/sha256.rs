@@ -41,11 +41,13 @@ const fn integer_root(number: u128, degree: u32) -> u128 {
 /// The hash as `sha256sum` prints it.
 pub fn hex(bytes: &[u8]) -> String {
     let (blocks, rest) = bytes.as_chunks::<BLOCK_LEN>();
+
     let bit_len = (bytes.len() as u64 * 8).to_be_bytes();
     let mut padded = [rest, &[0x80]].concat();
     let padded_len = (padded.len() + bit_len.len()).next_multiple_of(BLOCK_LEN);
     padded.resize(padded_len - bit_len.len(), 0);
     padded.extend(bit_len);
+
     let mut state = INITIAL_STATE;
     for block in blocks.iter().chain(padded.as_chunks().0) {
         compress(&mut state, block);
@@ -66,6 +68,7 @@ fn compress(state: &mut [u32; 8], block: &[u8; BLOCK_LEN]) {
             .wrapping_add(schedule[i - 7])
             .wrapping_add(w2.rotate_right(17) ^ w2.rotate_right(19) ^ (w2 >> 10));
     }
+
     let mut working = *state;
     for round in 0..64 {
         let [a, b, c, d, e, f, g, h] = working;
@@ -79,6 +82,7 @@ fn compress(state: &mut [u32; 8], block: &[u8; BLOCK_LEN]) {
         let t2 = majority.wrapping_add(a.rotate_right(2) ^ a.rotate_right(13) ^ a.rotate_right(22));
         working = [t1.wrapping_add(t2), a, b, c, d.wrapping_add(t1), e, f, g];
     }
+
     for (word, added) in state.iter_mut().zip(working) {
         *word = word.wrapping_add(added);
     }

@@ -102,19 +102,22 @@ pub fn tasks(text: &str) -> Result<Vec<Task>, ParseError> {
         let Some(label) = label(line) else {
             continue;
         };
+
         let is_next_item = |body: &(usize, usize)| {
-            let before = code_only(&text[start..body.0]);
-            let before = before.split("fn ").next().unwrap_or_default();
-            !before.contains(['{', '}', ';'])
+            let code = code_only(&text[start..body.0]);
+            let before_fn = code.split("fn ").next().unwrap_or_default();
+            !before_fn.contains(['{', '}', ';'])
         };
         let Some(body) = next_body(text, start).filter(is_next_item) else {
             continue;
         };
+
         let encloses = |last: &Task| start < last.body.1 && last.body != body;
         if tasks.last().is_some_and(encloses) {
             let message = format!("task {label} is inside another task: move it out");
             return Err((index + 1, message));
         }
+
         let indent = &line[..line.len() - line.trim_start().len()];
         tasks.push(Task {
             label: label.to_string(),
@@ -142,18 +145,19 @@ pub fn labels(text: &str) -> impl Iterator<Item = &str> {
 pub fn derive_file(text: &str) -> Result<Option<String>, ParseError> {
     let tasks = tasks(text)?;
     if !markers::any(text) {
-        let is_function = |label: &&str| tasks.iter().any(|task| task.label == *label);
-        let mut lines = text.lines().map(label).enumerate();
-        return match lines.find_map(|(at, label)| Some((at, label.filter(|l| !is_function(l))?))) {
-            Some((index, label)) => Err((
-                index + 1,
-                format!(
+        for (index, line) in text.lines().enumerate() {
+            if let Some(label) = label(line)
+                && !tasks.iter().any(|task| task.label == label)
+            {
+                let message = format!(
                     "task {label} isn't above a function with a body: label the function itself"
-                ),
-            )),
-            None => Ok(Some(empty(text, &tasks, |_| true))),
-        };
+                );
+                return Err((index + 1, message));
+            }
+        }
+        return Ok(Some(empty(text, &tasks, |_| true)));
     }
+
     // Read before any line moves, so that a complaint has the reference's line.
     let marked = Marked::read(text)?;
     if marked.is_skeleton() {
@@ -207,6 +211,7 @@ pub fn lay(package: &Path, sources: &Sources) -> Result<(), Error> {
             }
         }
     }
+
     for (path, text) in sources {
         let path = package.join(path);
         if fs::read(&path).is_ok_and(|old| old == text.as_bytes()) {
@@ -267,15 +272,34 @@ impl Table {
 
     #[test]
     fn a_task_with_markers_keeps_its_starter_body_also_in_a_handout() {
-        let reference = "/// **Task 1.1**\n/// **Task 2.1**\nfn a() {\n    send();\n    // lab: yours\n    retry();\n}\n\n/// **Task 2.2**\nimpl A {\n    fn given() {}\n\n    /// **Task 2.3**\n    /// **Task 3.1**\n    fn b() {}\n}\n";
+        let reference = "\
+/// **Task 1.1**
+/// **Task 2.1**
+fn a() {
+    send();
+    // lab: yours
+    retry();
+}
+
+/// **Task 2.2**
+impl A {
+    fn given() {}
+
+    /// **Task 2.3**
+    /// **Task 3.1**
+    fn b() {}
+}
+";
         let skeleton = derive_file(reference).unwrap().unwrap();
         let expected = reference
             .replace("    // lab: yours\n    retry();\n", "")
             .replace("b() {}", "b() {\n        todo!(\"task 2.3\")\n    }");
         assert_eq!(skeleton, expected);
         assert_eq!(labels(&skeleton).count(), 5);
+
         let handed_out = format!("{}{skeleton}", markers::SKELETON);
         assert_eq!(derive_file(&handed_out).unwrap(), Some(skeleton));
+
         let is_learners = is_learners(reference);
         let offsets =
             ["send", "retry", "{}\n\n", "{}\n}"].map(|code| reference.find(code).unwrap());

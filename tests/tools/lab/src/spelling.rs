@@ -10,6 +10,7 @@ pub fn suggestion(word: &str, names: impl IntoIterator<Item = impl AsRef<str>>) 
     let word = normalized(word);
     let length = word.chars().count();
     let max_edits = length / 3;
+
     let mut candidates = Vec::new();
     for name in names {
         let name = name.as_ref();
@@ -19,6 +20,7 @@ pub fn suggestion(word: &str, names: impl IntoIterator<Item = impl AsRef<str>>) 
             candidates.push((edits, format!("`{name}`")));
         }
     }
+
     candidates.sort();
     candidates.dedup();
     let Some(&(fewest, _)) = candidates.first() else {
@@ -33,6 +35,7 @@ pub fn suggestion(word: &str, names: impl IntoIterator<Item = impl AsRef<str>>) 
 fn edit_distance(from: &str, to: &str) -> usize {
     let from: Vec<char> = from.chars().collect();
     let to: Vec<char> = to.chars().collect();
+
     // `edits[i][j]` is the distance between the first `i` letters of `from` and the first `j` of `to`.
     let mut edits = vec![vec![0; to.len() + 1]; from.len() + 1];
     for i in 0..=from.len() {

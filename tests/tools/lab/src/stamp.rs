@@ -18,6 +18,7 @@ pub fn below(mut paths: Vec<PathBuf>) -> Stamp {
         if name.starts_with(['.', '#']) || name.ends_with('~') {
             continue;
         }
+
         if !path.is_dir() {
             files.extend(file(&path));
         } else if visited.insert(fs::canonicalize(&path).unwrap_or_default()) {
@@ -29,7 +30,10 @@ pub fn below(mut paths: Vec<PathBuf>) -> Stamp {
 }
 
 pub fn file(path: &Path) -> Stamp {
-    Stamp::from_iter(fs::metadata(path).map(|it| (path.into(), it.len(), it.modified().ok())))
+    match fs::metadata(path) {
+        Ok(metadata) => Stamp::from([(path.into(), metadata.len(), metadata.modified().ok())]),
+        Err(_) => Stamp::new(),
+    }
 }
 
 #[cfg(test)]
@@ -42,10 +46,12 @@ mod tests {
         fs::create_dir_all(&dir).unwrap();
         fs::write(dir.join("a.svg"), "a").unwrap();
         let before = below(vec![dir.clone()]);
+
         for name in ["#table.rs#", ".#table.rs", "table.rs~", ".table.rs.swp"] {
             fs::write(dir.join(name), "b").unwrap();
         }
         assert_eq!(below(vec![dir.clone()]), before);
+
         fs::rename(dir.join("a.svg"), dir.join("b.svg")).unwrap();
         assert_ne!(below(vec![dir.clone()]), before);
         fs::remove_dir_all(dir).unwrap();

@@ -48,6 +48,7 @@ impl WaitingPage {
         let listener =
             ports.find_map(|port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok())?;
         let port = listener.local_addr().ok()?.port();
+
         let shared = Arc::new(Shared {
             root: root.to_path_buf(),
             progress: Mutex::new("Starting the build".into()),
@@ -64,6 +65,7 @@ impl WaitingPage {
                 let _ = thread::Builder::new().spawn(move || server.respond(&stream));
             }
         });
+
         Some(WaitingPage {
             port,
             shared,
@@ -104,13 +106,15 @@ impl Drop for WaitingPage {
 impl Shared {
     fn respond(&self, mut stream: &TcpStream) -> io::Result<()> {
         stream.set_read_timeout(Some(Duration::from_secs(10)))?;
-        let lines = BufReader::new(stream.take(MAX_REQUEST_BYTES))
+        let head: Vec<String> = BufReader::new(stream.take(MAX_REQUEST_BYTES))
             .lines()
-            .map_while(Result::ok);
-        let head: Vec<String> = lines.take_while(|line| !line.is_empty()).collect();
+            .map_while(Result::ok)
+            .take_while(|line| !line.is_empty())
+            .collect();
         let Some(request) = head.first() else {
             return Ok(());
         };
+
         let progress = self
             .progress
             .lock()
@@ -128,9 +132,11 @@ impl Shared {
         } else {
             ("200 OK", "html", render_page(&self.root, &progress))
         };
+
         let length = body.len();
         let headers = format!(
-            "Content-Type: text/{subtype}; charset=utf-8\r\nContent-Length: {length}\r\nCache-Control: no-store\r\nConnection: close"
+            "Content-Type: text/{subtype}; charset=utf-8\r\nContent-Length: {length}\r\n\
+             Cache-Control: no-store\r\nConnection: close"
         );
         stream.write_all(format!("HTTP/1.1 {status}\r\n{headers}\r\n\r\n{body}").as_bytes())
     }
@@ -157,24 +163,23 @@ fn render_page(root: &Path, progress: &str) -> String {
         .as_ref()
         .map_or("README.md".into(), Position::chapter);
     let in_book = path_in_book(position.as_ref());
+
     // On the short course, the learner has to meet the bug before the chapter explains it.
-    let (advice, text) = match position::is_on_short_course(root) {
-        true => (
+    let (advice, text) = if position::is_on_short_course(root) {
+        (
             "watch the terminal. Once it shows your step, press i there to read your task".into(),
-            None,
-        ),
-        false => (
-            format!("here's the text of {chapter}"),
-            fs::read_to_string(root.join(&chapter)).ok(),
-        ),
+            String::new(),
+        )
+    } else {
+        let text = fs::read_to_string(root.join(&chapter)).unwrap_or_default();
+        (format!("here's the text of {chapter}"), text)
     };
-    let text = text.unwrap_or_default();
-    let [progress, advice, in_book, text] = [progress, &advice, &in_book, &text].map(escape);
+
     format!(
         include_str!("waiting_page.html"),
-        progress = progress,
-        advice = advice,
-        in_book = in_book,
-        text = text
+        progress = escape(progress),
+        advice = escape(&advice),
+        in_book = escape(&in_book),
+        text = escape(&text)
     )
 }

@@ -25,17 +25,21 @@ pub fn indented(margin: &str, text: &str) -> String {
 /// also breaks a word that's too long. Continued rows are indented, and a tab becomes four spaces.
 pub fn quoted(margin: &str, line: &str, width: usize) -> String {
     let line = line.replace('\t', "    ");
-    let (mut rows, mut rest, mut indent) = (String::new(), line.as_str(), "");
+    let mut rows = String::new();
+    let mut rest = line.as_str();
+    let mut indent = "";
     loop {
         let room = width.saturating_sub(columns(margin) + indent.len()).max(1);
         let Some((edge, _)) = rest.char_indices().nth(room) else {
             return format!("{rows}{margin}{indent}{rest}\n");
         };
+
         // An early gap would waste most of the row.
         let gap = rest[..edge].rfind(' ').filter(|gap| *gap >= edge / 2);
         let (row, after) = rest.split_at(gap.map_or(edge, |gap| gap + 1));
         rows += &format!("{margin}{indent}{row}\n");
-        (rest, indent) = (after, "  ");
+        rest = after;
+        indent = "  ";
     }
 }
 
@@ -43,16 +47,22 @@ fn wrap_line(text: &str, width: usize) -> String {
     if columns(text) <= width {
         return text.to_string();
     }
+
     let indent = hanging_indent(&without_colors(text)).min(width / 2);
-    let (mut wrapped, mut used, mut rest) = (String::new(), 0, text.trim_end());
+    let mut wrapped = String::new();
+    let mut used = 0;
+    let mut rest = text.trim_end();
     while !rest.is_empty() {
         let start = rest.trim_start_matches(' ');
         let (word, after) = start.split_at(end_of_word(start));
-        let (mut gap, length) = (rest.len() - start.len(), columns(word));
+        let length = columns(word);
+        let mut gap = rest.len() - start.len();
         if used > 0 && used + gap + length > width {
             wrapped.push('\n');
-            (used, gap) = (0, indent.min(width.saturating_sub(length)));
+            used = 0;
+            gap = indent.min(width.saturating_sub(length));
         }
+
         wrapped.push_str(&" ".repeat(gap));
         wrapped.push_str(word);
         used += gap + length;
@@ -85,16 +95,19 @@ fn hanging_indent(line: &str) -> usize {
     let text = line.trim_start_matches(' ');
     let margin = line.len() - text.len();
     let (first, rest) = text.split_at(text.find(' ').unwrap_or(text.len()));
+
     let is_number = |word: &str| word.parse::<u8>().is_ok();
     if first == "-" || first.strip_suffix('.').is_some_and(is_number) {
         return margin + first.len() + 1;
     }
+
     if first.starts_with('[') && first.chars().all(|c| "[=].".contains(c)) {
         return line.len() - rest.trim_start_matches(' ').len();
     }
-    let label = text.find("  ").filter(|_| !rest.is_empty());
-    let behind = label.map(|at| line.len() - text[at..].trim_start_matches(' ').len());
-    behind
+
+    text.find("  ")
+        .filter(|_| !rest.is_empty())
+        .map(|gap| line.len() - text[gap..].trim_start_matches(' ').len())
         .filter(|column| *column <= MAX_LABEL_COLUMNS)
         .unwrap_or(margin)
 }

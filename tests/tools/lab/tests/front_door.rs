@@ -19,7 +19,13 @@ impl Workbook {
         let workbook = Workbook(Path::new(env!("CARGO_TARGET_TMPDIR")).join(name));
         let _ = fs::remove_dir_all(&workbook.0);
         let members = r#"["tests/sim", "tests/tools/*"]"#;
-        workbook.write("Cargo.toml", &format!("[workspace]\nresolver = \"3\"\nmembers = {members}\n[profile.runner]\ninherits = \"dev\"\n"));
+        workbook.write(
+            "Cargo.toml",
+            &format!(
+                "[workspace]\nresolver = \"3\"\nmembers = {members}\n[profile.runner]\n\
+                 inherits = \"dev\"\n"
+            ),
+        );
         for (dir, package, file, text) in [
             ("sim", "sim", "lib.rs", ""),
             ("tools/learn", "lab-learn", "main.rs", STUB_MAIN),
@@ -76,8 +82,8 @@ fn decode(output: Output) -> (i32, String, String) {
 
 #[test]
 fn the_front_door_has_no_dependency() {
-    let lock = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../Cargo.lock");
-    let lock = fs::read_to_string(lock).unwrap();
+    let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../Cargo.lock");
+    let lock = fs::read_to_string(path).unwrap();
     let mut packages = lock.split("[[package]]");
     let lab_package = packages
         .find(|package| package.contains("name = \"lab\""))
@@ -117,6 +123,7 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
         workbook.without_cargo("list"),
         (7, "lab-learn got list\n".into(), String::new())
     );
+
     let (code, _, err) = workbook.without_cargo("check");
     assert!(
         code == 3 && err.contains("cannot start no-such-cargo"),
@@ -178,6 +185,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         "tests/graded/toy/lab.toml",
         "[[stage]]\nslug = \"sum\"\n[[stage]]\nslug = \"largest\"\n",
     );
+
     // The build does not end before this test lets it.
     workbook.write("gate", "");
     let gate = File::open(workbook.0.join("gate")).unwrap();
@@ -186,6 +194,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         "tests/tools/learn/build.rs",
         r#"fn main() { std::fs::File::open("../../../gate").unwrap().lock().unwrap() }"#,
     );
+
     let mut child = workbook
         .command("--port 0")
         .stdout(Stdio::piped())
@@ -200,6 +209,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         screen[2..],
         ["  stage     toy 2", "  read      book/src/toy/2-largest.md"]
     );
+
     let address = screen[1]
         .split("http://")
         .nth(1)
@@ -208,7 +218,8 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         .next()
         .unwrap();
     let get = |path: &str, host: &str| {
-        let (mut stream, mut response) = (TcpStream::connect(address).unwrap(), String::new());
+        let mut stream = TcpStream::connect(address).unwrap();
+        let mut response = String::new();
         write!(stream, "GET {path} HTTP/1.1\r\nHost: {host}\r\n\r\n").unwrap();
         stream.read_to_string(&mut response).unwrap();
         response
@@ -219,6 +230,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         "{page}"
     );
     assert!(page.contains(r#"href="/toy/2-largest.html""#), "{page}");
+
     let progress = || get("/.lab/building", "localhost:1");
     assert!(progress().contains("text/plain"));
     assert!(progress().contains("\r\n\r\n/toy/2-largest.html\n"));
@@ -227,10 +239,13 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         r#"{"version": 1, "current": {"lab": "toy", "stage": 1}}"#,
     );
     assert!(progress().contains("\r\n\r\n/toy/1-sum.html\n"));
+
     workbook.write(".lab/results.json", r#"{"version": 1, "short": true}"#);
     let page = get("/", address);
     assert!(page.contains("press i") && page.contains("<pre></pre>"));
+
     assert!(get("/", "example.org").starts_with("HTTP/1.1 403"));
+
     drop(gate);
     assert_eq!(lines.next().unwrap(), "lab-learn got --port 0");
     assert_eq!(child.wait().unwrap().code(), Some(7));

@@ -8,14 +8,17 @@ pub fn next_steps(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<Strin
     if lab.name != crate::cluster::CHALLENGES {
         return None;
     }
+
     let page = standing::page(lab, stage);
     let challenge = format!("{} {}", lab.name, stage.number());
     // A handout may leave out our designs.
     let chapter = std::fs::read_to_string(workbook.root.join(&page));
-    let compare = match chapter.is_ok_and(|text| text.contains("## Two designs")) {
-        true => format!("Read \"Two designs\" in {page}"),
-        false => "Sketch a second design. Which costs would it reduce?".into(),
+    let compare = if chapter.is_ok_and(|text| text.contains("## Two designs")) {
+        format!("Read \"Two designs\" in {page}")
+    } else {
+        "Sketch a second design. Which costs would it reduce?".into()
     };
+
     let lines = [
         format!("  compare   {compare}\n"),
         format!("  real      Run your design as real processes: `cargo lab real {challenge}`\n"),

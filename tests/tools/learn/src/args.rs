@@ -19,7 +19,8 @@ pub fn nothing(line: &CommandLine) -> Result<(), Error> {
 
 /// The first word, or an error with an example of the command.
 fn require_lab(line: &CommandLine, example: &str) -> Result<String, Error> {
-    let (name, title) = (line.command.name, line.command.title());
+    let name = line.command.name;
+    let title = line.command.title();
     let and_stage = if line.command.words.contains("STAGE") {
         " and an optional stage"
     } else {
@@ -103,9 +104,12 @@ impl Test {
         let seconds = if mine { None } else { line.number("seconds") };
         if seconds.is_some() && (run.seeds.or(run.seed).is_some() || run.schedule.is_some()) {
             return Err(Error::Usage(
-                "--seconds picks its own seeds, so you can't combine it with --seeds, --seed or --schedule".into(),
+                "--seconds picks its own seeds, so you can't combine it with --seeds, --seed or \
+                 --schedule"
+                    .into(),
             ));
         }
+
         Ok(Test {
             seconds,
             words: line.words.clone(),
@@ -153,7 +157,8 @@ impl Hint {
         line.at_most(2)?;
         if line.words.len() == 1 {
             return Err(Error::Usage(
-                "`hint` takes a lab and a stage, as in `cargo lab hint lock 3`. Leave out both for the current stage".into(),
+                "`hint` takes a lab and a stage, as in `cargo lab hint lock 3`. Leave out both for \
+                 the current stage".into(),
             ));
         }
         let format = Format::of(line)?;
@@ -162,6 +167,7 @@ impl Hint {
                 "`hint` doesn't support the junit format: use text or json".into(),
             ));
         }
+
         Ok(Hint {
             stage: line.word(0).zip(line.word(1)),
             format,
@@ -238,14 +244,17 @@ impl Replay {
             .flag("open")
             .then(|| BookOptions::parse(line))
             .transpose()?;
-        let (from, without, save) = (
-            line.number("from"),
-            line.number("without"),
-            line.text("save"),
-        );
+        let from = line.number("from");
+        let without = line.number("without");
+        let save = line.text("save");
+
         let choices = line.text("choose").unwrap_or_default();
-        let numbers = choices.split([',', ' ']).filter(|it| !it.is_empty());
-        let Ok(choices) = numbers.map(str::parse).collect::<Result<Vec<usize>, _>>() else {
+        let numbers: Result<Vec<usize>, _> = choices
+            .split([',', ' '])
+            .filter(|number| !number.is_empty())
+            .map(str::parse)
+            .collect();
+        let Ok(choices) = numbers else {
             return Err(Error::Usage(format!(
                 "--choose takes numbers such as 4,12, not `{choices}`"
             )));
@@ -255,10 +264,12 @@ impl Replay {
         }
         if from.is_some() && save.is_some() {
             return Err(Error::Usage(
-                "--save only records a seed and its faults, so it can't save the choices you make with --from"
+                "--save only records a seed and its faults, so it can't save the choices you make \
+                 with --from"
                     .into(),
             ));
         }
+
         Ok(Replay {
             lab: line.word(0),
             test: line.word(1),

@@ -15,20 +15,23 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let manifest = read_manifest(workbook)?;
     let features = features(&manifest, name);
     if features.is_empty() {
-        let names = workbook.labs.iter().map(|lab| lab.name.as_str());
-        let others: Vec<&str> = names
+        let others: Vec<&str> = workbook
+            .labs
+            .iter()
+            .map(|lab| lab.name.as_str())
             .filter(|lab| has_feature(&manifest, &format!("{lab}-yours")))
             .collect();
+        let list = if others.is_empty() {
+            "none".into()
+        } else {
+            others.join(", ")
+        };
         return Err(Error::Usage(format!(
-            "`{name}` doesn't have any microbenchmarks. Labs that do: {}",
-            if others.is_empty() {
-                "none".into()
-            } else {
-                others.join(", ")
-            }
+            "`{name}` doesn't have any microbenchmarks. Labs that do: {list}"
         )));
     }
     workbook.require_lib(name)?;
+
     let mut command = cargo::allowing_warnings();
     command.args(["bench", "--package", "lab-bench", "--bench", name]);
     command.args(["--no-default-features", "--features", &features.join(",")]);
@@ -36,11 +39,8 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let status = command
         .current_dir(&workbook.root)
         .status()
-        .map_err(|error| {
-            Error::Environment(format!(
-                "cannot start cargo ({error}): run `cargo lab doctor`"
-            ))
-        })?;
+        .map_err(crate::shop::cannot_start_cargo)?;
+
     match status.code() {
         Some(0) => Ok(GOOD),
         Some(130) | None => Err(Error::Interrupted),
@@ -54,16 +54,18 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
 /// The manifest of the benchmarks. It is empty in a workbook that was released without one, because none of its labs has a benchmark.
 fn read_manifest(workbook: &Workbook) -> Result<String, Error> {
     let path = workbook.root.join(MANIFEST);
-    match path.exists() || checksums::listed(&workbook.root)?.contains_key(MANIFEST) {
-        true => fs::read_to_string(&path).map_err(Error::file("read", &path)),
-        false => Ok(String::new()),
+    if path.exists() || checksums::listed(&workbook.root)?.contains_key(MANIFEST) {
+        fs::read_to_string(&path).map_err(Error::file("read", &path))
+    } else {
+        Ok(String::new())
     }
 }
 
 /// The features that add this lab's implementations. A handout can lack the reference.
 fn features(manifest: &str, lab: &str) -> Vec<String> {
-    let all = ["yours", "reference"].map(|side| format!("{lab}-{side}"));
-    all.into_iter()
+    ["yours", "reference"]
+        .into_iter()
+        .map(|side| format!("{lab}-{side}"))
         .take_while(|name| has_feature(manifest, name))
         .collect()
 }
@@ -74,7 +76,8 @@ mod tests {
 
     #[test]
     fn the_reference_is_measured_where_the_workbook_has_it() {
-        let manifest = "default = [\"ring-reference\"]\ncache-yours = []\ncache-reference = []\nlog-yours = []\nring-reference = []";
+        let manifest = "default = [\"ring-reference\"]\ncache-yours = []\ncache-reference = []\n\
+            log-yours = []\nring-reference = []";
         assert_eq!(
             features(manifest, "cache"),
             ["cache-yours", "cache-reference"]

@@ -75,6 +75,7 @@ impl Server {
             }),
             dir: OutputDir::claim(workbook),
         };
+
         let shared = Arc::clone(&server.shared);
         let paths = Paths::new(workbook, &server.dir);
         // The thread lives as long as the server: the server ends with its parent, and that is this thread.
@@ -99,6 +100,7 @@ impl Server {
             let _ = child.wait();
         }
         self.shared.free_port();
+
         // A stale file is harmless, because other commands test the address before they use it.
         let _ = fs::remove_file(self.dir.file("address"));
         if self.dir.is_temporary {
@@ -127,6 +129,7 @@ impl OutputDir {
             is_temporary: lock.is_none() || workbook.hunt.is_some(),
             _lock: lock,
         };
+
         for number in 1.. {
             let name = match number {
                 1 => "book".to_string(),
@@ -167,13 +170,13 @@ struct Paths {
 
 impl Paths {
     fn new(workbook: &Workbook, dir: &OutputDir) -> Paths {
-        let (own, hunt) = (workbook.own_folder(), workbook.hunt.as_ref());
+        let hunt = workbook.hunt.as_ref();
         Paths {
             root: workbook.root.clone(),
             log: dir.file("log"),
             // The chapters show the learner's own results, also in a hunt.
             results: workbook.root.join(".lab/results.json"),
-            trace: own.join("traces/last.json"),
+            trace: workbook.own_folder().join("traces/last.json"),
             out: dir.file(""),
             address: dir.file("address"),
             hunt: hunt.map(|hunt| (hunt.name.clone(), workbook.lab_folder(&hunt.name))),
@@ -202,6 +205,7 @@ fn download_for_labs(paths: &Paths, shared: &Shared) -> Result<bool, String> {
         .stdout(Stdio::null())
         .stderr(Stdio::null());
     process::own_group(&mut command);
+
     let child = command.spawn().map_err(|error| error.to_string())?;
     let has_crates = wait_for(&shared.child, child);
     if shared.is_stopped.load(Ordering::Relaxed) {
@@ -223,7 +227,9 @@ fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<Pa
         .stderr(Stdio::piped());
     process::own_group(&mut command);
     let mut child = command.spawn().map_err(|error| error.to_string())?;
-    let (stdout, stderr) = (child.stdout.take(), child.stderr.take());
+    let stdout = child.stdout.take();
+    let stderr = child.stderr.take();
+
     let mut is_first_step = true;
     let on_progress = |step: &str| {
         shared.set_progress(&format!("Building the book: {step}"));
@@ -241,49 +247,80 @@ fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<Pa
             log,
         )
     });
+
     let log = log.unwrap_or_default();
     fs::write(&paths.log, &log)
         .map_err(|error| Error::file("write", &paths.log)(error).to_string())?;
+
     // Only cargo knows where it puts things: a learner may have told it another place.
-    match programs.unwrap_or_default().remove("lab-book") {
-        Some(program) if succeeded => Ok(program),
-        _ => Err(
-            match machine::fault(&log, &build_folder::of_book(&paths.root)) {
-                Some(fault) => format!("not built: {}. To get it, {}", fault.cause, fault.advice),
-                None => format!("not built: {}", log_summary(paths)),
-            },
-        ),
+    if succeeded && let Some(program) = programs.unwrap_or_default().remove("lab-book") {
+        return Ok(program);
     }
+    let reason = match machine::fault(&log, &build_folder::of_book(&paths.root)) {
+        Some(fault) => format!("not built: {}. To get it, {}", fault.cause, fault.advice),
+        None => format!("not built: {}", log_summary(paths)),
+    };
+    Err(reason)
 }
 
 /// Keeps the child where `stop` finds it, and waits for its end.
-fn wait_for(shared: &Mutex<Option<Child>>, child: Child) -> bool {
-    let put = |child: Option<Child>| match shared.lock() {
-        Ok(mut shared) => std::mem::replace(&mut *shared, child),
-        Err(_) => None,
-    };
-    drop(put(Some(child)));
+fn wait_for(slot: &Mutex<Option<Child>>, child: Child) -> bool {
+    if let Ok(mut current) = slot.lock() {
+        *current = Some(child);
+    }
+
     loop {
-        let ended = match shared.lock() {
-            Ok(mut shared) => match shared.as_mut() {
-                Some(child) => child
-                    .try_wait()
-                    .ok()
-                    .flatten()
-                    .map(|status| status.success()),
-                None => Some(false),
-            },
-            Err(_) => Some(false),
+        let Ok(mut current) = slot.lock() else {
+            return false;
         };
-        if let Some(good) = ended {
-            drop(put(None));
-            return good;
+        let Some(child) = current.as_mut() else {
+            return false;
+        };
+        if let Ok(Some(status)) = child.try_wait() {
+            *current = None;
+            return status.success();
         }
+        drop(current);
         thread::sleep(std::time::Duration::from_millis(50));
     }
 }
 
-/// Serves until the program ends; returns why it did.
+fn spawn_server(paths: &Paths, program: &Path, port: Option<u16>) -> Result<Child, Error> {
+    let mut command = launcher::background(&Command::new(program))?;
+    let log = File::create(&paths.log).map_err(Error::file("write", &paths.log))?;
+    command
+        .args(["serve", "--port", &port.unwrap_or(PORT).to_string()])
+        .arg("--book")
+        .arg(paths.root.join("book"))
+        .arg("--out")
+        .arg(&paths.out)
+        .arg("--results")
+        .arg(&paths.results)
+        .arg("--trace")
+        .arg(&paths.trace)
+        .current_dir(&paths.root)
+        // Its end tells the server that the runner is gone. Only Linux has a signal for that.
+        .stdin(Stdio::piped())
+        .env("LAB_ENDS_WITH_INPUT", "1")
+        // The program prints "rendered" when the waiting page must free the port.
+        .env("LAB_HOLDS_PORT", "1")
+        .stdout(Stdio::piped())
+        .stderr(log);
+    if let Some((name, code)) = &paths.hunt {
+        command
+            .env(crate::hunt::VARIABLE, name)
+            .env("LAB_CODE", code);
+    }
+    if let Ok(current_exe) = std::env::current_exe() {
+        // For the hint button: this runner, and not a cargo that would build it anew.
+        command.env("LAB_RUNNER", current_exe);
+    }
+
+    process::own_group(&mut command);
+    command.spawn().map_err(Error::file("start", program))
+}
+
+/// Runs the server until it exits, and returns a message that says why it did.
 fn serve(
     paths: &Paths,
     program: &Path,
@@ -292,52 +329,20 @@ fn serve(
     on_state: &impl Fn(State),
 ) -> String {
     shared.set_progress("Rendering the pages");
-    let spawn_server = || -> Result<Child, Error> {
-        let mut command = launcher::background(&Command::new(program))?;
-        let log = File::create(&paths.log).map_err(Error::file("write", &paths.log))?;
-        command
-            .args(["serve", "--port", &port.unwrap_or(PORT).to_string()])
-            .arg("--book")
-            .arg(paths.root.join("book"))
-            .arg("--out")
-            .arg(&paths.out)
-            .arg("--results")
-            .arg(&paths.results)
-            .arg("--trace")
-            .arg(&paths.trace)
-            .current_dir(&paths.root)
-            // Its end tells the server that the runner is gone. Only Linux has a signal for that.
-            .stdin(Stdio::piped())
-            .env("LAB_ENDS_WITH_INPUT", "1")
-            // The program prints "rendered" when the waiting page must free the port.
-            .env("LAB_HOLDS_PORT", "1")
-            .stdout(Stdio::piped())
-            .stderr(log);
-        if let Some((name, code)) = &paths.hunt {
-            command
-                .env(crate::hunt::VARIABLE, name)
-                .env("LAB_CODE", code);
-        }
-        if let Ok(current_exe) = std::env::current_exe() {
-            // For the hint button: this runner, and not a cargo that would build it anew.
-            command.env("LAB_RUNNER", current_exe);
-        }
-        process::own_group(&mut command);
-        command.spawn().map_err(Error::file("start", program))
-    };
-    let mut child = match spawn_server() {
+    let mut child = match spawn_server(paths, program, port) {
         Ok(child) => child,
         Err(error) => return error.to_string(),
     };
     let stdout = child.stdout.take();
-    if let Ok(mut shared) = shared.child.lock() {
-        *shared = Some(child);
+    if let Ok(mut current) = shared.child.lock() {
+        *current = Some(child);
     }
-    for line in stdout
+
+    let lines = stdout
         .into_iter()
         .flat_map(|pipe| BufReader::new(pipe).lines())
-        .map_while(Result::ok)
-    {
+        .map_while(Result::ok);
+    for line in lines {
         if line == "rendered" {
             shared.free_port();
         } else if let Some(start) = line.find("http://") {
@@ -382,12 +387,14 @@ pub fn open_page(
         open_and_print(label, &format!("{address}{page}"), options);
         return Ok(());
     }
+
     let (sender, states) = std::sync::mpsc::channel();
     style::put("  book      building (takes about a minute the first time)\n");
     let server = Server::start(workbook, options.port, move |state| {
         // The receiver is gone once the command has ended.
         let _ = sender.send(state);
     });
+
     for state in states {
         match state {
             State::Compiling => {}
@@ -416,16 +423,16 @@ fn open_and_print(label: &str, address: &str, options: BookOptions) {
 
 /// The address of a book that another `cargo lab` serves.
 fn find_running_server(workbook: &Workbook) -> Option<String> {
-    let files = fs::read_dir(workbook.own_folder()).ok()?.flatten();
-    let addresses = files
-        .map(|file| file.path())
+    fs::read_dir(workbook.own_folder())
+        .ok()?
+        .flatten()
+        .map(|entry| entry.path())
         .filter(|path| {
             path.extension()
                 .is_some_and(|extension| extension == "address")
         })
-        // Skip the address of a killed window, because another workbook may have its port by now.
-        .filter(|path| !matches!(durable::claim(&lock_path(path)), Claim::Mine(_)));
-    addresses
+        // If the lock is free, the process was killed, and another workbook may have its port.
+        .filter(|path| !matches!(durable::claim(&lock_path(path)), Claim::Mine(_)))
         .filter_map(|path| fs::read_to_string(path).ok())
         .find(|address| is_listening(address))
 }

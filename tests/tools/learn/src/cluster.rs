@@ -42,6 +42,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
     if args.own_raft {
         require_raft(workbook)?;
     }
+
     let options = json!({
         "challenge": if lab.name == SHARDS { 1 } else { stage.number() },
         "test_command": format!("cargo lab test {} {}", lab.name, stage.number()),
@@ -51,7 +52,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
         "seed": args.seed.unwrap_or_else(|| RandomState::new().hash_one(0) % 10_000),
         "port": args.page.port.unwrap_or(4300),
         "open": args.page.may_open,
-        "costs": costs(workbook, (lab, stage), args.solution),
+        "costs": costs(workbook, lab, stage, args.solution),
     });
     let mut program = build(workbook, lab, args)?;
     program
@@ -66,12 +67,14 @@ fn require_raft(workbook: &Workbook) -> Result<(), Error> {
             "this handout doesn't include the Raft lab, so you can't use --own-raft".into(),
         ));
     };
+
     let progress = standing::load(workbook)?;
     let mut stages = raft.stages.iter().take(RAFT_STAGES);
     match stages.find(|stage| !progress.is_green(&raft.name, stage)) {
         None => workbook.require_lib(&raft.name),
         Some(stage) => Err(Error::Usage(format!(
-            "--own-raft needs stages 1 to {RAFT_STAGES} of the Raft lab, but stage {0} doesn't pass yet: run `cargo lab test raft {0}`",
+            "--own-raft needs stages 1 to {RAFT_STAGES} of the Raft lab, but stage {0} doesn't \
+             pass yet: run `cargo lab test raft {0}`",
             stage.number()
         ))),
     }
@@ -85,23 +88,24 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
         (true, false) => ("shards-learner", "shards_lab"),
         (true, true) => ("shards-reference", "shards_solution"),
     };
-    let manifest = workbook.root.join("tests/exercises/cluster/Cargo.toml");
-    if !real::has_feature(
-        &fs::read_to_string(&manifest).map_err(Error::file("read", &manifest))?,
-        feature,
-    ) {
+    let path = workbook.root.join("tests/exercises/cluster/Cargo.toml");
+    let manifest = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
+    if !real::has_feature(&manifest, feature) {
         return fail(
             "this handout doesn't include the reference solution, so you can't use --solution",
         );
     }
     workbook.require_lib(&lab.name)?;
+
     let dir = build_folder::of(&workbook.root);
     let program = build_folder::programs(&dir).join(format!("cluster-{feature}"));
     if !program.is_file() {
         eprintln!(
-            "note: the first run has to compile the network code and the web server, which takes about a minute"
+            "note: the first run has to compile the network code and the web server, which takes \
+             about a minute"
         );
     }
+
     let mut command = cargo::allowing_warnings();
     command.args([
         "build",
@@ -125,10 +129,12 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
     }
     command.current_dir(&workbook.root);
     cargo::build_in(&mut command, &dir);
+
     let package = testing::package(workbook, lab, Side::Learner);
-    match cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
+    let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
         command.status().map_err(shop::cannot_start_cargo)
-    })? {
+    })?;
+    match built {
         Ok(status) if status.success() => Ok(Command::new(program)),
         Ok(_) => fail(&format!(
             "the code didn't compile; see cargo's errors above. {}",
@@ -141,20 +147,25 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
 /// What the simulator has counted in the learner's last test, or else for the reference, under a title that says which.
 fn costs(
     workbook: &Workbook,
-    (lab, stage): (&Lab, &Stage),
+    lab: &Lab,
+    stage: &Stage,
     solution: bool,
 ) -> (&'static str, Vec<(String, f64)>) {
     let tested = results::of_stage(workbook, lab, stage).filter(|_| !solution);
-    let own = tested
+    let yours: Vec<_> = tested
         .iter()
-        .flat_map(|it| it.all())
-        .flat_map(|it| &it.costs);
-    let own = Vec::from_iter(own.map(|it| (it.name.clone(), it.seen)));
-    if !own.is_empty() {
-        return ("Your last test in the simulator", own);
+        .flat_map(|result| result.all())
+        .flat_map(|test| &test.costs)
+        .map(|cost| (cost.name.clone(), cost.seen))
+        .collect();
+    if !yours.is_empty() {
+        return ("Your last test in the simulator", yours);
     }
-    let figures = stage
+
+    let ours = stage
         .all_tests()
-        .filter_map(|it| lab.costs.0.get(&it.name)?.get(REFERENCE).cloned());
-    ("Our solution in the simulator", figures.flatten().collect())
+        .filter_map(|test| lab.costs.0.get(&test.name)?.get(REFERENCE).cloned())
+        .flatten()
+        .collect();
+    ("Our solution in the simulator", ours)
 }

@@ -64,15 +64,16 @@ const SUSPECT_ASYNC_WORDS: [(&str, &str, &str); 7] = [
 /// The hints for a run of these stages, as lines for the screen.
 pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
     let clocks = real_clocks::places(workbook, lab, stages);
-    let mut hints = Vec::from_iter(real_clocks::advice(&clocks));
+    let mut hints: Vec<String> = real_clocks::advice(&clocks).into_iter().collect();
     hints.extend(in_sources(workbook, &lab.name));
-    if stages
+    let has_build_error = stages
         .iter()
-        .any(|stage| built.program(&stage.target()).is_none())
-    {
+        .any(|stage| built.program(&stage.target()).is_none());
+    if has_build_error {
         hints.extend(in_errors(&built.said));
         hints.extend(crate::newer_rust::hint(workbook, lab, &built.said));
     }
+
     let label = paint(Color::Yellow, "hint:");
     let mut text = added_crates(workbook, lab);
     text.extend(hints.iter().map(|hint| format!("  {label} {hint}\n")));
@@ -95,6 +96,7 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
     let yours = learner_sources::texts(&dir);
     let location =
         |path: &Path, index: usize| format!("{}:{}", workbook.shown(&dir.join(path)), index + 1);
+
     if workbook.has_world(lab) {
         let hints = yours.iter().flat_map(|(path, text)| {
             let hints = in_async_code(&code_only(text)).into_iter();
@@ -102,6 +104,7 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
         });
         return hints.collect();
     }
+
     let lab = workbook.hunt.as_ref().map_or(lab, |hunt| &hunt.lab);
     let Ok(reference) = skeleton::read_sources(&workbook.solution_folder(lab)) else {
         // Without the reference, a legitimate use of a word cannot be told from a mistake.
@@ -131,6 +134,7 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
             .starts_with("biased")
     };
     let all_biased = code.split("select!").skip(1).all(is_biased);
+
     let mut hints = Vec::new();
     for (index, line) in code.lines().enumerate() {
         for (crate_name, word, advice) in SUSPECT_ASYNC_WORDS {
@@ -154,16 +158,22 @@ fn in_errors(output: &str) -> Vec<String> {
     let borrows = ["error[E0502]", "error[E0499]", "error[E0503]"];
     if borrows.iter().any(|code| output.contains(code)) && output.contains("cx") {
         hints.push(
-            "cx.disk() borrows cx, so compute the value first: `let entry = f(cx.now()); cx.disk().append(\"log\", &entry)`".to_string(),
+            "cx.disk() borrows cx, so compute the value first: \
+             `let entry = f(cx.now()); cx.disk().append(\"log\", &entry)`"
+                .to_string(),
         );
     }
-    let lacks_trait = |ty: &str| {
-        let (bound, derived) = (format!("`{ty}: "), format!("for `{ty}`"));
-        output.contains(&bound) || output.contains(&derived)
-    };
+
+    let lacks_trait =
+        |ty: &str| output.contains(&format!("`{ty}: ")) || output.contains(&format!("for `{ty}`"));
     if lacks_trait("f64") || lacks_trait("f32") {
-        hints.push("a node's state has to implement Eq and Hash, and floats don't: use integers, such as microseconds".to_string());
+        hints.push(
+            "a node's state has to implement Eq and Hash, and floats don't: use integers, such as \
+             microseconds"
+                .to_string(),
+        );
     }
+
     if output.contains("HashMap<") && (output.contains("Hash` is not") || output.contains(": Hash"))
     {
         hints.push(
@@ -198,8 +208,9 @@ mod tests {
 
     #[test]
     fn async_code_may_use_the_clock_of_tokio_and_a_biased_select() {
-        let allowed = "use tokio::time::{Instant, sleep};\nlet a: (std::time::Duration, tokio::time::Instant);\n\
-                       let watch = 1;\ntokio::select! {\n    biased;\n}";
+        let allowed = "use tokio::time::{Instant, sleep};\n\
+            let a: (std::time::Duration, tokio::time::Instant);\nlet watch = 1;\n\
+            tokio::select! {\n    biased;\n}";
         assert_eq!(in_async_code(allowed), []);
         assert_eq!(
             in_async_code("services::select! { a = b => tokio::spawn(a) }"),

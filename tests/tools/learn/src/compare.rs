@@ -24,6 +24,7 @@ pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         return Ok(());
     };
     let yours = learner_sources::try_texts(&workbook.lab_folder(&args.lab))?;
+
     let mut diff = String::new();
     if view.shows_only_functions() {
         for our_function in view.functions() {
@@ -39,6 +40,7 @@ pub fn diff(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
             diff += &view.with_heading(path, path, &hunks);
         }
     }
+
     style::put(&diff);
     if diff.is_empty() && view.withheld_files().is_empty() {
         style::put("your code is the same as our solution\n");
@@ -52,14 +54,16 @@ pub fn hunt(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let dir = hunt.code_folder();
     let yours = learner_sources::try_texts(&workbook.root.join(&dir))?;
     let ours = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
+
     let mut diff = String::new();
     for (path, hunks) in differences(&yours, &ours) {
         let path = slashed(path);
         diff += &format!("--- {dir}/{path}\n+++ our {path}\n{}", colorize(&hunks));
     }
-    style::put(match diff.is_empty() {
-        true => "your fix is the same as ours\n",
-        false => &diff,
+    style::put(if diff.is_empty() {
+        "your fix is the same as ours\n"
+    } else {
+        &diff
     });
     Ok(())
 }
@@ -67,9 +71,11 @@ pub fn hunt(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
 /// The hunks of each file that differs.
 fn differences<'s>(yours: &'s Sources, ours: &'s Sources) -> Vec<(&'s Path, String)> {
     let mut files = Vec::new();
-    for path in BTreeSet::from_iter(yours.keys().chain(ours.keys())) {
-        let [here, there] = [yours, ours].map(|side| side.get(path).map_or("", String::as_str));
-        let hunks = unified(here, there);
+    let paths: BTreeSet<_> = yours.keys().chain(ours.keys()).collect();
+    for path in paths {
+        let your_text = yours.get(path).map_or("", String::as_str);
+        let our_text = ours.get(path).map_or("", String::as_str);
+        let hunks = unified(your_text, our_text);
         if !hunks.is_empty() {
             files.push((path.as_path(), hunks));
         }
@@ -81,6 +87,7 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     let Some(view) = View::request(workbook, args)? else {
         return Ok(());
     };
+
     let show = |path: &Path, code: &str| {
         let title = paint(Color::Bold, &view.title(path));
         style::put(&format!("\n{title}\n\n{}\n", code.trim_end()));
@@ -96,9 +103,11 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
             }
         }
     }
+
     if !view.is_excerpt() {
         say(&format!(
-            "\nThis is only one way to solve it. To use it, run `cargo lab solution {} --write`, which backs up your code first.\n",
+            "\nThis is only one way to solve it. To use it, run `cargo lab solution {} --write`, \
+             which backs up your code first.\n",
             view.part.to_args()
         ));
     }
@@ -122,6 +131,7 @@ impl<'w> View<'w> {
         let Some(part) = Part::select(workbook, args)? else {
             return Ok(None);
         };
+
         let progress = standing::load(workbook)?;
         let mut shown = part.stages();
         shown.retain(|stage| args.yes || progress.is_done(&args.lab, stage));
@@ -129,6 +139,7 @@ impl<'w> View<'w> {
         if must_ask {
             shown = part.stages();
         }
+
         let reference = Reference::read(workbook, part.lab)?;
         let view = View {
             ours: reference.solution(&shown),
@@ -140,6 +151,7 @@ impl<'w> View<'w> {
         if view.part.task.is_some() && view.functions().is_empty() {
             return Err(view.part.not_a_function(&view.stage_command()));
         }
+
         let is_wanted = !must_ask || confirm(&view.question(), &view.command())?;
         Ok(is_wanted.then_some(view))
     }
@@ -219,9 +231,14 @@ impl<'w> View<'w> {
 
     /// The withheld files that the learner will miss.
     fn withheld_files(&self) -> Vec<String> {
-        let files = self.ours.keys().filter(|_| !self.shows_only_functions());
-        let missed = files.filter(|path| self.needs(path) && self.withholds(path));
-        missed.map(|path| slashed(path)).collect()
+        if self.shows_only_functions() {
+            return Vec::new();
+        }
+        self.ours
+            .keys()
+            .filter(|path| self.needs(path) && self.withholds(path))
+            .map(|path| slashed(path))
+            .collect()
     }
 
     /// The sources without the withheld files, and with the other stages' tasks still to do.
@@ -234,8 +251,9 @@ impl<'w> View<'w> {
             // Only a learner's file can have tasks that cannot be read.
             let tasks = skeleton::tasks(text).unwrap_or_default();
             let is_shown = |task: &Task| {
-                let mut same = tasks.iter().filter(|other| other.body == task.body);
-                same.any(|task| !self.hides(task))
+                tasks
+                    .iter()
+                    .any(|other| other.body == task.body && !self.hides(other))
             };
             *text = skeleton::empty(text, &tasks, |task| !is_shown(task));
         }
@@ -246,23 +264,30 @@ impl<'w> View<'w> {
         let command = self.command();
         if self.is_excerpt() {
             say(&format!(
-                "\nThis function depends on the rest of our solution to the stage. To see all of it, run `cargo lab {}`.\n",
+                "\nThis function depends on the rest of our solution to the stage. To see all of \
+                 it, run `cargo lab {}`.\n",
                 self.stage_command()
             ));
         }
         for path in self.withheld_files() {
             say(&format!(
-                "\n{path} is hidden because our version also solves other stages. To see it, run `cargo lab {command} --yes`.\n"
+                "\n{path} is hidden because our version also solves other stages. To see it, run \
+                 `cargo lab {command} --yes`.\n"
             ));
         }
-        let stages = self.part.stages().into_iter().map(Stage::number);
-        let hidden: Vec<String> = stages
+
+        let hidden: Vec<String> = self
+            .part
+            .stages()
+            .into_iter()
+            .map(Stage::number)
             .filter(|stage| !self.shows(*stage))
             .map(|stage| stage.to_string())
             .collect();
         if !hidden.is_empty() {
             say(&format!(
-                "\nOur code for stage {} is hidden until you finish it. To see it now, run `cargo lab {command} --yes`.\n",
+                "\nOur code for stage {} is hidden until you finish it. To see it now, run \
+                 `cargo lab {command} --yes`.\n",
                 hidden.join(", ")
             ));
         }
@@ -272,13 +297,13 @@ impl<'w> View<'w> {
 /// A diff for the screen.
 fn colorize(diff: &str) -> String {
     let lines = diff.lines().map(|line| {
-        let shown = style::visible(line);
-        let shown = match line.as_bytes().first() {
-            Some(b'-') => paint(Color::Red, &shown),
-            Some(b'+') => paint(Color::Green, &shown),
-            _ => shown,
+        let escaped = style::visible(line);
+        let colored = match line.as_bytes().first() {
+            Some(b'-') => paint(Color::Red, &escaped),
+            Some(b'+') => paint(Color::Green, &escaped),
+            _ => escaped,
         };
-        shown + "\n"
+        colored + "\n"
     });
     lines.collect()
 }

@@ -41,6 +41,7 @@ pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> 
             "wall time, CPU time, memory and output of each test",
         );
     }
+
     style::put("\n  real systems, for the exercises after each lab (optional)\n");
     if !cfg!(unix) {
         report_note("all", "`cargo lab real` and `cargo lab shop` need WSL 2");
@@ -83,8 +84,9 @@ fn version_of(program: &Path, flag: &str) -> Option<String> {
     };
     let outcome = process::run(program, &limits, &AtomicBool::new(false), |command| {
         command.arg(flag);
-    });
-    let outcome = outcome.ok()?;
+    })
+    .ok()?;
+
     let line = style::without_colors(&outcome.output)
         .lines()
         .find(|line| !line.trim().is_empty())?
@@ -133,16 +135,15 @@ fn check_toolchain(workbook: &Workbook) -> bool {
 /// Advice for a wrong toolchain. Rustup follows `rust-toolchain.toml` unless an override exists, and passes its choice on in the
 /// environment.
 fn advice_on_toolchain(by_rustup: bool) -> &'static str {
-    match by_rustup {
-        true if cfg!(windows) => {
-            "something is overriding it. Remove the RUSTUP_TOOLCHAIN variable, try `rustup override unset`, and run `cargo lab` without `+…`"
-        }
-        true => {
-            "something is overriding it. Try `unset RUSTUP_TOOLCHAIN` and `rustup override unset`, and run `cargo lab` without `+…`"
-        }
-        false => {
-            "this cargo doesn't come from rustup. Put ~/.cargo/bin first in PATH, or install Rust from https://rustup.rs"
-        }
+    if !by_rustup {
+        "this cargo doesn't come from rustup. Put ~/.cargo/bin first in PATH, or install Rust from \
+         https://rustup.rs"
+    } else if cfg!(windows) {
+        "something is overriding it. Remove the RUSTUP_TOOLCHAIN variable, try \
+         `rustup override unset`, and run `cargo lab` without `+…`"
+    } else {
+        "something is overriding it. Try `unset RUSTUP_TOOLCHAIN` and `rustup override unset`, and \
+         run `cargo lab` without `+…`"
     }
 }
 
@@ -176,14 +177,8 @@ fn check_rustfmt() {
 fn check_progress(workbook: &Workbook) -> bool {
     match Progress::load(workbook) {
         Ok(loaded) => {
-            report_ok(
-                "progress",
-                &workbook
-                    .own_folder()
-                    .join("progress.json")
-                    .display()
-                    .to_string(),
-            );
+            let file = workbook.own_folder().join("progress.json");
+            report_ok("progress", &file.display().to_string());
             if let Some(warning) = loaded.warning {
                 report_note("progress", &warning);
             }
@@ -218,15 +213,14 @@ fn check_disk(workbook: &Workbook) -> bool {
         report_note("disk", "can't tell how much space is free");
         return true;
     };
-    match free < MIN_FREE_MIB {
-        false => {
-            report_ok("disk", &format!("{free} MiB free"));
-            true
-        }
-        true => report_missing(
+    if free < MIN_FREE_MIB {
+        report_missing(
             "disk",
             &format!("{free} MiB free, but a build needs up to {MIN_FREE_MIB}: try `cargo clean`"),
-        ),
+        )
+    } else {
+        report_ok("disk", &format!("{free} MiB free"));
+        true
     }
 }
 
@@ -293,11 +287,11 @@ pub fn report_missing_systems(lab: &Lab) {
 /// The program of a real system. Debian keeps PostgreSQL's server in a folder for each version, and the exercise finds it there.
 fn find_installed(program: &str) -> Option<PathBuf> {
     let in_postgres_dirs = || {
-        let versions = fs::read_dir("/usr/lib/postgresql").ok()?;
-        let mut programs = versions
+        fs::read_dir("/usr/lib/postgresql")
+            .ok()?
             .flatten()
-            .map(|version| version.path().join("bin").join(program));
-        programs.find(|path| path.is_file())
+            .map(|version| version.path().join("bin").join(program))
+            .find(|path| path.is_file())
     };
     find_on_path(program).or_else(in_postgres_dirs)
 }

@@ -38,10 +38,12 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
             None => standing::current(workbook, &standing::load(workbook)?)?.0,
         },
     };
+
     if workbook.has_world(&lab.name) {
         return Err(Error::Usage(format!(
-            "the lab `{}` can't be explored, because the explorer copies each node's state and a running async task can't be \
-             copied. Use `cargo lab replay --open` to see a failed test, or `cargo lab shop` to kill and pause processes",
+            "the lab `{}` can't be explored, because the explorer copies each node's state and a \
+             running async task can't be copied. Use `cargo lab replay --open` to see a failed \
+             test, or `cargo lab shop` to kill and pause processes",
             lab.name
         )));
     }
@@ -52,6 +54,7 @@ pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
         )));
     }
     workbook.require_lib(&lab.name)?;
+
     match args.format {
         Format::Json => {
             style::put(&format!("{}\n", ask::handle_request(workbook, lab)?));
@@ -82,6 +85,7 @@ fn open(
         style::put("  your code doesn't compile yet: fix the errors and try again\n");
         return Ok(lab::error::NOT_GREEN);
     }
+
     let page = format!("explore-{}.html{fragment}", lab.name);
     book::open_page(workbook, args.book, "explore", &page)?;
     Ok(lab::error::GOOD)

@@ -71,17 +71,20 @@ pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<
     }
     // The page that asks next must know what the next one costs.
     results::publish(workbook, lab, None, &[], &loaded.progress)?;
+
     let used = loaded.progress.stage(&lab.name, stage.number()).hints_used;
-    let hints: Vec<String> = match done {
-        true => {
-            let all = stage.hints().iter();
-            all.filter(|hint| !hint.is_empty()).cloned().collect()
-        }
-        false => {
-            let one = stage.hints().get(usize::from(level - 1));
-            one.cloned().into_iter().collect()
-        }
+    let hints: Vec<String> = if done {
+        stage
+            .hints()
+            .iter()
+            .filter(|hint| !hint.is_empty())
+            .cloned()
+            .collect()
+    } else {
+        let index = usize::from(level - 1);
+        stage.hints().get(index).cloned().into_iter().collect()
     };
+
     Ok(ShownHint {
         lab: lab.name.clone(),
         stage: stage.number(),
@@ -107,6 +110,7 @@ impl ShownHint {
             let text = hint.trim_end().replace('\n', "\n      ");
             rendered.push_str(&format!("  H{number}  {text}\n"));
         }
+
         if let Some(left) = self.next_percent_left
             && left < self.percent_left
         {
@@ -128,6 +132,7 @@ pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
         }
         None => standing::current(workbook, &progress)?,
     };
+
     let level = next_level(&progress, lab, stage);
     if let Some(cost) = cost(&progress, lab, stage, level)
         && args.format == Format::Text
@@ -142,6 +147,7 @@ pub fn command(workbook: &Workbook, args: &args::Hint) -> Result<(), Error> {
             return Ok(());
         }
     }
+
     let given = give(workbook, lab, stage, level)?;
     match args.format {
         Format::Text | Format::Junit => {

@@ -5,7 +5,7 @@ pub mod texts;
 
 use crate::args::{self, BookOptions};
 use crate::test_command::{self, Selection};
-use crate::{compare, replay, window};
+use crate::{compare, part, replay, window};
 use lab::command_line::CommandLine;
 use lab::error::{Error, GOOD, code};
 use lab::spelling::suggestion;
@@ -13,7 +13,7 @@ use lab::style;
 use lab_core::build::cargo::Built;
 use lab_core::hunt::{self, Hunt, folder};
 use lab_core::names;
-use lab_core::report::readable::{fit, say};
+use lab_core::report::readable::say;
 use lab_core::run::testing::Settings;
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::verdict::StageResult;
@@ -40,6 +40,7 @@ pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
         }
         (hunt, _) => hunt?,
     };
+
     let is_ready = hunt.is_ready(workbook.lab(&hunt.lab)?, &standing::load(workbook)?);
     let question = format!(
         "This hunt gives away our solution to {}, which you haven't finished. Start it anyway?",
@@ -49,6 +50,7 @@ pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
     if !may_start && !confirm(&question, "hunt", &hunt)? {
         return Ok(GOOD);
     }
+
     window::run(&enter(workbook, hunt)?, Some(args.book))
 }
 
@@ -56,23 +58,18 @@ fn find(workbook: &Workbook, name: &str) -> Result<Hunt, Error> {
     let all = hunt::all(workbook)?;
     let labs = workbook.labs.iter().map(|lab| &lab.name);
     let similar = suggestion(name, all.iter().map(|hunt| &hunt.name).chain(labs));
-    let found = all.into_iter().find(|hunt| hunt.name == name);
-    found.ok_or_else(|| {
-        Error::Usage(format!(
-            "there is no hunt `{name}`; `cargo lab hunt` lists them{similar}"
-        ))
-    })
+    all.into_iter()
+        .find(|hunt| hunt.name == name)
+        .ok_or_else(|| {
+            Error::Usage(format!(
+                "there is no hunt `{name}`; `cargo lab hunt` lists them{similar}"
+            ))
+        })
 }
 
 /// Asks in a terminal. Elsewhere, the error names the command that needs no answer.
 fn confirm(question: &str, command: &str, hunt: &Hunt) -> Result<bool, Error> {
-    match style::interactive() {
-        true => Ok(style::confirm(&fit(question))),
-        false => Err(Error::Usage(format!(
-            "{question} To confirm, run `cargo lab {command} {} --yes`",
-            hunt.name
-        ))),
-    }
+    part::confirm(question, &format!("{command} {}", hunt.name))
 }
 
 fn enter(workbook: &Workbook, hunt: Hunt) -> Result<Workbook, Error> {
@@ -99,8 +96,9 @@ pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>
     if !hunt::is_name(&word) || names::find(workbook, &word).is_ok() {
         return Ok(None);
     }
-    let mut all = hunt::all(workbook)?.into_iter();
-    Ok(all.find(|hunt| hunt.name == word))
+    Ok(hunt::all(workbook)?
+        .into_iter()
+        .find(|hunt| hunt.name == word))
 }
 
 /// The name of the hunt's folder in which the current folder is.
@@ -120,11 +118,13 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
             "you haven't started this hunt yet: run `cargo lab hunt {name}`"
         )));
     }
+
     let only_name = |line: &CommandLine| line.at_most(1);
     match line.command.name {
         "reset" | "diff" | "solution" if line.flag("task") || line.flag("stages") => {
             return Err(Error::Usage(format!(
-                "`{name}` is a hunt, which has one bug and no tasks, so --task and --stages don't apply"
+                "`{name}` is a hunt, which has one bug and no tasks, so --task and --stages don't \
+                 apply"
             )));
         }
         "reset" if line.flag("manifest") => {
@@ -161,7 +161,8 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
             say(&texts::next_hint(&entered, hunt_of(&entered))?);
         }
         _ => {
-            let (entered, mut line) = (enter(workbook, hunt)?, line.clone());
+            let entered = enter(workbook, hunt)?;
+            let mut line = line.clone();
             if line.words.is_empty() {
                 line.words.push(name);
             }
@@ -194,6 +195,7 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.words.len() > 1 || args.seconds.is_some() || args.run != args::RunOptions::default() {
         return test_command::test(entered, args);
     }
+
     let (results, _) = judge(entered, true, &AtomicBool::new(false))?;
     let is_solved = results.iter().all(StageResult::is_green);
     if is_solved {
@@ -212,9 +214,11 @@ pub fn judge(
 ) -> Result<(Vec<StageResult>, Built), Error> {
     let hunt = hunt_of(entered);
     let lab = entered.lab(&hunt.name)?;
-    let mut stages = Vec::from_iter(&lab.stages);
+    let mut stages: Vec<_> = lab.stages.iter().collect();
     stages.sort_by_key(|stage| stage.number() != hunt.bug.stage);
-    let (mut results, mut last_built) = (Vec::new(), Built::default());
+
+    let mut results = Vec::new();
+    let mut last_built = Built::default();
     for stage in stages {
         let selection = Selection {
             lab,
@@ -237,6 +241,7 @@ pub fn judge(
         }
         last_built = built;
     }
+
     hunt.set_solved(&entered.root)?;
     Ok((results, last_built))
 }

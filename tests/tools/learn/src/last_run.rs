@@ -29,10 +29,8 @@ pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trac
 }
 
 fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<TraceFile>, Error> {
-    read_from_test(
-        workbook,
-        &folder_of_failures(workbook, lab)?.join(format!("{test}.json")),
-    )
+    let path = folder_of_failures(workbook, lab)?.join(format!("{test}.json"));
+    read_from_test(workbook, &path)
 }
 
 /// Makes the plain trace that a failed test has left the shown run, and returns it.
@@ -78,7 +76,8 @@ pub fn record<T>(
 /// The failure that was shown last of this test with this seed and these faults.
 pub fn previously_shown(
     workbook: &Workbook,
-    (lab, test): (&str, &str),
+    lab: &str,
+    test: &str,
     seed: Option<u64>,
     keep: Option<&str>,
 ) -> Result<Option<TraceFile>, Error> {
@@ -92,6 +91,7 @@ pub fn previously_shown(
                 .as_ref()
                 .is_some_and(|replay| replay.from.or(replay.without).is_none())
     };
+
     for name in ["last", "beside"] {
         // A damaged file is about to be replaced.
         if let Some(trace) = read(&trace_path(workbook, name)?)
@@ -111,9 +111,11 @@ fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>,
     let Some(mut file) = read(path)? else {
         return Ok(None);
     };
+
     if let Some(hunt) = &workbook.hunt {
         file.trace.lab.clone_from(&hunt.name);
     }
+
     for event in &mut file.trace.events {
         if event.m.starts_with('[')
             && let Some(short) = paths::with_short_dbg(&event.m)
@@ -121,6 +123,7 @@ fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>,
             event.m = short;
         }
     }
+
     authors::add(workbook, &mut file);
     Ok(Some(file))
 }
@@ -146,7 +149,9 @@ pub fn print(
     baseline: Option<TraceFile>,
     filter: &StepFilter,
 ) -> Result<(), Error> {
-    let (run, baseline) = (Run::new(trace), baseline.map(Run::new));
+    let run = Run::new(trace);
+    let baseline = baseline.map(Run::new);
+
     let text = match filter.at {
         Some(number) => {
             let Some(nodes) = states(&run, number) else {

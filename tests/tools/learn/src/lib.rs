@@ -48,6 +48,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     if let Some(hunt) = hunt::target_of(&full_workbook, line)? {
         return hunt::redirect(&full_workbook, hunt, line);
     }
+
     // Points and hunts belong to the full course. All other commands see only the learner's tasks.
     let workbook = &match line.command.name {
         "grade" | "hunt" | "short" => full_workbook,
@@ -56,18 +57,20 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     };
     short::note_open_tasks(workbook);
     let line = &args::with_exact_names(workbook, line)?;
+
     let success = |()| GOOD;
     match line.command.name {
         "" => window::run(workbook, Some(line.read(BookOptions::parse)?)),
-        "watch" => line
-            .read(args::nothing)
-            .and_then(|()| window::run(workbook, None)),
+        "watch" => {
+            line.read(args::nothing)?;
+            window::run(workbook, None)
+        }
         "short" => short::command(workbook, &line.read(args::Short::parse)?).map(success),
         "list" => list::list(workbook, &line.read(args::List::parse)?).map(success),
-        "next" => line
-            .read(args::nothing)
-            .and_then(|()| list::next(workbook))
-            .map(success),
+        "next" => {
+            line.read(args::nothing)?;
+            list::next(workbook).map(success)
+        }
         "goto" => list::goto(workbook, &line.read(args::Goto::parse)?).map(success),
         "test" => test_command::test(workbook, &line.read(args::Test::parse)?).map(code),
         "hint" => hint::command(workbook, &line.read(args::Hint::parse)?).map(success),
@@ -88,10 +91,10 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         "real" => real::command(workbook, &line.read(args::Real::parse)?),
         "shop" => shop::command(workbook, &line.read(args::Shop::parse)?),
         "bench" => bench::command(workbook, &line.read(args::Bench::parse)?),
-        "doctor" => match doctor::command(workbook, &line.read(args::Doctor::parse)?)? {
-            true => Ok(GOOD),
-            false => Ok(ENVIRONMENT),
-        },
+        "doctor" => {
+            let passed = doctor::command(workbook, &line.read(args::Doctor::parse)?)?;
+            Ok(if passed { GOOD } else { ENVIRONMENT })
+        }
         _ => Err(Error::Usage(format!(
             "run this command as `{}`",
             line.command.title()

@@ -31,11 +31,13 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
     if let Some(due) = workbook.catalogue.assignments.due_in_words() {
         style::put(&format!("{due}\n"));
     }
+
     let only = labs.first().filter(|_| labs.len() == 1);
     let steps = texts::list(workbook, &progress, only);
     style::put(&steps);
     // The steps stand in the place of the labs.
     let labs = if steps.is_empty() { labs } else { &[] };
+
     for lab in labs {
         let name = paint(Color::Bold, &format!("{:<18}", lab.name));
         if expanded.is_some_and(|expanded| expanded.name != lab.name) {
@@ -50,19 +52,19 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
             ));
             continue;
         }
+
         let gap = if expanded.is_none() { "\n" } else { "" };
         style::put(&format!("{gap}  {name} {}\n", lab.long_title()));
         for stage in contents::stages_in_order(&workbook.labs, lab) {
             let is_current =
                 lab.name == current_lab.name && stage.number() == current_stage.number();
-            style::put(&format!(
-                "{}\n",
-                stage_line(workbook, &progress, lab, stage, is_current)
-            ));
+            let line = stage_line(workbook, &progress, lab, stage, is_current);
+            style::put(&format!("{line}\n"));
             style::put(&star_lines(&progress, lab, stage));
         }
         style::put(&overview::below_stages(workbook, &progress, lab)?);
     }
+
     let mut stages = labs.iter().flat_map(|lab| &lab.stages);
     if stages.any(|stage| stage.own_tests) {
         style::put(&format!(
@@ -80,9 +82,10 @@ fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
     let mut text = String::new();
     for name in progress.stage(&lab.name, stage.number()).honours {
         let mut designs = lab.costs.0.values().flat_map(|test| test.values());
-        let label = match designs.any(|costs| costs.contains_key(&name)) {
-            true => format!("beats our designs: {}", name.trim_end_matches(", ms")),
-            false => name,
+        let label = if designs.any(|costs| costs.contains_key(&name)) {
+            format!("beats our designs: {}", name.trim_end_matches(", ms"))
+        } else {
+            name
         };
         text += &format!("{:15}★ {}\n", "", style::visible(&label));
     }
@@ -110,6 +113,7 @@ fn stage_line(
         earned.to_string(),
         stage.points()
     );
+
     if let Some(remark) = workbook
         .catalogue
         .assignments
@@ -119,9 +123,9 @@ fn stage_line(
     }
     match progress.red(&lab.name, stage).len() {
         0 => text,
-        red => {
-            let red = format!("failing: {}", style::count(red, "test"));
-            format!("{text}   {}", paint(Color::Red, &red))
+        count => {
+            let failing = format!("failing: {}", style::count(count, "test"));
+            format!("{text}   {}", paint(Color::Red, &failing))
         }
     }
 }
@@ -177,6 +181,7 @@ pub fn set_current(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<Stri
     warn(Progress::update(workbook, |progress| {
         progress.current = Some(id);
     })?);
+
     Ok(format!(
         "now at {} {}: {} · {} · {}",
         lab.name,

@@ -34,6 +34,7 @@ pub fn run(
         say("  These tests don't use random runs, so there's nothing more to search.\n");
         return Ok(true);
     }
+
     say(&format!(
         "\n  Searching with new seeds for {seconds} s. Press Ctrl-C to stop early.\n"
     ));
@@ -57,19 +58,19 @@ pub fn run(
     if let Some(failed) = every_second(tick, || search.find_failure())? {
         return search.report(failed);
     }
-    say(&match search.rounds.into_inner() {
-        0 => {
-            "  There wasn't enough time for one round of these tests. Increase --seconds.\n".into()
-        }
-        rounds => {
-            let mut done = style::count(rounds as usize, "more round");
-            // Only a judge counts its runs.
-            if let runs @ 1.. = search.runs.into_inner() {
-                done += &format!(" ({})", style::count(runs as usize, "run"));
-            }
-            format!("  No failure found in {done} of these tests.\n")
-        }
-    });
+
+    let rounds = search.rounds.into_inner();
+    if rounds == 0 {
+        say("  There wasn't enough time for one round of these tests. Increase --seconds.\n");
+        return Ok(true);
+    }
+    let mut effort = style::count(rounds as usize, "more round");
+    // Only judged tests count their runs.
+    let runs = search.runs.into_inner();
+    if runs > 0 {
+        effort += &format!(" ({})", style::count(runs as usize, "run"));
+    }
+    say(&format!("  No failure found in {effort} of these tests.\n"));
     Ok(true)
 }
 
@@ -93,8 +94,10 @@ pub fn every_second<T>(tick: impl Fn(u64) + Send, work: impl FnOnce() -> T) -> T
 
 fn passed_random_tests(selection: &Selection<'_>, results: &[StageResult]) -> BTreeSet<String> {
     let has_passed = |name: &String| {
-        let mut all = results.iter().flat_map(StageResult::all);
-        all.any(|test| test.name == *name && test.verdict == Verdict::Passed)
+        results
+            .iter()
+            .flat_map(StageResult::all)
+            .any(|test| test.name == *name && test.verdict == Verdict::Passed)
     };
     selection
         .stages
@@ -139,6 +142,7 @@ impl Search<'_> {
                 &self.is_time_up,
                 |_| {},
             )?;
+
             let is_time_up = self.is_time_up.load(Ordering::Relaxed);
             // The time limit stops the tests that still run. These have no seed.
             let has_failure = |stage: &StageResult| {
@@ -146,12 +150,16 @@ impl Search<'_> {
                     test.verdict != Verdict::Passed && (!is_time_up || test.seed.is_some())
                 })
             };
-            let tests = results.iter().flat_map(StageResult::all);
-            let runs = tests.filter_map(|test| test.runs).sum();
+            let runs = results
+                .iter()
+                .flat_map(StageResult::all)
+                .filter_map(|test| test.runs)
+                .sum();
             let failed = results.into_iter().find(has_failure);
             if failed.is_some() || is_time_up {
                 return Ok(failed);
             }
+
             self.rounds.fetch_add(1, Ordering::Relaxed);
             self.runs.fetch_add(runs, Ordering::Relaxed);
         }
@@ -171,9 +179,10 @@ impl Search<'_> {
                 std::slice::from_ref(&failed),
                 None,
             )?;
+
             let selection = Selection {
                 lab,
-                stages: Vec::from_iter(lab.stage(failed.stage)),
+                stages: lab.stage(failed.stage).into_iter().collect(),
                 test: Some(test.name.clone()),
             };
             let settings = Settings {
@@ -192,6 +201,7 @@ impl Search<'_> {
             }
             say("  This failure didn't happen again, so your code may not be deterministic:\n");
         }
+
         style::put(&screen::stage(&lab.name, &failed));
         Ok(failed.is_green())
     }

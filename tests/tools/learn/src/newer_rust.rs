@@ -42,6 +42,7 @@ pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
             "{file} asks for Rust {pinned}, but you're using {installed}. Run `cargo lab doctor`"
         ));
     }
+
     match pin::version_in_reflog(&workbook.root).filter(is_newer) {
         Some(former) => Some(format!(
             "this workbook used to pin Rust {former}, but now it uses your Rust {installed}. If \
@@ -57,7 +58,8 @@ pub fn hint(workbook: &Workbook, lab: &Lab, output: &str) -> Option<String> {
 
 fn has_finished_stage(workbook: &Workbook, lab: &Lab) -> bool {
     standing::load(workbook).is_ok_and(|progress| {
-        let mut stages = lab.stages.iter();
-        stages.any(|stage| progress.is_done(&lab.name, stage))
+        lab.stages
+            .iter()
+            .any(|stage| progress.is_done(&lab.name, stage))
     })
 }

@@ -98,6 +98,7 @@ impl Replayer<'_> {
         let Some(test) = replayable_failure(result) else {
             return Ok(false);
         };
+
         // Details unfold the events of a lab with its own world. Other labs fold those of a detailed random run too.
         let counts_folded = test.seed.is_none() || self.workbook.has_world(&self.lab.name);
         let trace = if counts_folded {
@@ -117,10 +118,11 @@ impl Replayer<'_> {
         let Some(test) = replayable_failure(result) else {
             return Ok(None);
         };
+
         // Details are slow, so only the script that has failed gets them.
         let part = match test.seed {
             Some(_) => None,
-            None => plain_trace(test, settings)?,
+            None => plain_trace(test, settings)?.map(|trace| trace.part),
         };
         let file = self.record(Settings {
             filter: Filter::Named(test.name.clone()),
@@ -128,7 +130,7 @@ impl Replayer<'_> {
             seeds: settings.seeds,
             keep: test.seed.map(|_| keep_of(&test.kept)),
             schedule: settings.schedule.clone(),
-            part: part.map(|trace| trace.part).filter(|part| *part > 0),
+            part: part.filter(|part| *part > 0),
             detailed: true,
             ..Settings::default()
         })?;
@@ -158,8 +160,10 @@ fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
 
 /// The number of events that a test has `reported` lacks those that its trace has folded.
 fn is_short(reported: Option<usize>, trace: Option<&Trace>) -> bool {
-    let all = trace.map(|it| it.events.len() + it.folded);
-    all.or(reported).is_none_or(|events| events <= MAX_EVENTS)
+    trace
+        .map(|trace| trace.events.len() + trace.folded)
+        .or(reported)
+        .is_none_or(|events| events <= MAX_EVENTS)
 }
 
 /// The plain trace that a failed test has left.

@@ -22,10 +22,8 @@ pub fn are_ungraded(workbook: &Workbook, lab: &Lab) -> bool {
 /// Returns true unless a test fails. The example may belong to a stage that is still to do.
 pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     workbook.require_lib(&lab.name)?;
-    let (mut package, never) = (
-        testing::package(workbook, lab, Side::Learner),
-        AtomicBool::new(false),
-    );
+    let mut package = testing::package(workbook, lab, Side::Learner);
+    let never = AtomicBool::new(false);
     let built = cargo::build_tests(&package, &["mine".to_string()], &never)?;
     let Some(program) = built.program("mine") else {
         say(&format!(
@@ -35,22 +33,20 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         return Ok(false);
     };
     package.quiet = true;
+
     let is_graded = |name: &String| {
         lab.stages
             .iter()
             .any(|stage| name.starts_with(&format!("{}::", stage.target())))
     };
-    let (mut passed, settings) = (
-        built.left_out.is_empty(),
-        Settings {
-            locates_fault: true,
-            ..Settings::default()
-        },
-    );
-    for name in testing::names(program, &package.folder, &never)?
-        .iter()
-        .filter(|it| !is_graded(it))
-    {
+    let settings = Settings {
+        locates_fault: true,
+        ..Settings::default()
+    };
+    let names = testing::names(program, &package.folder, &never)?;
+
+    let mut passed = built.left_out.is_empty();
+    for name in names.iter().filter(|name| !is_graded(name)) {
         if let Some(mut result) = testing::run_own(&package, lab, name, &settings)? {
             passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
             crate::test_command::shorten_replay(&mut result);
@@ -63,25 +59,27 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
 /// Adds the run to the file, as the test `name`.
 pub fn save_run(
     workbook: &Workbook,
-    (lab, stage): (&Lab, Option<&Stage>),
+    lab: &Lab,
+    stage: Option<&Stage>,
     trace: &Trace,
     name: &str,
 ) -> Result<(), Error> {
     let refuse = |reason: &str| Err(Error::Usage(format!("--save: {reason}")));
-    let (stage, seed) = match (stage, trace.seed) {
-        _ if !are_ungraded(workbook, lab) => {
-            return refuse(
-                "this lab doesn't support saved runs, but the test will try this run first from now on anyway",
-            );
-        }
-        (None, _) => return refuse("this run is already one of your own tests"),
-        (_, None) => {
-            return refuse(
-                "this run doesn't depend on a seed, so its test already plays it every time",
-            );
-        }
-        (Some(stage), Some(seed)) => (stage, seed),
+    if !are_ungraded(workbook, lab) {
+        return refuse(
+            "this lab doesn't support saved runs, but the test will try this run first from now on \
+             anyway",
+        );
+    }
+    let Some(stage) = stage else {
+        return refuse("this run is already one of your own tests");
     };
+    let Some(seed) = trace.seed else {
+        return refuse(
+            "this run doesn't depend on a seed, so its test already plays it every time",
+        );
+    };
+
     // No keyword of Rust has an underscore.
     let name = name.to_lowercase().replace([' ', '-'], "_");
     let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
@@ -90,33 +88,37 @@ pub fn save_run(
             "the name needs at least two words, made of letters and digits, such as `late_cancel`",
         );
     }
+
     let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
     let mut text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
-    if text.contains(&format!("fn {name}("))
-        || lab
-            .stages
-            .iter()
-            .flat_map(Stage::all_tests)
-            .any(|it| it.name == name)
-    {
+    let is_graded = lab
+        .stages
+        .iter()
+        .flat_map(Stage::all_tests)
+        .any(|test| test.name == name);
+    if is_graded || text.contains(&format!("fn {name}(")) {
         return refuse(&format!(
             "a test named `{name}` already exists; choose another name"
         ));
     }
+
     for module in stage.support.iter().flatten() {
         declare_support(&mut text, module);
     }
     let module = stage.target();
     if !text.contains(&format!("mod {module};")) {
         text += &format!(
-            "\n#[rustfmt::skip]\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\nmod {module};\n",
+            "\n#[rustfmt::skip]\n#[path = \"../../../tests/graded/{}/{module}.rs\"]\n\
+             mod {module};\n",
             lab.name
         );
     }
-    text += &test_source(trace, (&module, seed), &name);
+    text += &test_source(trace, &module, seed, &name);
     durable::replace(&file, text.as_bytes())?;
+
     say(&format!(
-        "  added the test `{name}` to labs/{0}/tests/mine.rs. Run it with `cargo lab test {0} --mine`\n",
+        "  added the test `{name}` to labs/{0}/tests/mine.rs. Run it with \
+         `cargo lab test {0} --mine`\n",
         lab.name
     ));
     Ok(())
@@ -130,7 +132,7 @@ fn declare_support(text: &mut String, module: &str) {
     }
 }
 
-fn test_source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String {
+fn test_source(trace: &Trace, module: &str, seed: u64, name: &str) -> String {
     let one_line = |text: &str| style::visible(text.lines().next().unwrap_or_default());
     let mut text = String::from("\n");
     if let Some(violation) = &trace.violation {
@@ -141,9 +143,11 @@ fn test_source(trace: &Trace, (module, seed): (&str, u64), name: &str) -> String
         );
     }
     text += &format!(
-        "#[test]\nfn {name}() {{\n    let (part, seed) = ({}, {seed});\n    sim::KeptRun::of({module}::{}, part, seed)\n",
+        "#[test]\nfn {name}() {{\n    let (part, seed) = ({}, {seed});\n    \
+         sim::KeptRun::of({module}::{}, part, seed)\n",
         trace.part, trace.test
     );
+
     let mut unlisted: Vec<&str> = trace.kept.iter().map(String::as_str).collect();
     for fault in &trace.faults {
         unlisted.retain(|key| fault.key.split(',').all(|listed| listed != *key));
@@ -170,6 +174,7 @@ fn unlisted_keys(keys: Vec<&str>) -> String {
         ),
         ("Which operations the clients request", operations),
     ];
+
     let mut text = String::new();
     for (comment, keys) in groups.iter().filter(|(_, keys)| !keys.is_empty()) {
         text += &format!("        // {comment}.\n");

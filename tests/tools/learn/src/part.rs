@@ -39,6 +39,7 @@ impl<'w> Part<'w> {
         if let Some(task) = &args.task {
             return part.narrow_to_task(workbook, task).map(Some);
         }
+
         let bare_task = word.and_then(|word| names::find_task(lab, word));
         let Some((stage, task)) = bare_task.filter(|(stage, _)| stage.tasks.len() > 1) else {
             return Ok(Some(part));
@@ -50,6 +51,7 @@ impl<'w> Part<'w> {
             ));
             return Ok(Some(part));
         }
+
         let question = format!("Do you mean only task {task} (t), or {all} (a)? [t/a]");
         match style::ask(&fit(&question)).as_str() {
             "t" | "task" => part.task = Some(task),
@@ -73,6 +75,7 @@ impl<'w> Part<'w> {
                 self.lab.why_missing()
             )));
         };
+
         // As in a challenge, whose only task is a file.
         let reference = Reference::read(workbook, self.lab)?;
         let is_stage = stage.tasks.len() == 1 && !reference.whole_files(stage).is_empty();
@@ -93,8 +96,11 @@ impl<'w> Part<'w> {
 
     /// At least one, in order.
     pub fn stages(&self) -> Vec<&'w Stage> {
-        let all = self.lab.stages.iter();
-        all.filter(|stage| self.has_stage(stage.number())).collect()
+        self.lab
+            .stages
+            .iter()
+            .filter(|stage| self.has_stage(stage.number()))
+            .collect()
     }
 
     pub fn first_stage(&self) -> &'w Stage {
@@ -161,10 +167,11 @@ impl<'w> Part<'w> {
 
 /// Asks in a terminal. Elsewhere, the error names `command` with `--yes`.
 pub fn confirm(question: &str, command: &str) -> Result<bool, Error> {
-    match style::interactive() {
-        true => Ok(style::confirm(&fit(question))),
-        false => Err(Error::Usage(format!(
+    if style::interactive() {
+        Ok(style::confirm(&fit(question)))
+    } else {
+        Err(Error::Usage(format!(
             "{question} To confirm, run `cargo lab {command} --yes`"
-        ))),
+        )))
     }
 }

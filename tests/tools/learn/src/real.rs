@@ -17,25 +17,26 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     let name = args.lab.as_str();
     let lab = workbook.lab(name)?;
     workbook.require_lib(&lab.name)?;
-    if !workbook
-        .root
-        .join("tests/exercises/real/Cargo.toml")
-        .is_file()
-    {
+    let manifest = workbook.root.join("tests/exercises/real/Cargo.toml");
+    if !manifest.is_file() {
         return Err(Error::Environment(
-            "tests/exercises/real is missing: you can get the exercises with real systems from the workbook's repository".into(),
+            "tests/exercises/real is missing: you can get the exercises with real systems from the \
+             workbook's repository".into(),
         ));
     }
+
     if name == "capstone" {
         let arguments = [std::slice::from_ref(&args.lab), &args.options].concat();
         return shop::run(workbook, args.solution, &arguments);
     }
     if !has_exercise(workbook, &lab.name) {
         return Err(Error::Environment(format!(
-            "`{name}` has no exercise with a real system in this workbook; to test the lab, run `cargo lab test {name}`"
+            "`{name}` has no exercise with a real system in this workbook; to test the lab, run \
+             `cargo lab test {name}`"
         )));
     }
     doctor::report_missing_systems(lab);
+
     let dir = build_folder::of(&workbook.root);
     let program = format!("real{}", std::env::consts::EXE_SUFFIX);
     if !build_folder::programs(&dir).join(program).is_file() {
@@ -53,13 +54,12 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
             .args(feature_args)
             .args(arguments);
         disable_prompts_unless_interactive(&mut command);
-        let status = command.current_dir(&workbook.root).status();
-        status.map_err(|error| {
-            Error::Environment(format!(
-                "cannot start cargo ({error}): run `cargo lab doctor`"
-            ))
-        })
+        command
+            .current_dir(&workbook.root)
+            .status()
+            .map_err(shop::cannot_start_cargo)
     };
+
     // Others may build while the exercise runs.
     let package = testing::package(workbook, lab, Side::Learner);
     let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
@@ -71,6 +71,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
             advice_after_build(&dir)
         )));
     }
+
     let options = args.options.iter().map(String::as_str);
     let arguments: Vec<&str> = ["--", name].into_iter().chain(options).collect();
     match run_cargo("run", &arguments)?.code() {
@@ -85,8 +86,8 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
 /// Why `real` and `shop` do not run on Windows.
 pub fn needs_unix() -> Error {
     Error::Environment(
-        "this command runs real servers and pauses them with signals, so it needs Linux or macOS. On Windows, use WSL 2. \
-         You don't need it for any graded test"
+        "this command runs real servers and pauses them with signals, so it needs Linux or macOS. \
+         On Windows, use WSL 2. You don't need it for any graded test"
             .into(),
     )
 }
@@ -106,6 +107,7 @@ pub fn has_exercise(workbook: &Workbook, lab: &str) -> bool {
 
 /// Whether the text of a manifest defines this feature.
 pub fn has_feature(manifest: &str, feature: &str) -> bool {
-    let mut lines = manifest.lines();
-    lines.any(|line| line.split('=').next().map(str::trim) == Some(feature))
+    manifest
+        .lines()
+        .any(|line| line.split('=').next().map(str::trim) == Some(feature))
 }

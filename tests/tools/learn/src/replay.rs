@@ -28,6 +28,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
     if let Some(passed) = explore::replay(workbook, args)? {
         return Ok(passed);
     }
+
     let result = match replay_own_test(workbook, args)? {
         Some(result) => result,
         None => replay_graded_test(workbook, args, &AtomicBool::new(false))?,
@@ -55,19 +56,23 @@ fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<Te
     let is_graded = |stage: &Stage| stage.all_tests().any(|test| test.name == name);
     let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
     // Reading a pipe would not end.
-    let text = match file.is_file() {
-        true => String::from_utf8_lossy(&fs::read(&file).map_err(Error::file("read", &file))?)
-            .into_owned(),
-        false => String::new(),
-    };
-    if lab.stages.iter().any(is_graded) || !text.contains(&format!("fn {name}(")) {
+    if !file.is_file() {
         return Ok(None);
     }
+    let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
+    let is_defined = String::from_utf8_lossy(&bytes).contains(&format!("fn {name}("));
+    if !is_defined || lab.stages.iter().any(is_graded) {
+        return Ok(None);
+    }
+
     let settings = args.run.settings(None);
     rerun(
         workbook,
-        (lab, None, name),
-        (settings, args),
+        lab,
+        None,
+        name,
+        settings,
+        args,
         |package, settings| testing::run_own(package, lab, name, settings),
     )
 }
@@ -93,6 +98,7 @@ fn replay_graded_test(
     if let Some(result) = show_recorded(workbook, args)? {
         return Ok(result);
     }
+
     let (lab, stage, settings) = select_run(workbook, args)?;
     let name = match &settings.filter {
         Filter::Named(name) => name.clone(),
@@ -100,8 +106,11 @@ fn replay_graded_test(
     };
     let result = rerun(
         workbook,
-        (lab, Some(stage), &name),
-        (settings, args),
+        lab,
+        Some(stage),
+        &name,
+        settings,
+        args,
         |package, settings| {
             let (results, _) =
                 testing::run_stages(package, lab, &[stage], settings, cancel, |_| ())?;
@@ -132,6 +141,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
     let Some((last, mut result)) = last.and_then(|last| Some((last.clone(), last.result?))) else {
         return Ok(None);
     };
+
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same_code = last.code.is_some() && last.code == freshness::content_hash(&package.parts);
     // After a save, the page names its test while the window compiles. It needs the verdict of the new code.
@@ -142,12 +152,13 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
     if builder.is_none() && (!is_same_code || result.replay.is_some()) {
         return Ok(None);
     }
+
     let trace = last_run::publish_failure(workbook, &last.lab, &last.test)?;
     let has_trace = trace.is_some();
     if !args.is_quiet {
-        trace
-            .map(|it| last_run::print(it, None, &args.steps))
-            .transpose()?;
+        if let Some(trace) = trace {
+            last_run::print(trace, None, &args.steps)?;
+        }
         test_command::shorten_replay(&mut result);
         style::put(&screen::one(&result));
     }
@@ -161,7 +172,8 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
             "but your code has changed since then"
         };
         say(&format!(
-            "  this is the run as it was recorded, {caveat}. {builder} is compiling; replay again when it's done\n"
+            "  this is the run as it was recorded, {caveat}. {builder} is compiling; replay again \
+             when it's done\n"
         ));
     }
     Ok(Some(result))
@@ -177,13 +189,15 @@ fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String,
     let Some(stage) = names::find_stage(lab, &word).filter(|_| !is_test) else {
         return Ok(word);
     };
+
     for test in stage.all_tests() {
         if last_run::failure(workbook, &lab.name, &test.name)?.is_some() {
             return Ok(test.name.clone());
         }
     }
     Err(Error::Usage(format!(
-        "no failure has been recorded for {0} {1}: run `cargo lab test {0} {1}` first. It also lists the tests that you can pass to `replay {0} TEST`",
+        "no failure has been recorded for {0} {1}: run `cargo lab test {0} {1}` first. It also \
+         lists the tests that you can pass to `replay {0} TEST`",
         lab.name,
         stage.number()
     )))
@@ -195,7 +209,7 @@ fn select_run<'w>(
 ) -> Result<(&'w Lab, &'w Stage, Settings), Error> {
     let has_explicit_run = args.run.seed.is_some() || args.run.schedule.is_some();
     let last = regressions::last(workbook).filter(|last| matches_args(last, args));
-    if let (false, Some(last)) = (has_explicit_run, &last) {
+    if !has_explicit_run && let Some(last) = &last {
         let lab = workbook.lab(&last.lab)?;
         let stage = workbook.stage(lab, &last.stage.to_string())?;
         let settings = Settings {
@@ -206,6 +220,7 @@ fn select_run<'w>(
         };
         return Ok((lab, stage, settings));
     }
+
     let (lab, test) = match (args.lab.as_ref().zip(args.test.clone()), last) {
         (Some((lab, test)), _) => (workbook.lab(lab)?, test),
         // `replay lock --seed 9` is about the test that failed last.
@@ -216,29 +231,31 @@ fn select_run<'w>(
                 None => ("test".to_string(), "LAB"),
             };
             return Err(Error::Usage(format!(
-                "no failure has been recorded: run `cargo lab {test}` first, or choose a run with `cargo lab replay {lab} TEST --seed S`"
+                "no failure has been recorded: run `cargo lab {test}` first, or choose a run with \
+                 `cargo lab replay {lab} TEST --seed S`"
             )));
         }
     };
     let words = [lab.name.clone(), test_named_by(workbook, lab, test)?];
     let Selection { lab, stages, test } = test_command::select(workbook, &words)?;
-    match (&stages[..], test) {
-        ([stage], Some(test)) => {
-            let mut settings = args.run.settings(Some(test.clone()));
-            let is_open = !has_explicit_run && settings.keep.is_none() && settings.seeds.is_none();
-            if let Some(failed) = last_run::failure(workbook, &lab.name, &test)?
-                .filter(|it| is_open && it.seed.is_some())
-            {
-                (settings.seed, settings.keep) =
-                    (failed.seed, Some(regressions::keep_of(&failed.kept)));
-            }
-            Ok((lab, stage, settings))
-        }
-        _ => Err(Error::Usage(format!(
+    let (&[stage], Some(test)) = (&stages[..], test) else {
+        return Err(Error::Usage(format!(
             "`replay` takes a lab and a test; `cargo lab test {}` lists the tests",
             lab.name
-        ))),
+        )));
+    };
+
+    // Unless the options say otherwise, repeat the run in which this test last failed.
+    let mut settings = args.run.settings(Some(test.clone()));
+    let has_options = has_explicit_run || settings.keep.is_some() || settings.seeds.is_some();
+    if let Some(failed) = last_run::failure(workbook, &lab.name, &test)?
+        && failed.seed.is_some()
+        && !has_options
+    {
+        settings.seed = failed.seed;
+        settings.keep = Some(regressions::keep_of(&failed.kept));
     }
+    Ok((lab, stage, settings))
 }
 
 /// Whether the recorded failure is one that the words ask for.

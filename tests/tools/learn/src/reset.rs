@@ -26,6 +26,7 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     let Some(part) = Part::select(workbook, args)? else {
         return Ok(());
     };
+
     let name = args.lab.as_str();
     let skeletons = skeleton::derive(&workbook.solution_folder(name))?;
     if part.is_whole_lab() {
@@ -38,10 +39,12 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
         return Ok(());
     }
     part.set_taken(workbook, false)?;
+
     let is_lent = !part.lab.lent.is_empty();
     if is_lent {
         short::lend(workbook, part.lab, &workbook.steps)?;
     }
+
     let summary = match part.task {
         Some(_) => format!("reset {}", part.title()),
         None if part.is_whole_lab() && !is_lent => {
@@ -49,12 +52,14 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
         }
         None => format!("reset the tasks of {}", part.title()),
     };
-    let own_tests = match restore_own_tests(workbook, name)? {
-        true => "restored the missing tests/mine.rs; your points and hints",
-        false if is_lent => "the tasks we filled in and your hints",
-        false => "tests/mine.rs, points and hints",
+    let unchanged = if restore_own_tests(workbook, name)? {
+        "restored the missing tests/mine.rs; your points and hints"
+    } else if is_lent {
+        "the tasks we filled in and your hints"
+    } else {
+        "tests/mine.rs, points and hints"
     };
-    style::put(&format!("{summary}; {own_tests} are unchanged\n"));
+    style::put(&format!("{summary}; {unchanged} are unchanged\n"));
     Ok(())
 }
 
@@ -75,8 +80,10 @@ fn reset_part(
     if part.task.is_some() && change.summary.is_empty() {
         return Err(part.not_a_function(&stage_command));
     }
+
     let question = format!(
-        "Resetting {} to {restored_to} replaces:\n{}We'll save a copy in .lab/backup. Replace your code?",
+        "Resetting {} to {restored_to} replaces:\n\
+         {}We'll save a copy in .lab/backup. Replace your code?",
         part.title(),
         change.summary
     );
@@ -84,6 +91,7 @@ fn reset_part(
     if must_ask && !confirm(&question, &format!("reset {}", part.to_args()))? {
         return Ok(false);
     }
+
     let name = &part.lab.name;
     let first = part.first_stage().number();
     let wider_command = match part.lab.stages.last().map(Stage::number) {
@@ -92,7 +100,8 @@ fn reset_part(
         _ => format!("reset {name}"),
     };
     change.apply(&format!(
-        "The rest of your code depends on this part. Change that code first, or reset more: `cargo lab {wider_command}`"
+        "The rest of your code depends on this part. Change that code first, or reset more: \
+         `cargo lab {wider_command}`"
     ))?;
     Ok(true)
 }
@@ -108,12 +117,14 @@ fn reset_whole_files(
     let reference = Reference::read(workbook, part.lab)?;
     let previous = part.first_stage().number() - 1;
     let snapshot = finished::read(workbook, part.lab, previous);
+    let paths: BTreeSet<_> = part
+        .stages()
+        .iter()
+        .flat_map(|stage| reference.whole_files(stage))
+        .collect();
+
     let mut restored_to = STARTER_CODE.to_string();
-    for path in BTreeSet::from_iter(
-        part.stages()
-            .iter()
-            .flat_map(|it| reference.whole_files(it)),
-    ) {
+    for path in paths {
         if !skeletons.contains_key(&path) && !workbook.lab_folder(name).join(&path).exists() {
             continue;
         }
@@ -133,7 +144,8 @@ fn reset_whole_files(
             text
         } else {
             return Err(Error::Usage(format!(
-                "{} shares {} with other stages, so it can't be reset on its own. To reset the whole lab, run `cargo lab reset {name}`",
+                "{} shares {} with other stages, so it can't be reset on its own. To reset the \
+                 whole lab, run `cargo lab reset {name}`",
                 part.title(),
                 slashed(&path)
             )));
@@ -149,15 +161,16 @@ fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     for file in generated::of_learner(workbook, lab)? {
         let path = workbook.root.join(&file.0);
         if path.is_file() && !generated::is_current(&workbook.root, &file) {
-            let kept = backup::new_folder(&workbook.own_folder().join("backup").join(name))?;
-            let kept = kept.join(path.file_name().unwrap_or_default());
-            fs::copy(&path, &kept).map_err(Error::file("copy", &path))?;
-            let shown = slashed(kept.strip_prefix(&workbook.root).unwrap_or(&kept));
+            let backup_dir = backup::new_folder(&workbook.own_folder().join("backup").join(name))?;
+            let copy = backup_dir.join(path.file_name().unwrap_or_default());
+            fs::copy(&path, &copy).map_err(Error::file("copy", &path))?;
+            let shown = slashed(copy.strip_prefix(&workbook.root).unwrap_or(&copy));
             style::put(&format!("your version is backed up in {shown}\n"));
         }
         generated::write(&workbook.root, &file)?;
     }
     lock_file::write(workbook, name)?;
+
     style::put(&format!(
         "restored Cargo.toml, Cargo.lock and README.md in labs/{name}\n"
     ));
@@ -171,6 +184,7 @@ fn restore_own_tests(workbook: &Workbook, lab: &str) -> Result<bool, Error> {
     if own_tests.exists() || own_tests.is_symlink() || !starter.is_file() {
         return Ok(false);
     }
+
     let dir = own_tests.with_file_name("");
     fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
     fs::copy(&starter, &own_tests).map_err(Error::file("copy", &starter))?;

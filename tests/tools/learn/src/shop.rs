@@ -31,6 +31,7 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     if let Some(port) = args.page.port {
         arguments.extend(["--port".into(), port.to_string()]);
     }
+
     let progress = standing::load(workbook)?;
     let is_ending = is_short_course_ending(workbook, &progress, args)?;
     if is_ending {
@@ -39,14 +40,18 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
         say(&ending::unpassed_steps(workbook, &progress));
         arguments.extend(ending::options(workbook, &progress));
     }
+
     let solution = args.solution || is_ending;
     if solution {
         arguments.push("--solution".into());
     } else if let Ok(capstone) = workbook.lab("capstone") {
         // The background work of a later stage would stop all the rest at its `todo!()`.
-        let stages = capstone.stages.iter();
-        let done = stages.take_while(|stage| progress.is_done("capstone", stage));
-        arguments.extend(["--stages".into(), done.count().to_string()]);
+        let done = capstone
+            .stages
+            .iter()
+            .take_while(|stage| progress.is_done("capstone", stage))
+            .count();
+        arguments.extend(["--stages".into(), done.to_string()]);
     }
     arguments.extend(args.page.may_open.then(|| "--open".into()));
     run(workbook, solution, &arguments)
@@ -67,22 +72,25 @@ fn is_short_course_ending(
 
 /// Compiles the program with the learner's shop or with the reference's, and replaces this process by it.
 pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<u8, Error> {
-    let feature = match solution {
-        true => "capstone-reference",
-        false => "capstone",
+    let feature = if solution {
+        "capstone-reference"
+    } else {
+        "capstone"
     };
     require_parts(workbook, feature)?;
     if !solution {
         workbook.require_lib("capstone")?;
     }
+
     let dir = build_folder::of(&workbook.root).join("shop");
     // The program names this folder to cargo without links. Given two names of one folder, cargo waits for its own lock.
     let resolved = fs::create_dir_all(&dir).and_then(|()| fs::canonicalize(&dir));
     let dir = resolved.map_err(Error::file("create", &dir))?;
     if !dir.join("debug/real").is_file() {
         eprintln!(
-            "note: the first run has to compile the shop, plus the clients and servers of its six services (about 200 crates).\n\
-             This takes a few minutes. After that, only your changes are recompiled."
+            "note: the first run has to compile the shop, plus the clients and servers of its six \
+             services (about 200 crates).\nThis takes a few minutes. After that, only your changes \
+             are recompiled."
         );
     }
     let built = cargo_for(workbook, "build", feature, &dir).status();
@@ -92,6 +100,7 @@ pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<
             advice_after_build(&dir)
         )));
     }
+
     let mut command = cargo_for(workbook, "run", feature, &dir);
     command.args(["--quiet", "--"]).args(arguments);
     real::disable_prompts_unless_interactive(&mut command);
@@ -119,9 +128,8 @@ pub fn cannot_start_cargo(error: std::io::Error) -> Error {
 
 #[cfg(unix)]
 pub fn hand_over(mut command: Command) -> Result<u8, Error> {
-    Err(cannot_start_cargo(
-        std::os::unix::process::CommandExt::exec(&mut command),
-    ))
+    let error = std::os::unix::process::CommandExt::exec(&mut command);
+    Err(cannot_start_cargo(error))
 }
 
 #[cfg(not(unix))]
@@ -133,15 +141,19 @@ fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
     let has_server = |lab: &&str| {
         workbook.has_reference(lab) && workbook.root.join("labs/servers").join(lab).is_dir()
     };
-    let missing: Vec<&str> = SERVER_LABS
+    let missing_servers: Vec<&str> = SERVER_LABS
         .into_iter()
         .filter(|lab| !has_server(lab))
         .collect();
-    let missing = match feature {
-        _ if !missing.is_empty() => format!("our servers for {}", missing.join(", ")),
-        _ if real::has_exercise(workbook, feature) => return Ok(()),
-        "capstone-reference" => "our solution to the capstone".into(),
-        _ => "the capstone's part of tests/exercises/real".into(),
+
+    let missing = if !missing_servers.is_empty() {
+        format!("our servers for {}", missing_servers.join(", "))
+    } else if real::has_exercise(workbook, feature) {
+        return Ok(());
+    } else if feature == "capstone-reference" {
+        "our solution to the capstone".into()
+    } else {
+        "the capstone's part of tests/exercises/real".into()
     };
     Err(Error::Environment(format!(
         "can't start the shop, because this handout doesn't include {missing}: ask your instructor"
@@ -155,13 +167,18 @@ fn require_finished(workbook: &Workbook, name: &str) -> Result<(), Error> {
             SERVER_LABS.join(", ")
         )));
     }
-    let (lab, progress) = (workbook.lab(name)?, standing::load(workbook)?);
-    let mut stages = lab.stages.iter();
-    match stages.find(|stage| !progress.is_green(name, stage)) {
+
+    let lab = workbook.lab(name)?;
+    let progress = standing::load(workbook)?;
+    match lab
+        .stages
+        .iter()
+        .find(|stage| !progress.is_green(name, stage))
+    {
         None => workbook.require_lib(name),
         Some(stage) => Err(Error::Usage(format!(
-            "--mine {name} needs the finished lab, but stage {0} doesn't pass yet: run `cargo lab test {name} {0}`, or leave \
-             out `{name}` to use our server",
+            "--mine {name} needs the finished lab, but stage {0} doesn't pass yet: run \
+             `cargo lab test {name} {0}`, or leave out `{name}` to use our server",
             stage.number()
         ))),
     }

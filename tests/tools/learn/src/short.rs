@@ -23,28 +23,35 @@ use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, results, standing};
 use std::sync::atomic::AtomicBool;
 
-const QUESTION: &str = "In the short course, you write the key functions of all six patterns in about 15 hours. We fill in \
-                        the other tasks, so the course doesn't earn points. You keep any code you've already written. Start now?";
+const QUESTION: &str = "In the short course, you write the key functions of all six patterns in \
+    about 15 hours. We fill in the other tasks, so the course doesn't earn points. You keep any \
+    code you've already written. Start now?";
 
 /// `workbook` has all stages and tasks.
 pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
     if args.leave {
         return leave(workbook);
     }
+
     let has_lent_code = |lab| !short::lent(workbook, lab).is_empty();
     let is_confirmed = args.yes || workbook.labs.iter().any(has_lent_code);
     require_steps(workbook)?;
     if !is_confirmed && !part::confirm(QUESTION, "short")? {
         return Ok(());
     }
+
     say(&begin(workbook)?);
     let view = &short::view(Workbook::open()?)?;
     test_written_steps(view)?;
     let (lab, stage) = go_to_open_step(view)?;
+
     let totals = standing::totals(view, &standing::load(view)?);
-    let (name, number, title) = (&lab.name, stage.number(), &stage.title);
     say(&format!(
-        "{totals} · {name} {number}: {title}\nRun `cargo lab` to see your task. To switch to the full course, run {}.\n",
+        "{totals} · {} {}: {}\nRun `cargo lab` to see your task. To switch to the full course, run \
+         {}.\n",
+        lab.name,
+        stage.number(),
+        stage.title,
         short::LEAVE
     ));
     Ok(())
@@ -52,41 +59,50 @@ pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
 
 fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
     let steps = short::steps(&workbook.root)?;
-    match steps.is_empty() {
-        false => Ok(steps),
-        true => Err(Error::Usage(
-            "this workbook has no short course. That course fills in tasks with our solutions, which an instructor's handout doesn't include"
+    if steps.is_empty() {
+        Err(Error::Usage(
+            "this workbook has no short course. That course fills in tasks with our solutions, \
+             which an instructor's handout doesn't include"
                 .into(),
-        )),
+        ))
+    } else {
+        Ok(steps)
     }
 }
 
 /// Lends our code to all labs. Returns a line for each lab in which the learner has written a task that we would lend.
 pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     let steps = require_steps(workbook)?;
-    let (mut notices, mut has_lent) = (String::new(), false);
+    let mut notices = String::new();
+    let mut has_lent = false;
     for lab in &workbook.labs {
         let Some(own_tasks) = lend(workbook, lab, &steps)? else {
             continue;
         };
         let lent = short::lent(workbook, lab);
-        let tasks = lab.stages.iter().flat_map(|stage| &stage.tasks);
-        let written = tasks.filter(|task| !own_tasks.contains(task) && !lent.contains(*task));
-        let written = written.count();
+        let written = lab
+            .stages
+            .iter()
+            .flat_map(|stage| &stage.tasks)
+            .filter(|task| !own_tasks.contains(task) && !lent.contains(*task))
+            .count();
         if written > 0 && !lent.is_empty() {
             notices += &format!(
-                "{0}: kept your code in {1}. If it doesn't work with ours, `cargo lab reset {0}` backs it up and starts over.\n",
+                "{0}: kept your code in {1}. If it doesn't work with ours, `cargo lab reset {0}` \
+                 backs it up and starts over.\n",
                 lab.name,
                 style::count(written, "other task")
             );
         }
         has_lent |= !lent.is_empty();
     }
-    match has_lent {
-        true => Ok(notices),
-        false => Err(Error::Usage(
+
+    if has_lent {
+        Ok(notices)
+    } else {
+        Err(Error::Usage(
             "you've already started every task, so the short course has nothing to fill in".into(),
-        )),
+        ))
     }
 }
 
@@ -118,7 +134,8 @@ pub fn note_open_tasks(view: &Workbook) {
             .any(|task| !own_tasks.contains(task))
         {
             return notes::say(&format!(
-                "only some of our tasks are filled in: run `cargo lab short` to fill in the rest, or {} to remove our code",
+                "only some of our tasks are filled in: run `cargo lab short` to fill in the rest, \
+                 or {} to remove our code",
                 short::LEAVE
             ));
         }
@@ -174,6 +191,7 @@ pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
     let is_open_step =
         short::step(view, lab, stage).is_some() && !progress.is_done(&lab.name, stage);
     progress.current = progress.current.filter(|_| is_open_step);
+
     let (lab, stage) = standing::current(view, &progress)?;
     list::set_current(view, lab, stage)?;
     results::start_again(view, lab, stage, &progress)?;
@@ -196,6 +214,7 @@ fn leave(workbook: &Workbook) -> Result<(), Error> {
         say("you aren't taking the short course, so nothing was changed\n");
         return Ok(());
     }
+
     for (lab, count, taken) in &labs {
         if !taken.edited.is_empty() {
             backup::keep_and_tell(workbook, &lab.name, &workbook.lab_folder(&lab.name))?;
@@ -205,10 +224,12 @@ fn leave(workbook: &Workbook) -> Result<(), Error> {
         say(&format!("{}: removed our code from {count}\n", lab.name));
         for task in &taken.edited {
             say(&format!(
-                "  you had edited our code for task {task}, so your lines are still there as comments\n"
+                "  you had edited our code for task {task}, so your lines are still there as \
+                 comments\n"
             ));
         }
     }
+
     let progress = standing::warn(Progress::update(workbook, |progress| {
         progress.current = None
     })?);
@@ -246,6 +267,7 @@ fn write(workbook: &Workbook, lab: &Lab, files: &Sources) -> Result<(), Error> {
             slashed(path)
         )));
     }
+
     let dir = workbook.lab_folder(&lab.name);
     learner_sources::put(&dir, &learner_sources::files(files), false)
 }

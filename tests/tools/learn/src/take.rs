@@ -24,6 +24,7 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     if part.is_whole_lab() && part.lab.lent.is_empty() {
         return take_lab(workbook, &part, &reference, args.yes);
     }
+
     let title = part.title();
     let stages = part.stages();
     let ours = reference.solution(&stages);
@@ -32,14 +33,17 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     match part.task {
         Some(task) if !reference.stands_alone(task) => {
             return Err(Error::Usage(format!(
-                "our solution to {title} is more than one function, so you have to take the whole stage: `cargo lab solution {} --write`",
+                "our solution to {title} is more than one function, so you have to take the whole \
+                 stage: `cargo lab solution {} --write`",
                 part.stage_args()
             )));
         }
         Some(_) => {}
         None => {
-            let whole_files =
-                BTreeSet::from_iter(stages.iter().flat_map(|it| reference.whole_files(it)));
+            let whole_files: BTreeSet<_> = stages
+                .iter()
+                .flat_map(|stage| reference.whole_files(stage))
+                .collect();
             for (path, text) in ours.iter().filter(|(path, _)| whole_files.contains(*path)) {
                 change.replace_file(path, text)?;
                 if reference.solves_more(&stages, path) {
@@ -49,11 +53,13 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
         }
     }
     change.replace_functions(&ours)?;
+
     let summary = &change.summary;
     let question = format!("Our solution to {title} replaces:\n{summary}{warnings}{QUESTION}");
     if !args.yes && !confirm(&question, &format!("solution {} --write", part.to_args()))? {
         return Ok(());
     }
+
     change.apply(&conflict_advice(&part))?;
     part.set_taken(workbook, true)?;
     say(&format!("copied our solution to {title} into your lab\n"));
@@ -76,10 +82,12 @@ fn take_lab(
         .iter()
         .filter(|stage| !progress.is_done(name, stage))
         .count();
+
     let mut question = format!("Our solution replaces every file in labs/{name}/src.\n");
     if unfinished > 0 {
         question += &format!(
-            "You haven't finished {unfinished} of the {} stages of {name}. To replace less, name a stage or use --task.\n",
+            "You haven't finished {unfinished} of the {} stages of {name}. To replace less, name a \
+             stage or use --task.\n",
             stages.len()
         );
     }
@@ -89,6 +97,7 @@ fn take_lab(
     if must_ask && !confirm(&question, &format!("solution {name} --write"))? {
         return Ok(());
     }
+
     let files = learner_sources::files(&reference.solution(&stages));
     backup::replace(workbook, name, &files, true)?;
     merge_base::forget(&workbook.root, name)?;
@@ -100,12 +109,14 @@ fn take_lab(
 /// What to do if our code and the learner's do not compile together.
 fn conflict_advice(part: &Part) -> String {
     let mut advice = format!(
-        "Our code doesn't fit with the rest of yours. You can read it with `cargo lab solution {}` and adapt it by hand.",
+        "Our code doesn't fit with the rest of yours. You can read it with `cargo lab solution {}` \
+         and adapt it by hand.",
         part.to_args()
     );
     if part.task.is_none() && !part.lab.independent && !part.has_stage(1) {
         advice += &format!(
-            "\nIf it needs our earlier stages, take them too: `cargo lab solution {} --stages 1-{} --write`",
+            "\nIf it needs our earlier stages, take them too: `cargo lab solution {} --stages 1-{} \
+             --write`",
             part.lab.name,
             part.stages().last().map_or(1, |stage| stage.number())
         );
@@ -119,6 +130,7 @@ pub fn solution_offer(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<S
     if !workbook.has_reference(name) {
         return Ok(String::new());
     }
+
     let reference = Reference::read(workbook, lab)?;
     let yours = learner_sources::texts(&workbook.lab_folder(name));
     let is_todo = |task: &&String| {
@@ -135,6 +147,7 @@ pub fn solution_offer(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<S
         ),
     };
     Ok(format!(
-        "\n  Still stuck? See our solution to {offer}\n  Add --write to copy it into your lab and move on.\n"
+        "\n  Still stuck? See our solution to {offer}\n  Add --write to copy it into your lab and \
+         move on.\n"
     ))
 }

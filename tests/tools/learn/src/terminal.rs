@@ -37,6 +37,7 @@ impl Keys {
         };
         let needs_enter = !keys.enable_single_keys();
         keys.needs_enter = needs_enter;
+
         thread::spawn(move || {
             while let Some(input) = input::read(needs_enter) {
                 // A read that is still pending when the process ends can block the console for the shell.
@@ -56,9 +57,10 @@ impl Keys {
 
     /// Switches the terminal to single keys, and returns whether that worked.
     fn enable_single_keys(&self) -> bool {
-        let original_mode = self.original_mode.as_ref();
-        let is_enabled = original_mode
-            .is_some_and(|original_mode| original_mode.with_single_keys().apply().is_ok());
+        let is_enabled = self
+            .original_mode
+            .as_ref()
+            .is_some_and(|mode| mode.with_single_keys().apply().is_ok());
         if is_enabled {
             style::put(MARK_PASTES);
         }

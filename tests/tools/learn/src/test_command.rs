@@ -59,17 +59,19 @@ pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<
 
 /// The test that `word` means; the error names all.
 fn find_test<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Error> {
-    let mut tests = stage.all_tests();
-    tests.find(|test| test.is_called(word)).ok_or_else(|| {
-        let names: Vec<&str> = stage.all_tests().map(|test| &*test.name).collect();
-        Error::Usage(format!(
-            "{} {} has no test `{word}`; its tests are {}{}",
-            lab.name,
-            stage.number(),
-            names.join(", "),
-            suggestion(word, &names)
-        ))
-    })
+    stage
+        .all_tests()
+        .find(|test| test.is_called(word))
+        .ok_or_else(|| {
+            let names: Vec<&str> = stage.all_tests().map(|test| &*test.name).collect();
+            Error::Usage(format!(
+                "{} {} has no test `{word}`; its tests are {}{}",
+                lab.name,
+                stage.number(),
+                names.join(", "),
+                suggestion(word, &names)
+            ))
+        })
 }
 
 /// The stage that has the test of this name.
@@ -80,7 +82,8 @@ fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
         let tests = lab.stages.iter().flat_map(Stage::all_tests);
         let similar = suggestion(name, slugs.chain(tests.map(|test| &test.name)));
         Error::Usage(format!(
-            "the lab `{}` has no stage or test `{name}`; `cargo lab list` shows the stages{similar}{}",
+            "the lab `{}` has no stage or test `{name}`; `cargo lab list` shows the \
+             stages{similar}{}",
             lab.name,
             lab.why_missing()
         ))
@@ -89,15 +92,9 @@ fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
 
 pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.mine {
-        let lab = select(workbook, &args.words)?.lab;
-        let unit_tests_pass = unit_tests::run(workbook, lab)?;
-        let others_pass = match own_tests::are_ungraded(workbook, lab) {
-            true => own_tests::run(workbook, lab)?,
-            false => learner_tests::command(workbook, lab)?,
-        };
-        say(&common_mistakes::added_crates(workbook, lab));
-        return Ok(unit_tests_pass && others_pass);
+        return test_mine(workbook, select(workbook, &args.words)?.lab);
     }
+
     let selection = select(workbook, &args.words)?;
     let settings = args.run.settings(selection.test.clone());
     let tick = |elapsed: u64| {
@@ -112,6 +109,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     let never = AtomicBool::new(false);
     let (results, built) =
         longer_search::every_second(tick, || run(workbook, &selection, &settings, true, &never))?;
+
     say(&common_mistakes::lines(
         workbook,
         selection.lab,
@@ -123,6 +121,7 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if let Some(line) = starting_advice(workbook, &selection, &results) {
         say(&format!("  {line}\n"));
     }
+
     let is_green = results.iter().all(StageResult::is_green) && paths_pass;
     match args.seconds {
         Some(seconds) if is_green => {
@@ -135,6 +134,18 @@ pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
         None => {}
     }
     Ok(is_green)
+}
+
+/// Runs the learner's unit tests and their `tests/mine.rs`, for `--mine`.
+fn test_mine(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
+    let unit_tests_pass = unit_tests::run(workbook, lab)?;
+    let others_pass = if own_tests::are_ungraded(workbook, lab) {
+        own_tests::run(workbook, lab)?
+    } else {
+        learner_tests::command(workbook, lab)?
+    };
+    say(&common_mistakes::added_crates(workbook, lab));
+    Ok(unit_tests_pass && others_pass)
 }
 
 /// What follows a finished stage.
@@ -162,6 +173,7 @@ fn starting_advice(
     }
     let failing = results.iter().find(|result| !result.is_green())?;
     let stage = selection.lab.stage(failing.stage)?;
+
     // Starter code has no `todo!`, so its tests fail like those of a wrong solution.
     let is_untouched = || {
         let name = &selection.lab.name;
@@ -173,12 +185,12 @@ fn starting_advice(
     if failing.count(Verdict::Todo) < failing.tests.len() && !is_untouched() {
         return None;
     }
-    let (files, page) = (
-        standing::files(selection.lab, stage),
-        standing::page(selection.lab, stage),
-    );
+
+    let files = standing::files(selection.lab, stage);
+    let page = standing::page(selection.lab, stage);
     Some(format!(
-        "Start by reading {page}, which `cargo lab` opens in your browser. The tasks are in {files}."
+        "Start by reading {page}, which `cargo lab` opens in your browser. The tasks are in \
+         {files}."
     ))
 }
 
@@ -192,11 +204,9 @@ pub fn shorten_replay(test: &mut TestResult) {
 /// A stage's result for the terminal, after its failures were recorded.
 pub fn with_short_replays(result: &StageResult) -> StageResult {
     let mut result = result.clone();
-    result
-        .tests
-        .iter_mut()
-        .chain(&mut result.stars)
-        .for_each(shorten_replay);
+    for test in result.tests.iter_mut().chain(&mut result.stars) {
+        shorten_replay(test);
+    }
     result
 }
 
@@ -212,14 +222,31 @@ pub fn run(
     workbook.require_lib(&lab.name)?;
     let package = testing::package(workbook, lab, Side::Learner);
     let code_hash = freshness::content_hash(&package.parts);
+
     let mut settings = settings.clone();
     settings.first_failure = Some(screen::first_failure);
     settings.locates_fault = true;
     if !settings.is_partial() {
         settings.failures = Some(trace::folder_of_failures(workbook, &lab.name)?);
     }
+
     let saves_each_stage = selection.stages.len() > 1 && !settings.is_partial();
     let mut saved = Ok(());
+    let on_result = |result: &StageResult| {
+        if cancel.load(Ordering::Relaxed) {
+            return;
+        }
+        if print_results && settings.is_partial() {
+            style::put(&screen::stage(&lab.name, result));
+        } else if print_results {
+            style::put(&screen::stage(&lab.name, &with_short_replays(result)));
+        }
+        // Save as we go, so that Ctrl-C in a later stage doesn't lose this result.
+        if saves_each_stage && saved.is_ok() {
+            saved = save_results(workbook, selection, std::slice::from_ref(result), code_hash)
+                .map(drop);
+        }
+    };
     let (results, built) = opening::run_stages(
         workbook,
         &package,
@@ -227,24 +254,10 @@ pub fn run(
         &selection.stages,
         &settings,
         cancel,
-        |result| {
-            if !cancel.load(Ordering::Relaxed) {
-                match (print_results, settings.is_partial()) {
-                    (true, true) => style::put(&screen::stage(&lab.name, result)),
-                    (true, false) => {
-                        style::put(&screen::stage(&lab.name, &with_short_replays(result)))
-                    }
-                    (false, _) => {}
-                }
-                // Ctrl-C in a later stage takes nothing away.
-                if saves_each_stage && saved.is_ok() {
-                    let one = std::slice::from_ref(result);
-                    saved = save_results(workbook, selection, one, code_hash).map(drop);
-                }
-            }
-        },
+        on_result,
     )?;
     saved?;
+
     if !settings.is_partial() && !cancel.load(Ordering::Relaxed) {
         let progress = save_results(workbook, selection, &results, code_hash)?;
         if print_results {
@@ -266,6 +279,7 @@ fn save_results(
     let stage = selection.stages.first().copied();
     let before = standing::load(workbook)?;
     let progress = results::keep(workbook, lab, stage, results)?;
+
     // Code that is tested on several stages at once may solve the later ones too.
     if let [stage] = selection.stages[..]
         && workbook.hunt.is_none()
@@ -288,10 +302,13 @@ pub fn earlier_stage_advice(
     let Some(first) = missing.first() else {
         return String::new();
     };
-    let (name, number) = (&lab.name, first.number());
-    let state = match progress.is_done(name, first) {
-        true => "used to pass, but failed its last run",
-        false => "isn't done yet",
+
+    let name = &lab.name;
+    let number = first.number();
+    let state = if progress.is_done(name, first) {
+        "used to pass, but failed its last run"
+    } else {
+        "isn't done yet"
     };
     let mut advice = format!("start with `cargo lab test {name} {number}`");
     // A learner who has never tested that stage has skipped it on purpose.
@@ -316,6 +333,7 @@ fn missing_stages<'l>(
     let Some(failing) = failing.filter(|_| !lab.independent && lab.original.is_none()) else {
         return Vec::new();
     };
+
     let is_missing = |stage: &&Stage| {
         let stage_progress = progress.stage(&lab.name, stage.number());
         let is_ours = stage_progress.taken && stage_progress.red.is_empty();

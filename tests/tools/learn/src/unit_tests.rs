@@ -18,6 +18,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     if !sources.values().any(|text| has_test_attribute(text)) {
         return Ok(true);
     }
+
     let package = testing::package(workbook, lab, Side::Learner);
     let built = cargo::build_tests(&package, &[UNIT_TESTS.into()], &AtomicBool::new(false))?;
     let Some(program) = built.program(UNIT_TESTS) else {
@@ -25,6 +26,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         say(&format!("  your unit tests don't compile: {error}\n\n"));
         return Ok(false);
     };
+
     say(&format!(
         "  Your unit tests in labs/{}/src (not graded):\n",
         lab.name

@@ -19,11 +19,8 @@ impl Untested {
     ///
     /// The current stage doesn't count, because the learner may have written it here, before its tests could run.
     pub fn find(workbook: &Workbook, progress: &Progress) -> Untested {
-        Untested::find_except(
-            standing::current(workbook, progress).ok(),
-            workbook,
-            progress,
-        )
+        let current = standing::current(workbook, progress).ok();
+        Untested::find_except(current, workbook, progress)
     }
 
     /// Whether any stage is written but has never run, including the current one.
@@ -59,11 +56,13 @@ impl Untested {
                 }
             }
         }
+
         Untested {
             stages: found,
-            remedy: match workbook.steps.is_empty() {
-                true => "Run `cargo lab grade` to restore your points",
-                false => "Run `cargo lab short` to restore your steps",
+            remedy: if workbook.steps.is_empty() {
+                "Run `cargo lab grade` to restore your points"
+            } else {
+                "Run `cargo lab short` to restore your steps"
             },
         }
     }
@@ -87,9 +86,9 @@ pub fn has_no_todo(package: &Path, stage: &Stage) -> bool {
 }
 
 fn skeleton_has_todo(reference: &Path, stage: &Stage) -> bool {
-    let mut skeletons =
-        texts(reference, stage).filter_map(|text| skeleton::derive_file(&text).ok()?);
-    skeletons.any(|text| text.contains(&todo_prefix(stage)))
+    texts(reference, stage)
+        .filter_map(|text| skeleton::derive_file(&text).ok()?)
+        .any(|skeleton| skeleton.contains(&todo_prefix(stage)))
 }
 
 /// The stage's files that the package has.

@@ -1,6 +1,6 @@
 //! Detects saved files by polling their modification times. A lab has about ten files, and polling works on every file system.
 
-use lab::stamp;
+use lab::stamp::{self, Stamp};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
@@ -46,21 +46,26 @@ pub fn start(
     on_change: impl Fn(Change) -> bool + Send + 'static,
 ) {
     let watched = watched.clone();
-    let mut seen = (watched.get(), stamp::below(own(&watched.get())));
-    let mut reached = stamp::file(&progress_file);
+    let mut last_dir = watched.get();
+    let mut last_sources = stamp_sources(&last_dir);
+    let mut last_progress = stamp::file(&progress_file);
+
     thread::spawn(move || {
         loop {
             thread::sleep(POLL_INTERVAL);
-            let now = stamp::file(&progress_file);
-            if now != reached && !on_change(Change::Progress) {
+
+            let progress = stamp::file(&progress_file);
+            if progress != last_progress && !on_change(Change::Progress) {
                 return;
             }
-            reached = now;
-            let path = watched.get();
-            let now = (path.clone(), stamp::below(own(&path)));
+            last_progress = progress;
+
+            let dir = watched.get();
+            let sources = stamp_sources(&dir);
             // Switching to another lab is not a save. The switch has already requested a test.
-            let is_saved = now.0 == seen.0 && now.1 != seen.1;
-            seen = now;
+            let is_saved = dir == last_dir && sources != last_sources;
+            last_dir = dir;
+            last_sources = sources;
             if is_saved && !on_change(Change::Saved) {
                 return;
             }
@@ -69,6 +74,6 @@ pub fn start(
 }
 
 /// What a learner edits.
-fn own(lab: &Path) -> Vec<PathBuf> {
-    vec![lab.join("src"), lab.join("tests")]
+fn stamp_sources(lab: &Path) -> Stamp {
+    stamp::below(vec![lab.join("src"), lab.join("tests")])
 }

@@ -90,12 +90,14 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
     let (lab, stage) = standing::current(workbook, &standing::load(workbook)?)?;
     // From here on this is the current stage, also once it is done: only `n` goes on.
     list::set_current(workbook, lab, stage)?;
+
     let (sender, events) = mpsc::channel();
     let change_sender = sender.clone();
     let watched = watch::WatchedDir::new(workbook.lab_folder(&lab.name));
     watch::start(&watched, Progress::file(workbook), move |change| {
         change_sender.send(Event::Changed(change)).is_ok()
     });
+
     let interactive = style::interactive();
     let mut window = Window {
         workbook,
@@ -120,6 +122,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
         awaits_diagram: false,
         keys: interactive.then(|| Keys::listen(sender.clone(), Event::Input)),
     };
+
     thread::scope(|scope| {
         if let Some(book) = book {
             let on_state = move |state| {
@@ -132,6 +135,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
                 server.address.is_some() && server.address == std::env::var(OPENED).ok();
             window.server = Some(server);
         }
+
         let result = window
             .begin(scope)
             .and_then(|()| window.event_loop(scope, &events));
@@ -143,14 +147,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
 type Scope<'scope, 'env> = &'scope thread::Scope<'scope, 'env>;
 
 impl<'w> Window<'w> {
-    fn event_loop<'s>(
-        &mut self,
-        scope: Scope<'s, '_>,
-        events: &Receiver<Event>,
-    ) -> Result<u8, Error>
-    where
-        'w: 's,
-    {
+    fn event_loop(&mut self, scope: Scope<'_, 'w>, events: &Receiver<Event>) -> Result<u8, Error> {
         for event in events {
             self.hide_question();
             match event {
@@ -193,10 +190,7 @@ impl<'w> Window<'w> {
     }
 
     /// The first screen. The first build takes a while, so a new learner gets the task before the results.
-    fn begin<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    fn begin(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         self.show_header()?;
         if self.is_entry_stage() {
             self.show_open_task()?;
@@ -206,10 +200,7 @@ impl<'w> Window<'w> {
     }
 
     /// Tests the stage, now or as soon as the present run has stopped.
-    fn test<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    fn test(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         // The learner has saved a file or moved to another stage, so an open question is out of date.
         self.question = None;
         if let Some(cancel) = &self.running {
@@ -217,27 +208,33 @@ impl<'w> Window<'w> {
             self.is_retest_pending = true;
             return Ok(());
         }
+
         self.reload_if_lending_changed(std::slice::from_ref(self.lab))?;
         self.show_header()?;
         self.start_run(scope);
         Ok(())
     }
 
-    fn start_run<'s>(&mut self, scope: Scope<'s, '_>)
-    where
-        'w: 's,
-    {
+    fn start_run(&mut self, scope: Scope<'_, 'w>) {
         style::put("\n");
         self.outcome_on_screen = None;
-        (self.has_failure, self.has_diagram, self.awaits_diagram) = (false, false, false);
+        self.has_failure = false;
+        self.has_diagram = false;
+        self.awaits_diagram = false;
         if let Err(error) = self.workbook.require_lib(&self.lab.name) {
             return say(&format!("  {error}\n"));
         }
+
         let print_results = self.keys.is_none();
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
-        let (sender, workbook, lab, stage) =
-            (self.sender.clone(), self.workbook, self.lab, self.stage);
+        let sender = self.sender.clone();
+        let Window {
+            workbook,
+            lab,
+            stage,
+            ..
+        } = *self;
         scope.spawn(move || {
             let selection = Selection {
                 lab,
@@ -255,10 +252,7 @@ impl<'w> Window<'w> {
     }
 
     /// Notes that a run has ended. If a save stopped that run, starts the next one and returns true.
-    fn restart_if_pending<'s>(&mut self, scope: Scope<'s, '_>) -> Result<bool, Error>
-    where
-        'w: 's,
-    {
+    fn restart_if_pending(&mut self, scope: Scope<'_, 'w>) -> Result<bool, Error> {
         self.running = None;
         let is_retest_pending = std::mem::take(&mut self.is_retest_pending);
         if is_retest_pending {
@@ -267,14 +261,11 @@ impl<'w> Window<'w> {
         Ok(is_retest_pending)
     }
 
-    fn on_tested<'s>(
+    fn on_tested(
         &mut self,
-        scope: Scope<'s, '_>,
+        scope: Scope<'_, 'w>,
         result: Result<(Vec<StageResult>, Built), Error>,
-    ) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    ) -> Result<(), Error> {
         if self.restart_if_pending(scope)? {
             return Ok(());
         }
@@ -289,11 +280,13 @@ impl<'w> Window<'w> {
         let Some(result) = results.pop() else {
             return Ok(());
         };
+
         // A hunt runs several stages, and shows the last one that ran.
         self.stage = self.lab.stage(result.stage).unwrap_or(self.stage);
         let outcome = Outcome { result, built };
         self.has_failure = outcome.failure().is_some();
         self.has_diagram = outcome.failure().is_some_and(|test| test.replay.is_some());
+
         if self.keys.is_none() {
             return self.print_outcome(&outcome);
         }
@@ -302,15 +295,13 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
-    fn on_key<'s>(&mut self, scope: Scope<'s, '_>, key: u8) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    fn on_key(&mut self, scope: Scope<'_, 'w>, key: u8) -> Result<(), Error> {
         self.moved = None;
         let on_screen = self.outcome_on_screen.take();
         if let (Some(hunt), b'h' | b'i' | b'l' | b'n') = (&self.workbook.hunt, key) {
             return self.on_key_in_hunt(hunt, key);
         }
+
         match key {
             b'\n' | b'\r' | b't' => self.test(scope),
             b'h' => self.offer_hint(),
@@ -343,36 +334,34 @@ impl<'w> Window<'w> {
         }
     }
 
-    fn advance<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    fn advance(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         let Some(line) = list::advance(self.workbook)? else {
-            say(&match self.workbook.steps.is_empty() {
-                true => "  every stage is done\n".into(),
-                false => crate::short::texts::course_finished(),
-            });
+            if self.workbook.steps.is_empty() {
+                say("  every stage is done\n");
+            } else {
+                say(&crate::short::texts::course_finished());
+            }
             return Ok(());
         };
+
         say(&format!("  {line}\n"));
         let (lab, stage) = standing::current(self.workbook, &standing::load(self.workbook)?)?;
         self.switch_to(scope, lab, stage)
     }
 
     /// Switches to the stage that `cargo lab goto` or another window has chosen.
-    fn on_progress_changed<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    fn on_progress_changed(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         if self.reload_if_lending_changed(&self.workbook.labs)? {
             return self.switch_to(scope, self.lab, self.stage);
         }
+
         let progress = standing::load(self.workbook)?;
         let (lab, stage) = standing::current(self.workbook, &progress)?;
         let is_same_stage = lab.name == self.lab.name && stage.number() == self.stage.number();
         if is_same_stage || progress.current.is_none() || self.workbook.hunt.is_some() {
             return Ok(());
         }
+
         self.moved = Some(format!(
             "from {} {} to {} {} by another command",
             self.lab.name,
@@ -383,16 +372,14 @@ impl<'w> Window<'w> {
         self.switch_to(scope, lab, stage)
     }
 
-    fn switch_to<'s>(
+    fn switch_to(
         &mut self,
-        scope: Scope<'s, '_>,
+        scope: Scope<'_, 'w>,
         lab: &'w Lab,
         stage: &'w Stage,
-    ) -> Result<(), Error>
-    where
-        'w: 's,
-    {
-        (self.lab, self.stage) = (lab, stage);
+    ) -> Result<(), Error> {
+        self.lab = lab;
+        self.stage = stage;
         self.watched.set(self.workbook.lab_folder(&lab.name));
         self.open_book(false);
         self.test(scope)

@@ -22,12 +22,17 @@ impl Command {
         if !self.details.is_empty() {
             text += &format!("\n{}\n", self.details);
         }
+
         text += &format!("\noptions for `{}`\n", self.title());
         for (name, description) in self.options.iter().chain(&COMMON) {
-            let value = WITH_VALUE.iter().find(|(other, _)| other == name);
-            let option = format!("--{name} {}", value.map_or("", |(_, value)| value));
+            let placeholder = WITH_VALUE
+                .iter()
+                .find(|(other, _)| other == name)
+                .map_or("", |(_, placeholder)| placeholder);
+            let option = format!("--{name} {placeholder}");
             text += &format!("  {option:<17} {description}\n");
         }
+
         text + "\nexit codes: 0 success, 1 didn't pass, 2 usage, 3 environment, 130 Ctrl-C\n"
     }
 }

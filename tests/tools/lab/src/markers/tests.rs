@@ -38,6 +38,7 @@ fn a_field_a_variant_an_arm_and_a_statement_go_alone() {
             "x {\n    before,\n    after,\n}\n",
             "{part}"
         );
+
         let alone = format!("struct X {{\n    // lab: yours\n    {part}\n}}\n");
         assert_eq!(skeleton(&alone), "struct X {}\n", "{part}");
     }
@@ -45,9 +46,20 @@ fn a_field_a_variant_an_arm_and_a_statement_go_alone() {
 
 #[test]
 fn starter_code_takes_its_place_and_keeps_the_line_ends() {
-    let reference = "fn f() -> u8 {\n    // lab: starter if a {\n    // lab: starter     b();\n    // lab: starter }\n    // lab: starter\n    // lab: starter 0\n    // lab: yours\n    1 + 1\n}\n";
+    let reference = "\
+fn f() -> u8 {
+    // lab: starter if a {
+    // lab: starter     b();
+    // lab: starter }
+    // lab: starter
+    // lab: starter 0
+    // lab: yours
+    1 + 1
+}
+";
     let expected = "fn f() -> u8 {\n    if a {\n        b();\n    }\n\n    0\n}\n";
     assert_eq!(skeleton(reference), expected);
+
     let with_crlf = |text: &str| text.replace('\n', "\r\n");
     assert_eq!(skeleton(&with_crlf(reference)), with_crlf(expected));
     assert_eq!(strip(reference), "fn f() -> u8 {\n    1 + 1\n}\n");
@@ -63,7 +75,8 @@ fn a_whole_file_can_be_the_learners() {
 
 #[test]
 fn a_marker_in_a_string_is_text() {
-    let text = "const A: &str = \"\n// lab: yours\n\";\n/*\n// lab: yours\n*/\n/// lab: a word\nfn a() {}\n";
+    let text = "const A: &str = \"\n// lab: yours\n\";\n/*\n// lab: yours\n*/\n/// lab: a word\n\
+                fn a() {}\n";
     assert!(!any(text));
     assert_eq!(skeleton(text), text);
 }

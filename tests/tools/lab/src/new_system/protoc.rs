@@ -29,6 +29,7 @@ fn validate(from_env: Option<&str>, version: &str, platform: (&str, &str)) -> Re
     if is_accepted || (is_bundled && from_env.is_none()) {
         return Ok(());
     }
+
     let found = match (from_env, version) {
         (Some(path), "") => format!("PROTOC is \"{path}\", which doesn't report a version"),
         (Some(_), _) => format!("the one in PROTOC is {version}"),
@@ -51,7 +52,8 @@ Add the last line to ~/.zshrc too, so that your editor and other terminals see i
         ),
     };
     Err(format!(
-        "building `raft` needs `protoc` 3.1 to 3.21, but {found}.\n{advice}\nThen run this command again."
+        "building `raft` needs `protoc` 3.1 to 3.21, but {found}.\n{advice}\n\
+         Then run this command again."
     ))
 }
 

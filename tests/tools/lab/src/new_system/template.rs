@@ -94,6 +94,7 @@ impl Template {
         for (path, text) in COMMON_FILES.iter().chain(self.files) {
             texts.insert(path.to_string(), text.to_string());
         }
+
         for (name, text) in self.steps {
             let marked = Marked::read(text).expect("the template's markers are valid");
             texts.insert(format!("src/{name}"), marked.skeleton().unwrap_or_default());

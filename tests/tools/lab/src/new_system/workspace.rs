@@ -38,33 +38,40 @@ pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
     let Some(mut error) = try_with(&format!("{PROFILE}{WORKSPACE}"))? else {
         return Ok(None);
     };
+
     let outer_manifest = error.root.join("Cargo.toml").display().to_string();
     // A glob can also match a folder that was created on the way to the crate.
-    let inner = existing.join(relative.iter().next().unwrap_or_default());
-    let inner = portable::slashed(inner.strip_prefix(&error.root).unwrap_or(&inner));
+    let created = existing.join(relative.iter().next().unwrap_or_default());
+    let excluded = portable::slashed(created.strip_prefix(&error.root).unwrap_or(&created));
     let exclude =
-        format!("add \"{inner}\" to the `exclude` list under `[workspace]` in {outer_manifest}");
+        format!("add \"{excluded}\" to the `exclude` list under `[workspace]` in {outer_manifest}");
     if error_before.as_ref() == Some(&error) {
         return Ok(Some(format!(
-            "Cargo couldn't load {outer_manifest}, even without the new crate. If its `members` match the crate, {exclude}.\n"
+            "Cargo couldn't load {outer_manifest}, even without the new crate. If its `members` \
+             match the crate, {exclude}.\n"
         )));
     }
+
     // A member would add its dependencies to the workbook's lock file.
     let advice = if root::is_workbook(&error.root) {
         "Choose a directory next to the workbook, such as ../my-system".to_string()
     } else if let Some(as_member) = try_with("")? {
         error = as_member;
         format!(
-            "Choose another directory, or {exclude}, make sure that `members` doesn't list it, and run this command again"
+            "Choose another directory, or {exclude}, make sure that `members` doesn't list it, and \
+             run this command again"
         )
     } else {
         return Ok(Some(format!(
-            "The crate is a member of a workspace, so it shares that workspace's lock file and profiles. For faster tests, add this to {outer_manifest}:\n{PROFILE}"
+            "The crate is a member of a workspace, so it shares that workspace's lock file and \
+             profiles. For faster tests, add this to {outer_manifest}:\n{PROFILE}"
         )));
     };
+
     remove(&existing, &relative)?;
     Err(Error::Usage(format!(
-        "the crate wasn't created, because it would break the workspace around it. {advice}.\nCargo says: {}",
+        "the crate wasn't created, because it would break the workspace around it. {advice}.\n\
+         Cargo says: {}",
         error.reason
     )))
 }
@@ -72,8 +79,11 @@ pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
 /// The real path of the nearest folder above `dir` that exists, and the way from there.
 fn split_at_existing(dir: &Path) -> Result<(PathBuf, PathBuf), Error> {
     let absolute = path::absolute(dir).map_err(Error::file("create", dir))?;
-    let existing = absolute.ancestors().skip(1).find(|it| it.is_dir());
-    let existing = existing.unwrap_or(&absolute);
+    let existing = absolute
+        .ancestors()
+        .skip(1)
+        .find(|ancestor| ancestor.is_dir())
+        .unwrap_or(&absolute);
     let relative = absolute.iter().skip(existing.iter().count()).collect();
     let real = portable::canonicalize(existing).map_err(Error::file("open", existing))?;
     Ok((real, relative))
@@ -91,7 +101,10 @@ fn remove(existing: &Path, relative: &Path) -> Result<(), Error> {
 
 /// Loads each manifest from the top down to `dir`. This needs no network, and writes no lock file.
 fn first_load_error(dir: &Path) -> Option<LoadError> {
-    let roots = Vec::from_iter(dir.ancestors().filter(|it| it.join("Cargo.toml").is_file()));
+    let roots: Vec<&Path> = dir
+        .ancestors()
+        .filter(|ancestor| ancestor.join("Cargo.toml").is_file())
+        .collect();
     roots.into_iter().rev().find_map(|root| {
         let loaded = cargo::command()
             .args(["metadata", "--no-deps", "--offline", "--format-version=1"])

@@ -12,6 +12,7 @@ use lab_core::workbook::{Workbook, standing};
 pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<CommandLine, Error> {
     let mut exact = line.clone();
     exact.words = without_labels(&line.words);
+
     if exact.words.is_empty() && ["diff", "solution", "reset"].contains(&line.command.name) {
         // A task alone belongs to the current lab.
         exact.words.extend(line.text("task"));
@@ -23,6 +24,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
             exact.words.push(stage.number().to_string());
         }
     }
+
     let Some(first) = &exact.words.first().cloned() else {
         return Ok(exact);
     };

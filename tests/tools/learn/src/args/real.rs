@@ -16,6 +16,7 @@ impl Real {
     pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         line.at_most(1)?;
         let lab = require_lab(line, "lock")?;
+
         let is_forwarded = |(name, _): &&(&str, &str)| {
             let is_for_cluster = ["check", "port", "no-open", "own-raft"].contains(name);
             *name == "yes" || (lab == "capstone" && !is_for_cluster)
@@ -30,6 +31,7 @@ impl Real {
                 None => {}
             }
         }
+
         Ok(Real {
             solution: lab == "capstone" && line.flag("solution"),
             lab,
@@ -49,7 +51,8 @@ impl Shop {
     pub fn parse(line: &CommandLine) -> Result<Self, Error> {
         if line.flag("mine") == line.words.is_empty() {
             return Err(Error::Usage(
-                "to use your own servers, pass --mine followed by their labs, as in `cargo lab shop --mine lock raft`"
+                "to use your own servers, pass --mine followed by their labs, as in \
+                 `cargo lab shop --mine lock raft`"
                     .into(),
             ));
         }
@@ -77,6 +80,7 @@ impl Cluster {
         let lab = require_lab(line, cluster::CHALLENGES)?;
         let is_shards = lab == cluster::SHARDS;
         line.at_most(if is_shards { 1 } else { 2 })?;
+
         let check = line.flag("check");
         let seconds = check
             .then(|| line.text("seconds"))
@@ -88,6 +92,7 @@ impl Cluster {
                 "--seconds needs a whole number from 1 to 240".into(),
             ));
         };
+
         Ok(Cluster {
             lab,
             own_raft: is_shards && line.flag("own-raft"),

@@ -44,17 +44,18 @@ struct Request {
 /// The answer to the question on standard input, as JSON. What is wrong with the learner's code is an answer too.
 pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
     let mut text = String::new();
-    let read = std::io::stdin()
+    let request: Request = std::io::stdin()
         .take(MAX_REQUEST_BYTES)
-        .read_to_string(&mut text);
-    let request: Result<Request, _> = read
+        .read_to_string(&mut text)
         .map_err(|error| error.to_string())
-        .and_then(|_| serde_json::from_str(&text).map_err(|error| error.to_string()));
-    let request = request.map_err(|reason| {
-        Error::Usage(format!(
-            "`explore --format json` is for the explorer's page, and expects a request on standard input ({reason})"
-        ))
-    })?;
+        .and_then(|_| serde_json::from_str(&text).map_err(|error| error.to_string()))
+        .map_err(|reason| {
+            Error::Usage(format!(
+                "`explore --format json` is for the explorer's page, and expects a request \
+                 on standard input ({reason})"
+            ))
+        })?;
+
     let program = match program::ensure_built(workbook, lab, true)? {
         Ok(program) => program,
         Err(output) => return Ok(json!({ "not_built": tail(&output) })),
@@ -66,6 +67,7 @@ pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
             Err(reason) => return Ok(json!({ "error": reason })),
         },
     };
+
     let mut response = run_scene(workbook, lab, &program.file, &request, trace)?;
     let scene = response["frame"]["scene"]
         .as_str()
@@ -74,8 +76,7 @@ pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
         return Ok(json!({ "not_built": error, "scenes": response["scenes"] }));
     }
     if request.save {
-        let kept = saved::save(workbook, lab, &response)?;
-        response["saved"] = kept;
+        response["saved"] = saved::save(workbook, lab, &response)?;
     }
     Ok(response)
 }
@@ -98,6 +99,7 @@ fn run_scene(
         "trace": trace,
     });
     fs::write(&file, text.to_string()).map_err(Error::file("write", &file))?;
+
     let lab_limits = lab.limits();
     let limits = Limits {
         wall: lab_limits.wall.min(Duration::from_secs(10)),
@@ -111,15 +113,17 @@ fn run_scene(
             .arg("--test-threads=1")
             .env("LAB_INTERACTIVE", &file);
     })?;
+
     let output = Output::parse(&outcome.output, TEST, &lab.name).printed;
-    let told = fs::read_to_string(dir.join("question.answer")).ok();
-    let told = told.and_then(|text| serde_json::from_str::<Value>(&text).ok());
-    let told = told.filter(|told| told["nonce"] == nonce.as_str());
-    let mut response = told.unwrap_or_else(|| {
-        // The process ended before it could answer, so report how it ended.
-        let (verdict, message) = channel::judge(&outcome, None);
-        json!({ "ended": { "verdict": verdict.word(), "message": message } })
-    });
+    let mut response = fs::read_to_string(dir.join("question.answer"))
+        .ok()
+        .and_then(|text| serde_json::from_str::<Value>(&text).ok())
+        .filter(|response| response["nonce"] == nonce.as_str())
+        .unwrap_or_else(|| {
+            // The process ended before it could answer, so report how it ended.
+            let (verdict, message) = channel::judge(&outcome, None);
+            json!({ "ended": { "verdict": verdict.word(), "message": message } })
+        });
     response["output"] = tail(&output).into();
     Ok(response)
 }

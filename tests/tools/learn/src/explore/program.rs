@@ -7,7 +7,7 @@ use lab_core::build::freshness;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::durable;
-use lab_core::workbook::manifest::{Lab, Stage};
+use lab_core::workbook::manifest::Lab;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs;
@@ -36,33 +36,36 @@ pub fn ensure_built(
     let cache_file = cache_dir.join(format!("{}.json", lab.name));
     let mut package = testing::package(workbook, lab, Side::Learner);
     let stamp = freshness::content_hash(&package.parts);
-    let cached = fs::read_to_string(&cache_file).ok();
-    let cached = cached.and_then(|text| serde_json::from_str::<Program>(&text).ok());
-    if let Some(cached) = cached
+    if let Ok(text) = fs::read_to_string(&cache_file)
+        && let Ok(cached) = serde_json::from_str::<Program>(&text)
         && stamp.is_some()
         && cached.stamp == stamp
         && cached.file.is_file()
     {
         return Ok(Ok(cached));
     }
+
     package.quiet = quiet;
     // The build replaces the program that it names, also where a file changes meanwhile.
     let _ = fs::remove_file(&cache_file);
     let built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
-    let Some(program) = built.programs.get(TARGET) else {
+    let Some(executable) = built.programs.get(TARGET) else {
         return Ok(Err(built.explained()));
     };
-    let error = |stage: &Stage| {
-        Some((
-            stage.slug.clone(),
-            built.left_out.get(&stage.target())?.clone(),
-        ))
-    };
+    let left_out = lab
+        .stages
+        .iter()
+        .filter_map(|stage| {
+            let error = built.left_out.get(&stage.target())?;
+            Some((stage.slug.clone(), error.clone()))
+        })
+        .collect();
     let program = Program {
         stamp,
-        file: program.clone(),
-        left_out: lab.stages.iter().filter_map(error).collect(),
+        file: executable.clone(),
+        left_out,
     };
+
     // A file that was saved meanwhile may be in the program or not.
     if freshness::content_hash(&package.parts) != stamp {
         return Ok(Ok(program));

@@ -27,6 +27,7 @@ pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, E
     else {
         return Ok(json!({ "error": "there are no steps to save yet" }));
     };
+
     let steps = steps.iter().filter_map(Value::as_str).map(str::to_owned);
     let invariant = frame["broken"]["invariant"].as_str().unwrap_or_default();
     let sim_version = u32::try_from(sim_version).unwrap_or_default();
@@ -60,6 +61,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
     {
         return Ok(None);
     }
+
     let (outcome, trace) =
         last_run::record(workbook, |path| play(workbook, lab, Some((name, path))))?;
     last_run::publish(workbook, trace.as_ref(), None)?;
@@ -79,6 +81,7 @@ pub fn test_saved_paths(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     if paths.is_empty() || !has_scenes(workbook, lab) {
         return Ok(true);
     }
+
     let outcome = play(workbook, lab, None)?;
     style::put(&format!(
         "  {} saved from the explorer: {}\n",
@@ -114,20 +117,17 @@ impl Outcome {
 /// Plays one path and records it, or all of them.
 fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<Outcome, Error> {
     workbook.require_lib(&lab.name)?;
-    let program = match program::ensure_built(workbook, lab, false)? {
-        Ok(program) => program,
-        Err(_) => {
-            return Ok(Outcome {
-                verdict: Verdict::NotBuilt,
-                message: format!("the target `{TARGET}` doesn't compile"),
-                output: String::new(),
-            });
-        }
+    let Ok(program) = program::ensure_built(workbook, lab, false)? else {
+        return Ok(Outcome {
+            verdict: Verdict::NotBuilt,
+            message: format!("the target `{TARGET}` doesn't compile"),
+            output: String::new(),
+        });
     };
-    let folder = workbook.lab_folder(&lab.name);
+
     let test = TestProcess {
         program: &program.file,
-        folder: &folder,
+        folder: &workbook.lab_folder(&lab.name),
         lab: &lab.name,
         path: TEST,
         test: TEST,
@@ -138,6 +138,7 @@ fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<O
             command.env("LAB_PATH", name).env("LAB_TRACE", trace);
         }
     })?;
+
     let (verdict, message) = match evidence.verdict() {
         (Verdict::Todo, _) if !program.left_out.is_empty() => {
             let errors: Vec<String> = program.left_out.into_values().collect();

@@ -30,6 +30,7 @@ pub fn fragment(
             format!("#scene={}", percent_encode(name))
         }));
     };
+
     let in_workbook = workbook.root.join(file);
     let file = if file.is_file() { file } else { &in_workbook };
     let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
@@ -54,9 +55,12 @@ fn schedule_fragment(text: &str) -> String {
 /// Percent-encoded, so that any text is one value of an address.
 fn percent_encode(text: &str) -> String {
     let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
-    let encode = |byte: u8| match is_safe(byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
+    let encode = |byte: u8| {
+        if is_safe(byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
     };
     text.bytes().map(encode).collect()
 }
@@ -66,12 +70,14 @@ pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBu
     if from == "last" {
         return last_failure(workbook, lab);
     }
+
     let is_safe = |c: char| c.is_ascii_alphanumeric() || "-_/".contains(c);
     let traces = workbook.root.join("book/src/assets/traces");
     let path = traces.join(format!("{from}.json"));
-    Ok(match from.chars().all(is_safe) && path.is_file() {
-        true => Ok(path),
-        false => Err(format!("the book has no run {from:?}")),
+    Ok(if from.chars().all(is_safe) && path.is_file() {
+        Ok(path)
+    } else {
+        Err(format!("the book has no run {from:?}"))
     })
 }
 
@@ -84,6 +90,7 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
             lab.name
         )));
     };
+
     let dir = workbook.own_folder().join("traces");
     fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
     let path = dir.join("explored.json");
@@ -95,11 +102,13 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
         filter: Filter::Named(last.test.clone()),
         ..Settings::default()
     };
+
     let stage = workbook.stage(lab, &last.stage.to_string())?;
     let mut package = testing::package(workbook, lab, Side::Learner);
     package.quiet = true;
     let never = AtomicBool::new(false);
     let (_, built) = testing::run_stages(&package, lab, &[stage], &settings, &never, |_| ())?;
+
     if built.program(&stage.target()).is_none() {
         let error = built.error_of(&stage.target());
         return Ok(Err(format!(
@@ -107,12 +116,14 @@ fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String
             last.test
         )));
     }
-    Ok(match path.is_file() {
-        true => Ok(path),
-        false => Err(format!(
-            "the last test that failed, `{}`, has no run to follow: either it only calls functions, or it stops at a `todo!`",
+    Ok(if path.is_file() {
+        Ok(path)
+    } else {
+        Err(format!(
+            "the last test that failed, `{}`, has no run to follow: either it only calls \
+             functions, or it stops at a `todo!`",
             last.test
-        )),
+        ))
     })
 }
 

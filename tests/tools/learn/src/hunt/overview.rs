@@ -15,20 +15,26 @@ pub fn print(workbook: &Workbook, labs: &[Lab]) -> Result<(), Error> {
     for lab in labs {
         for hunt in hunt::of_lab(workbook, lab)? {
             let status = status_label(workbook, &progress, lab, &hunt).unwrap_or_default();
-            let (name, minutes, scope) = (&hunt.name, hunt.minutes, hunt.scope());
-            lines += &format!("  {status:<7} {name:<20} {minutes:>3} min   {scope}\n");
+            lines += &format!(
+                "  {status:<7} {:<20} {:>3} min   {}\n",
+                hunt.name,
+                hunt.minutes,
+                hunt.scope()
+            );
         }
     }
     style::put(&lines);
-    say(match lines.is_empty() {
-        false => {
-            "\nStart one with `cargo lab hunt NAME`. It gives away our solution to its stages.\n"
-        }
-        true if lab::root::is_handed_out(&workbook.root) => {
-            "Hunts give away the reference solution, and your instructor hasn't released any here.\n"
-        }
-        true => "There are no hunts here.\n",
-    });
+
+    if !lines.is_empty() {
+        say("\nStart one with `cargo lab hunt NAME`. It gives away our solution to its stages.\n");
+    } else if lab::root::is_handed_out(&workbook.root) {
+        say(
+            "Hunts give away the reference solution, and your instructor hasn't released any \
+             here.\n",
+        );
+    } else {
+        say("There are no hunts here.\n");
+    }
     Ok(())
 }
 

@@ -18,22 +18,27 @@ pub fn code_line(hunt: &Hunt) -> String {
 
 pub fn instructions(hunt: &Hunt) -> String {
     format!(
-        "\n  Open {} in your editor. The code there has one bug. The doc comments are correct, and your fix has to keep them \
-         true. Any `todo!` belongs to a later stage. Save a file to test your fix.\n",
+        "\n  Open {} in your editor. The code there has one bug. The doc comments are correct, and \
+         your fix has to keep them true. Any `todo!` belongs to a later stage. Save a file to test \
+         your fix.\n",
         hunt.code_folder()
     )
 }
 
 /// Counts one more hint, and returns it below the earlier ones.
 pub fn next_hint(entered: &Workbook, hunt: &Hunt) -> Result<String, Error> {
-    let (name, stage) = (&hunt.name, hunt.bug.stage);
+    let name = &hunt.name;
+    let stage = hunt.bug.stage;
     let mut level = 0;
     standing::warn(Progress::update(entered, |progress| {
         level = progress.stage(name, stage).hints_used.saturating_add(1);
         progress.take_hint(name, stage, level);
     })?);
-    let shown = (1..=level).zip(&hunt.hints);
-    let mut text = String::from_iter(shown.map(|(number, hint)| format!("  H{number}  {hint}\n")));
+
+    let mut text: String = (1..=level)
+        .zip(&hunt.hints)
+        .map(|(number, hint)| format!("  H{number}  {hint}\n"))
+        .collect();
     if usize::from(level) >= hunt.hints.len() {
         text += &format!("  That was the last hint. `cargo lab solution {name}` shows the bug.\n");
     }
@@ -62,6 +67,7 @@ pub fn story_with_sources(workbook: &Workbook, hunt: &Hunt) -> String {
     for (url_rest, _) in links.filter_map(|link| link.split_once(')')) {
         text += &format!("    http{url_rest}\n");
     }
+
     let file = workbook.shown(&hunt.bug.file);
     text + &format!("\n  The changed lines are in {file}.\n")
 }

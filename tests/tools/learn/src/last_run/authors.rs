@@ -10,13 +10,17 @@ pub(super) fn add(workbook: &Workbook, TraceFile { trace, facts }: &mut TraceFil
     let Some(lab) = workbook.labs.iter().find(|lab| lab.name == trace.lab) else {
         return;
     };
-    let mut stages = lab.stages.iter();
-    let stage = stages.find(|it| it.all_tests().any(|test| test.name == trace.test));
+
+    let stage = lab
+        .stages
+        .iter()
+        .find(|stage| stage.all_tests().any(|test| test.name == trace.test));
     facts.task_files = match stage {
         Some(stage) if stage.has_lent_tasks => stage.own_files.clone(),
         Some(stage) => stage.files.clone(),
         None => Vec::new(),
     };
+
     for (path, text) in learner_sources::texts(&workbook.lab_folder(&lab.name)) {
         let path = slashed(&path);
         if is_provided(&text) && !lab.stages.iter().any(|stage| stage.files.contains(&path)) {

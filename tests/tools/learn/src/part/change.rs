@@ -49,6 +49,7 @@ impl<'p> Change<'p> {
             texts.insert(path.clone(), text);
             originals.insert(path, bytes);
         }
+
         Ok(Change {
             workbook,
             part,
@@ -90,6 +91,7 @@ impl<'p> Change<'p> {
             text.replace_range(yours.after_name(text), &code);
             self.may_break_build = true;
         }
+
         self.changed.insert(yours.file.clone());
         self.summary += &format!(
             "  `{}` in {} (task {})\n",
@@ -107,18 +109,23 @@ impl<'p> Change<'p> {
                 self.workbook.shown(&file)
             )));
         }
+
         let text = self.texts.entry(path.to_path_buf()).or_default();
         *text = with_line_ends_of(text, new);
         self.changed.insert(path.to_path_buf());
-        (self.may_break_build, self.replaces_whole_file) = (true, true);
+        self.may_break_build = true;
+        self.replaces_whole_file = true;
+
         self.summary += &format!("  all of {}", slashed(path));
-        let mut others = self.part.lab.stages_of(path);
-        others.retain(|stage| !self.part.has_stage(*stage));
-        if let Some(others) = others
+        let other_stages = self
+            .part
+            .lab
+            .stages_of(path)
             .into_iter()
+            .filter(|stage| !self.part.has_stage(*stage))
             .map(StageSet::only)
-            .reduce(StageSet::union)
-        {
+            .reduce(StageSet::union);
+        if let Some(others) = other_stages {
             self.summary += &format!(", including any work on {}", others.in_words());
             self.touches_other_stages = true;
         }
@@ -128,23 +135,30 @@ impl<'p> Change<'p> {
 
     /// Backs up the lab, and writes the files. If only the old code compiles, it is restored, and the error ends with `advice`.
     pub fn apply(&self, advice: &str) -> Result<(), Error> {
-        let changed = self.changed.iter();
-        let files: Files = changed.map(|it| (it.clone(), self.encode(it))).collect();
+        let files: Files = self
+            .changed
+            .iter()
+            .map(|path| (path.clone(), self.encode(path)))
+            .collect();
         backup::replace(self.workbook, &self.part.lab.name, &files, false)?;
         if !self.may_break_build {
             return Ok(());
         }
+
         say("checking that the lab compiles\n");
         let Some(error) = self.compile_error().transpose() else {
             return Ok(());
         };
+
         self.restore()?;
         let error = error?;
         if self.compile_error()?.is_none() {
             return Err(Error::Usage(format!(
-                "your lab wouldn't compile with this change, so your code has been restored. The compiler said:\n  {error}\n{advice}"
+                "your lab wouldn't compile with this change, so your code has been restored. The \
+                 compiler said:\n  {error}\n{advice}"
             )));
         }
+
         learner_sources::put(&self.dir, &files, false)?;
         say(&format!(
             "your lab didn't compile before this change, and it still doesn't:\n  {error}\n"
@@ -157,8 +171,7 @@ impl<'p> Change<'p> {
         let text = &self.texts[path];
         match self.originals.get(path) {
             Some(old) if str::from_utf8(old).is_err() => {
-                let characters = text.chars();
-                characters.map(|it| it.try_into().unwrap_or(b'?')).collect()
+                text.chars().map(|c| c.try_into().unwrap_or(b'?')).collect()
             }
             _ => text.clone().into_bytes(),
         }
@@ -180,15 +193,18 @@ impl<'p> Change<'p> {
         if let Err(missing) = self.workbook.require_lib(&self.part.lab.name) {
             return Ok(Some(missing.to_string()));
         }
+
         let mut package = testing::package(self.workbook, self.part.lab, Side::Learner);
         package.quiet = true;
-        let mut targets: Vec<String> = self
-            .part
-            .stages()
-            .iter()
-            .map(|stage| stage.target())
-            .collect();
-        targets.retain(|_| self.replaces_whole_file);
+        let targets: Vec<String> = if self.replaces_whole_file {
+            self.part
+                .stages()
+                .iter()
+                .map(|stage| stage.target())
+                .collect()
+        } else {
+            Vec::new()
+        };
         let tick = |seconds: u64| {
             if seconds.is_multiple_of(PROGRESS_INTERVAL_SECS) {
                 eprintln!("  still compiling after {seconds} s");
@@ -196,6 +212,7 @@ impl<'p> Change<'p> {
         };
         let never = AtomicBool::new(false);
         let built = every_second(tick, || cargo::build_tests(&package, &targets, &never))?;
+
         let has_programs = targets.iter().all(|target| built.program(target).is_some());
         // A lab of independent stages has its programs despite an error.
         let compiles = has_programs && built.left_out.is_empty() && built.errors().next().is_none();
@@ -205,8 +222,9 @@ impl<'p> Change<'p> {
 
 fn with_line_ends_of(file: &str, code: &str) -> String {
     let code = code.replace("\r\n", "\n");
-    match file.contains("\r\n") {
-        true => code.replace('\n', "\r\n"),
-        false => code,
+    if file.contains("\r\n") {
+        code.replace('\n', "\r\n")
+    } else {
+        code
     }
 }

@@ -36,6 +36,7 @@ fn try_save(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> 
     {
         return Ok(());
     }
+
     let lab_dir = workbook.lab_folder(&lab.name);
     let mut code = learner_sources::with_unused_texts(&lab_dir);
     // An unreadable source file has to be an error, or the copy would silently lack it.

@@ -103,6 +103,7 @@ pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Functi
             .iter()
             .any(|other| other.has_same_location(candidate))
     });
+
     // The name counts most, because a new helper may stand between a label and its function.
     let rank = |candidate: &Function| {
         [
@@ -122,7 +123,8 @@ pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Functi
         .is_some_and(|text| !has_balanced_braces(text))
     {
         return Err(format!(
-            "{} has an unmatched brace or quote, so it's not clear where {name} ends. Fix that first",
+            "{} has an unmatched brace or quote, so it's not clear where {name} ends. Fix that \
+             first",
             slashed(file)
         ));
     }

@@ -21,11 +21,12 @@ pub struct Reference<'w> {
 
 /// Refuses a lab whose reference the course has withheld.
 pub fn require(workbook: &Workbook, lab: &str) -> Result<(), Error> {
-    match workbook.has_reference(lab) {
-        true => Ok(()),
-        false => Err(Error::Usage(format!(
+    if workbook.has_reference(lab) {
+        Ok(())
+    } else {
+        Err(Error::Usage(format!(
             "this handout doesn't include the reference solution to `{lab}`: ask your instructor"
-        ))),
+        )))
     }
 }
 
@@ -40,6 +41,7 @@ impl<'w> Reference<'w> {
                 after_stage.insert(number, files);
             }
         }
+
         Ok(Reference {
             lab,
             sources: skeleton::read_sources(&workbook.solution_folder(&lab.name))?,
@@ -55,11 +57,13 @@ impl<'w> Reference<'w> {
     /// The stage's files with markers. The files of a variant fit only each other, so the next stage replaces them all.
     pub fn whole_files(&self, stage: &Stage) -> BTreeSet<PathBuf> {
         // In a step of the short course, the other files only have our code.
-        let listed = match stage.has_lent_tasks {
-            true => &stage.own_files,
-            false => &stage.files,
+        let listed = if stage.has_lent_tasks {
+            &stage.own_files
+        } else {
+            &stage.files
         };
         let mut files: BTreeSet<PathBuf> = listed.iter().map(PathBuf::from).collect();
+
         for (_, variant) in self.after_stage.range(stage.number() - 1..=stage.number()) {
             files.extend(variant.keys().cloned());
         }
@@ -74,10 +78,10 @@ impl<'w> Reference<'w> {
 
     /// The last of `stages` that has this among its whole files.
     fn last_stage_with(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
-        let last = stages
+        stages
             .iter()
-            .rfind(|it| self.whole_files(it).contains(path));
-        last.map(|stage| stage.number())
+            .rfind(|stage| self.whole_files(stage).contains(path))
+            .map(|stage| stage.number())
     }
 
     /// The stage whose variant stands in for this file of the reference, in the solution of `stages`.

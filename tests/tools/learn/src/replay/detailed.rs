@@ -15,19 +15,23 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use lab_debugger::format::Replay;
 use lab_debugger::{Run, Trace, TraceFile, name_of};
 
-const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the steps that mention a value, --whole,\n  \
-                    --without FAULT, --from STEP to take over, and --open for a diagram.\n";
+const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the steps that mention \
+    a value, --whole,\n  --without FAULT, --from STEP to take over, and --open for a diagram.\n";
 
 /// Runs a test of the learner's code, and prints what happened and how it ended. An own test has no stage.
 pub(super) fn rerun(
     workbook: &Workbook,
-    (lab, stage, name): (&Lab, Option<&Stage>, &str),
-    (mut settings, args): (Settings, &args::Replay),
+    lab: &Lab,
+    stage: Option<&Stage>,
+    name: &str,
+    mut settings: Settings,
+    args: &args::Replay,
     run_test: impl Fn(&Package, &Settings) -> Result<Option<TestResult>, Error>,
 ) -> Result<Option<TestResult>, Error> {
     workbook.require_lib(&lab.name)?;
     let mut package = testing::package(workbook, lab, Side::Learner);
-    (settings.detailed, settings.locates_fault) = (true, true);
+    settings.detailed = true;
+    settings.locates_fault = true;
     let mut run = |settings: &mut Settings| {
         let (result, mut trace) = last_run::record(workbook, |path| {
             settings.trace = Some(path.to_path_buf());
@@ -35,16 +39,18 @@ pub(super) fn rerun(
         })?;
         package.quiet = true;
         if let Some(TraceFile { trace, .. }) = &mut trace {
-            trace.replay = Some(replay_info(workbook, (lab, stage), trace));
+            trace.replay = Some(replay_info(workbook, lab, stage, trace));
         }
         Ok::<_, Error>((result, trace))
     };
     let mut baseline = last_run::previously_shown(
         workbook,
-        (&lab.name, name),
+        &lab.name,
+        name,
         settings.seed,
         settings.keep.as_deref(),
     )?;
+
     // Details are slow, so only the script or swarm that has failed gets them.
     let failed = last_run::failure(workbook, &lab.name, name)?
         .filter(|trace| trace.seed.is_none() && settings.seed.is_none());
@@ -54,28 +60,29 @@ pub(super) fn rerun(
         .map(|trace| trace.part)
         .find(|part| *part > 0);
     let (mut result, mut trace) = run(&mut settings)?;
-    if let Some(part) = trace
-        .as_ref()
-        .map(|it| it.trace.part)
-        .filter(|part| settings.part.is_some_and(|it| it != *part))
+    if let Some(file) = &trace
+        && settings.part.is_some_and(|part| part != file.trace.part)
     {
-        settings.part = Some(part);
+        settings.part = Some(file.trace.part);
         (result, trace) = run(&mut settings)?;
     }
-    baseline = baseline.filter(|it| {
+    baseline = baseline.filter(|old| {
         trace
             .as_ref()
-            .is_some_and(|now| now.trace != it.trace && now.trace.part == it.trace.part)
+            .is_some_and(|new| new.trace != old.trace && new.trace.part == old.trace.part)
     });
-    if let Some((number, before)) = args.without.zip(trace.as_ref()) {
-        leave_out_fault(number, &before.trace, &mut settings)?;
-        (baseline, (result, trace)) = (trace.take(), run(&mut settings)?);
+
+    if let Some((number, original)) = args.without.zip(trace.as_ref()) {
+        leave_out_fault(number, &original.trace, &mut settings)?;
+        baseline = trace;
+        (result, trace) = run(&mut settings)?;
     }
-    if let Some((step, before)) = args.from.zip(trace.as_ref()) {
-        take_over((step, &args.choices), before, &mut settings)?;
+    if let Some((step, original)) = args.from.zip(trace.as_ref()) {
+        take_over(step, &args.choices, original, &mut settings)?;
         baseline = baseline.filter(|_| args.without.is_some()).or(trace);
         (result, trace) = run(&mut settings)?;
     }
+
     let Some(mut result) = result else {
         return Ok(None);
     };
@@ -87,14 +94,14 @@ pub(super) fn rerun(
         last_run::publish(workbook, trace.as_ref(), baseline.as_ref())?;
     }
     match (&args.save, trace) {
-        (Some(name), Some(file)) => own_tests::save_run(workbook, (lab, stage), &file.trace, name)?,
+        (Some(name), Some(file)) => own_tests::save_run(workbook, lab, stage, &file.trace, name)?,
         (_, Some(_)) if args.is_quiet => {}
-        (_, trace) => print(lab, (trace, baseline), &result, args)?,
+        (_, trace) => print(lab, trace, baseline, &result, args)?,
     }
     Ok(Some(result))
 }
 
-fn replay_info(workbook: &Workbook, (lab, stage): (&Lab, Option<&Stage>), trace: &Trace) -> Replay {
+fn replay_info(workbook: &Workbook, lab: &Lab, stage: Option<&Stage>, trace: &Trace) -> Replay {
     let questions = trace
         .violation
         .as_ref()
@@ -116,10 +123,13 @@ fn record_changes(
     result: &mut TestResult,
 ) -> Result<(), Error> {
     let replay = trace.replay.get_or_insert_default();
-    (replay.without, replay.from, replay.choices) = (args.without, args.from, args.choices.clone());
+    replay.without = args.without;
+    replay.from = args.from;
+    replay.choices = args.choices.clone();
     if trace.offers.is_empty() {
         return Ok(());
     }
+
     result.verdict = Verdict::Passed;
     match args.choices.get(trace.chosen.len()) {
         Some(number) => Err(Error::Usage(format!(
@@ -132,14 +142,16 @@ fn record_changes(
 
 fn print(
     lab: &Lab,
-    (trace, baseline): (Option<TraceFile>, Option<TraceFile>),
+    trace: Option<TraceFile>,
+    baseline: Option<TraceFile>,
     result: &TestResult,
     args: &args::Replay,
 ) -> Result<(), Error> {
     let head = trace.as_ref().map(|file| file.trace.head());
-    trace
-        .map(|it| last_run::print(it, baseline, &args.steps))
-        .transpose()?;
+    if let Some(trace) = trace {
+        last_run::print(trace, baseline, &args.steps)?;
+    }
+
     match &head {
         Some(head) if !head.offers.is_empty() => {
             let earlier: String = args
@@ -158,10 +170,12 @@ fn print(
         }
         _ => style::put(&screen::one(result)),
     }
+
     let success_message = match (args.without, head.as_ref().and_then(|head| head.seed)) {
         (Some(number), _) => format!("  without fault {number}, the run passes\n"),
         (_, Some(_)) => format!(
-            "  this run passes, but your change might only avoid the fault. Check with `cargo lab test {}`\n",
+            "  this run passes, but your change might only avoid the fault. Check with \
+             `cargo lab test {}`\n",
             lab.name
         ),
         _ => "  the failure is gone: this run passes now\n".into(),
@@ -177,7 +191,8 @@ fn print(
 /// Changes the settings to those of this very run, with these faults.
 fn pin_run(trace: &Trace, kept: &[String], settings: &mut Settings) {
     settings.keep = trace.seed.map(|_| regressions::keep_of(kept));
-    (settings.seed, settings.part) = (trace.seed, Some(trace.part));
+    settings.seed = trace.seed;
+    settings.part = Some(trace.part);
 }
 
 fn leave_out_fault(number: usize, trace: &Trace, settings: &mut Settings) -> Result<(), Error> {
@@ -189,7 +204,8 @@ fn leave_out_fault(number: usize, trace: &Trace, settings: &mut Settings) -> Res
 }
 
 fn take_over(
-    (step, choices): (usize, &[usize]),
+    step: usize,
+    choices: &[usize],
     file: &TraceFile,
     settings: &mut Settings,
 ) -> Result<(), Error> {
@@ -200,10 +216,12 @@ fn take_over(
         .is_some_and(|replay| replay.can_take_over)
     {
         return Err(Error::Usage(
-            "--from: you can't take over a run of async code, or a replay that follows only some of the nodes. You can still turn off a fault with --without"
+            "--from: you can't take over a run of async code, or a replay that follows only some \
+             of the nodes. You can still turn off a fault with --without"
                 .into(),
         ));
     }
+
     let run = Run::new(file.clone());
     let Some(events) = run.events_until(step) else {
         return Err(Error::Usage(format!(

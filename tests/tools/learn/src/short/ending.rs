@@ -12,8 +12,8 @@ use lab_core::workbook::progress::Progress;
 const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
     (
         "raft",
-        "Your `is_up_to_date`, `on_request_vote` and `on_vote` elect the leader. Your `store` and `advance_commit` replicate \
-         every sale, and your `confirm_reads` keeps the reads fresh.",
+        "Your `is_up_to_date`, `on_request_vote` and `on_vote` elect the leader. Your `store` and \
+         `advance_commit` replicate every sale, and your `confirm_reads` keeps the reads fresh.",
     ),
     (
         "two-phase-commit",
@@ -25,7 +25,8 @@ const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
     ),
     (
         "lock",
-        "Your `release` is only used to check each new connection. The shop doesn't call `granted`, `open` or `take_effect`.",
+        "Your `release` is only used to check each new connection. The shop doesn't call \
+         `granted`, `open` or `take_effect`.",
     ),
     (
         "cache",
@@ -38,8 +39,10 @@ const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
 pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     let mut lines = String::new();
     for (name, _) in FUNCTIONS_BY_LAB {
-        let mut steps = Vec::from_iter((1..).zip(short::path(workbook)));
-        steps.retain(|(_, (lab, stage))| lab.name == name && !progress.is_green(name, stage));
+        let steps: Vec<_> = (1..)
+            .zip(short::path(workbook))
+            .filter(|(_, (lab, stage))| lab.name == name && !progress.is_green(name, stage))
+            .collect();
         lines += &match steps[..] {
             [] => continue,
             [(step, (_, stage))] => {
@@ -49,24 +52,26 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
                 )
             }
             _ => {
-                let numbers = Vec::from_iter(steps.iter().map(|(step, _)| step.to_string()));
+                let numbers: Vec<_> = steps.iter().map(|(step, _)| step.to_string()).collect();
                 format!("  steps {}: `cargo lab test {name}`\n", numbers.join(", "))
             }
         };
     }
+
     if lines.is_empty() {
         return lines;
     }
     format!(
-        "The steps below are untested or failed their last test, so the shop will use our servers for those labs. If your code is \
-         ready, press Ctrl-C and test it first:\n{lines}"
+        "The steps below are untested or failed their last test, so the shop will use our servers \
+         for those labs. If your code is ready, press Ctrl-C and test it first:\n{lines}"
     )
 }
 
 /// The options of the shop's program. A lab's server is the learner's if all steps of the lab are green.
 pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     let steps = short::path(workbook);
-    let (mut arguments, mut functions) = (Vec::new(), String::new());
+    let mut arguments = Vec::new();
+    let mut functions = String::new();
     for (name, calls) in FUNCTIONS_BY_LAB {
         let failing_step = steps
             .iter()
@@ -80,6 +85,7 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
         };
         functions += &format!("{name}: {text}\n");
     }
+
     let instructions = paint(
         Color::Bold,
         "Open the page, start a flash sale, and kill the leader while the seats are selling.",
@@ -89,6 +95,7 @@ pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     let is_finished = steps
         .iter()
         .all(|(lab, stage)| progress.is_done(&lab.name, stage));
+
     arguments.extend(["--greeting".into(), fit(&greeting)]);
     arguments.extend(["--functions".into(), functions]);
     arguments.extend([
@@ -107,16 +114,17 @@ mod tests {
     fn each_step_that_does_not_pass_comes_with_the_command_that_tests_it() {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
         let mut workbook = Workbook::at(root).unwrap();
-        let steps = [("rpc", 1), ("lock", 2), ("raft", 1), ("raft", 2)];
-        let steps = steps
+        let steps = [("rpc", 1), ("lock", 2), ("raft", 1), ("raft", 2)]
             .map(|(lab, stage)| format!("[[step]]\nlab = '{lab}'\nstage = {stage}\ntasks = []\n"));
         workbook.steps = short::parse(&steps.concat()).unwrap();
+
         let text = unpassed_steps(&workbook, &Progress::default());
         let commands = [
             "  steps 3, 4: `cargo lab test raft`",
             "  step 2: `cargo lab test lock 2`",
         ];
-        assert_eq!(Vec::from_iter(text.lines().skip(1)), commands);
+        assert_eq!(text.lines().skip(1).collect::<Vec<_>>(), commands);
+
         // The shop has no server from the warm-up.
         workbook.steps.truncate(1);
         assert_eq!(unpassed_steps(&workbook, &Progress::default()), "");

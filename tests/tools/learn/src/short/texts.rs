@@ -20,15 +20,24 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
         if only.is_some_and(|only| only.name != lab.name) {
             continue;
         }
-        let is_here = |(here, at): (&Lab, &Stage)| here.name == lab.name && at.slug == stage.slug;
-        let state = match progress.is_done(&lab.name, stage) {
-            true if progress.is_green(&lab.name, stage) => paint(Color::Green, "done   "),
-            true => paint(Color::Red, "failing"),
-            false if current.is_some_and(is_here) => paint(Color::Bold, "current"),
-            false => " ".repeat(7),
+
+        let is_current = current.is_some_and(|(current_lab, current_stage)| {
+            current_lab.name == lab.name && current_stage.slug == stage.slug
+        });
+        let is_done = progress.is_done(&lab.name, stage);
+        let state = if is_done && progress.is_green(&lab.name, stage) {
+            paint(Color::Green, "done   ")
+        } else if is_done {
+            paint(Color::Red, "failing")
+        } else if is_current {
+            paint(Color::Bold, "current")
+        } else {
+            " ".repeat(7)
         };
+
         let stage_name = format!("{} {}", lab.name, stage.number());
-        let (title, tasks) = (&stage.title, stage.tasks.join(", "));
+        let title = &stage.title;
+        let tasks = stage.tasks.join(", ");
         text += &format!("  {state} {number:>2}  {stage_name:<19} {title:<26} {tasks}\n");
     }
     text
@@ -57,11 +66,10 @@ pub fn course_finished() -> String {
 
 /// The same after the shop, which a learner can also start before the last step.
 pub fn after_the_shop(is_finished: bool) -> String {
-    let status = match is_finished {
-        true => paint(Color::Green, FINISHED),
-        false => {
-            "You haven't finished the short course yet. Run `cargo lab` to see your task.".into()
-        }
+    let status = if is_finished {
+        paint(Color::Green, FINISHED)
+    } else {
+        "You haven't finished the short course yet. Run `cargo lab` to see your task.".into()
     };
     format!("  {status}\n{}", next_steps())
 }

@@ -63,6 +63,7 @@ fn interpret(burst: &str, needs_enter: bool) -> Option<Input> {
     if burst.contains(PASTE_START) {
         return Some(Input::Text);
     }
+
     let typed = without_escape_sequences(burst);
     match typed[..] {
         [] => None,
@@ -76,7 +77,8 @@ fn interpret(burst: &str, needs_enter: bool) -> Option<Input> {
 
 /// A terminal sends an arrow key as `ESC [ A` or `ESC O A`, and Alt-N as `ESC n`.
 fn without_escape_sequences(burst: &str) -> Vec<char> {
-    let (mut typed, mut rest) = (Vec::new(), burst.chars());
+    let mut typed = Vec::new();
+    let mut rest = burst.chars();
     while let Some(character) = rest.next() {
         if character != '\x1b' {
             typed.push(character);

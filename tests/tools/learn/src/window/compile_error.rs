@@ -15,6 +15,7 @@ pub fn fit(error: &str, width: usize) -> String {
     let shift = first_mark.map_or(0, |column| {
         (column + MIN_VISIBLE_COLUMNS).saturating_sub(width)
     });
+
     let mut fitted = String::new();
     for (colored, plain) in error.trim_end().lines().zip(plain.lines()) {
         fitted += &match split_gutter(plain) {

@@ -17,11 +17,14 @@ const ROWS: usize = 24;
 pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
     let status = paint(Color::Red, test.word());
     layout.add_prose(Part::Top, &format!("  {status} {}\n", test.shown()));
+
     let verdict = screen::verdict(test);
     // Without an explanation, the other lines are a panic's text or a list of faults.
     let has_drawing = test.verdict == Verdict::Failed && test.explanation.is_some();
-    let parts = verdict.split_once('\n').filter(|_| has_drawing);
-    let (sentence, drawing) = parts.unwrap_or((&verdict, ""));
+    let (sentence, drawing) = verdict
+        .split_once('\n')
+        .filter(|_| has_drawing)
+        .unwrap_or((&verdict, ""));
     layout.add_prose(Part::Verdict, &indented(sentence));
     layout.add_prose(Part::Drawing, &indented(drawing));
     if let Some(location) = &test.location
@@ -30,6 +33,7 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
     {
         layout.add_prose(Part::Verdict, &format!("    at {location}\n"));
     }
+
     layout.add_prose(Part::Backtrace, &indented(&screen::backtrace(test)));
     if let Some(explanation) = &test.explanation {
         layout.add_prose(Part::LookAt, &wrap::indented("  ", &explanation.look_at));
@@ -38,6 +42,7 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
     layout.add_prose(Part::Context, &costs::table(&test.costs, false));
     layout.add_quoted(Part::Remarks, "    ", &screen::remarks(test));
     add_printed(layout, test);
+
     let questions = lab.questions.get(&screen::invariant(test));
     for question in questions.into_iter().flatten() {
         layout.add_prose(Part::Questions, &format!("  ? {question}\n"));
@@ -61,6 +66,7 @@ pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &Tes
     layout.add_header(&format!("{}\n  book\n{stage_line}", header::NAME));
     layout.add_prose(Part::Top, &screen::heading(&lab.name, result));
     add_failure(&mut layout, lab, stage, test);
+
     let text = format!(
         "{}\n  {}\n",
         layout.render(ROWS - FOOTER_ROWS),

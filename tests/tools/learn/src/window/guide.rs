@@ -26,9 +26,10 @@ impl Window<'_> {
     fn chapter(&self) -> Chapter {
         let pages = standing::pages(self.lab, self.stage);
         let chapter = Chapter::read(&self.workbook.root, &pages);
-        match self.workbook.steps.is_empty() {
-            true => chapter,
-            false => chapter.short(),
+        if self.workbook.steps.is_empty() {
+            chapter
+        } else {
+            chapter.short()
         }
     }
 
@@ -50,6 +51,7 @@ impl Window<'_> {
         let Some(open) = first_open(self.stage, &sources, fails) else {
             return Ok(None);
         };
+
         Ok(match self.task_to_fix(open) {
             Some(earlier) => self.task(earlier),
             None => self.obvious_version(open).or_else(|| self.task(open)),
@@ -88,14 +90,16 @@ impl Window<'_> {
         if self.task_on_screen.as_ref() == Some(&task.title) {
             return Ok(());
         }
+
         let title = paint(Color::Bold, &task.title);
         let rows = match self.keys {
             Some(_) => terminal::height().saturating_sub(ROWS_AROUND_TASK),
             None => usize::MAX,
         };
-        match self.is_entry_stage() || short::step(self.workbook, self.lab, self.stage).is_some() {
-            true => style::put(&task.render_within(task_width(), rows)),
-            false => say(&format!("\n  {title}\n")),
+        if self.is_entry_stage() || short::step(self.workbook, self.lab, self.stage).is_some() {
+            style::put(&task.render_within(task_width(), rows));
+        } else {
+            say(&format!("\n  {title}\n"));
         }
         say(&self.outlook(&task));
         self.task_on_screen = Some(task.title);
@@ -104,25 +108,32 @@ impl Window<'_> {
 
     /// The key `i`: the open task, or all tasks of the stage if the window cannot tell which one is open.
     pub(super) fn show_instructions(&self) -> Result<(), Error> {
-        let all = self.stage.tasks.iter();
         let tasks: Vec<Task> = match self.open_task()? {
             Some(task) => vec![task],
-            None => all.filter_map(|number| self.task(number)).collect(),
+            None => self
+                .stage
+                .tasks
+                .iter()
+                .filter_map(|number| self.task(number))
+                .collect(),
         };
         if tasks.is_empty() {
             let page = standing::page(self.lab, self.stage);
             say(&format!("  the tasks are in {page}\n"));
         }
-        tasks.iter().for_each(put_task);
+        for task in &tasks {
+            style::put(&task.render(task_width()));
+        }
         self.show_keys();
         Ok(())
     }
 
     /// What the finished stage has achieved.
     pub(super) fn recap(&self) -> String {
-        let (lab, stage) = (self.lab, self.stage);
+        let Window { lab, stage, .. } = *self;
         let done = format!("{} {} is done", lab.name, stage.number());
         let mut text = format!("\n  {}: {}\n", paint(Color::Green, &done), stage.title);
+
         let chapter = self.chapter();
         // A recap sums up its chapter, which can teach more than the learner's tasks build. So
         // these lines claim nothing about the code.
@@ -138,10 +149,11 @@ impl Window<'_> {
     /// What the learner can do after the finished stage.
     pub(super) fn next_steps(&self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
-        let (lab, stage) = (self.lab, self.stage);
+        let Window { lab, stage, .. } = *self;
         if short::step(self.workbook, lab, stage).is_some() {
             return Ok(format!("\n{}", self.after_step(&progress)));
         }
+
         let mut text = String::new();
         // A stage is done without the learner's own tests, but not all of its points are earned.
         let own_tests = learner_tests::names(self.workbook, lab, stage);
@@ -153,6 +165,7 @@ impl Window<'_> {
             );
         }
         text += "\n";
+
         text += &self.offers(&progress);
         if lab.lent.is_empty() {
             text += &overview::offer(self.workbook, &progress, lab, stage)?;
@@ -172,14 +185,19 @@ impl Window<'_> {
             Some(_) => "Press n to go there",
             None => "Run `cargo lab next` to go there",
         };
-        let (name, number, title) = (&lab.name, stage.number(), &stage.title);
+        let title = &stage.title;
         let period = if title.ends_with(['?', '!']) { "" } else { "." };
-        format!("  next      {name} {number}: {title}{period} {how}.\n")
+        format!(
+            "  next      {} {}: {title}{period} {how}.\n",
+            lab.name,
+            stage.number()
+        )
     }
 
     /// Says why `next` passes over the following stage of this lab.
     fn postponed_stage_line(&self, progress: &Progress) -> Option<String> {
-        let (name, number) = (&self.lab.name, self.stage.number() + 1);
+        let name = &self.lab.name;
+        let number = self.stage.number() + 1;
         let stage = self.lab.stage(number)?;
         let later = stage.before.as_ref()?;
         let line =
@@ -189,7 +207,8 @@ impl Window<'_> {
 
     /// The real system and the challenges of a finished lab. The challenges do not wait for a stage that is put off.
     fn offers(&self, progress: &Progress) -> String {
-        let (lab, name) = (self.lab, &self.lab.name);
+        let lab = self.lab;
+        let name = &lab.name;
         if let Some(steps) = crate::after_challenge::next_steps(self.workbook, lab, self.stage) {
             return steps;
         }
@@ -198,6 +217,7 @@ impl Window<'_> {
         if !due.all(is_done) || !lab.lent.is_empty() {
             return String::new();
         }
+
         let mut text = String::new();
         let is_finished = lab.stages.iter().all(is_done);
         if is_finished {
@@ -212,11 +232,11 @@ impl Window<'_> {
             text +=
                 &format!("  real      Run your bank as nine processes: `cargo lab real {name}`\n");
         }
+
         for other in &self.workbook.labs {
-            let offered = other.stages.iter();
-            for stage in offered.filter(|stage| stage.after.as_ref() == Some(name)) {
-                let command = format!("`cargo lab goto {} {}`", other.name, stage.number());
-                if !progress.is_done(&other.name, stage) {
+            for stage in &other.stages {
+                if stage.after.as_ref() == Some(name) && !progress.is_done(&other.name, stage) {
+                    let command = format!("`cargo lab goto {} {}`", other.name, stage.number());
                     text += &format!("  challenge {}: {command}\n", stage.title);
                 }
             }
@@ -237,10 +257,6 @@ fn first_open<'s>(
         sources.values().any(|text| text.contains(&todo))
             || failing.any(|test| test.task.as_ref() == Some(*task))
     })
-}
-
-fn put_task(task: &Task) {
-    style::put(&task.render(task_width()));
 }
 
 /// The whole task, if it fits in `rows` rows.

@@ -20,6 +20,7 @@ impl Window<'_> {
         let changes_book_line = !matches!(state, State::Compiling);
         self.book = Some(state);
         self.open_book(false);
+
         if let Some(outcome) = self.outcome_on_screen.take_if(|_| changes_book_line) {
             // One more line would push the header off a full screen.
             self.draw_outcome(&outcome)?;
@@ -27,6 +28,7 @@ impl Window<'_> {
         } else if changes_book_line {
             self.show_book_line();
         }
+
         if self.awaits_diagram && self.running.is_none() {
             self.open_diagram();
         }
@@ -66,8 +68,12 @@ impl Window<'_> {
         if self.workbook.hunt.is_some() {
             return "hunts.html".into();
         }
-        let (lab, stage) = (&self.lab.name, self.stage);
-        format!("{lab}/{}-{}.html", stage.number(), stage.slug)
+        format!(
+            "{}/{}-{}.html",
+            self.lab.name,
+            self.stage.number(),
+            self.stage.slug
+        )
     }
 
     fn book_line(&self) -> String {
@@ -112,7 +118,8 @@ impl Window<'_> {
     }
 
     pub(super) fn show_header(&mut self) -> Result<(), Error> {
-        let (header, page) = (self.new_screen()?, standing::page(self.lab, self.stage));
+        let header = self.new_screen()?;
+        let page = standing::page(self.lab, self.stage);
         say(&match &self.workbook.hunt {
             Some(hunt) => header + &texts::instructions(hunt),
             None => {
@@ -126,6 +133,7 @@ impl Window<'_> {
     pub(super) fn new_screen(&mut self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         self.task_on_screen = None;
+
         let mut text = String::new();
         if self.keys.is_some() {
             // From the top, so that the verdicts are always in the same place.
@@ -135,6 +143,7 @@ impl Window<'_> {
                 text.push_str(&format!("{} {note}\n", paint(Color::Yellow, "note:")));
             }
         }
+
         self.totals = standing::totals(self.workbook, &progress);
         text.push_str(&self.title());
         if self.server.is_some() {
@@ -161,6 +170,10 @@ impl Window<'_> {
 pub(super) fn stage_line(lab: &Lab, stage: &Stage) -> String {
     let prefix = format!(", labs/{}/src/", lab.name);
     let files = standing::files(lab, stage).replace(&prefix, ", ");
-    let (name, number, title) = (&lab.name, stage.number(), &stage.title);
-    format!("  stage     {name} {number}: {title} · {files}\n")
+    format!(
+        "  stage     {} {}: {} · {files}\n",
+        lab.name,
+        stage.number(),
+        stage.title
+    )
 }

@@ -95,6 +95,7 @@ impl Layout {
         let (above, stage) = text.trim_end().rsplit_once('\n').unwrap_or(("", text));
         let stage = wrap::lines(stage, self.width);
         let (first, rest) = stage.split_once('\n').unwrap_or((&stage, ""));
+
         let mut part = Part::Header;
         for line in above.lines() {
             if line.starts_with(BOOK_LABEL) {
@@ -124,8 +125,8 @@ impl Layout {
     /// Adds lines that may hold the learner's own text, which continues on the next row at the terminal's edge.
     pub fn add_quoted(&mut self, part: Part, margin: &str, text: &str) {
         for line in text.lines() {
-            let rows = screen::quoted(margin, line, self.width);
-            let rows = rows.lines().map(String::from);
+            let quoted = screen::quoted(margin, line, self.width);
+            let rows = quoted.lines().map(String::from);
             self.parts.entry(part).or_default().extend(rows);
         }
     }
@@ -165,6 +166,7 @@ impl Layout {
             *share += granted;
             room -= granted;
         }
+
         self.parts
             .iter()
             .flat_map(|(part, rows)| truncate(*part, rows, shares[part]))
@@ -181,6 +183,7 @@ fn truncate(part: Part, rows: &[String], share: usize) -> Vec<String> {
     if share < 2 {
         return Vec::new();
     }
+
     let mut kept = share - 1;
     // Half of a test's line would read like a whole one.
     while part == Part::Tests && kept > 1 && rows[kept].starts_with(screen::MARGIN) {

@@ -35,6 +35,7 @@ impl Window<'_> {
         if level > hunt.hints.len() {
             return self.show_hint_in_hunt();
         }
+
         self.ask(
             &format!("Hint {level} is free. Show it?"),
             Action::HintInHunt,
@@ -53,6 +54,8 @@ impl Window<'_> {
 pub(super) fn add_solved(layout: &mut Layout, hunt: &Hunt) {
     layout.add_prose(Part::Top, &texts::solved());
     layout.add_prose(Part::Verdict, &texts::story(hunt));
-    let next = "\n  Press i for the full story and its sources, or l for the other hunts.\n";
-    layout.add_prose(Part::Next, next);
+    layout.add_prose(
+        Part::Next,
+        "\n  Press i for the full story and its sources, or l for the other hunts.\n",
+    );
 }

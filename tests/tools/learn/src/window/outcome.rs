@@ -51,6 +51,7 @@ impl Window<'_> {
             say(&advice);
         }
         say(&self.hints(outcome));
+
         if outcome.result.is_green() {
             say(&match &self.workbook.hunt {
                 Some(hunt) => texts::solved() + &texts::story_with_sources(self.workbook, hunt),
@@ -71,6 +72,7 @@ impl Window<'_> {
             Some(hunt) if outcome.result.is_green() => on_call::add_solved(&mut layout, hunt),
             _ => self.add_outcome(&mut layout, outcome, room)?,
         }
+
         style::put(&layout.render(room));
         self.show_keys();
         Ok(())
@@ -89,6 +91,7 @@ impl Window<'_> {
         }
         layout.add_prose(Part::Top, &self.summary(outcome)?);
         layout.add_prose(Part::Hints, &self.hints(outcome));
+
         if !outcome.is_built() {
             add_compile_error(layout, outcome);
         } else if outcome.result.is_green() {
@@ -109,6 +112,7 @@ impl Window<'_> {
                 self.add_task(layout, outcome, room)?;
             }
         }
+
         if layout.has(Part::Tests) && layout.height() > room {
             layout.add_prose(Part::Next, &command_for_all_tests(self.lab, self.stage));
         }
@@ -142,6 +146,7 @@ impl Window<'_> {
             return Ok(());
         };
         layout.add_prose(Part::Outlook, &self.outlook(&task));
+
         let full_task = |other_rows| {
             guide::task_within(&task, room.saturating_sub(other_rows))
                 .filter(|_| self.is_entry_stage())
@@ -154,6 +159,7 @@ impl Window<'_> {
                 layout.remove(Part::Tests);
             }
         }
+
         let text = text.unwrap_or_else(|| guide::task_heading(&task));
         layout.add_verbatim(Part::Task, &text);
         Ok(())
@@ -173,6 +179,7 @@ fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
     let Some(error) = built.rendered_error(first_line) else {
         return layout.add_prose(Part::Verdict, &indented(reason));
     };
+
     layout.add_verbatim(Part::Top, "\n");
     layout.add_verbatim(Part::Verdict, &compile_error::fit(error, readable::width()));
     layout.add_prose(Part::Hints, &indented(advice));
@@ -194,6 +201,7 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
         let passed = result.count(Verdict::Passed);
         listed.tests.rotate_right(passed.min(MAX_PASSED_ON_TOP));
     }
+
     layout.add_prose(Part::Tests, &screen::overview(&listed));
     for test in listed.tests.iter().rev() {
         add_printed(layout, test);
@@ -202,15 +210,20 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
 
 /// The first line of each passed test's remark. Later tests come first, because the end may be cut.
 fn lessons(result: &StageResult) -> String {
-    let passed = result
+    let remarks: Vec<String> = result
         .tests
         .iter()
-        .filter(|it| it.verdict == Verdict::Passed);
-    let remarks = Vec::from_iter(passed.rev().map(screen::remarks));
+        .rev()
+        .filter(|test| test.verdict == Verdict::Passed)
+        .map(screen::remarks)
+        .collect();
     // A longer remark is a chart, whose first line makes no sense alone.
-    let short = remarks.iter().filter(|remark| remark.lines().count() <= 2);
-    let lines = short.filter_map(|remark| remark.lines().next());
-    lines.map(|line| format!("  ok  {line}\n")).collect()
+    remarks
+        .iter()
+        .filter(|remark| remark.lines().count() <= 2)
+        .filter_map(|remark| remark.lines().next())
+        .map(|line| format!("  ok  {line}\n"))
+        .collect()
 }
 
 /// Consecutive equal lines appear once.

@@ -11,17 +11,15 @@ use std::sync::atomic::AtomicBool;
 
 impl<'w> Window<'w> {
     /// Draws the failure of the last run. Without a book, prints it.
-    pub(super) fn show_diagram<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    pub(super) fn show_diagram(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         if self.running.is_some() {
             say("  the tests are still running; press p when they're done\n");
         } else if !self.has_diagram {
             say("  there's no diagram to show, because no simulated run has failed\n");
         } else {
             self.awaits_diagram = true;
-            self.replay(scope, matches!(self.book, Some(State::Serving(_))));
+            let is_serving = matches!(self.book, Some(State::Serving(_)));
+            self.replay(scope, is_serving);
         }
         Ok(())
     }
@@ -30,9 +28,10 @@ impl<'w> Window<'w> {
     pub(super) fn open_diagram(&mut self) {
         if let Some(State::Serving(book)) = &self.book {
             let address = format!("{book}replay.html");
-            let status = match browser::open(&address) {
-                true => "opened",
-                false => "open it in a browser",
+            let status = if browser::open(&address) {
+                "opened"
+            } else {
+                "open it in a browser"
             };
             say(&format!("  diagram   {address}   ({status})\n"));
             self.awaits_diagram = false;
@@ -43,26 +42,28 @@ impl<'w> Window<'w> {
     fn text_fallback_notice(&self) -> String {
         match (&self.server, &self.book) {
             (Some(_), None | Some(State::Compiling)) => {
-                "The book isn't built yet, so the run is shown above as text. The diagram will open when the book is ready.".into()
+                "The book isn't built yet, so the run is shown above as text. The diagram will \
+                 open when the book is ready."
+                    .into()
             }
             _ => format!(
-                "The book isn't running here, so the run is shown above as text. For a diagram, run `{} --open`.",
+                "The book isn't running here, so the run is shown above as text. For a diagram, \
+                 run `{} --open`.",
                 replay::command_for(self.lab)
             ),
         }
     }
 
     /// Replays the last failure in another thread, unless something else is running.
-    pub(super) fn replay<'s>(&mut self, scope: Scope<'s, '_>, is_quiet: bool)
-    where
-        'w: 's,
-    {
+    pub(super) fn replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
         if self.running.is_some() {
             return say("  the tests are still running; press r when they're done\n");
         }
+
         let cancel = Arc::new(AtomicBool::new(false));
         self.running = Some(Arc::clone(&cancel));
-        let (sender, workbook) = (self.sender.clone(), self.workbook);
+        let sender = self.sender.clone();
+        let workbook = self.workbook;
         scope.spawn(move || {
             let result = replay::replay_last(workbook, is_quiet, &cancel);
             // The loop may be over.
@@ -70,17 +71,15 @@ impl<'w> Window<'w> {
         });
     }
 
-    pub(super) fn on_replayed<'s>(
+    pub(super) fn on_replayed(
         &mut self,
-        scope: Scope<'s, '_>,
+        scope: Scope<'_, 'w>,
         result: Result<(), Error>,
-    ) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    ) -> Result<(), Error> {
         if self.restart_if_pending(scope)? {
             return Ok(());
         }
+
         if let Err(error) = result {
             say(&format!("  {error}\n"));
             self.awaits_diagram = false;

@@ -56,10 +56,7 @@ impl<'w> Window<'w> {
     }
 
     /// Handles a key, or adds it to the answer if a question is open.
-    pub(super) fn on_input<'s>(&mut self, scope: Scope<'s, '_>, input: Input) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    pub(super) fn on_input(&mut self, scope: Scope<'_, 'w>, input: Input) -> Result<(), Error> {
         let Input::Key(key) = input else {
             self.question = None;
             say("  ignored pasted text or a burst of keys; press one key at a time\n");
@@ -68,6 +65,7 @@ impl<'w> Window<'w> {
         let Some(mut question) = self.question.take() else {
             return self.on_key(scope, key);
         };
+
         match key {
             b' '..=b'~' => question.answer.push(key.into()),
             // Backspace sends one of these, depending on the terminal.
@@ -79,6 +77,7 @@ impl<'w> Window<'w> {
             self.question = Some(question);
             return Ok(());
         }
+
         if !matches!(question.answer.to_lowercase().as_str(), "y" | "yes") {
             say("  canceled\n");
             return Ok(());
@@ -94,14 +93,16 @@ impl<'w> Window<'w> {
 
     /// The key `h`. A new hint needs a yes, because it's recorded and may cost points.
     pub(super) fn offer_hint(&mut self) -> Result<(), Error> {
-        let (progress, lab, stage) = (standing::load(self.workbook)?, self.lab, self.stage);
+        let Window { lab, stage, .. } = *self;
+        let progress = standing::load(self.workbook)?;
         let level = hint::next_level(&progress, lab, stage);
         let used = progress.stage(&lab.name, stage.number()).hints_used;
         if level <= used || progress.is_done(&lab.name, stage) {
             return self.show_hint(level);
         }
-        let cost = hint::cost(&progress, lab, stage, level);
-        let cost = cost.unwrap_or_else(|| format!("Hint {level} is free"));
+
+        let cost = hint::cost(&progress, lab, stage, level)
+            .unwrap_or_else(|| format!("Hint {level} is free"));
         self.ask(&format!("{cost}. Show it?"), Action::Hint { level });
         Ok(())
     }
@@ -113,14 +114,13 @@ impl<'w> Window<'w> {
     }
 
     /// The key `n`. Leaving an unfinished stage needs a yes.
-    pub(super) fn offer_next<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
-        let (name, number) = (&self.lab.name, self.stage.number());
+    pub(super) fn offer_next(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
+        let name = &self.lab.name;
+        let number = self.stage.number();
         if standing::load(self.workbook)?.is_done(name, self.stage) {
             return self.advance(scope);
         }
+
         let text = format!("You haven't finished {name} {number}. Skip it?");
         self.ask(&text, Action::Next);
         Ok(())

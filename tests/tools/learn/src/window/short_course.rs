@@ -36,23 +36,27 @@ impl<'w> Window<'w> {
         if self.short_offer(&progress)?.is_empty() {
             self.show_keys();
         } else {
-            let text = "Start the short course? It fills in most tasks for now.";
-            self.ask(text, Action::BeginShortCourse);
+            self.ask(
+                "Start the short course? It fills in most tasks for now.",
+                Action::BeginShortCourse,
+            );
         }
         Ok(())
     }
 
-    pub(super) fn begin_short<'s>(&mut self, scope: Scope<'s, '_>) -> Result<(), Error>
-    where
-        'w: 's,
-    {
+    pub(super) fn begin_short(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         match command::begin(self.workbook) {
-            Ok(said) => said.lines().for_each(notes::say),
+            Ok(notices) => {
+                for notice in notices.lines() {
+                    notes::say(notice);
+                }
+            }
             Err(error) => {
                 say(&format!("  {error}\n"));
                 return Ok(());
             }
         }
+
         self.reload_workbook()?;
         let (lab, stage) = command::go_to_open_step(self.workbook)?;
         self.switch_to(scope, lab, stage)
@@ -62,10 +66,11 @@ impl<'w> Window<'w> {
     /// Returns whether there was such a command.
     pub(super) fn reload_if_lending_changed(&mut self, labs: &[Lab]) -> Result<bool, Error> {
         let is_stale = |lab: &Lab| short::lent(self.workbook, lab) != lab.lent;
-        match self.workbook.hunt.is_none() && labs.iter().any(is_stale) {
-            true => self.reload_workbook().map(|()| true),
-            false => Ok(false),
+        let has_changed = self.workbook.hunt.is_none() && labs.iter().any(is_stale);
+        if has_changed {
+            self.reload_workbook()?;
         }
+        Ok(has_changed)
     }
 
     fn reload_workbook(&mut self) -> Result<(), Error> {
@@ -101,18 +106,20 @@ impl<'w> Window<'w> {
     /// While a test fails, the task before `open` whose obvious version has to be fixed first.
     pub(super) fn task_to_fix(&self, open: &str) -> Option<&String> {
         let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
-        let written = step.tasks.iter().take_while(|task| *task != open);
-        let tried = written.filter(|task| step.obvious.contains_key(*task));
-        tried.last().filter(|_| self.has_failure)
+        step.tasks
+            .iter()
+            .take_while(|task| *task != open)
+            .filter(|task| step.obvious.contains_key(*task))
+            .last()
+            .filter(|_| self.has_failure)
     }
 
     /// Why the step's obvious version fails this test. It is empty if the steps to look at say enough.
     pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
-        let step = short::step(self.workbook, self.lab, self.stage);
-        let why = step.and_then(|(_, step)| step.why.get(&test.name));
-        why.map_or(String::new(), |why| {
-            format!("  In the obvious version, {why}\n")
-        })
+        short::step(self.workbook, self.lab, self.stage)
+            .and_then(|(_, step)| step.why.get(&test.name))
+            .map(|reason| format!("  In the obvious version, {reason}\n"))
+            .unwrap_or_default()
     }
 
     /// What follows a finished step.
@@ -126,6 +133,7 @@ impl<'w> Window<'w> {
             };
             text += &format!("  see       Your code at work: {book}{page}\n");
         }
+
         match standing::following(self.workbook, progress, self.lab, self.stage) {
             Some((lab, stage)) => {
                 let earlier = texts::earlier_step(self.workbook, progress, stage);
