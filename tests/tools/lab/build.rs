@@ -1,8 +1,9 @@
-//! Gives an installed program the workbook that `lab new` and `lab update` take their files from.
+//! Packs the workbook into an installed `lab`, so that `lab new` and `lab update` have its files.
 //!
-//! `cargo install` builds in release. It finds the repository around this package, and its files are packed here; or it finds the
-//! archive that `tests/proofs/scripts/package.sh` has put into the package. `cargo lab` in a clone carries nothing, because the clone
-//! has the files.
+//! The files come from the archive that `tests/proofs/scripts/package.sh` put in the package, if
+//! there is one. Otherwise a release build, which is what `cargo install` makes, packs the
+//! repository around this package. Any other build gets an empty archive, because `cargo lab` in a
+//! clone can read the clone's files.
 
 // Only the program uses the functions that write files.
 #[allow(dead_code)]
@@ -29,7 +30,7 @@ fn main() -> io::Result<()> {
     } else if is_release && root.join("tests/graded/catalogue.toml").is_file() {
         let names = archive::TOP.iter().chain(&archive::EDITOR_SETTINGS);
         for path in names.map(|name| root.join(name)) {
-            // Cargo would build each time for the sake of a file that is not there.
+            // Watching a file that doesn't exist would make cargo rebuild every time.
             if path.exists() {
                 println!("cargo::rerun-if-changed={}", path.display());
             }
@@ -43,6 +44,7 @@ fn main() -> io::Result<()> {
     fs::write(Path::new(&out_dir).join("workbook.tar"), workbook)
 }
 
+/// Returns a tar archive of `files` and their list of checksums.
 fn pack(mut files: archive::Files) -> io::Result<Vec<u8>> {
     file_list::add(&mut files);
     archive::write(&files)

@@ -1,5 +1,8 @@
-//! What `cargo lab` runs in `labs/<lab>`. That folder is a workspace of its own, so the alias does not find the runner there. It finds
-//! this program, in the package `tests/graded/<lab>/cargo-lab`, which starts the runner in the workbook's workspace.
+//! Makes `cargo lab` work inside `labs/<lab>`.
+//!
+//! That directory is a separate workspace, so the alias can't find the real `lab` package there.
+//! Instead it finds this program, in `tests/graded/<lab>/cargo-lab`, which runs the real one in the
+//! workbook's workspace.
 
 use std::env;
 use std::path::Path;
@@ -16,10 +19,10 @@ fn main() -> ExitCode {
         .arg(root.unwrap_or(Path::new("")).join("Cargo.toml"))
         .arg("--")
         .args(env::args_os().skip(1))
-        // As in the workbook's top folder, so that the runner is not compiled a second time.
+        // Use the same directory as at the workbook's root, or `lab` would be compiled twice.
         .env("CARGO_BUILD_BUILD_DIR", "{workspace-root}/target");
 
-    // Keys and Ctrl-C are for the runner alone.
+    // Replace this process where we can, so that only `lab` receives keys and Ctrl-C.
     #[cfg(unix)]
     let result: std::io::Result<std::process::ExitStatus> =
         Err(std::os::unix::process::CommandExt::exec(&mut cargo));

@@ -1,6 +1,7 @@
-//! A workbook's files, in a folder or packed into one archive. The build script packs, the program unpacks.
+//! Decides which files make up a workbook, and packs them into an archive or unpacks them.
 //!
-//! The archive is tar (POSIX `ustar`): `git archive` writes it too, and any `tar` lists what is in it.
+//! The build script packs the archive, and an installed `lab` unpacks it. The format is POSIX
+//! `ustar`, so we can also read the output of `git archive`, and any `tar` can list ours.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -9,18 +10,18 @@ use std::io;
 use std::ops::Range;
 use std::path::Path;
 
-/// Path below the workbook's folder, with `/` → file.
+/// Files by their path, which is relative to the workbook's root and separated by `/`.
 pub type Files = BTreeMap<String, File>;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct File {
     pub bytes: Vec<u8>,
-    /// Whether it may be run, on systems that know such a right.
+    /// Whether the file is executable. This only has an effect on Unix.
     pub is_program: bool,
 }
 
 impl File {
-    /// Writes the file and the folders above it.
+    /// Writes the file to `path`, creating any missing parent directories.
     pub fn put(&self, path: &Path) -> io::Result<()> {
         if let Some(dir) = path.parent() {
             fs::create_dir_all(dir)?;
@@ -29,7 +30,7 @@ impl File {
         self.allow_to_run(path)
     }
 
-    /// Gives a program the right to be run.
+    /// Makes `path` executable if this file is a program.
     #[cfg(unix)]
     pub fn allow_to_run(&self, path: &Path) -> io::Result<()> {
         use std::os::unix::fs::PermissionsExt;
@@ -38,7 +39,7 @@ impl File {
         }
 
         let mut permissions = fs::metadata(path)?.permissions();
-        // Who may read it may run it.
+        // Copy each read bit to the matching execute bit.
         permissions.set_mode(permissions.mode() | (permissions.mode() & 0o444) >> 2);
         fs::set_permissions(path, permissions)
     }
@@ -49,7 +50,7 @@ impl File {
     }
 }
 
-/// A text with `\n` for each `\r\n`. A binary file stays as it is.
+/// Replaces each `\r\n` with `\n`, unless `bytes` look like a binary file.
 pub fn with_unix_line_ends(bytes: &[u8]) -> Cow<'_, [u8]> {
     match std::str::from_utf8(bytes) {
         Ok(text) if text.contains('\r') && !text.contains('\0') => {
@@ -59,7 +60,8 @@ pub fn with_unix_line_ends(bytes: &[u8]) -> Cow<'_, [u8]> {
     }
 }
 
-/// The names at the top of a workbook, apart from the [`EDITOR_SETTINGS`]. Any other name belongs to the user, also `.github`.
+/// The entries in a workbook's root directory, apart from the [`EDITOR_SETTINGS`]. Anything else
+/// there, including `.github`, belongs to the user.
 pub const TOP: [&str; 13] = [
     ".cargo",
     ".ci",
@@ -86,7 +88,7 @@ pub const LEGACY_PIN: &str = "rust-toolchain";
 /// Marks a handout. It repeats `root::HANDED_OUT`, which the build script can't see.
 const HANDED_OUT: &str = "solutions/README.md";
 
-/// Settings for the editor and for git. A workbook brings them, but its user may have others.
+/// Settings for the editor and for git. A workbook comes with these, but the user may replace them.
 pub const EDITOR_SETTINGS: [&str; 4] = [
     ".devcontainer/devcontainer.json",
     ".gitattributes",
@@ -94,10 +96,11 @@ pub const EDITOR_SETTINGS: [&str; 4] = [
     ".vscode/settings.json",
 ];
 
-/// Cargo's settings for the labs' folders: the only hidden file below the top that belongs to a workbook.
+/// Cargo's settings for the labs. It's the only hidden file inside a [`TOP`] directory that belongs
+/// to the workbook.
 pub const LABS_CONFIG: &str = "labs/.cargo/config.toml";
 
-/// Folders that tools leave behind.
+/// Directories that build and test tools leave behind.
 const TOOL_DIRS: [&str; 4] = [
     "target",
     "node_modules",
@@ -105,7 +108,7 @@ const TOOL_DIRS: [&str; 4] = [
     "proptest-regressions",
 ];
 
-/// The files of the workbook at `root`.
+/// Reads the files of the workbook at `root`, except for an instructor's hidden tests.
 pub fn of_folder(root: &Path) -> io::Result<Files> {
     let mut files = below(root, &[&TOP[..], &EDITOR_SETTINGS, &[LABS_CONFIG]].concat())?;
     files.retain(|path, _| !is_hidden_test(Path::new(path)));
@@ -115,8 +118,8 @@ pub fn of_folder(root: &Path) -> io::Result<Files> {
     Ok(files)
 }
 
-/// Whether [`of_folder`] would take this file of a commit. The [`PIN`] always counts, because
-/// earlier releases came with one.
+/// Returns true if [`of_folder`] would include a file with this path. The [`PIN`] always counts,
+/// because earlier releases came with one.
 pub fn is_of_workbook(path: &str) -> bool {
     if path == LABS_CONFIG || EDITOR_SETTINGS.contains(&path) {
         return true;
@@ -132,12 +135,14 @@ pub fn is_of_workbook(path: &str) -> bool {
     TOP.contains(&rest) && !is_hidden_test(Path::new(path))
 }
 
-/// Whether a path below the workbook leads into `tests/graded/LAB/hidden`. An instructor's hidden tests are part of no release.
+/// Returns true if the relative `path` is in `tests/graded/LAB/hidden`, where an instructor keeps
+/// tests that must never be released.
 pub fn is_hidden_test(path: &Path) -> bool {
     path.starts_with("tests/graded") && path.iter().nth(3).is_some_and(|part| part == "hidden")
 }
 
-/// The files at some places below `root`. Links are not followed, and hidden names are left out.
+/// Recursively reads the files at `paths`, which are relative to `root`. Skips symlinks, missing
+/// paths, and whatever tools have left behind in the directories.
 pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
     let mut files = Files::new();
     let mut pending: Vec<String> = paths.iter().map(ToString::to_string).collect();
@@ -152,7 +157,7 @@ pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
         if metadata.is_dir() {
             for entry in fs::read_dir(&path).map_err(add_path)? {
                 let entry = entry.map_err(add_path)?.file_name();
-                // Each name of ours is UTF-8.
+                // A name that isn't UTF-8 can't be one of our files.
                 if let Some(entry) = entry.to_str().filter(|entry| is_included(&name, entry)) {
                     pending.push(format!("{name}/{entry}"));
                 }
@@ -164,7 +169,7 @@ pub fn below(root: &Path, paths: &[&str]) -> io::Result<Files> {
     Ok(files)
 }
 
-/// One file as it is on disk.
+/// Reads the contents and the executable bit of the file at `path`.
 pub fn file(path: &Path) -> io::Result<File> {
     Ok(File {
         bytes: fs::read(path)?,
@@ -178,7 +183,8 @@ fn is_included(dir: &str, name: &str) -> bool {
     !is_built && !is_left_behind(Path::new(dir), name)
 }
 
-/// Whether an editor or another tool has made this entry of a folder.
+/// Returns true if the entry `name` in `dir` is hidden, or was created by an editor or another
+/// tool.
 pub fn is_left_behind(dir: &Path, name: &str) -> bool {
     name.starts_with('.')
         || name.ends_with('~')
@@ -199,7 +205,7 @@ fn is_program(_: &fs::Metadata) -> bool {
     false
 }
 
-/// The size in which tar counts.
+/// A header takes up one block, and a file's contents are padded to whole blocks.
 const BLOCK_LEN: usize = 512;
 
 // The fields of a header. Numbers are written in octal, and text is padded with zero bytes.
@@ -217,7 +223,7 @@ const PREFIX: Range<usize> = 345..500;
 /// The [`TYPE_FLAG`] of a regular file.
 const REGULAR_FILE: &str = "0";
 
-/// Packs `files`; an error names a path that is too long.
+/// Packs `files` into an archive. Fails if a path is too long for the format.
 pub fn write(files: &Files) -> io::Result<Vec<u8>> {
     let mut archive = Vec::new();
     for (path, file) in files {
@@ -231,6 +237,7 @@ pub fn write(files: &Files) -> io::Result<Vec<u8>> {
 }
 
 fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK_LEN]> {
+    // A path that doesn't fit in `NAME` is split at a slash, and its start goes in `PREFIX`.
     let splits = path
         .match_indices('/')
         .map(|(slash, _)| (&path[..slash], &path[slash + 1..]));
@@ -266,7 +273,7 @@ fn header(path: &str, file: &File) -> io::Result<[u8; BLOCK_LEN]> {
     Ok(header)
 }
 
-/// Unpacks the files whose path is `wanted`; `None` if the archive is damaged.
+/// Unpacks the files whose paths are `wanted`. Returns `None` if the archive is damaged.
 pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> {
     let mut files = Files::new();
     while let Some((header, rest)) = archive.split_first_chunk::<BLOCK_LEN>() {
@@ -275,7 +282,7 @@ pub fn read(mut archive: &[u8], wanted: impl Fn(&str) -> bool) -> Option<Files> 
         }
 
         let size = octal(&header[SIZE])?;
-        // Folders, and what `git archive` says of the commit, are of no use here.
+        // Skip directories, and the entry in which `git archive` records the commit.
         if &header[TYPE_FLAG] == REGULAR_FILE.as_bytes() {
             let name = text(&header[NAME])?;
             let path = match text(&header[PREFIX])? {

@@ -1,8 +1,10 @@
-//! Opens an address in the user's browser.
+//! Opens a URL in the user's browser.
+//!
+//! Other crates include this file with `#[path]`, so it can't use the rest of `lab`.
 
 use std::process::{Command, Stdio};
 
-/// The system's program that opens an address.
+/// Returns the name of this platform's program for opening a URL.
 pub fn opener() -> &'static str {
     match std::env::consts::OS {
         "macos" => "open",
@@ -11,7 +13,8 @@ pub fn opener() -> &'static str {
     }
 }
 
-/// Returns whether the system's opener was started.
+/// Asks the system to open `url`, without waiting for it. Returns false if the [`opener`] can't be
+/// started, or if Linux has no graphical display.
 pub fn open(url: &str) -> bool {
     let no_display = cfg!(target_os = "linux")
         && std::env::var_os("DISPLAY").is_none()
@@ -27,7 +30,7 @@ pub fn open(url: &str) -> bool {
         .stdout(Stdio::null())
         .stderr(Stdio::null());
 
-    // Ctrl-C in the terminal must not reach the browser.
+    // A separate process group keeps Ctrl-C in the terminal from reaching the browser.
     #[cfg(unix)]
     std::os::unix::process::CommandExt::process_group(&mut command, 0);
     command.spawn().is_ok()

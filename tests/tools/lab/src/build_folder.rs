@@ -1,7 +1,8 @@
-//! The runner's own build folder for this workbook, and its lock.
+//! The directory that `cargo lab` builds in, and the lock on it.
 //!
-//! Cargo cannot distinguish two clones that build into one folder, and it allows only one build at a time in a folder. So each
-//! workbook has its own folder, which no editor and no plain `cargo test` uses. The folder is inside the user's target folder.
+//! Cargo can't tell apart two clones that share a build directory, and it only runs one build at a
+//! time in a directory. We therefore give each workbook a directory that neither an editor nor a
+//! plain `cargo test` uses: `lab/KEY`, inside the user's target directory.
 
 use crate::error::Error;
 use std::fs::{self, File, TryLockError};
@@ -11,7 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::thread;
 use std::time::Duration;
 
-/// The profile of all that is built there, and of the runner itself, by the alias in `.cargo/config.toml`.
+/// The cargo profile for everything that we build. The alias in `.cargo/config.toml` uses it for
+/// `lab` itself, too.
 pub const PROFILE: &str = "runner";
 
 /// The file that a command locks while it builds.
@@ -23,20 +25,21 @@ const HOLDER_FILE: &str = "builder";
 /// The file with the path of the workbook that owns the directory.
 const OWNER_FILE: &str = "workbook";
 
-/// The folder for the workbook at `root`.
+/// Returns the build directory of the workbook at `root`.
 pub fn of(root: &Path) -> PathBuf {
     target_dir(root).join("lab").join(key(root))
 }
 
-/// The folder for all that the book and its pictures need. Cargo locks the folder that it builds in, so a learner's tests would
-/// wait if it were theirs.
+/// Returns the build directory for the book and its diagrams. It's separate so that the learner's
+/// tests don't have to wait for cargo's lock while the book compiles.
 pub fn of_book(root: &Path) -> PathBuf {
     of(root).join("book")
 }
 
-/// The folders in `dir` that cargo has made for a `build.target` of the user's settings. Each is named after its platform.
+/// Returns the subdirectories that cargo created in `dir` because the user set `build.target`. Each
+/// is named after a target triple.
 pub fn platforms(dir: &Path) -> Vec<PathBuf> {
-    // The runner's own subfolders have names of one word, or no profile's folder.
+    // Our own subdirectories either have no hyphen in their name or don't contain a profile.
     let is_platform = |entry: &fs::DirEntry| {
         entry.file_name().to_string_lossy().contains('-') && entry.path().join(PROFILE).is_dir()
     };
@@ -47,7 +50,8 @@ pub fn platforms(dir: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-/// Where cargo puts the programs that it builds in `dir`: `PLATFORM/PROFILE` if this program lies in such a folder, or `PROFILE`.
+/// Returns where cargo puts the executables that it builds in `dir`. That's `PLATFORM/PROFILE` if
+/// the running program is in such a directory, and `PROFILE` otherwise.
 pub fn programs(dir: &Path) -> PathBuf {
     let program = std::env::current_exe().unwrap_or_default();
     let own_platform = program.ancestors().nth(2).and_then(Path::file_name);
@@ -58,7 +62,7 @@ pub fn programs(dir: &Path) -> PathBuf {
         .join(PROFILE)
 }
 
-/// The name of the folder for the workbook at `root`.
+/// Returns the name of the build directory for the workbook at `root`, which is a hash of its path.
 pub fn key(root: &Path) -> String {
     let canonical = fs::canonicalize(root).unwrap_or_else(|_| root.to_path_buf());
     let mut hasher = DefaultHasher::new();
@@ -66,11 +70,12 @@ pub fn key(root: &Path) -> String {
     format!("{:016x}", hasher.finish())
 }
 
-/// The user's target folder. The environment or a cargo config at any level can name it, so this program's own path tells it.
+/// Returns the user's target directory. The environment or any cargo config can set it, so we
+/// usually work it out from the path of the running program.
 fn target_dir(root: &Path) -> PathBuf {
     let from_env = std::env::var_os("CARGO_TARGET_DIR").map(PathBuf::from);
     let program = std::env::current_exe().unwrap_or_default();
-    // The program's folder is `PROFILE` or `PLATFORM/PROFILE`, in the folder that has the lock file.
+    // A program is at most two levels (`PLATFORM/PROFILE`) below the lock file of its build.
     let ancestor_with = |lock: &str| {
         program
             .ancestors()
@@ -79,6 +84,7 @@ fn target_dir(root: &Path) -> PathBuf {
             .find(|dir| dir.join(lock).is_file())
     };
 
+    // The programs that `lab` builds are below our lock, but `lab` itself is next to cargo's.
     let from_our_lock = ancestor_with(LOCK_FILE).and_then(|dir| {
         dir.ancestors()
             .find(|parent| parent.ends_with("lab"))?
@@ -93,13 +99,14 @@ fn target_dir(root: &Path) -> PathBuf {
     }
 }
 
-/// Records which workbook owns the folder, and removes the folders of workbooks that were moved or deleted.
+/// Records that the workbook at `root` owns `dir`, and deletes the build directories of workbooks
+/// that were moved or deleted.
 pub fn begin(dir: &Path, root: &Path) {
     let others = dir.parent().and_then(|parent| fs::read_dir(parent).ok());
     for other in others.into_iter().flatten().flatten() {
         let owner = fs::read_to_string(other.path().join(OWNER_FILE));
         if owner.is_ok_and(|owner| !Path::new(&owner).is_dir()) {
-            // What stays costs space only.
+            // A failure only wastes disk space.
             let _ = fs::remove_dir_all(other.path());
         }
     }
@@ -107,12 +114,13 @@ pub fn begin(dir: &Path, root: &Path) {
     let _ = fs::write(dir.join(OWNER_FILE), root.display().to_string());
 }
 
-/// The lock of a build folder. It is released when it is dropped, or when the process ends.
+/// The lock on a build directory. It's released when this is dropped or the process exits.
 pub struct BuildLock {
     _lock: Option<File>,
 }
 
-/// Waits for the folder's lock, and prints which command holds it. Returns `None` if `cancel` is set first.
+/// Waits for the lock on `dir`, and tells the user which command is in the way. Returns `None` if
+/// `cancel` is set while we wait.
 pub fn lock(dir: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Error> {
     let lock = open_lock_file(dir)?;
     let mut has_printed = false;
@@ -126,17 +134,17 @@ pub fn lock(dir: &Path, cancel: &AtomicBool) -> Result<Option<BuildLock>, Error>
                 }
                 thread::sleep(Duration::from_millis(20));
             }
-            // Some file systems know no locks; cargo then goes without, too.
+            // Some file systems don't support locks. Cargo goes ahead without one there, too.
             Err(TryLockError::Error(_)) => break None,
         }
     };
 
-    // Only a person reads it.
+    // This file is only used in messages, so a failure is harmless.
     let _ = fs::write(dir.join(HOLDER_FILE), describe_this_command());
     Ok(Some(BuildLock { _lock: lock }))
 }
 
-/// Which other command is building there, if one is.
+/// Describes the command that's building in `dir`, or returns `None` if the lock is free.
 pub fn builder(dir: &Path) -> Option<String> {
     let lock = File::open(dir.join(LOCK_FILE)).ok()?;
     let is_taken = matches!(lock.try_lock(), Err(TryLockError::WouldBlock));

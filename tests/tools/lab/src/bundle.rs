@@ -1,4 +1,7 @@
-//! The files of a new workbook, for `new` and `update`.
+//! Assembles the files of a fresh workbook, for `lab new` and `lab update`.
+//!
+//! The files may come from a clone that someone has worked in, so each lab's code is replaced with
+//! a skeleton derived from its reference solution.
 
 use crate::archive::{self, File, Files};
 use crate::error::Error;
@@ -8,42 +11,42 @@ use crate::skeleton;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-/// The environment variable in which an installed `lab` tells the updater where it has unpacked its release.
+/// The environment variable that tells the updater which directory has the new release.
 pub const UNPACKED: &str = "LAB_RELEASE";
 
-/// The folder with the release of the installed `lab` that started this program, if one did.
+/// Returns the directory in [`UNPACKED`], if the program that started us set it.
 pub fn unpacked() -> Option<PathBuf> {
     std::env::var_os(UNPACKED).map(PathBuf::from)
 }
 
-/// All files of a new workbook.
+/// The files of a fresh workbook.
 pub struct Release {
     pub files: Files,
-    /// The labs, whose folders `labs/<lab>` belong to the learner.
+    /// The names of the labs. Their directories, `labs/<lab>`, belong to the learner.
     pub labs: BTreeSet<String>,
 }
 
 impl Release {
-    /// The release of the installed `lab`, or else that of the clone in which `cargo lab` was started.
+    /// Reads the release in the [`unpacked`] directory, or else the one in the current workbook.
     pub fn here() -> Result<Release, Error> {
         let root = unpacked().map_or_else(root::find, Ok)?;
         Release::of(archive::of_folder(&root).map_err(Error::file("read", &root))?)
     }
 
-    /// These files with untouched labs, and with their list.
+    /// Resets the labs in `files` to their skeletons, and adds the list of checksums.
     pub fn of(files: Files) -> Result<Release, Error> {
         let mut release = Release::without_list(files)?;
         file_list::add(&mut release.files);
         Ok(release)
     }
 
-    /// Derives the labs from the references, because the user may have worked in the clone's labs.
+    /// Like [`Release::of`], but doesn't add the list of checksums.
     pub fn without_list(mut files: Files) -> Result<Release, Error> {
         let solved_lab = |path: &String| {
             let (lab, rest) = path.strip_prefix("solutions/")?.split_once('/')?;
             rest.starts_with("src/").then(|| lab.to_string())
         };
-        // A course may have handed out a reference for another lab only.
+        // A handout may include a reference only because another lab needs it.
         let is_graded = |lab: &String| files.contains_key(&format!("tests/graded/{lab}/lab.toml"));
         let labs: BTreeSet<String> = files
             .keys()
@@ -68,7 +71,7 @@ impl Release {
         Ok(Release { files, labs })
     }
 
-    /// Whether the path belongs to a lab's folder, and so to the learner.
+    /// Returns true if `path` is in a lab's directory, which belongs to the learner.
     pub fn is_learners(&self, path: &str) -> bool {
         let lab = path
             .strip_prefix("labs/")
@@ -77,6 +80,7 @@ impl Release {
     }
 }
 
+/// Returns the contents of `labs/<lab>/src`, derived from the reference solution in `files`.
 fn derive_skeleton(files: &Files, lab: &str) -> Result<Files, Error> {
     let reference = format!("solutions/{lab}/");
     let mut skeleton = Files::new();

@@ -1,11 +1,11 @@
-//! Starts cargo, and reads how far a build has come.
+//! Sets up cargo commands, and follows the progress of a build.
 
 use crate::build_folder::PROFILE;
 use std::io::{BufRead, BufReader, Read};
 use std::path::Path;
 use std::process::Command;
 
-/// Makes cargo build everything in `dir`, whatever the environment or a config says.
+/// Makes `command` build in `dir` with our profile, overriding the environment and any config.
 pub fn build_in(command: &mut Command, dir: &Path) {
     command
         .args(["--profile", PROFILE, "--target-dir"])
@@ -13,8 +13,8 @@ pub fn build_in(command: &mut Command, dir: &Path) {
     command.env("CARGO_BUILD_BUILD_DIR", dir);
 }
 
-/// The cargo that started the runner. The variables in which it described the runner's own package are removed, and so are the
-/// user's settings that would spoil a screen.
+/// Returns a command for the cargo that started this program. It doesn't inherit the variables that
+/// describe our own package, or the user's settings that would garble our output.
 pub fn command() -> Command {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
     for (name, _) in std::env::vars_os() {
@@ -32,7 +32,7 @@ pub fn command() -> Command {
         }
     }
 
-    // A config may ask for a bar, which draws over lines, or for silence.
+    // A cargo config could silence the output, or ask for a progress bar that overwrites our lines.
     command
         .env("CARGO_TERM_PROGRESS_WHEN", "never")
         .env("CARGO_TERM_QUIET", "false")
@@ -40,14 +40,14 @@ pub fn command() -> Command {
     command
 }
 
-/// The middle number of the installed Rust's version, such as 95 for 1.95.0.
+/// Returns the minor version of the installed Rust, such as 95 for 1.95.0.
 pub fn minor_version() -> Option<u32> {
     let output = command().arg("--version").output().ok()?;
     let text = String::from_utf8_lossy(&output.stdout);
     text.split('.').nth(1)?.parse().ok()
 }
 
-/// Makes cargo draw its progress bar into a pipe, for [`follow`].
+/// Makes cargo draw its progress bar even into a pipe, so that [`follow`] can read it.
 pub fn with_progress(command: &mut Command) {
     command
         .env("CARGO_TERM_COLOR", "never")
@@ -55,8 +55,10 @@ pub fn with_progress(command: &mut Command) {
         .env("CARGO_TERM_PROGRESS_WIDTH", "100");
 }
 
-/// Reads cargo's standard error to its end, and calls `on_progress` with each step: `12 of 45: serde, toml`. A build that has nothing
-/// to do has no step. Returns what cargo printed, without the bars.
+/// Reads cargo's standard error to the end, and returns it without the progress bars.
+///
+/// Calls `on_progress` for each bar, with text such as `12 of 45: serde, toml`. It isn't called if
+/// the build has nothing to do.
 pub fn follow(pipe: impl Read, mut on_progress: impl FnMut(&str)) -> String {
     let mut log = String::new();
     let mut is_compiling = false;

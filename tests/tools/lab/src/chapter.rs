@@ -1,17 +1,21 @@
-//! Parts of a chapter as plain text for the terminal, so that a learner can work before the book is built.
+//! Renders parts of a chapter as plain text, so that a learner can read a task in the terminal
+//! before the book is built.
+//!
+//! This crate can't depend on a Markdown parser, so we only handle what the chapters use. Most
+//! `{{#…}}` directives become a pointer to the book or to the learner's file.
 
 use crate::style::{self, Color, paint};
 use crate::{fences, html, wrap};
 use std::fs;
 use std::path::Path;
 
-/// Begins words that the short course leaves out.
+/// The tag that opens text which the short course leaves out.
 const FULL_ONLY: &str = "<span class=\"full-only\">";
 
 /// The Markdown of a stage's chapter.
 pub struct Chapter(String);
 
-/// The section `### Task N.M: title`.
+/// A chapter's section `### Task N.M: title`.
 pub struct Task {
     pub number: String,
     /// The heading: "Task 1.1: retry a lost request".
@@ -20,10 +24,11 @@ pub struct Task {
 }
 
 enum Block {
-    /// A paragraph or an item of a list, on one line.
+    /// A paragraph or a list item, joined into one line.
     Prose(String),
     /// A line of code or of a table, which keeps its layout.
     Verbatim(String),
+    /// A blank line.
     Gap,
 }
 
@@ -35,17 +40,18 @@ impl Chapter {
         Chapter::new(&texts.join("\n"))
     }
 
-    /// The chapter with this Markdown.
+    /// Creates a chapter from Markdown, escaping any control characters.
     pub fn new(text: &str) -> Chapter {
         Chapter(style::visible(text))
     }
 
-    /// The chapter without its checkpoints, and without the words that are only for the full course.
+    /// Returns the short course's version, which has no checkpoints and no `full-only` text.
     pub fn short(&self) -> Chapter {
         let mut parts = self.0.split(FULL_ONLY);
         let mut text = parts.next().unwrap_or_default().to_string();
         text.extend(parts.filter_map(|part| Some(part.split_once("</span>")?.1)));
 
+        // A checkpoint is a block quote, so it lasts as long as the lines start with `>`.
         let mut is_checkpoint = false;
         let lines = text.split_inclusive('\n').filter(|line| {
             is_checkpoint &= line.starts_with('>');
@@ -55,7 +61,7 @@ impl Chapter {
         Chapter(lines.collect())
     }
 
-    /// The task with this number, such as `1.1`.
+    /// Returns the task with this number, such as `1.1`.
     pub fn task(&self, number: &str) -> Option<Task> {
         let (title, blocks) = self.section(|heading| {
             let rest = heading.strip_prefix("Task ").unwrap_or_default();
@@ -68,7 +74,7 @@ impl Chapter {
         })
     }
 
-    /// The item of the section "Recap" that begins with this label, such as `Rule`.
+    /// Returns the text of the item under "Recap" that starts with `label`, such as `Rule`.
     pub fn recap(&self, label: &str) -> Option<String> {
         let (_, blocks) = self.section(|heading| heading == "Recap")?;
         blocks.iter().find_map(|block| match block {
@@ -80,7 +86,8 @@ impl Chapter {
         })
     }
 
-    /// The first section with such a heading. It ends at the next heading.
+    /// Returns the title and the contents of the first section whose heading `is_wanted`. The
+    /// section ends at the next heading of level 2 or deeper, or at a `<details>` element.
     fn section(&self, is_wanted: impl Fn(&str) -> bool) -> Option<(String, Vec<Block>)> {
         let fences = fences::all(&self.0);
         let fence_at = |offset| fences.iter().find(|fence| fence.place.contains(&offset));
@@ -111,7 +118,7 @@ impl Chapter {
             } else if heading(line).is_some() {
                 break;
             } else if text.to_lowercase().starts_with("<details") {
-                // What the book folds away is an answer.
+                // A collapsed section contains an answer, which we mustn't give away.
                 blocks.push(Block::Verbatim("(See the book for this part.)".into()));
                 break;
             } else if !text.starts_with('<') && !text.starts_with("![") {
@@ -136,7 +143,7 @@ impl Task {
         self.blocks.push(Block::Prose(without_markup(paragraph)));
     }
 
-    /// The heading and the text, broken at `width`.
+    /// Returns the heading and the text, wrapped at `width` columns.
     pub fn render(&self, width: usize) -> String {
         let title = format!("\n  {}\n", paint(Color::Bold, &self.title));
         let mut rendered = wrap::lines(&title, width);
@@ -150,8 +157,7 @@ impl Task {
         format!("{}\n", rendered.trim_end())
     }
 
-    /// The same as [`Task::shown`], but without the gaps between paragraphs if they would make it
-    /// longer than `rows`.
+    /// Like [`Task::render`], but drops the blank lines if the text would be longer than `rows`.
     pub fn render_within(&self, width: usize, rows: usize) -> String {
         let text = self.render(width);
         if text.lines().count() <= rows {
@@ -162,14 +168,15 @@ impl Task {
     }
 }
 
+/// Returns the text of `line` if it's a heading of level 2 or deeper.
 fn heading(line: &str) -> Option<&str> {
     let rest = line.strip_prefix("##")?.trim_start_matches('#');
-    // An id such as `{#old-title}` keeps the heading's address in the book.
+    // Drop an explicit ID such as `{#old-title}`.
     let text = rest.split_once(" {#").map_or(rest, |(text, _)| text);
     text.strip_prefix(' ').map(str::trim)
 }
 
-/// A terminal gets the place of the types in `{{#types FILE NAME…}}`, in the learner's own files.
+/// Turns the arguments of `{{#types FILE NAME…}}` into a line that says where to find those types.
 fn describe_types(arguments: &str) -> String {
     let (file, names) = arguments.split_once(' ').unwrap_or_default();
     let file = learners_file(file);
@@ -181,13 +188,15 @@ fn describe_types(arguments: &str) -> String {
     format!("Provided in {file}: {}", names.join(", "))
 }
 
+/// Maps a path such as `../../solutions/rpc/src/lib.rs` to `labs/rpc/src/lib.rs`.
 fn learners_file(reference: &str) -> String {
     reference
         .trim_start_matches("../")
         .replace("solutions/", "labs/")
 }
 
-/// A line that starts a block keeps its `indent`, so that nested lists stay nested.
+/// Appends `line` to the current paragraph, or starts a new block. A new block keeps its `indent`,
+/// so that nested lists stay nested.
 fn add_prose(blocks: &mut Vec<Block>, indent: &str, line: &str) {
     let is_numbered = |(number, _): (&str, &str)| number.parse::<u8>().is_ok();
     let is_item = line.starts_with("- ") || line.split_once(". ").is_some_and(is_numbered);

@@ -1,7 +1,8 @@
-//! Splits a command line into its command, words and options.
+//! Splits a command line into its command, its positional arguments ("words") and its options.
 //!
-//! Each command makes its own type from a [`CommandLine`]. The line remembers which options that type has read, so
-//! [`CommandLine::read`] can warn of the others. They are no error, because scripts for earlier releases may pass them.
+//! Each command converts the [`CommandLine`] to its own argument type. We record which options it
+//! reads along the way, so that [`CommandLine::read`] can warn about the rest. An unused option
+//! isn't an error, because scripts written for earlier releases may pass it.
 
 use crate::commands::{self, COMMANDS, COMMON, Command, WITH_VALUE};
 use crate::error::Error;
@@ -16,8 +17,9 @@ use std::str::FromStr;
 #[derive(Clone, Debug)]
 pub struct CommandLine {
     pub command: &'static Command,
+    /// The positional arguments after the command's name.
     pub words: Vec<String>,
-    /// What follows `course`, which has options of its own.
+    /// The unparsed arguments after `course`, which has its own options.
     pub rest: Vec<OsString>,
     options: Vec<ParsedOption>,
 }
@@ -31,7 +33,8 @@ struct ParsedOption {
 }
 
 impl CommandLine {
-    /// Options may stand anywhere, as `--name value` or `--name=value`. This also applies `--plain`.
+    /// Parses the arguments after the program's name. Options can appear anywhere, as
+    /// `--name value` or `--name=value`. If `--plain` is among them, it takes effect right away.
     pub fn parse(arguments: impl IntoIterator<Item = OsString>) -> Result<CommandLine, Error> {
         let mut arguments = without_comment(arguments);
         let mut words = Vec::new();
@@ -76,7 +79,7 @@ impl CommandLine {
         Ok(line)
     }
 
-    /// Makes a command's own type with `parse`, and warns of each option that `parse` did not read.
+    /// Builds a command's arguments with `parse`, and warns about each option that it didn't read.
     pub fn read<T>(&self, parse: impl FnOnce(&Self) -> Result<T, Error>) -> Result<T, Error> {
         let args = parse(self)?;
         let title = self.command.title();
@@ -93,7 +96,7 @@ impl CommandLine {
         self.words.get(index).cloned()
     }
 
-    /// Refuses more than `count` words.
+    /// Fails with a usage error if there are more than `count` words.
     pub fn at_most(&self, count: usize) -> Result<(), Error> {
         let title = self.command.title();
         match self.words.get(count) {
@@ -116,12 +119,14 @@ impl CommandLine {
         Some(self.value(name)?.to_string_lossy().into_owned())
     }
 
-    /// The value of an option that takes a number, which [`CommandLine::parse`] has checked.
+    /// Returns the value of a numeric option, or `None` if it's absent or doesn't parse as a `T`.
     pub fn number<T: FromStr>(&self, name: &str) -> Option<T> {
         self.text(name)?.parse().ok()
     }
 
-    /// The last value that the line gives to this option.
+    /// Returns the last value given for the option `name`, and marks the option as read.
+    ///
+    /// Panics if the command's entry in [`COMMANDS`] doesn't allow the option.
     fn value(&self, name: &str) -> Option<&OsStr> {
         let mut listed = self.command.options.iter().chain(&COMMON);
         assert!(
@@ -139,14 +144,15 @@ impl CommandLine {
     }
 }
 
-/// The arguments before a lone `#`. Interactive zsh and cmd pass a pasted comment on to the program.
+/// Returns the arguments before a lone `#`. Interactive zsh and cmd pass a pasted comment on to the
+/// program.
 pub fn without_comment(
     arguments: impl IntoIterator<Item = OsString>,
 ) -> impl Iterator<Item = OsString> {
     arguments.into_iter().take_while(|argument| argument != "#")
 }
 
-/// Where a path from the command line leads: the absolute path without links and `..`. The path need not exist.
+/// Makes `path` absolute, and resolves its symlinks and `..` components. It doesn't have to exist.
 pub fn resolved(path: &Path) -> Result<PathBuf, Error> {
     let absolute = std::path::absolute(path).map_err(Error::file("find", path))?;
     let mut resolved = PathBuf::new();
@@ -165,7 +171,7 @@ pub fn resolved(path: &Path) -> Result<PathBuf, Error> {
     Ok(resolved)
 }
 
-/// Such a word is a value only as `--name=word`.
+/// Returns true if `word` looks like an option. It can then only be a value as `--name=word`.
 pub fn is_option(word: &OsStr) -> bool {
     matches!(
         word.as_encoded_bytes(),
@@ -185,7 +191,8 @@ fn usage_error(problem: &str) -> Error {
     ))
 }
 
-/// Reads one long option, with its value, or a group of short flags such as `-hy`.
+/// Parses a long option, or a group of short flags such as `-hy`. If the option needs a value and
+/// has no `=`, the value is taken from `rest`.
 fn parse_option(
     word: &str,
     rest: &mut impl Iterator<Item = OsString>,

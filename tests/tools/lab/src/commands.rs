@@ -1,4 +1,7 @@
-//! The table of the commands and their options.
+//! The table of all `cargo lab` commands and their options.
+//!
+//! The table determines what the command line accepts, what `--help` prints, and which program runs
+//! a command. An option that takes a value also has to be listed in [`WITH_VALUE`].
 
 mod help;
 mod values;
@@ -8,7 +11,7 @@ pub use values::WITH_VALUE;
 /// The program that carries out a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Program {
-    /// `lab` itself, which needs no build.
+    /// `lab` itself, so nothing has to be built.
     FrontDoor,
     Learn,
     Check,
@@ -18,7 +21,7 @@ pub enum Program {
 }
 
 impl Program {
-    /// The folder of its package in `tests/tools`.
+    /// Returns the name of the program's directory in `tests/tools`.
     pub fn dir(self) -> &'static str {
         match self {
             Program::FrontDoor => "lab",
@@ -31,29 +34,30 @@ impl Program {
     }
 }
 
-/// One row of the table.
+/// An entry in [`COMMANDS`].
 #[derive(Debug)]
 pub struct Command {
-    /// Empty for `cargo lab` alone.
+    /// Empty for a bare `cargo lab`.
     pub name: &'static str,
-    /// What follows the name, in the notation of the help.
+    /// The positional arguments as the help shows them, such as `LAB [STAGE]`.
     pub words: &'static str,
     pub program: Program,
     /// One line for the list of all commands.
     pub summary: &'static str,
-    /// Further lines for the command's own help.
+    /// Extra text for the command's own `--help`.
     pub details: &'static str,
-    /// The name of each option, and what it means for this command.
+    /// The name and the help text of each option, apart from the [`COMMON`] ones.
     pub options: &'static [(&'static str, &'static str)],
 }
 
-/// The options of every command.
+/// The options that every command accepts.
 pub const COMMON: [(&str, &str); 3] = [
     ("plain", "turn off colors, keyboard shortcuts and prompts"),
     ("help", "show help for a command"),
     ("version", "show the workbook's release"),
 ];
 
+/// An option's name and help text.
 type OptionHelp = (&'static str, &'static str);
 
 const PORT: OptionHelp = ("port", "the first port to try for the book (default: 4173)");
@@ -90,7 +94,7 @@ To run a single check:
   check variants [LAB [NAME…]]    each correct variant passes
   check mutants [LAB [FILE…]]     the tests catch each mutation from cargo-mutants";
 
-/// In the order of the help.
+/// All commands, in the order that `--help` lists them. The bare `cargo lab` has to come first.
 pub static COMMANDS: &[Command] = &[
     Command {
         name: "",
@@ -456,13 +460,12 @@ pub static COMMANDS: &[Command] = &[
     },
 ];
 
-/// The command of this name.
 pub fn find(name: &str) -> Option<&'static Command> {
     COMMANDS.iter().find(|command| command.name == name)
 }
 
 impl Command {
-    /// The command as a user types it, without its words.
+    /// Returns the command as a user types it, without arguments, such as `cargo lab test`.
     pub fn title(&self) -> String {
         format!("cargo lab {}", self.name).trim_end().to_string()
     }

@@ -1,4 +1,7 @@
-//! The one error of the runner. Each message says what happened and what to do next.
+//! The error type and the exit codes that all `cargo lab` programs share.
+//!
+//! Errors are printed for the user as they are, so a message should say what happened and what to
+//! do next.
 
 use std::fmt;
 use std::io;
@@ -9,15 +12,15 @@ use std::process::ExitCode;
 pub const GOOD: u8 = 0;
 /// The exit code of a command whose tests or checks failed.
 pub const NOT_GREEN: u8 = 1;
-/// The exit code of a command that misses something on this machine.
+/// The exit code of a command that found something missing or broken on this machine.
 pub const ENVIRONMENT: u8 = 3;
 
-/// The exit code of a command that ran tests or checks.
+/// Returns the exit code for a command that ran tests or checks.
 pub fn code(passed: bool) -> u8 {
     if passed { GOOD } else { NOT_GREEN }
 }
 
-/// Prints a command's error, if it has one, and returns what `main` returns.
+/// Converts a command's result to the return value of `main`, printing the error if there is one.
 pub fn exit_code(result: Result<u8, Error>) -> ExitCode {
     ExitCode::from(result.unwrap_or_else(|error| {
         if !matches!(error, Error::Interrupted) {
@@ -30,28 +33,29 @@ pub fn exit_code(result: Result<u8, Error>) -> ExitCode {
 /// The errors that can stop a command, grouped by what must be fixed.
 #[derive(Debug)]
 pub enum Error {
-    /// The command line cannot be carried out as written.
+    /// The command can't be carried out as the user typed it.
     Usage(String),
-    /// A file of the workbook is invalid.
+    /// One of the workbook's files has invalid contents.
     Manifest {
         file: PathBuf,
         line: usize,
         message: String,
     },
-    /// The file system refused.
+    /// A file operation failed.
     File {
+        /// A verb that fits in "cannot … PATH", such as "read".
         doing: &'static str,
         path: PathBuf,
         source: io::Error,
     },
     /// Something outside of the workbook is missing or broken.
     Environment(String),
-    /// Ctrl-C.
+    /// The user pressed Ctrl-C.
     Interrupted,
 }
 
 impl Error {
-    /// The exit code that the table of commands promises.
+    /// Returns the exit code for this error, as documented by `--help`.
     pub fn exit_code(&self) -> u8 {
         match self {
             Error::Usage(_) => 2,
@@ -60,7 +64,7 @@ impl Error {
         }
     }
 
-    /// For `map_err`: what was being done, to which file.
+    /// Returns a closure that wraps an I/O error, as in `.map_err(Error::file("read", path))`.
     pub fn file(doing: &'static str, path: &Path) -> impl FnOnce(io::Error) -> Error {
         move |source| Error::File {
             doing,
@@ -94,6 +98,7 @@ impl fmt::Display for Error {
     }
 }
 
+/// Suggests what the user can do about an I/O error on `path`.
 fn advice(source: &io::Error, path: &Path) -> &'static str {
     match source.kind() {
         io::ErrorKind::StorageFull => {

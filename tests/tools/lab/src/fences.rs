@@ -1,16 +1,22 @@
-//! The fenced code blocks of Markdown, for the programs that cannot wait for a parser's build.
+//! Finds the fenced code blocks in Markdown.
+//!
+//! This is for the programs that have to compile before a learner sees their first test result,
+//! which is why they don't depend on a real parser.
 
 use std::ops::Range;
 
+/// A fenced code block.
 pub struct Fence<'t> {
+    /// The text after the opening delimiter, which may be empty.
     pub language: &'t str,
-    /// Its bytes with both marks. A block that is not closed lasts to the text's end.
+    /// The block's byte range, including both delimiter lines. An unclosed block runs to the end of
+    /// the text.
     pub place: Range<usize>,
-    /// The bytes between the marks.
+    /// The byte range between the delimiter lines.
     pub code: Range<usize>,
 }
 
-/// Each line with its position and its line end.
+/// Returns each line of `text` with its byte range. Both include the line ending.
 pub fn lines(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
     text.split_inclusive('\n').scan(0, |end, line| {
         *end += line.len();
@@ -18,6 +24,7 @@ pub fn lines(text: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
     })
 }
 
+/// Returns the code blocks of `text`, in order.
 pub fn all(text: &str) -> Vec<Fence<'_>> {
     let mut fences = Vec::new();
     let mut lines = lines(text).map(|(range, line)| (range, line.trim()));

@@ -1,20 +1,22 @@
-//! The list of a workbook's files as they were delivered, in the format of `sha256sum`.
+//! The checksums of a workbook's files as we delivered them, in the format of `sha256sum`.
 //!
-//! A release, a handout, `lab new` and `update` each write one. A commit between two releases has none, because it would be stale.
+//! A release, a handout, `lab new` and `lab update` each write this list. Commits between releases
+//! don't have one, because it would be out of date.
 
 use crate::archive::{self, File, Files};
 use crate::sha256;
 use std::collections::BTreeMap;
 
+/// The list's path, relative to the workbook's root.
 pub const LIST: &str = "tests/release.sha256";
 
-/// The files in a lab's folder that are not the learner's work.
+/// The files in a lab's directory that we generate, as opposed to the learner's work.
 pub const GENERATED: [&str; 3] = ["Cargo.toml", "Cargo.lock", "README.md"];
 
-/// Path → hash.
+/// Maps a file's path to its [`hash`].
 pub type Hashes = BTreeMap<String, String>;
 
-/// Puts the list of these files among them.
+/// Adds the [`LIST`] of `files` to them, replacing any older one.
 pub fn add(files: &mut Files) {
     let list = File {
         bytes: text(&of(files)).into_bytes(),
@@ -23,7 +25,7 @@ pub fn add(files: &mut Files) {
     files.insert(LIST.to_string(), list);
 }
 
-/// The hashes of all files but those in which a learner works.
+/// Hashes every file except for the learner's work and the list itself.
 pub fn of(files: &Files) -> Hashes {
     files
         .iter()
@@ -40,6 +42,7 @@ fn is_listed(path: &str) -> bool {
     }
 }
 
+/// Formats `hashes` as the contents of the [`LIST`].
 pub fn text(hashes: &Hashes) -> String {
     hashes
         .iter()
@@ -47,7 +50,8 @@ pub fn text(hashes: &Hashes) -> String {
         .collect()
 }
 
-/// A file's hash in the list. The line ends of a text do not count, because git may have converted them.
+/// Returns a file's SHA-256 in hex. A text file is hashed with Unix line endings, because git may
+/// have converted them.
 pub fn hash(bytes: &[u8]) -> String {
     sha256::hex(&archive::with_unix_line_ends(bytes))
 }

@@ -1,4 +1,7 @@
-//! What the user sees while a program is built.
+//! Keeps the user informed while `lab` builds the program for their command.
+//!
+//! The first build takes minutes, so a new learner gets their first task in the terminal and its
+//! chapter on a [`WaitingPage`] in the meantime.
 
 use crate::browser;
 use crate::chapter::Chapter;
@@ -12,14 +15,14 @@ use crate::waiting_page::{OPENED, WaitingPage};
 use std::path::Path;
 use std::process::Command;
 
-/// `std` cannot ask for the width of the terminal, and few terminals are narrower than this.
+/// `std` can't tell us the terminal's width, but few terminals are narrower than this.
 const ASSUMED_COLUMNS: usize = 80;
 
 /// What's left of 24 rows between the position and the progress of the build.
 const TASK_ROWS: usize = 18;
 
-/// Runs the build, and returns the command that starts the program. For the window and for a new
-/// learner's `goto`, it first shows where the learner is.
+/// Runs `build`, and returns a command that starts the built program. For `cargo lab`, `watch` and
+/// a new learner's `goto`, it first shows the learner's stage.
 pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<Command, Error> {
     let has_book = line.command.name.is_empty();
     let page = has_book
@@ -44,7 +47,7 @@ pub fn while_building(build: &Build, line: &CommandLine, root: &Path) -> Result<
         Program::Learn => "cargo lab and the simulator".to_string(),
         _ => format!("the program for `{}`", line.command.name),
     };
-    // On standard error, because standard output may be a report.
+    // Progress goes to standard error, because standard output may be a report.
     eprintln!("  building  {description}; it'll start right away next time");
     let can_redraw = style::can_redraw_errors();
     let built = build.run(|step| {
@@ -70,7 +73,7 @@ fn is_new_learner(root: &Path) -> bool {
     !root.join(".lab/progress.json").exists()
 }
 
-/// The stage at which `goto LAB` starts a new learner.
+/// Returns the lab's first stage if `line` is a new learner's `goto LAB`.
 fn goto_target(root: &Path, line: &CommandLine) -> Option<Position> {
     match line.words.as_slice() {
         [lab] if line.command.name == "goto" && is_new_learner(root) => Position::of(root, lab, 1),
@@ -89,7 +92,7 @@ fn show_position(root: &Path, position: Option<Position>, address: Option<&str>)
             "  stage     {} {}\n  read      {chapter}\n",
             position.lab, position.stage
         );
-        // A new learner can begin while the runner is built.
+        // A new learner can start on the first task during the build.
         if is_new_learner(root)
             && let Some(task) = Chapter::read(root, &[position.chapter()]).task("1.1")
         {

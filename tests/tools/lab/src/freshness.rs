@@ -1,8 +1,11 @@
-//! Detects changes that cargo misses. Cargo compiles a file again only if it is *newer* than the last build. After `mv` from a
-//! backup, `cp -p` or a change of the clock, the tests would run the old code.
+//! Detects changes to source files that cargo would miss.
 //!
-//! So this module records a hash of each source. If a file has changed although it is not newer than the last build, it calls
-//! `cargo clean` for the packages of that file. A save in an editor never needs that.
+//! Cargo only recompiles a file that's *newer* than the last build. If a learner restores a backup
+//! with `mv` or `cp -p`, or if the clock changes, the tests would run the old code.
+//!
+//! To prevent that, we record a hash of each source file [`before`] and [`after`] every build. If a
+//! file has changed but isn't newer than the last build, we run `cargo clean` on its packages. An
+//! ordinary save in an editor never needs that.
 
 use crate::build_folder;
 use crate::cargo;
@@ -14,21 +17,21 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 
-/// Sources that are compiled together.
+/// A group of source files that are compiled together.
 #[derive(Clone, Debug)]
 pub struct Part {
-    /// The record's name.
+    /// The name of the file in which their hashes are recorded.
     pub name: String,
-    /// Files and folders.
+    /// Files, or directories to search recursively.
     pub paths: Vec<PathBuf>,
-    /// The packages that are compiled from them, as cargo names them.
+    /// The cargo packages to clean if cargo would miss a change.
     pub packages: Vec<String>,
-    /// Whether these are the learner's own tests, from which no other program is compiled.
+    /// Whether these are the learner's own tests, which nothing else depends on.
     pub is_own_tests: bool,
 }
 
 impl Part {
-    /// The simulator and `labs/node` of the workbook at `root`.
+    /// Returns the part for the `sim` and `node` crates of the workbook at `root`.
     pub fn simulator(root: &Path) -> Part {
         let all = [("node", "labs/node/src"), ("sim", "tests/sim/src")];
         let existing = all.iter().filter(|(_, path)| root.join(path).is_dir());
@@ -40,7 +43,8 @@ impl Part {
         }
     }
 
-    /// Everything that a lab's tests are compiled from: `package` in `dir`, on the kit of the workbook at `root`.
+    /// Returns everything that `lab`'s tests are compiled from. The code under test is `package`,
+    /// which is in `dir`.
     pub fn all_of(root: &Path, lab: &str, package: &str, dir: &Path) -> Vec<Part> {
         let simulator = Part::simulator(root);
         let graded = root.join("tests/graded").join(lab);
@@ -56,7 +60,8 @@ impl Part {
         };
         let mut parts = vec![
             simulator.clone(),
-            // Of two programs that were linked at odd times cargo cannot tell which one is older: what uses the kit follows it.
+            // With unreliable timestamps, cargo can't tell whether a package is older than its
+            // dependencies. Listing their sources here makes us clean both together.
             part(
                 package.into(),
                 [&dependencies.paths[..], &own_paths].concat(),
@@ -72,7 +77,7 @@ impl Part {
         parts
     }
 
-    /// The capstone's simulated world and its services, which follow the kit. Other labs have none.
+    /// Returns the part for the capstone's simulated world and services, or `None` for other labs.
     fn world(root: &Path, lab: &str, graded: &Path) -> Option<Part> {
         let own = [graded.join("world/src"), root.join("labs/services/src")];
         own[0].is_dir().then(|| Part {
@@ -84,7 +89,7 @@ impl Part {
     }
 }
 
-/// The sources of a part at one moment, by their names.
+/// The current state of a part's source files, keyed by the names that [`files`] gives them.
 struct Snapshot(BTreeMap<String, Source>);
 
 struct Source {
@@ -95,19 +100,20 @@ struct Source {
 #[derive(Clone, Copy, PartialEq, Eq)]
 struct Hashes {
     content: u64,
-    /// The hash of the path with its links resolved. Cargo keeps watching the file that a link led to before.
+    /// The hash of the canonical path. If a symlink is redirected, cargo keeps watching its old
+    /// target.
     real_path: u64,
 }
 
-/// A file with more bytes than this is identified by its length and time, not by its content.
+/// A larger file is identified by its length and modification time instead of its contents.
 const MAX_HASHED_BYTES: u64 = 64 << 20;
 
-/// Hashes a part's sources, or says why they cannot be compiled.
+/// Hashes a part's sources. Fails with a message for the user if one isn't a regular file.
 fn take_snapshot(part: &Part) -> Result<Snapshot, String> {
     let mut snapshot = BTreeMap::new();
     for (name, path) in files(&part.paths) {
         let Ok(metadata) = fs::metadata(&path) else {
-            // A link that leads nowhere.
+            // The path is missing, or it's a dangling symlink.
             continue;
         };
         if !metadata.is_file() {
@@ -137,7 +143,8 @@ fn take_snapshot(part: &Part) -> Result<Snapshot, String> {
     Ok(Snapshot(snapshot))
 }
 
-/// The content that every program of a package is compiled from, as one number.
+/// Hashes the contents of all `parts` except the learner's own tests. Returns `None` if a source
+/// isn't a regular file.
 pub fn content_hash(parts: &[Part]) -> Option<u64> {
     let mut hasher = DefaultHasher::new();
     for part in parts.iter().filter(|part| !part.is_own_tests) {
@@ -148,7 +155,7 @@ pub fn content_hash(parts: &[Part]) -> Option<u64> {
     Some(hasher.finish())
 }
 
-/// The names, times and sizes of the files below `paths`, as one number. It reads no file.
+/// Hashes the paths, modification times and sizes of the files under `paths`, without reading them.
 pub fn metadata_hash(paths: &[PathBuf]) -> u64 {
     let mut hasher = DefaultHasher::new();
     for (_, path) in files(paths) {
@@ -177,7 +184,8 @@ fn hash_contents(path: &Path, hasher: &mut DefaultHasher) -> io::Result<()> {
     }
 }
 
-/// The files below `paths`, sorted by name, without hidden files and Markdown.
+/// Returns the sorted `(name, path)` of each file under `paths`, skipping hidden files and
+/// Markdown. A name starts with an index into `paths`, as in `0/table.rs`.
 fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
     let mut files = Vec::new();
     let mut pending: Vec<(PathBuf, PathBuf)> = paths
@@ -192,7 +200,7 @@ fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
             continue;
         }
 
-        // A link may lead to a folder above it.
+        // Symlinks can form a cycle.
         let real_path = fs::canonicalize(&path).unwrap_or_default();
         if visited.contains(&real_path) {
             continue;
@@ -212,12 +220,13 @@ fn files(paths: &[PathBuf]) -> Vec<(PathBuf, PathBuf)> {
     files
 }
 
-/// What the builds in one folder have seen of a part.
+/// The sources of a part as of its last build. They're stored in `built-from/PART` in the build
+/// directory, with a line `CONTENT_HASH PATH_HASH NAME` for each.
 struct Record {
     file: PathBuf,
-    /// The hashes of each source by its name, also of those that are gone. `None` if the record cannot be read.
+    /// The hashes by name, including those of deleted files. `None` if the record doesn't parse.
     hashes: Option<BTreeMap<String, Hashes>>,
-    /// When the last build began or ended; `None` if there was none.
+    /// When the last build started or ended, or `None` before the first one.
     written: Option<SystemTime>,
 }
 
@@ -241,7 +250,8 @@ impl Record {
         }
     }
 
-    /// For each file that has changed, the time by which cargo judges it. `None` is older than every time.
+    /// Returns the modification time of each file that differs from the record. `None`, which sorts
+    /// before any time, stands for a change that cargo may miss regardless of its time.
     fn mtimes_of_changed(&self, snapshot: &Snapshot) -> Vec<Option<SystemTime>> {
         let Some(recorded) = &self.hashes else {
             return vec![None];
@@ -274,8 +284,8 @@ impl Record {
     }
 }
 
-/// Call this before a build of the workspace `manifest` in `dir`. It makes sure that cargo compiles each part whose content has
-/// changed. The inner error says why the sources cannot be built.
+/// Makes sure that the next build of the workspace `manifest` in `dir` recompiles every part that
+/// changed. The inner error tells the user why the sources can't be built.
 pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), String>, Error> {
     reset_future_mtimes(dir);
     for part in parts {
@@ -293,13 +303,14 @@ pub fn before(dir: &Path, manifest: &Path, parts: &[Part]) -> Result<Result<(), 
             return Ok(Err(reason));
         }
 
-        // The record last: a runner that is stopped between the two cleans again.
+        // Write the record last, so that we clean again if we're interrupted before this point.
         record.write(snapshot)?;
     }
     Ok(Ok(()))
 }
 
-/// Call this after the build. Cargo notices a file that was saved meanwhile, unless the file's time is old or has whole seconds only.
+/// Updates the records after a build. Cargo will notice a file that was saved during the build,
+/// unless its modification time is old or only has whole seconds.
 pub fn after(dir: &Path, parts: &[Part]) -> Result<(), Error> {
     for part in parts {
         let record = Record::read(dir, part);
@@ -311,7 +322,8 @@ pub fn after(dir: &Path, parts: &[Part]) -> Result<(), Error> {
             Ok(snapshot) if record.mtimes_of_changed(&snapshot).iter().all(is_noticed) => {
                 record.write(snapshot)?
             }
-            // Cargo may have compiled either version. With this record, the next build cleans the part.
+            // Cargo may have compiled either version. An invalid record makes the next build clean
+            // the part.
             _ => fs::write(&record.file, "unknown").map_err(Error::file("write", &record.file))?,
         }
     }
@@ -322,14 +334,16 @@ pub fn after(dir: &Path, parts: &[Part]) -> Result<(), Error> {
 const CACHE_TAG: &str = "Signature: 8a477f597d28d172789f06886806bc55\n";
 
 fn clean(dir: &Path, manifest: &Path, part: &Part) -> Result<(), String> {
-    // Cargo only cleans a directory with this mark, and it only marks the directories that it creates itself.
+    // Cargo only cleans a directory with this mark, and it only marks the directories that it
+    // creates itself.
     let tag = dir.join("CACHEDIR.TAG");
     fs::write(&tag, CACHE_TAG).map_err(|error| Error::file("write", &tag)(error).to_string())?;
 
     let mut command = cargo::command();
     command.args(["clean", "--manifest-path"]).arg(manifest);
     command.args(part.packages.iter().flat_map(|name| ["--package", name]));
-    // `cargo clean` overlooks what was built for the `build.target` of the user's settings, unless an option names it.
+    // `cargo clean` overlooks what was built for the `build.target` of the user's settings, unless
+    // an option names it.
     for platform in build_folder::platforms(dir) {
         command.arg("--target").args(platform.file_name());
     }
@@ -352,8 +366,8 @@ fn entries(dir: &Path) -> Vec<PathBuf> {
     entries.map(|entry| entry.path()).collect()
 }
 
-/// Resets modification times that lie in the future. After the clock was set back, cargo would otherwise rebuild everything each
-/// time.
+/// Resets any modification times in `dir` that are in the future. Otherwise, after the clock is set
+/// back, cargo would rebuild everything every time.
 fn reset_future_mtimes(dir: &Path) {
     let now = SystemTime::now();
     let is_in_future = |path: &PathBuf| {
@@ -369,7 +383,7 @@ fn reset_future_mtimes(dir: &Path) {
         if path.is_dir() {
             pending.extend(entries(&path));
         } else if is_in_future(&path) {
-            // One that cannot be written to is built again each time.
+            // If this fails, the file will be rebuilt every time.
             let file = File::options().append(true).open(&path);
             let _ = file.and_then(|file| file.set_modified(now));
         }

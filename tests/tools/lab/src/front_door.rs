@@ -1,4 +1,5 @@
-//! What the program `lab` does with a command line.
+//! The main logic of `lab`: runs a command itself, or hands it over to the program that implements
+//! it, building that program first if necessary.
 
 use crate::command_line::{CommandLine, without_comment};
 use crate::commands::{self, Program};
@@ -12,10 +13,11 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// Answers the command line, or hands it over. An installed `lab` has a `embedded` release. Returns the exit code.
+/// Runs the command in `arguments`, and returns its exit code. On Unix, this doesn't return after a
+/// successful handover. Only an installed `lab` has an `embedded` release.
 pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<u8, Error> {
     if cfg!(windows) {
-        // An old console prints escape codes as text until a program enables them, which `std` cannot do.
+        // An old console prints escape codes as text until they're enabled, which `std` can't do.
         style::set_colorless();
     }
 
@@ -24,7 +26,7 @@ pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<
         (Ok(line), Some(embedded)) if line.command.program == Program::Update => {
             updater(&line, embedded)?
         }
-        // Hand over even a line that this program cannot parse, because the other release may know it.
+        // Another release may understand a command line that we can't parse.
         (line, Some(embedded)) => match root::around()? {
             Some(root) if !embedded.is_release_of(&root) => other_release(&root),
             root => program_for(&line?, &root.ok_or_else(root::no_workbook)?, None)?,
@@ -42,7 +44,8 @@ pub fn run(arguments: &[OsString], embedded: Option<EmbeddedRelease>) -> Result<
     hand_over(command)
 }
 
-/// The program for this line, built if necessary. Its sources are in `workspace`, or else in the workbook at `root`.
+/// Returns the program that implements `line`, building it if necessary. Its sources are in
+/// `workspace`, which defaults to the workbook at `root`.
 fn program_for(
     line: &CommandLine,
     root: &Path,
@@ -60,8 +63,8 @@ fn ensure_built(build: &Build, line: &CommandLine, root: &Path) -> Result<Comman
     }
 }
 
-/// The updater of the carried release. It is built in the old workbook's build folder, where the updated workbook finds the
-/// crates again.
+/// Returns the embedded release's updater. We build it in the old workbook's build directory, so
+/// that the workbook can reuse the compiled crates after the update.
 fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Error> {
     line.at_most(1)?;
     let root = match line.word(0) {
@@ -76,7 +79,8 @@ fn updater(line: &CommandLine, embedded: EmbeddedRelease) -> Result<Command, Err
     Ok(command)
 }
 
-/// The workbook's own `cargo lab`, because tests, reports and runner change together.
+/// Returns the workbook's own `cargo lab`, and tells the user why. A workbook from another release
+/// needs its own tools, because they change together with the tests and their reports.
 fn other_release(root: &Path) -> Command {
     // A handout gets its updates from the course.
     let advice = if root::is_handed_out(root) {
@@ -111,12 +115,12 @@ fn hand_over(mut command: Command) -> Result<u8, Error> {
     Ok(code.unwrap_or(crate::error::ENVIRONMENT))
 }
 
-/// Whether `lab` answers this line itself, without a build.
+/// Returns true if `lab` can [`answer`] this command line itself, without building anything.
 pub fn is_own(line: &CommandLine) -> bool {
     line.command.program == Program::FrontDoor || line.flag("help") || line.flag("version")
 }
 
-/// Answers `--help`, `help`, `--version`, `new` or `new-system`.
+/// Runs `help`, `--help`, `--version`, `new` or `new-system`.
 pub fn answer(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<u8, Error> {
     if line.command.name == "help" {
         let named = line.word(0).and_then(|name| commands::find(&name));

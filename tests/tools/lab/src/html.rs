@@ -1,5 +1,6 @@
-//! From plain text to HTML or XML, and back.
+//! Minimal helpers for escaping HTML and for stripping it out of Markdown.
 
+/// Escapes `text` for use in an HTML or XML element, or in a double-quoted attribute.
 pub fn escape(text: &str) -> String {
     text.replace('&', "&amp;")
         .replace('<', "&lt;")
@@ -7,7 +8,8 @@ pub fn escape(text: &str) -> String {
         .replace('"', "&quot;")
 }
 
-/// Removes the tags and comments from Markdown. Code between backticks stays, and so does `<https://…>`.
+/// Removes HTML tags and comments from Markdown. Keeps code between backticks, and autolinks such
+/// as `<https://…>`.
 pub fn strip(text: &str) -> String {
     let mut plain = String::new();
     let mut rest = text;

@@ -1,4 +1,4 @@
-//! The release that an installed `lab` carries in its own file. `build.rs` packs it.
+//! The copy of the workbook that `build.rs` embeds in an installed `lab`.
 
 use crate::archive::{self, Files};
 use crate::error::Error;
@@ -20,7 +20,8 @@ impl EmbeddedRelease {
         })
     }
 
-    /// Whether the workbook at `root` has this release. Between releases it has no list, so the runner's sources are compared.
+    /// Returns true if the workbook at `root` is from this release. Between releases, a workbook
+    /// has no list of checksums, so we compare the tools' sources instead.
     pub fn is_release_of(self, root: &Path) -> bool {
         let prefix = if root.join(LIST).is_file() {
             LIST
@@ -34,7 +35,8 @@ impl EmbeddedRelease {
             .is_some_and(|files| files.into_iter().all(is_same))
     }
 
-    /// Writes the files into `dir`, unless they are there already: new files would make cargo compile the updater again.
+    /// Replaces the contents of `dir` with the release. Does nothing if it's already there, because
+    /// rewriting the files would make cargo recompile the updater.
     pub fn unpack(self, dir: &Path) -> Result<(), Error> {
         let mut hasher = DefaultHasher::new();
         self.0.hash(&mut hasher);

@@ -1,13 +1,16 @@
-//! The front door of the workbook, and the code that it shares with the programs behind it.
+//! The `lab` program, where every `cargo lab` command starts, and the code that it shares with the
+//! other tools.
 //!
-//! **One command.** [`front_door`] reads the [`command_line`] and finds it in the table of [`commands`]. It answers `--help`,
-//! `--version` and `new` itself. For any other command, `program` finds or builds `lab-learn`, `lab-check`, `lab-course`,
-//! `lab-site` or `lab-update`, and the process becomes that program. During a build, `first_screen` shows the [`position`] and
+//! [`front_door`] parses the [`command_line`] and looks it up in the table of [`commands`]. It
+//! handles `--help`, `--version`, `new` and `new-system` itself. For any other command, `program`
+//! finds or builds `lab-learn`, `lab-check`, `lab-course`, `lab-site` or `lab-update`, which then
+//! takes over the process. During that build, `first_screen` shows the learner's [`position`] and
 //! serves the [`waiting_page`].
 //!
-//! Architecture invariant: this crate uses only `std`, because the first screen waits for it.
+//! Architecture invariant: this crate only uses `std`, because a learner sees nothing until it has
+//! compiled.
 
-// Only the runner's own programs use this library.
+// Only the workbook's own tools use this library.
 #![allow(missing_docs)]
 
 pub mod archive;

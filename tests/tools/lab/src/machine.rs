@@ -50,7 +50,7 @@ const KNOWN_ERRORS: [(&str, &str); 12] = [
 /// by the time we look, because the linker's unfinished output has been deleted.
 const MIN_MIB_TO_LINK: u64 = 100;
 
-/// Looks for the machine's fault in the `output` of a failed build into `directory`.
+/// Looks for a problem with the machine in the `output` of a failed build into `directory`.
 pub fn fault(output: &str, directory: &Path) -> Option<Fault> {
     let known = KNOWN_ERRORS.iter().find_map(|&(text, advice)| {
         let cause = output.lines().find(|line| line.contains(text))?;
@@ -71,8 +71,8 @@ pub fn fault(output: &str, directory: &Path) -> Option<Fault> {
     })
 }
 
-/// A sentence to follow a failed build into `directory` whose output went straight to the terminal,
-/// so that we couldn't read it.
+/// Returns advice for a failed build into `directory` whose output we can't search, because it went
+/// straight to the terminal.
 pub fn advice_after_build(directory: &Path) -> String {
     match free_mib_if_low(directory) {
         Some(free) => format!("The disk has only {free} MiB free, so free up some space"),
@@ -84,7 +84,7 @@ fn free_mib_if_low(directory: &Path) -> Option<u64> {
     free_mib(directory).filter(|&free| free < MIN_MIB_TO_LINK)
 }
 
-/// The free disk space at `directory`, or `None` if we can't tell.
+/// Returns the free disk space at `directory`, or `None` if we can't tell.
 #[cfg(unix)]
 pub fn free_mib(directory: &Path) -> Option<u64> {
     let output = Command::new("df").arg("-Pk").arg(directory).output().ok()?;
@@ -93,7 +93,7 @@ pub fn free_mib(directory: &Path) -> Option<u64> {
     available_kib.parse::<u64>().ok().map(|kib| kib / 1024)
 }
 
-/// The free disk space at `directory`, or `None` if we can't tell.
+/// Returns the free disk space at `directory`, or `None` if we can't tell.
 #[cfg(windows)]
 pub fn free_mib(directory: &Path) -> Option<u64> {
     let listing = Command::new("cmd")

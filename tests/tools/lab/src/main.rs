@@ -1,10 +1,10 @@
-//! The program `lab`.
+//! The entry point of `cargo lab`, and of an installed `lab`.
 
 use lab::installed::EmbeddedRelease;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-/// The workbook that `build.rs` has packed for `cargo install`. It is empty in a clone.
+/// The workbook that `build.rs` packed for `cargo install`. It's empty for `cargo lab` in a clone.
 static PACKED: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/workbook.tar"));
 
 fn main() -> ExitCode {

@@ -1,19 +1,23 @@
-//! The comments with which a reference solution marks code as the learner's. Each stands on a line of its own.
+//! Parses the comments that mark code in a reference solution as the learner's to write, and
+//! applies them to produce the skeleton. Each marker has to be on its own line.
 //!
-//! | marker | the skeleton |
+//! | marker | effect on the skeleton |
 //! |---|---|
-//! | `// lab: yours` | lacks the next item, field, variant or statement, with its documentation and attributes |
-//! | `// lab: yours begin` … `// lab: yours end` | lacks the lines between them |
-//! | `// lab: yours file`, as the first line | lacks the file |
-//! | `// lab: starter CODE` | has `CODE` at this place |
-//! | `// lab: skeleton`, as the first line | is the rest of the file. `handout` writes it in place of a reference |
+//! | `// lab: yours` | omits the next item, field, variant or statement |
+//! | `// lab: yours begin` … `// lab: yours end` | omits the lines in between |
+//! | `// lab: yours file`, as the first line | omits the file |
+//! | `// lab: starter CODE` | inserts `CODE` |
+//! | `// lab: skeleton`, as the first line | keeps the rest of the file |
+//!
+//! An omitted item takes its documentation and attributes with it. `handout` writes the last marker
+//! in the files that stand in for a reference.
 
 use crate::rust_text::{code_only, line_comments};
 
-/// The first line of a file that is a skeleton already.
+/// The first line of a file that's already a skeleton.
 pub const SKELETON: &str = "// lab: skeleton\n";
 
-/// A line, counted from 1, and what is wrong with it.
+/// A line number, starting at 1, and a message that says what's wrong there.
 pub type ParseError = (usize, String);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,18 +30,18 @@ enum Marker<'t> {
     Starter(&'t str),
 }
 
-/// A file's lines, with its markers.
+/// A source file whose markers have been parsed.
 pub struct Marked<'t> {
     lines: Vec<Line<'t>>,
 }
 
 struct Line<'t> {
-    /// With its line end.
+    /// The original text, including the line ending.
     text: &'t str,
-    /// Without comments, strings and the white space around it.
+    /// The trimmed text, with comments and strings blanked out.
     code: String,
     marker: Option<Marker<'t>>,
-    /// Whether the learner writes the line, so that the skeleton lacks it.
+    /// Whether the skeleton omits this line, because the learner has to write it.
     is_learners: bool,
 }
 
@@ -47,12 +51,13 @@ impl Line<'_> {
     }
 }
 
-/// Whether the file has a marker, right or wrong.
+/// Returns true if `text` contains a marker, even a malformed one.
 pub fn any(text: &str) -> bool {
     text.contains("lab:") && line_comments(text).any(|range| marker_text(&text[range]).is_some())
 }
 
-/// The reference as a learner reads it: without the lines of its markers.
+/// Removes the marker lines from a reference, so that it can be shown to a learner. Returns `text`
+/// unchanged if a marker is invalid.
 pub fn strip(text: &str) -> String {
     let Ok(marked) = Marked::read(text) else {
         return text.to_string();
@@ -61,7 +66,8 @@ pub fn strip(text: &str) -> String {
     join(lines.map(|line| line.marker.is_none().then(|| line.text.to_string())))
 }
 
-/// What follows `lab:` in a comment that is meant as a marker.
+/// Returns the text after `lab:` if `comment` seems to be meant as a marker. This accepts near
+/// misses such as `//lab: yours`, so that [`parse`] can report them.
 fn marker_text(comment: &str) -> Option<&str> {
     let rest = comment.trim_start_matches(['/', '!', ' ', '\t']);
     let rest = rest.strip_prefix("lab:")?.trim();
@@ -121,18 +127,18 @@ impl<'t> Marked<'t> {
         self.lines.first().and_then(|line| line.marker) == Some(marker)
     }
 
-    /// Whether the file is a skeleton already, apart from its first line.
+    /// Returns true if the file starts with [`SKELETON`].
     pub fn is_skeleton(&self) -> bool {
         self.starts_with(Marker::Skeleton)
     }
 
-    /// Whether the skeleton lacks this line, counted from 1.
+    /// Returns true if the skeleton omits this line. Line numbers start at 1.
     pub fn is_learners(&self, line: usize) -> bool {
         let line = line.checked_sub(1).and_then(|index| self.lines.get(index));
         line.is_some_and(|line| line.is_learners)
     }
 
-    /// What the markers leave; `None` if the whole file is the learner's.
+    /// Applies the markers. Returns `None` if the skeleton omits the whole file.
     pub fn skeleton(&self) -> Option<String> {
         let skeleton_line = |line: &Line<'_>| match line.marker {
             Some(Marker::Starter(code)) => {
@@ -146,6 +152,7 @@ impl<'t> Marked<'t> {
         (!self.starts_with(Marker::File)).then(|| join(self.lines.iter().map(skeleton_line)))
     }
 
+    /// Sets `is_learners` on the lines that the markers cover, and rejects misplaced markers.
     fn find_learners_lines(&mut self) -> Result<(), ParseError> {
         let mut open_region = None;
         for index in 0..self.lines.len() {
@@ -203,7 +210,8 @@ impl<'t> Marked<'t> {
         }
     }
 
-    /// The first line of the documentation and the attributes that stand directly above the marker.
+    /// Returns the index of the first line of the docs and attributes directly above line `marker`,
+    /// or `marker` if there are none.
     fn item_start(&self, marker: usize) -> usize {
         let mut start = marker;
         // We're going backward, so this is negative inside a multi-line attribute.
@@ -226,7 +234,8 @@ impl<'t> Marked<'t> {
         start
     }
 
-    /// The last line of the item below the marker, in code that is laid out as rustfmt does it.
+    /// Returns the index of the last line of the item below line `marker`, or `None` if no complete
+    /// item follows. This relies on rustfmt's layout.
     fn item_end(&self, marker: usize) -> Option<usize> {
         let below = self.lines.iter().enumerate().skip(marker + 1);
         let mut code = below.filter(|(_, line)| !line.code.is_empty()).peekable();
@@ -259,14 +268,16 @@ impl<'t> Marked<'t> {
     }
 }
 
-/// How many more brackets the code opens than it closes.
+/// Returns how many more brackets `code` opens than it closes.
 fn depth_change(code: &str) -> isize {
     let count = |brackets: [char; 3]| code.matches(brackets).count().cast_signed();
     count(['(', '[', '{']) - count([')', ']', '}'])
 }
 
-/// Joins the lines that stay; `None` is a line that goes. Each gap is closed as rustfmt would close it: without a second blank line,
-/// without a blank line at the edge of a block or of the file, and with `{}` for a block that has become empty.
+/// Joins `lines`, in which `None` stands for a removed line.
+///
+/// Each gap is tidied up the way rustfmt would: we don't leave two blank lines in a row or one at
+/// the edge of a block or the file, and a block that's now empty becomes `{}`.
 fn join(lines: impl Iterator<Item = Option<String>>) -> String {
     let mut kept: Vec<String> = Vec::new();
     let mut after_gap = false;

@@ -1,6 +1,8 @@
-//! Finds the files that the compiler reads, so that a search doesn't mistake `client.rs~` or `client copy.rs` for the learner's code.
+//! Finds the files that the compiler reads, so that a search doesn't mistake `client.rs~` or
+//! `client copy.rs` for the learner's code.
 //!
-//! Like the compiler, it starts at `src/lib.rs` and follows `mod`, `#[path]` and `include!`. It doesn't evaluate `#[cfg]`.
+//! Like the compiler, it starts at `src/lib.rs` and follows `mod`, `#[path]` and `include!`. It
+//! doesn't evaluate `#[cfg]`.
 
 use crate::rust_text::words;
 use crate::skeleton::Sources;
@@ -16,7 +18,8 @@ struct Module {
 }
 
 impl Module {
-    /// A file whose submodules are next to it: the library, a `mod.rs`, or a file that's named by its path.
+    /// Returns the module for a file whose submodules are next to it: `lib.rs`, a `mod.rs`, or a
+    /// file that's named by its path.
     fn at(path: &Path) -> Module {
         let mut file = PathBuf::new();
         for part in path.components() {
@@ -30,7 +33,8 @@ impl Module {
     }
 }
 
-/// Keeps the files that the compiler reads. If we can't tell, because `lib.rs` is missing or a macro picks the file, all of them stay.
+/// Keeps the files that the compiler reads. If we can't tell, because `lib.rs` is missing or a
+/// macro picks the file, all of them stay.
 pub fn compiled(mut sources: Sources) -> Sources {
     if let Some(reached) = reachable_files(&sources) {
         sources.retain(|path, _| reached.contains(path));
@@ -52,7 +56,8 @@ fn reachable_files(sources: &Sources) -> Option<BTreeSet<PathBuf>> {
     Some(reached)
 }
 
-/// The files that `text` may refer to. Not all of them exist.
+/// Returns the files that `text` may refer to, whether or not they exist. Returns `None` if a macro
+/// picks one of them.
 fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
     let words = words(up_to_last_declaration(text));
     let parent_dir = module.file.parent()?;
@@ -69,7 +74,8 @@ fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
             ["{", ..] => braces.push(next_inline_dir.take()),
             ["}", ..] => drop(braces.pop()),
             ["[", "path", "=", literal, "]", ..] => path_attribute = unquoted(literal),
-            // With `#[cfg_attr(…, path = "…")]`, the compiler reads either this file or the usual one.
+            // With `#[cfg_attr(…, path = "…")]`, the compiler reads either this file or the usual
+            // one.
             [",", "path", "=", literal, ..] => found.extend(unquoted(literal).map(module_at)),
             ["include", "!", _, literal, ..] => {
                 found.push(Module::at(&parent_dir.join(unquoted(literal)?)));
@@ -94,7 +100,8 @@ fn submodules(module: &Module, text: &str) -> Option<Vec<Module>> {
     Some(found)
 }
 
-/// Every save waits for this search. Declarations are usually at the top of a file, so we don't split the rest into words.
+/// Cuts `text` off after its last `mod` or `include!`. This search runs on every save, and
+/// declarations are usually at the top, so it pays not to tokenize the rest.
 fn up_to_last_declaration(text: &str) -> &str {
     let text = text.trim_start_matches('\u{feff}');
     let last = ["mod ", "mod\t", "mod\n", "mod\r", "include!"]
@@ -121,7 +128,7 @@ mod tests {
     use crate::skeleton::{self, Sources};
     use std::path::Path;
 
-    /// The paths below `src` that `compiled` drops.
+    /// Returns the paths that `compiled` drops, relative to `src`.
     fn dropped(files: &[(&str, &str)]) -> Vec<String> {
         let source = |(path, text): &(&str, &str)| (Path::new("src").join(path), text.to_string());
         let all: Sources = files.iter().map(source).collect();

@@ -1,6 +1,7 @@
-//! `lab new FOLDER`: a workbook in a new folder, as a git repository with a first commit. It needs no network.
+//! `lab new FOLDER` creates a workbook as a git repository with a first commit. It works offline.
 //!
-//! Like `cargo new`, it doesn't create a repository inside another one, because the outer one would then commit none of the code.
+//! Like `cargo new`, it doesn't create a repository inside another one, because the outer one would
+//! then commit none of the code.
 
 use crate::archive::Files;
 use crate::bundle::Release;
@@ -13,7 +14,6 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-/// The new folder's name, from the command line.
 fn parse_name(line: &CommandLine) -> Result<String, Error> {
     line.at_most(1)?;
     line.word(0).ok_or_else(|| {
@@ -21,7 +21,7 @@ fn parse_name(line: &CommandLine) -> Result<String, Error> {
     })
 }
 
-/// Writes the `embedded` release, or else that of the clone.
+/// Creates the workbook from the `embedded` release, or else from the current clone.
 pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<(), Error> {
     let name = &line.read(parse_name)?;
     let dir = PathBuf::from(name);
@@ -46,7 +46,7 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
         ),
     };
 
-    // Bash, zsh, PowerShell and cmd all read double quotes.
+    // Bash, zsh, PowerShell and cmd all understand double quotes.
     let is_plain = name
         .chars()
         .all(|c| c.is_alphanumeric() || "-_./".contains(c));
@@ -64,12 +64,15 @@ After that, you can work offline.
     Ok(())
 }
 
-/// Writes the files beside `dir`, lets `finish` work on them, and renames them. So a full disk or Ctrl-C leaves no half folder.
+/// Creates `dir` with these `files`, and returns the result of `finish`.
+///
+/// We write to a staging directory, call `finish` on it, and only then rename it. That way a full
+/// disk or Ctrl-C can't leave `dir` half written.
 pub fn create<T>(dir: &Path, files: &Files, finish: impl FnOnce(&Path) -> T) -> Result<T, Error> {
     let staging = create_staging_dir(dir)?;
     let result = write_files(files, &staging).and_then(|()| {
         let finished = finish(&staging);
-        // An empty folder may be there.
+        // The destination may exist as an empty directory.
         let _ = fs::remove_dir(dir);
         crate::portable::rename(&staging, dir).map_err(Error::file("create", dir))?;
         Ok(finished)
@@ -80,6 +83,7 @@ pub fn create<T>(dir: &Path, files: &Files, finish: impl FnOnce(&Path) -> T) -> 
     result
 }
 
+/// Fails unless `dir` is empty or doesn't exist.
 pub fn require_unused(dir: &Path) -> Result<(), Error> {
     let is_free = match fs::read_dir(dir) {
         Ok(mut entries) => entries.next().is_none(),
@@ -95,7 +99,7 @@ pub fn require_unused(dir: &Path) -> Result<(), Error> {
     }
 }
 
-/// Creates a hidden folder next to `dir`, in which the files are written first.
+/// Creates a hidden directory next to `dir`.
 fn create_staging_dir(dir: &Path) -> Result<PathBuf, Error> {
     let Some(name) = dir.file_name() else {
         return Err(Error::Usage(format!(
@@ -117,7 +121,8 @@ fn write_files(files: &Files, dir: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// The repository that would track `dir`, which is next to `staging`. One that ignores the directory doesn't count.
+/// Returns the root of the git repository that would track `dir`, unless it ignores `dir`.
+/// `staging` is an existing directory next to `dir`.
 fn outer_repository(staging: &Path, dir: &Path) -> Option<String> {
     let parent = staging.join("..");
     let top = git(&parent, &["rev-parse", "--show-toplevel"]).ok()?;
@@ -129,7 +134,7 @@ fn outer_repository(staging: &Path, dir: &Path) -> Option<String> {
 /// Runs git in `dir`, and returns what it prints. The error completes a sentence after "because".
 fn git(dir: &Path, args: &[&str]) -> Result<String, String> {
     let mut git = Command::new("git");
-    // A hook or an alias that starts this program has told git about another repository.
+    // If a git hook or alias started us, these variables point to another repository.
     for name in ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_PREFIX"] {
         git.env_remove(name);
     }
@@ -159,7 +164,7 @@ fn commit(dir: &Path) -> Result<(), String> {
 
     let mut args = Vec::new();
     if run(&["config", "user.email"]).is_err() {
-        // A user who has not configured a name in git still gets a first commit.
+        // A user who hasn't told git who they are should still get a first commit.
         args.extend(["-c", "user.name=lab", "-c", "user.email=lab@localhost"]);
     }
     args.extend(["commit", "--quiet", "--no-verify", "--no-gpg-sign"]);

@@ -1,4 +1,8 @@
-//! `lab new-system FOLDER`: an ordinary crate with a small node, its simulated test, and its program.
+//! `lab new-system FOLDER` creates an ordinary crate for the user's own system, with a small node,
+//! a simulation test and a binary.
+//!
+//! The crate depends on the workbook's simulator. It gets it from the `--git` URL if there is one.
+//! Otherwise an installed `lab` copies the simulator into the crate, and a clone is used by path.
 
 mod protoc;
 mod template;
@@ -12,10 +16,10 @@ use crate::{new, root, style};
 use std::path::Path;
 use template::Template;
 
-/// In the manifest, each of these folders stands for the source of its package.
+/// The workbook's packages that the new crate depends on.
 const PACKAGES: [&str; 3] = ["labs/node", "tests/sim", "tests/tools/replay"];
 
-/// What these packages need besides.
+/// The other paths that the [`PACKAGES`] need when they're copied out of the workbook.
 const SUPPORT_FILES: [&str; 7] = [
     "Cargo.toml",
     "LICENSE",
@@ -28,7 +32,7 @@ const SUPPORT_FILES: [&str; 7] = [
 
 const VENDOR_DIR: &str = "vendor/workbook";
 
-/// Cargo or a dependency uses these names.
+/// Names that cargo or one of the crate's dependencies already uses.
 const RESERVED_NAMES: [&str; 13] = [
     "build",
     "deps",
@@ -75,6 +79,7 @@ pub fn command(line: &CommandLine, embedded: Option<EmbeddedRelease>) -> Result<
         (None, None) => ("path", root::find()?.display().to_string()),
     };
 
+    // Fill in the template. The source ends up in a TOML string, so it has to be escaped.
     let source = source.replace('\\', "\\\\").replace('"', "\\\"");
     for (path, text) in template.texts() {
         let mut text = text.replace("@name", &package_name(dir));
@@ -120,7 +125,7 @@ fn vendored_files(release: EmbeddedRelease) -> Result<Files, Error> {
         .collect())
 }
 
-/// The template around this library, if this machine can build it.
+/// Returns the template for `--with LIBRARY`, after checking that this machine can build it.
 fn template_for(library: Option<&str>) -> Result<Template, Error> {
     match library {
         None => Ok(template::HIGH_SCORE),
@@ -131,7 +136,7 @@ fn template_for(library: Option<&str>) -> Result<Template, Error> {
     }
 }
 
-/// The folder's name, as far as cargo accepts it.
+/// Turns the name of `dir` into a valid package name.
 fn package_name(dir: &Path) -> String {
     let name = dir
         .file_name()

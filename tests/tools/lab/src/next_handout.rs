@@ -1,5 +1,7 @@
-//! `cargo lab update` in a course's next handout. The student's own workbook runs the updater if it has the same one, so the updater
-//! is compiled once for each release, not once for each handout.
+//! Avoids recompiling the updater for every handout of a course.
+//!
+//! A student runs `cargo lab update FOLDER` in the new handout. If their own workbook has the same
+//! updater, we run that one instead, so it's only compiled once per release.
 
 use crate::command_line::CommandLine;
 use crate::commands::Program;
@@ -8,7 +10,7 @@ use crate::{archive, bundle, cargo, root};
 use std::path::Path;
 use std::process::Command;
 
-/// What the updater is built from, and started with.
+/// The files that determine how the updater is built and started.
 const UPDATER_SOURCES: [&str; 5] = [
     ".cargo/config.toml",
     "tests/sim/src/protocol.rs",
@@ -17,7 +19,8 @@ const UPDATER_SOURCES: [&str; 5] = [
     "tests/tools/update",
 ];
 
-/// The same command in the student's workbook. `None` if this workbook must do the work itself.
+/// Returns a command that runs the update from the student's workbook. Returns `None` if `line`
+/// isn't an update, or if this workbook has to run it.
 pub fn delegated(line: &CommandLine) -> Result<Option<Command>, Error> {
     let is_first_call = line.command.program == Program::Update && bundle::unpacked().is_none();
     let Some(dir) = line.word(0).filter(|_| is_first_call) else {
@@ -47,7 +50,8 @@ pub fn delegated(line: &CommandLine) -> Result<Option<Command>, Error> {
     Ok(Some(command))
 }
 
-/// An update must also repair a workbook that cargo cannot load.
+/// Returns true if cargo can load `workbook`. If it can't, `cargo lab` won't start there, and the
+/// handout's updater has to fix it.
 fn has_valid_manifests(workbook: &Path) -> bool {
     let mut command = cargo::command();
     command

@@ -1,10 +1,12 @@
-//! Notes beside a command's output. Each is printed once on standard error, and again on each new screen of the window.
+//! Side notes for the user, which are printed once on standard error.
+//!
+//! They're also remembered, so that `cargo lab` can repeat them after it clears the screen.
 
 use std::sync::{Mutex, PoisonError};
 
 static PRINTED: Mutex<Vec<String>> = Mutex::new(Vec::new());
 
-/// Says `text`, unless this process has said it already.
+/// Prints `text` as a note, unless this process has already printed it.
 pub fn say(text: &str) {
     let mut printed = PRINTED.lock().unwrap_or_else(PoisonError::into_inner);
     if !printed.iter().any(|note| note == text) {
@@ -13,7 +15,7 @@ pub fn say(text: &str) {
     }
 }
 
-/// Everything that was said so far.
+/// Returns the notes printed so far, oldest first.
 pub fn printed() -> Vec<String> {
     PRINTED
         .lock()

@@ -1,16 +1,16 @@
-//! Paths and renames that behave on Windows as they do on Linux and macOS.
+//! File system helpers that behave the same on Windows as on Linux and macOS.
 
 use std::path::{Component, MAIN_SEPARATOR, Path, PathBuf, Prefix};
 use std::time::Duration;
 use std::{fs, io, thread};
 
-/// A path with `/` between its parts, as the book writes it.
+/// Formats `path` with `/` as its separator, the way the book writes paths.
 pub fn slashed(path: &Path) -> String {
     path.to_string_lossy().replace(MAIN_SEPARATOR, "/")
 }
 
-/// Like [`fs::canonicalize`], but gives `C:\work` for `\\?\C:\work`. Many programs cannot use the second form, and it is not equal to
-/// the first.
+/// Like [`fs::canonicalize`], but returns `C:\work` instead of `\\?\C:\work`. Many programs can't
+/// use the second form, and it doesn't compare equal to the first.
 pub fn canonicalize(path: &Path) -> io::Result<PathBuf> {
     let path = fs::canonicalize(path)?;
     let mut parts = path.components();
@@ -24,8 +24,8 @@ pub fn canonicalize(path: &Path) -> io::Result<PathBuf> {
     Ok(path)
 }
 
-/// Like [`fs::rename`]. Windows refuses a rename while a virus scanner or an editor has the file open, so there it is retried for two
-/// seconds.
+/// Like [`fs::rename`], but retries for two seconds on Windows, where a rename fails while a virus
+/// scanner or an editor has the file open.
 pub fn rename(from: &Path, to: &Path) -> io::Result<()> {
     rename_with_pauses(from, to, || thread::sleep(RETRY_DELAY))
 }
@@ -43,7 +43,7 @@ fn rename_with_pauses(from: &Path, to: &Path, mut pause: impl FnMut()) -> io::Re
     fs::rename(from, to)
 }
 
-/// Whether Windows gives this error for a file that another program has open.
+/// Returns true if `error` is one that Windows reports when another program has the file open.
 pub(crate) fn may_be_in_use(error: &io::Error) -> bool {
     const ERROR_ACCESS_DENIED: i32 = 5;
     const ERROR_SHARING_VIOLATION: i32 = 32;

@@ -1,7 +1,8 @@
-//! The current stage, for the first screen and the waiting page.
+//! Finds the learner's current stage, for the first screen and the waiting page.
 //!
-//! This crate has no parser for JSON or TOML, so it searches the files' text. It only shows what it finds: the programs behind
-//! the front door read the same files properly, and report a damaged one.
+//! This crate has no JSON or TOML parser, so we search the files as text. That's good enough
+//! because the result is only displayed. The other tools parse the same files properly, and report
+//! any damage.
 
 use std::fs;
 use std::path::Path;
@@ -11,12 +12,12 @@ use std::path::Path;
 pub struct Position {
     pub lab: String,
     pub stage: u32,
-    /// Below `book/src`, without its ending: `lock/1-table`.
+    /// The chapter's path relative to `book/src`, without the extension, such as `lock/1-table`.
     pub page: String,
 }
 
 impl Position {
-    /// The stage that the learner chose or tested last, or else the first stage of the first lab.
+    /// Returns the stage that the learner last chose or tested, or else [`Position::first`].
     pub fn current(root: &Path) -> Option<Position> {
         let read_from = |file: &str| {
             let (lab, stage) =
@@ -28,12 +29,12 @@ impl Position {
             .or_else(|| Position::first(root))
     }
 
-    /// The stage at which a new workbook begins.
+    /// Returns the first stage of the first lab.
     pub fn first(root: &Path) -> Option<Position> {
         Position::of(root, &first_lab(root)?, 1)
     }
 
-    /// The stage with this number, if the lab has one.
+    /// Looks up a stage in the lab's `lab.toml`. Returns `None` if there's no such lab or stage.
     pub fn of(root: &Path, lab: &str, stage: u32) -> Option<Position> {
         let path = root.join("tests/graded").join(lab).join("lab.toml");
         let manifest = fs::read_to_string(path).ok()?;
@@ -48,20 +49,20 @@ impl Position {
         })
     }
 
-    /// The chapter's path in the workbook.
+    /// Returns the path of the chapter's Markdown, relative to the workbook's root.
     pub fn chapter(&self) -> String {
         format!("book/src/{}.md", self.page)
     }
 }
 
-/// Whether the learner was on the short course when the runner last stored its results.
+/// Returns true if the learner was on the short course when their results were last saved.
 pub fn is_on_short_course(root: &Path) -> bool {
     let json = fs::read_to_string(root.join(".lab/results.json")).unwrap_or_default();
     let compact: String = json.split_whitespace().collect();
     compact.contains(r#""short":true"#)
 }
 
-/// The field `current` of a stored file: `{"lab": "lock", "stage": 2}`.
+/// Extracts the lab and the stage from a field such as `"current": {"lab": "lock", "stage": 2}`.
 fn parse_current(json: &str) -> Option<(String, u32)> {
     let json: String = json.split_whitespace().collect();
     let current = json.split_once(r#""current":{"#)?.1.split_once('}')?.0;
@@ -77,7 +78,7 @@ fn parse_current(json: &str) -> Option<(String, u32)> {
     is_name.then(|| (lab.to_string(), stage))
 }
 
-/// The value of each line `key = value` of a TOML text, without quotes.
+/// Returns the unquoted value of each `key = value` line in `text`, whichever table it's in.
 fn toml_values<'t>(text: &'t str, key: &str) -> impl Iterator<Item = &'t str> {
     text.lines()
         .filter_map(|line| line.split('#').next()?.split_once('='))
@@ -85,7 +86,7 @@ fn toml_values<'t>(text: &'t str, key: &str) -> impl Iterator<Item = &'t str> {
         .map(|(_, value)| value.trim().trim_matches(['"', '\'']))
 }
 
-/// The lab with the lowest `order` in its `lab.toml`.
+/// Returns the name of the lab with the lowest `order` in its `lab.toml`.
 fn first_lab(root: &Path) -> Option<String> {
     let dirs = fs::read_dir(root.join("tests/graded")).ok()?.flatten();
     let labs = dirs.filter_map(|dir| {

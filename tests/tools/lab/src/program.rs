@@ -1,7 +1,8 @@
-//! Builds one of the programs behind the front door when it is first needed, and finds it again without cargo.
+//! Builds the program for a command when it's first needed, and later finds it without cargo.
 //!
-//! The programs are built in the workbook's [`build_folder`], so they share serde and its macros with the labs. A stamp beside
-//! each program records the times and sizes of its sources. While the stamp is right, no command starts cargo or takes a lock.
+//! The programs are built in the workbook's [`build_folder`], so they share serde and its macros
+//! with the labs. Each has a stamp file, with a hash of the modification times and sizes of its
+//! sources. As long as the stamp matches, we don't have to start cargo or take a lock.
 
 use crate::commands::Program;
 use crate::error::Error;
@@ -14,13 +15,14 @@ use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 use std::thread;
 
-/// One program, where its sources are, and where it is built.
+/// The build of one program.
 pub struct Build {
     program: Program,
     /// The workbook that has the sources.
     workspace: PathBuf,
-    /// The workbook that owns the build folder.
+    /// The workbook that owns the build directory.
     root: PathBuf,
+    /// The build directory.
     dir: PathBuf,
 }
 
@@ -31,7 +33,8 @@ impl Build {
             workspace: workspace.to_path_buf(),
             root: root.to_path_buf(),
             dir: match program {
-                // A page of the book starts this build, at any moment.
+                // A page of the book can start this build at any time, so keep it out of the tests'
+                // way.
                 Program::Site => build_folder::of_book(root),
                 _ => build_folder::of(root),
             },
@@ -42,17 +45,18 @@ impl Build {
         format!("lab-{}", self.program.dir())
     }
 
-    /// The program's file, if it was built from the sources as they are now.
+    /// Returns the path of the executable, unless it's missing or its sources have changed.
     pub fn cached_executable(&self) -> Option<PathBuf> {
         let stamp = fs::read_to_string(self.stamp_file()).ok()?;
         let file = PathBuf::from(stamp.split_once('\n')?.1);
         (stamp == stamp_text(self.sources_hash(), &file)).then_some(file)
     }
 
-    /// Builds the program, and returns its file. `on_progress` receives the steps of [`cargo::follow`].
+    /// Builds the program, and returns the path of its executable. See [`cargo::follow`] for
+    /// `on_progress`.
     pub fn run(&self, on_progress: impl FnMut(&str)) -> Result<PathBuf, Error> {
         let _lock = build_folder::lock(&self.dir, &AtomicBool::new(false))?;
-        // The command that had the folder may have built the same program.
+        // Another command may have built the program while we waited for the lock.
         if let Some(file) = self.cached_executable() {
             return Ok(file);
         }
@@ -69,7 +73,7 @@ impl Build {
         let file = self.compile(on_progress)?;
         freshness::after(&self.dir, &parts)?;
 
-        // Without a stamp, the next command asks cargo again.
+        // If this fails, the next command only has to ask cargo again.
         let _ = fs::write(self.stamp_file(), stamp_text(sources_hash, &file));
         Ok(file)
     }
@@ -82,10 +86,11 @@ impl Build {
             "--keep-going",
             "--message-format=json-render-diagnostics",
         ]);
-        // With `sim` selected, the shared crates get the features that the labs need, so no lab compiles them again.
+        // Selecting `sim` gives the shared crates the features that the labs need, so a lab doesn't
+        // have to compile them again.
         command.args(["--package", &package, "--package", "sim", "--bins"]);
         if self.program == Program::Learn {
-            // The first test needs the simulator, and a second processor would be idle meanwhile.
+            // The first test needs the simulator, so build it now on a core that would be idle.
             command.arg("--lib");
         }
         cargo::build_in(&mut command, &self.dir);
@@ -116,7 +121,8 @@ impl Build {
         let log = stderr
             .map(|pipe| cargo::follow(pipe, on_progress))
             .unwrap_or_default();
-        // The exit code is ignored, because the program is useful even if the simulator does not compile.
+        // Ignore the exit code, because the program is useful even if the simulator doesn't
+        // compile.
         let _ = child.wait();
         let messages = stdout_reader.join().ok().flatten().unwrap_or_default();
 
@@ -138,7 +144,7 @@ impl Build {
         ))
     }
 
-    /// The workbook's own packages that the program is compiled from.
+    /// Returns the workbook's packages that the program is compiled from.
     fn parts(&self) -> Vec<Part> {
         let part = |package: &str, dir: &str, extra_paths: &[&str]| {
             let mut paths = vec![self.workspace.join("tests/tools").join(dir)];
@@ -184,13 +190,14 @@ impl Build {
     }
 }
 
-/// The content of a stamp file. It covers the program's own time too, because a build from another release may replace the program.
+/// Returns the contents of the stamp for the executable `file`. It covers the executable itself
+/// too, because a build from another release may replace it.
 fn stamp_text(sources_hash: u64, file: &Path) -> String {
     let file_hash = freshness::metadata_hash(&[file.to_path_buf()]);
     format!("{sources_hash:016x} {file_hash:016x}\n{}", file.display())
 }
 
-/// The one program that cargo's JSON messages name.
+/// Returns the path of the first executable in cargo's JSON messages.
 fn executable(messages: &str) -> Option<PathBuf> {
     let mut chars = messages.split_once(r#""executable":""#)?.1.chars();
     let mut path = String::new();

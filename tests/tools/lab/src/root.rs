@@ -1,14 +1,15 @@
-//! Finds the workbook's folder.
+//! Finds the root directory of the workbook that a command should work on.
 
 use crate::error::Error;
 use std::env;
 use std::path::{Path, PathBuf};
 
+/// Returns true if `dir` is the root of a workbook.
 pub fn is_workbook(dir: &Path) -> bool {
     dir.join("tests/graded/catalogue.toml").is_file()
 }
 
-/// The workbook in which the current folder is.
+/// Returns the workbook that contains the current directory, if any.
 pub fn around() -> Result<Option<PathBuf>, Error> {
     let current_dir = env::current_dir().map_err(|error| {
         Error::Environment(format!(
@@ -19,6 +20,7 @@ pub fn around() -> Result<Option<PathBuf>, Error> {
     Ok(root.map(Path::to_path_buf))
 }
 
+/// Returns the error for a command that was run outside a workbook.
 pub fn no_workbook() -> Error {
     let current_dir = env::current_dir().unwrap_or_default();
     Error::Environment(format!(
@@ -28,7 +30,7 @@ pub fn no_workbook() -> Error {
     ))
 }
 
-/// The workbook in the folder that the user has named.
+/// Returns the canonical path of `dir`, which the user named. Fails if it isn't a workbook.
 pub fn named(dir: &Path) -> Result<PathBuf, Error> {
     let root = crate::portable::canonicalize(dir).map_err(Error::file("open", dir))?;
     if is_workbook(&root) {
@@ -42,7 +44,8 @@ pub fn named(dir: &Path) -> Result<PathBuf, Error> {
     }
 }
 
-/// The workbook whose package `lab` cargo has started, if it has. With `--manifest-path`, this is not the current folder.
+/// Returns the workbook whose `lab` package cargo is running, if cargo started us. With
+/// `--manifest-path`, it may not contain the current directory.
 pub fn from_cargo() -> Option<PathBuf> {
     let package = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR")?);
     package
@@ -52,7 +55,7 @@ pub fn from_cargo() -> Option<PathBuf> {
         .map(Path::to_path_buf)
 }
 
-/// The workbook that a command works on.
+/// Returns the workbook around the current directory, or else the one that cargo started us from.
 pub fn find() -> Result<PathBuf, Error> {
     around()?.or_else(from_cargo).ok_or_else(no_workbook)
 }
@@ -60,7 +63,7 @@ pub fn find() -> Result<PathBuf, Error> {
 /// This file replaces the reference solutions in a handout. No other workbook has it.
 pub const HANDED_OUT: &str = "solutions/README.md";
 
-/// Whether the workbook at `root` comes from a course.
+/// Returns true if the workbook at `root` is a course's handout.
 pub fn is_handed_out(root: &Path) -> bool {
     root.join(HANDED_OUT).is_file()
 }

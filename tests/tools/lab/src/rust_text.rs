@@ -1,8 +1,12 @@
-//! Just enough of Rust's lexical structure to find a function's body: what is code, and what is text in it.
+//! A minimal Rust lexer, for finding functions and searching code without a real parser.
+//!
+//! Its main job is to tell code from *text*, by which we mean comments, strings and character
+//! literals, so that the brace in `"}"` doesn't end a function. Positions are byte offsets, and
+//! ends are exclusive. An unterminated comment or string runs to the end of the source.
 
 use std::ops::Range;
 
-/// If a comment, a string or a character literal begins at `pos`, returns the index of the first byte after it.
+/// Returns the end of the comment, string or character literal that starts at `pos`, if one does.
 fn skip_text(source: &[u8], pos: usize) -> Option<usize> {
     match source[pos] {
         b'/' if source.get(pos + 1) == Some(&b'/') => Some(line_end(source, pos)),
@@ -19,7 +23,7 @@ fn line_end(source: &[u8], pos: usize) -> usize {
     rest.map_or(source.len(), |length| pos + length)
 }
 
-/// The end of a block comment, which may contain nested ones.
+/// Returns the end of a block comment, which may contain nested ones.
 fn block_comment_end(source: &[u8], mut pos: usize) -> usize {
     let mut depth = 0;
     while pos < source.len() {
@@ -53,7 +57,8 @@ fn string_end(source: &[u8], pos: usize) -> usize {
     source.len()
 }
 
-/// The end of a raw string: `r"…"` or `r#"…"#`, also after `b` or `c`. `None` for the identifiers `r` and `r#match`.
+/// Returns the end of a raw string such as `r"…"` or `br#"…"#`, whose `r` is at `pos`. Returns
+/// `None` if the `r` is part of an identifier, as in `bar` or `r#match`.
 fn raw_string_end(source: &[u8], pos: usize) -> Option<usize> {
     let before = pos.checked_sub(1).map(|before| source[before]);
     let is_prefixed = |byte: u8| (byte == b'b' || byte == b'c') && !follows_word(source, pos - 1);
@@ -91,7 +96,7 @@ fn follows_word(source: &[u8], pos: usize) -> bool {
         .is_some_and(|before| is_word_byte(source[before]))
 }
 
-/// The end of a character literal such as `'x'` or `'\''`. `None` for the lifetime `'x`.
+/// Returns the end of a character literal such as `'x'` or `'\''`, or `None` for a lifetime.
 fn character_end(source: &[u8], pos: usize) -> Option<usize> {
     if source.get(pos + 1) == Some(&b'\\') {
         let close = source
@@ -111,21 +116,21 @@ fn is_word_byte(byte: u8) -> bool {
     byte == b'_' || byte.is_ascii_alphanumeric() || byte >= 0x80
 }
 
-/// Where the body of the first function at or after `from` begins and ends, braces included.
+/// Returns the [`Function::body`] of the first function at or after `from`.
 pub fn next_body(source: &str, from: usize) -> Option<(usize, usize)> {
     next_function(source, from)?.body
 }
 
-/// A function as text.
+/// The location of a function in its source.
 pub struct Function {
-    /// Where its `fn` stands.
+    /// The position of the `fn` keyword.
     pub start: usize,
-    /// Where its body begins and ends, braces included; a trait's method may have none.
+    /// The start and end of the body, including its braces. A trait's method may not have one.
     pub body: Option<(usize, usize)>,
     pub end: usize,
 }
 
-/// All functions that do not stand inside of another one.
+/// Returns the functions in `source`, except those nested in another function.
 pub fn functions(source: &str) -> Vec<Function> {
     let next = |from: usize| next_function(source, from);
     std::iter::successors(next(0), |last| next(last.end)).collect()
@@ -167,7 +172,7 @@ fn next_function(source: &str, from: usize) -> Option<Function> {
     None
 }
 
-/// The byte after the brace that closes the one at `open`.
+/// Returns the position after the brace that closes the one at `open`.
 fn block_end(bytes: &[u8], open: usize) -> Option<usize> {
     let mut depth = 0;
     let mut pos = open;
@@ -190,7 +195,8 @@ fn block_end(bytes: &[u8], open: usize) -> Option<usize> {
     None
 }
 
-/// The source with comments, strings and characters blanked out, line by line as before: for finding words in code.
+/// Replaces comments, strings and character literals with spaces. Byte offsets and line numbers
+/// stay the same.
 pub fn code_only(source: &str) -> String {
     let bytes = source.as_bytes();
     let mut code = Vec::with_capacity(bytes.len());
@@ -215,12 +221,12 @@ pub fn code_only(source: &str) -> String {
     String::from_utf8_lossy(&code).into_owned()
 }
 
-/// Where each `//` comment stands, without its line end.
+/// Returns the range of each `//` comment, up to its `\n`.
 pub fn line_comments(source: &str) -> impl Iterator<Item = Range<usize>> {
     comments(source).filter(|range| source[range.start..].starts_with("//"))
 }
 
-/// Where each comment stands, of either kind.
+/// Returns the range of each line comment and block comment.
 pub fn comments(source: &str) -> impl Iterator<Item = Range<usize>> {
     let bytes = source.as_bytes();
     let mut pos = 0;
@@ -236,7 +242,7 @@ pub fn comments(source: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// The text of each of the [`tokens`].
+/// Returns the text of each of the [`tokens`].
 pub fn words(source: &str) -> Vec<&str> {
     tokens(source)
         .into_iter()
@@ -244,7 +250,8 @@ pub fn words(source: &str) -> Vec<&str> {
         .collect()
 }
 
-/// Where each token stands: a word, a string or a character, or one byte of punctuation. Comments and white space are none.
+/// Returns the range of each token: a word, a string, a character literal, or one byte of
+/// punctuation. Skips comments and whitespace.
 pub fn tokens(source: &str) -> Vec<Range<usize>> {
     let bytes = source.as_bytes();
     let mut tokens = Vec::new();

@@ -1,4 +1,5 @@
-//! SHA-256. `lab new` lists the files that it writes, and this crate can have no dependency.
+//! An implementation of SHA-256. `lab new` needs it to record checksums, and this crate can't have
+//! dependencies.
 
 const BLOCK_LEN: usize = 64;
 
@@ -6,7 +7,8 @@ const INITIAL_STATE: [u32; 8] = root_fractions(2);
 
 const ROUND_CONSTANTS: [u32; 64] = root_fractions(3);
 
-/// For each of the first `N` primes, the first 32 bits after the point of its square root or cube root.
+/// Returns the first 32 fractional bits of the square roots (`degree` 2) or cube roots (`degree` 3)
+/// of the first `N` primes, which is how SHA-256 defines its constants.
 const fn root_fractions<const N: usize>(degree: u32) -> [u32; N] {
     let mut fractions = [0; N];
     let mut found = 0;
@@ -25,7 +27,7 @@ const fn root_fractions<const N: usize>(degree: u32) -> [u32; N] {
     fractions
 }
 
-/// Rounds down. The root must fit into 40 bits.
+/// Returns the root of this `degree`, rounded down. It has to fit in 40 bits.
 const fn integer_root(number: u128, degree: u32) -> u128 {
     let mut root: u128 = 0;
     let mut bit = 1 << 39;
@@ -38,10 +40,11 @@ const fn integer_root(number: u128, degree: u32) -> u128 {
     root
 }
 
-/// The hash as `sha256sum` prints it.
+/// Returns the hash of `bytes` in lowercase hex, as `sha256sum` prints it.
 pub fn hex(bytes: &[u8]) -> String {
     let (blocks, rest) = bytes.as_chunks::<BLOCK_LEN>();
 
+    // Pad to whole blocks with a 1 bit, then zeros, and finally the message's length.
     let bit_len = (bytes.len() as u64 * 8).to_be_bytes();
     let mut padded = [rest, &[0x80]].concat();
     let padded_len = (padded.len() + bit_len.len()).next_multiple_of(BLOCK_LEN);
@@ -55,6 +58,7 @@ pub fn hex(bytes: &[u8]) -> String {
     state.map(|word| format!("{word:08x}")).concat()
 }
 
+/// Mixes one block into `state`.
 fn compress(state: &mut [u32; 8], block: &[u8; BLOCK_LEN]) {
     let mut schedule = [0; 64];
     for (word, bytes) in schedule.iter_mut().zip(block.as_chunks().0) {

@@ -1,7 +1,11 @@
-//! Derives what a learner starts from: the reference, with each task's body replaced by `todo!("task 1.1")`, and without
-//! the code that [`markers`] give to the learner.
+//! Derives a lab's skeleton, the code that a learner starts with, from its reference solution.
 //!
-//! By text and not by syntax tree: formatting and comments stay as they are, and the runner stays small.
+//! A function whose doc comment has a label such as `**Task 1.1**` gets the body
+//! `todo!("task 1.1")`. If the body contains [`markers`], those decide what's left instead. Markers
+//! can also remove code outside of tasks.
+//!
+//! We edit the text instead of a syntax tree, which preserves formatting and comments, and keeps
+//! this crate small.
 
 use crate::error::Error;
 use crate::markers::{self, Marked, ParseError};
@@ -10,17 +14,17 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Path under the package → content.
+/// The text of each file by its path in the package, such as `src/lib.rs`.
 pub type Sources = BTreeMap<PathBuf, String>;
 
-/// All files under `src`.
+/// Reads all files under the package's `src`, except hidden ones.
 pub fn read_sources(package: &Path) -> Result<Sources, Error> {
     let mut sources = Sources::new();
     collect(package, Path::new("src"), &mut sources)?;
     Ok(sources)
 }
 
-/// All files under `dir`, as if that folder were `src`.
+/// Like [`read_sources`], but treats `dir` itself as the `src` directory.
 pub fn read_as_sources(dir: &Path) -> Result<Sources, Error> {
     let mut files = Sources::new();
     collect(dir, Path::new(""), &mut files)?;
@@ -48,7 +52,7 @@ fn collect(package: &Path, relative: &Path, sources: &mut Sources) -> Result<(),
     Ok(())
 }
 
-/// The skeleton of every file of the reference in `solution`.
+/// Returns the skeleton of the reference solution in the directory `solution`.
 pub fn derive(solution: &Path) -> Result<Sources, Error> {
     let mut skeletons = Sources::new();
     for (path, text) in read_sources(solution)? {
@@ -62,7 +66,8 @@ pub fn derive(solution: &Path) -> Result<Sources, Error> {
     Ok(skeletons)
 }
 
-/// What a handout has in place of the reference in `solution`: files from which [`derive()`] gives the same skeleton.
+/// Returns the files that stand in for the reference in a handout. They don't contain the solution,
+/// but [`derive()`] turns them into the same skeleton.
 pub fn in_place_of_reference(solution: &Path) -> Result<Sources, Error> {
     let reference = read_sources(solution)?;
     let mut skeletons = derive(solution)?;
@@ -74,9 +79,11 @@ pub fn in_place_of_reference(solution: &Path) -> Result<Sources, Error> {
     Ok(skeletons)
 }
 
-/// A task in a file: its label and its body.
+/// A function that's labeled as a task.
 pub struct Task {
+    /// The task's number, such as `1.1`.
     pub label: String,
+    /// The start and end of the function's body in bytes, including its braces.
     pub body: (usize, usize),
     indent: String,
 }
@@ -92,7 +99,8 @@ impl Task {
     }
 }
 
-/// The tasks of a file that are functions, in order. A task's doc begins `/// **Task 1.1**`. Several tasks can share a function.
+/// Returns the tasks in `text` that label a function, in order. A label is a line that starts like
+/// `/// **Task 1.1**`, and a function can have several.
 pub fn tasks(text: &str) -> Result<Vec<Task>, ParseError> {
     let mut tasks: Vec<Task> = Vec::new();
     let mut offset = 0;
@@ -103,6 +111,7 @@ pub fn tasks(text: &str) -> Result<Vec<Task>, ParseError> {
             continue;
         };
 
+        // The label may belong to a type or an `impl` that comes before the next function.
         let is_next_item = |body: &(usize, usize)| {
             let code = code_only(&text[start..body.0]);
             let before_fn = code.split("fn ").next().unwrap_or_default();
@@ -136,12 +145,12 @@ fn label(line: &str) -> Option<&str> {
     Some(label)
 }
 
-/// The labels of all tasks in a file, also of those that stand above a type or an `impl`.
+/// Returns every task label in `text`, including those on a type or an `impl`.
 pub fn labels(text: &str) -> impl Iterator<Item = &str> {
     text.lines().filter_map(label)
 }
 
-/// The skeleton of one file; `None` if the whole file is the learner's.
+/// Returns the skeleton of one file, or `None` if the learner has to write the whole file.
 pub fn derive_file(text: &str) -> Result<Option<String>, ParseError> {
     let tasks = tasks(text)?;
     if !markers::any(text) {
@@ -158,7 +167,7 @@ pub fn derive_file(text: &str) -> Result<Option<String>, ParseError> {
         return Ok(Some(empty(text, &tasks, |_| true)));
     }
 
-    // Read before any line moves, so that a complaint has the reference's line.
+    // Parse the original text first, so that an error has the reference's line number.
     let marked = Marked::read(text)?;
     if marked.is_skeleton() {
         return Ok(marked.skeleton());
@@ -167,7 +176,8 @@ pub fn derive_file(text: &str) -> Result<Option<String>, ParseError> {
     Ok(Marked::read(&emptied)?.skeleton())
 }
 
-/// Whether the learner writes the code at a byte of the reference `text`.
+/// Returns a predicate that says whether the learner has to write the code at a given byte offset
+/// in the reference `text`.
 pub fn is_learners(text: &str) -> impl Fn(usize) -> bool {
     let mut emptied = tasks(text).unwrap_or_default();
     emptied.retain(|task| !task.has_markers(text));
@@ -182,13 +192,13 @@ pub fn is_learners(text: &str) -> impl Fn(usize) -> bool {
     }
 }
 
-/// `text` with the bodies of the chosen tasks taken out.
+/// Returns `text` with a `todo!` as the body of each task that `should_empty` selects.
 pub fn empty(text: &str, tasks: &[Task], should_empty: impl Fn(&Task) -> bool) -> String {
     let mut skeleton = String::with_capacity(text.len());
     let line_end = if text.contains("\r\n") { "\r\n" } else { "\n" };
     let mut copied_to = 0;
     for task in tasks.iter().filter(|task| should_empty(task)) {
-        // Another task has emptied the same function.
+        // An earlier task labels the same function, so it's already empty.
         if task.body.0 < copied_to {
             continue;
         }
@@ -200,8 +210,8 @@ pub fn empty(text: &str, tasks: &[Task], should_empty: impl Fn(&Task) -> bool) -
     skeleton
 }
 
-/// Makes the files of `package` under `src` exactly `sources`; what does not change is not touched, so that cargo does
-/// not compile it again.
+/// Makes the package's `src` contain exactly `sources`. Unchanged files aren't rewritten, so that
+/// cargo doesn't recompile them.
 pub fn lay(package: &Path, sources: &Sources) -> Result<(), Error> {
     if package.join("src").is_dir() {
         for path in read_sources(package)?.into_keys() {

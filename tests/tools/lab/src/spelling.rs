@@ -1,11 +1,15 @@
-//! Compares what a user has typed with the names that exist.
+//! Fuzzy matching of names, for "did you mean" suggestions.
 
-/// The word in lower case and without separators, so that `Hash_Ring` equals `hash-ring`.
+/// Lowercases `word` and removes its separators, so that `Hash_Ring` equals `hash-ring`.
 pub fn normalized(word: &str) -> String {
     word.to_lowercase().replace(['-', '–', '_', ' '], "")
 }
 
-/// A last line for an error message, with the `names` that are closest to `word`. It is empty if no name is close.
+/// Returns a "did you mean" line to append to an error, or an empty string if no name is close.
+///
+/// A name is close if it takes at most one edit per three letters of `word` (`rcp` for `rpc`), or
+/// if it contains a `word` of three letters or more (`hash` for `hash-ring`). Only the names with
+/// the fewest edits are suggested.
 pub fn suggestion(word: &str, names: impl IntoIterator<Item = impl AsRef<str>>) -> String {
     let word = normalized(word);
     let length = word.chars().count();
@@ -31,12 +35,14 @@ pub fn suggestion(word: &str, names: impl IntoIterator<Item = impl AsRef<str>>) 
     format!("\n  did you mean {}?", closest.join(" or "))
 }
 
-/// The optimal string alignment distance: an edit adds, removes or replaces a letter, or swaps two neighbours.
+/// Returns the optimal string alignment distance, in which an edit adds, removes or replaces a
+/// letter, or swaps two adjacent ones.
 fn edit_distance(from: &str, to: &str) -> usize {
     let from: Vec<char> = from.chars().collect();
     let to: Vec<char> = to.chars().collect();
 
-    // `edits[i][j]` is the distance between the first `i` letters of `from` and the first `j` of `to`.
+    // `edits[i][j]` is the distance between the first `i` letters of `from` and the first `j` of
+    // `to`.
     let mut edits = vec![vec![0; to.len() + 1]; from.len() + 1];
     for i in 0..=from.len() {
         for j in 0..=to.len() {

@@ -1,4 +1,6 @@
-//! Notices that files have changed, without reading them. `lab-replay` compiles this file too.
+//! Detects changes to files without reading them: take a [`Stamp`] twice, and compare the two.
+//!
+//! `lab-replay` includes this file with `#[path]`, so it can't use the rest of `lab`.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -8,10 +10,11 @@ use std::time::SystemTime;
 /// The path, length and modification time of each file.
 pub type Stamp = BTreeSet<(PathBuf, u64, Option<SystemTime>)>;
 
-/// Hidden files, and an editor's backups and automatic saves, do not count.
+/// Returns the stamp of all files under `paths`. Skips hidden files, and editors' backups and
+/// autosaves.
 pub fn below(mut paths: Vec<PathBuf>) -> Stamp {
     let mut files = Stamp::new();
-    // A link may lead back to a folder above it.
+    // Symlinks can form a cycle.
     let mut visited = BTreeSet::new();
     while let Some(path) = paths.pop() {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
@@ -29,6 +32,7 @@ pub fn below(mut paths: Vec<PathBuf>) -> Stamp {
     files
 }
 
+/// Returns the stamp of one file, which is empty if the file doesn't exist.
 pub fn file(path: &Path) -> Stamp {
     match fs::metadata(path) {
         Ok(metadata) => Stamp::from([(path.into(), metadata.len(), metadata.modified().ok())]),

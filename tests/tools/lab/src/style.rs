@@ -1,23 +1,26 @@
-//! Coloured output, if the terminal supports it. Each colour has a word beside it, so no meaning depends on colour alone.
+//! Terminal output and prompts, in color where the terminal supports it.
+//!
+//! Color only emphasizes what the words already say, so nothing is lost without it.
 
 use std::io::{ErrorKind, IsTerminal, Write};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 static PLAIN: AtomicBool = AtomicBool::new(false);
 
-/// `--plain`: as if there were no terminal.
+/// Turns off colors, keys and prompts, as if there were no terminal. This implements `--plain`.
 pub fn set_plain() {
     PLAIN.store(true, Ordering::Relaxed);
 }
 
 static COLORLESS: AtomicBool = AtomicBool::new(false);
 
-/// As `NO_COLOR`, for this process only.
+/// Turns off colors like `NO_COLOR`, but without affecting child processes.
 pub fn set_colorless() {
     COLORLESS.store(true, Ordering::Relaxed);
 }
 
-/// Whether standard input and output are both a terminal that supports escape sequences.
+/// Returns true if standard input and output are both a terminal that supports escape sequences,
+/// and `--plain` is off.
 pub fn interactive() -> bool {
     !PLAIN.load(Ordering::Relaxed)
         && std::env::var_os("TERM").is_none_or(|term| term != "dumb")
@@ -25,7 +28,7 @@ pub fn interactive() -> bool {
         && std::io::stdout().is_terminal()
 }
 
-/// Whether a line of progress on standard error can be replaced by the next.
+/// Returns true if a progress line on standard error can be overwritten by the next one.
 pub fn can_redraw_errors() -> bool {
     interactive() && std::io::stderr().is_terminal()
 }
@@ -47,8 +50,10 @@ fn output_in_color() -> bool {
 
 static STDOUT_CLOSED: AtomicBool = AtomicBool::new(false);
 
-/// Writes to standard output. If the reader has gone (`cargo lab test | head`), the command still finishes and stores its
-/// results. Any other write error ends the process with exit code 3.
+/// Writes `text` to standard output, and flushes it.
+///
+/// A broken pipe, as in `cargo lab test | head`, is ignored so that the command can finish and save
+/// its results. Any other error exits the process with code 3.
 pub fn put(text: &str) {
     if is_stdout_closed() {
         return;
@@ -66,17 +71,17 @@ pub fn put(text: &str) {
     }
 }
 
-/// Whether the reader of standard output has gone.
+/// Returns true once [`put`] has run into a broken pipe.
 pub fn is_stdout_closed() -> bool {
     STDOUT_CLOSED.load(Ordering::Relaxed)
 }
 
-/// Asks on the terminal; only `y` is yes.
+/// Asks a yes-or-no question. Only `y` or `Y` counts as yes.
 pub fn confirm(question: &str) -> bool {
     ask(&format!("{question} [y/N]")) == "y"
 }
 
-/// Asks on the terminal. The answer is in lower case, and empty if none can be read.
+/// Prints `question`, and returns the answer trimmed and in lowercase. It's empty if reading fails.
 pub fn ask(question: &str) -> String {
     put(&format!("{question} "));
     let mut answer = String::new();
@@ -95,12 +100,12 @@ pub enum Color {
     Bold,
 }
 
-/// `text` for standard output.
+/// Colors `text` if standard output supports it.
 pub fn paint(color: Color, text: &str) -> String {
     paint_if(output_in_color(), color, text)
 }
 
-/// `text` for standard error.
+/// Colors `text` if standard error supports it.
 pub fn paint_error(color: Color, text: &str) -> String {
     paint_if(errors_in_color(), color, text)
 }
@@ -119,7 +124,8 @@ fn paint_if(enabled: bool, color: Color, text: &str) -> String {
     format!("\x1b[{code}m{text}\x1b[0m")
 }
 
-/// Makes the control characters in untrusted text visible, so that a terminal does not execute them. Line ends and tabs stay.
+/// Escapes the control characters in untrusted text, so that a terminal shows them instead of
+/// acting on them. Tabs and newlines are kept, and `\r\n` becomes `\n`.
 pub fn visible(text: &str) -> String {
     let mut escaped = String::with_capacity(text.len());
     let mut chars = text.chars().peekable();
@@ -129,7 +135,7 @@ pub fn visible(text: &str) -> String {
             '\r' if chars.peek() == Some(&'\n') => {}
             '\r' => escaped.push_str("\\r"),
             '\x1b' => escaped.push_str("\\x1b"),
-            // Some of these turn the direction in which what follows is read.
+            // Bidirectional controls can reorder the text that follows them.
             '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => escaped.extend(c.escape_unicode()),
             other if other.is_control() => escaped.extend(other.escape_unicode()),
             other => escaped.push(other),
@@ -138,7 +144,7 @@ pub fn visible(text: &str) -> String {
     escaped
 }
 
-/// A number with its noun in the singular or plural: `1 test`, `2 tests`.
+/// Formats a number with a singular or plural noun, as in `1 test` and `2 tests`.
 pub fn count(number: usize, noun: &str) -> String {
     match number {
         1 => format!("1 {noun}"),
@@ -146,7 +152,7 @@ pub fn count(number: usize, noun: &str) -> String {
     }
 }
 
-/// Drops escape sequences: `ESC [ … letter`.
+/// Removes escape sequences of the form `ESC [ … letter`.
 pub fn without_colors(text: &str) -> String {
     let mut plain = String::with_capacity(text.len());
     let mut chars = text.chars();

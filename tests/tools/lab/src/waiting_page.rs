@@ -1,8 +1,9 @@
-//! Answers at the book's address until the book is built: with the build's progress and the text of the current chapter.
+//! A tiny HTTP server that stands in for the book until it's built. Its page shows the build's
+//! progress and the Markdown of the current chapter.
 //!
-//! The front door serves this page while it builds the runner, and then the window serves it while it builds the book. The page
-//! asks for the progress every second, and reloads if the learner has moved on to another stage. When the book's own server
-//! answers instead, the page opens the chapter there.
+//! `lab` serves it while it builds `lab-learn`, which then serves it while it builds the book. The
+//! page polls for progress every second, and reloads if the learner has moved to another stage.
+//! Once the book's real server responds, the page opens the chapter there.
 
 use crate::html::escape;
 use crate::position::{self, Position};
@@ -18,16 +19,16 @@ use std::time::Duration;
 /// The first port that the book tries.
 pub const PORT: u16 = 4173;
 
-/// The environment variable in which the front door tells the window the address that it has opened in a browser.
+/// The environment variable in which `lab` tells `lab-learn` which URL it has already opened in a
+/// browser.
 pub const OPENED: &str = "LAB_BOOK_OPENED";
 
-/// How many ports are tried after a taken one.
+/// How many more ports we try if the first one is in use.
 const MAX_EXTRA_PORTS: u16 = 50;
 
-/// The longest request that is read, in bytes.
 const MAX_REQUEST_BYTES: u64 = 64 << 10;
 
-/// The server. Dropping it frees the port.
+/// A handle to the running server. Dropping it stops the server and frees the port.
 pub struct WaitingPage {
     port: u16,
     shared: Arc<Shared>,
@@ -41,7 +42,8 @@ struct Shared {
 }
 
 impl WaitingPage {
-    /// Listens on the first free port from `first_port` on. `None` if there is none: the book's own server then says why.
+    /// Listens on the first free port, starting at `first_port` or [`PORT`]. Returns `None` if
+    /// there isn't one, and leaves it to the book's server to report that.
     pub fn start(root: &Path, first_port: Option<u16>) -> Option<WaitingPage> {
         let first_port = first_port.unwrap_or(PORT);
         let mut ports = first_port..=first_port.saturating_add(MAX_EXTRA_PORTS);
@@ -61,7 +63,7 @@ impl WaitingPage {
                 .take_while(|_| !server.is_stopped.load(Ordering::SeqCst));
             for stream in streams.flatten() {
                 let server = Arc::clone(&server);
-                // A browser opens connections on which it sends nothing, so each has its own thread.
+                // Browsers open idle connections, which would block a single thread.
                 let _ = thread::Builder::new().spawn(move || server.respond(&stream));
             }
         });
@@ -81,7 +83,7 @@ impl WaitingPage {
         format!("http://127.0.0.1:{}/", self.port)
     }
 
-    /// Sets the line that stands above the chapter.
+    /// Sets the status line above the chapter.
     pub fn set_progress(&self, text: &str) {
         *self
             .shared
@@ -94,7 +96,7 @@ impl WaitingPage {
 impl Drop for WaitingPage {
     fn drop(&mut self) {
         self.shared.is_stopped.store(true, Ordering::SeqCst);
-        // Only a connection ends the thread's `accept`.
+        // The thread is blocked in `accept`, so it takes a connection to wake it up.
         if TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).is_ok()
             && let Some(thread) = self.thread.take()
         {
@@ -142,7 +144,8 @@ impl Shared {
     }
 }
 
-/// Whether the line is a `Host` header that names this machine. Another site can point its own name at 127.0.0.1.
+/// Returns true if `line` is a `Host` header for this machine. We check that because another site
+/// could point its own name at 127.0.0.1.
 fn is_local_host(line: &str) -> bool {
     let line = line.to_ascii_lowercase();
     let host = line

@@ -1,11 +1,20 @@
-//! Breaks lines between words. A terminal would break them in the middle of a word or a command.
+//! Word wrapping for the terminal, which would otherwise break a line in the middle of a word or a
+//! command.
+//!
+//! A wrapped line is indented to clear its label or list marker:
+//!
+//! ```text
+//!   stage     one two
+//!             three
+//! ```
 
 use crate::style::without_colors;
 
-/// The deepest column at which a continued line begins.
+/// Text that ends further right than this doesn't count as a label.
 const MAX_LABEL_COLUMNS: usize = 16;
 
-/// Breaks each line of `text` that is wider than `width`. A word or a command that fits on no line stays whole.
+/// Wraps each line of `text` at `width` columns. A word or a command that's too long for any line
+/// is left intact.
 pub fn lines(text: &str, width: usize) -> String {
     let wrapped: Vec<String> = text
         .split('\n')
@@ -14,15 +23,16 @@ pub fn lines(text: &str, width: usize) -> String {
     wrapped.join("\n")
 }
 
-/// `text` with `margin` before each line.
+/// Prefixes each line of `text` with `margin`, and ends it with a newline.
 pub fn indented(margin: &str, text: &str) -> String {
     text.lines()
         .map(|line| format!("{margin}{line}\n"))
         .collect()
 }
 
-/// Breaks one line of somebody else's text into rows of at most `width` columns, each starting with `margin`. Unlike [`lines`], it
-/// also breaks a word that's too long. Continued rows are indented, and a tab becomes four spaces.
+/// Breaks one line of somebody else's text into rows of at most `width` columns, each starting with
+/// `margin`. Unlike [`lines`], it also breaks a word that's too long. Continued rows are indented,
+/// and a tab becomes four spaces.
 pub fn quoted(margin: &str, line: &str, width: usize) -> String {
     let line = line.replace('\t', "    ");
     let mut rows = String::new();
@@ -34,7 +44,7 @@ pub fn quoted(margin: &str, line: &str, width: usize) -> String {
             return format!("{rows}{margin}{indent}{rest}\n");
         };
 
-        // An early gap would waste most of the row.
+        // Breaking at an early space would waste most of the row.
         let gap = rest[..edge].rfind(' ').filter(|gap| *gap >= edge / 2);
         let (row, after) = rest.split_at(gap.map_or(edge, |gap| gap + 1));
         rows += &format!("{margin}{indent}{row}\n");
@@ -75,7 +85,8 @@ fn columns(text: &str) -> usize {
     without_colors(text).chars().count()
 }
 
-/// The length of the first word. A command is one word: up to its closing backtick, or else up to the end of the line.
+/// Returns the length of the first word in bytes. A cargo command counts as one word, which extends
+/// to its closing backtick, or to the end of the line if it isn't quoted.
 fn end_of_word(text: &str) -> usize {
     if text.starts_with("cargo lab ") {
         return text.len();
@@ -90,21 +101,24 @@ fn end_of_word(text: &str) -> usize {
         .map_or(text.len(), |offset| from + offset)
 }
 
-/// The column at which a line continues: behind its list marker or an operation's bar, or behind a label that two spaces follow.
+/// Returns the column at which the rest of `line` should continue.
 fn hanging_indent(line: &str) -> usize {
     let text = line.trim_start_matches(' ');
     let margin = line.len() - text.len();
     let (first, rest) = text.split_at(text.find(' ').unwrap_or(text.len()));
 
+    // After a list marker.
     let is_number = |word: &str| word.parse::<u8>().is_ok();
     if first == "-" || first.strip_suffix('.').is_some_and(is_number) {
         return margin + first.len() + 1;
     }
 
+    // After the bar that draws an operation in a history, such as `[==]`.
     if first.starts_with('[') && first.chars().all(|c| "[=].".contains(c)) {
         return line.len() - rest.trim_start_matches(' ').len();
     }
 
+    // After a label, which ends at two spaces.
     text.find("  ")
         .filter(|_| !rest.is_empty())
         .map(|gap| line.len() - text[gap..].trim_start_matches(' ').len())

@@ -1,4 +1,5 @@
-//! The real program `lab`, in a workbook whose other programs only print their name and their arguments.
+//! Tests the real `lab` binary in a stub workbook, where the programs that it builds only print
+//! their name and arguments and exit with code 7.
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Write};
@@ -56,7 +57,7 @@ impl Workbook {
         command
     }
 
-    /// Runs a command with a cargo that cannot start.
+    /// Like [`Workbook::lab`], but any attempt to start cargo fails.
     fn without_cargo(&self, line: &str) -> (i32, String, String) {
         decode(
             self.command(line)
@@ -66,6 +67,7 @@ impl Workbook {
         )
     }
 
+    /// Runs `lab` with the arguments in `line`, and returns its exit code, stdout and stderr.
     fn lab(&self, line: &str) -> (i32, String, String) {
         decode(self.command(line).output().unwrap())
     }
@@ -131,7 +133,7 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
     );
     assert_eq!(workbook.lab("check").1, "lab-check got check\n");
 
-    // An older file in the place of the source, which cargo alone would not notice.
+    // Replace the source with an older file, which cargo alone wouldn't notice.
     let main = "tests/tools/learn/src/main.rs";
     workbook.write(main, &STUB_MAIN.replace("got", "has"));
     let file = File::options()
@@ -142,7 +144,7 @@ fn a_program_is_built_when_it_is_first_needed_and_when_its_source_changes() {
         .unwrap();
     assert_eq!(workbook.lab("list").1, "lab-learn has list\n");
 
-    // `check` uses the code of `learn`, but not the other way round.
+    // `check` depends on `learn`, but not the other way around.
     assert_eq!(workbook.without_cargo("check").0, 3);
     workbook.write("tests/tools/check/src/main.rs", "fn main() {}");
     assert_eq!(workbook.without_cargo("list").0, 7);
@@ -186,7 +188,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
         "[[stage]]\nslug = \"sum\"\n[[stage]]\nslug = \"largest\"\n",
     );
 
-    // The build does not end before this test lets it.
+    // The build script waits for this lock, so the build can't finish until we release it.
     workbook.write("gate", "");
     let gate = File::open(workbook.0.join("gate")).unwrap();
     gate.lock().unwrap();
@@ -240,6 +242,7 @@ fn during_the_build_the_screen_names_the_chapter_and_the_books_address_shows_it(
     );
     assert!(progress().contains("\r\n\r\n/toy/1-sum.html\n"));
 
+    // The short course doesn't show the chapter.
     workbook.write(".lab/results.json", r#"{"version": 1, "short": true}"#);
     let page = get("/", address);
     assert!(page.contains("press i") && page.contains("<pre></pre>"));

@@ -1,4 +1,5 @@
-//! Where `lab new-system` puts its crate, and when it refuses. The jobs `update` and `raft-library` compile such crates.
+//! Tests how `lab new-system` fits its crate into a surrounding workspace, and when it refuses to
+//! create one. These tests don't compile the crate, but the jobs `update` and `raft-library` do.
 
 use std::path::{Path, PathBuf};
 use std::process::{self, Command};
@@ -8,6 +9,7 @@ use std::{env, fs};
 struct Workspace(PathBuf);
 
 impl Workspace {
+    /// Creates the workspace, with `lists` as the contents of its `[workspace]` table.
     fn new(name: &str, lists: &str) -> Workspace {
         let workspace = Workspace(env::temp_dir().join(format!("lab-{name}-{}", process::id())));
         workspace.write("Cargo.toml", &format!("[workspace]\n{lists}\n"));
@@ -35,7 +37,7 @@ impl Drop for Workspace {
     }
 }
 
-/// Checks the exit code, and returns all output.
+/// Runs `command`, checks its exit code, and returns its stdout followed by its stderr.
 #[track_caller]
 fn assert_exits(code: i32, command: &mut Command) -> String {
     let output = command.output().unwrap();
@@ -75,7 +77,8 @@ fn the_crate_joins_only_a_workspace_that_claims_it() {
 
 #[test]
 fn a_crate_that_cannot_join_leaves_nothing_behind_and_the_advice_works() {
-    // The first has the name of another member. The second makes a folder without a manifest match the glob.
+    // The first crate's name clashes with `app`. The second creates `crates/new`, which matches the
+    // glob but has no manifest.
     for (dir, excluded) in [
         ("crates/app_", "crates/app_"),
         ("crates/new/lease", "crates/new"),

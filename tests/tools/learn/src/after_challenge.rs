@@ -1,9 +1,9 @@
-//! What a learner can do with a design that passes.
+//! Suggests what to try once a learner's solution to a challenge passes its tests.
 
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
 
-/// Lines for the screen. `None` unless the stage is a challenge.
+/// Returns the suggestions as lines for the terminal, or `None` if `stage` isn't a challenge.
 pub fn next_steps(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<String> {
     if lab.name != crate::cluster::CHALLENGES {
         return None;

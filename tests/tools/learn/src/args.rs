@@ -1,4 +1,8 @@
-//! What each command for learners reads from its command line. The help of the options is in `lab::commands`.
+//! The arguments of each command for learners.
+//!
+//! Most commands have a type here, whose `parse` function is passed to [`CommandLine::read`]. That
+//! warns about any option that `parse` didn't read, so only read an option where it has an effect.
+//! The options are documented in [`lab::commands`].
 
 mod exact;
 mod real;
@@ -12,12 +16,13 @@ use lab_core::report::grade::Format;
 use lab_core::run::testing::{Filter, Settings};
 use std::path::PathBuf;
 
-/// A command without words and options.
+/// Parses a command that doesn't take any arguments.
 pub fn nothing(line: &CommandLine) -> Result<(), Error> {
     line.at_most(0)
 }
 
-/// The first word, or an error with an example of the command.
+/// Returns the first argument. If it's missing, the error shows the command with these `example`
+/// arguments.
 fn require_lab(line: &CommandLine, example: &str) -> Result<String, Error> {
     let name = line.command.name;
     let title = line.command.title();
@@ -33,7 +38,7 @@ fn require_lab(line: &CommandLine, example: &str) -> Result<String, Error> {
     })
 }
 
-/// Where the book is served, and whether a browser shows it.
+/// Which port to try first for a web page, and whether we may open it in a browser.
 #[derive(Clone, Copy)]
 pub struct BookOptions {
     pub port: Option<u16>,
@@ -49,11 +54,12 @@ impl BookOptions {
     }
 }
 
-/// Which runs of a random test are simulated.
+/// Selects which runs of a random test to simulate.
 #[derive(Default, PartialEq)]
 pub struct RunOptions {
     pub seeds: Option<u64>,
     pub seed: Option<u64>,
+    /// The only faults to inject, in the form that a failure prints them.
     pub keep: Option<String>,
     pub schedule: Option<PathBuf>,
 }
@@ -68,9 +74,9 @@ impl RunOptions {
         }
     }
 
-    /// The settings for one test, or for all.
+    /// Returns the settings for running `test`, or all tests if it's `None`.
     pub fn settings(&self, test: Option<String>) -> Settings {
-        // A test runs in another folder.
+        // Tests run in another directory.
         let absolute = |file: &PathBuf| std::path::absolute(file).unwrap_or_else(|_| file.clone());
         Settings {
             seeds: self.seeds,
@@ -146,7 +152,7 @@ impl Goto {
 }
 
 pub struct Hint {
-    /// A lab and its stage; `None` for the current stage.
+    /// The lab and the stage, or `None` for the current stage.
     pub stage: Option<(String, String)>,
     pub format: Format,
     pub yes: bool,
@@ -209,12 +215,14 @@ impl Short {
     }
 }
 
-/// What the terminal shows of a run.
+/// Selects which steps of a run the terminal shows.
 #[derive(Default)]
 pub struct StepFilter {
+    /// Don't collapse any steps.
     pub whole: bool,
+    /// Only show the steps that mention this text.
     pub only: Option<String>,
-    /// The number of a step.
+    /// Only show this step, and the nodes' fields after it.
     pub at: Option<usize>,
 }
 
@@ -226,14 +234,15 @@ pub struct Replay {
     pub steps: StepFilter,
     /// The number of the fault to leave out.
     pub without: Option<usize>,
-    /// The step after which the reader takes over, and the reader's choices.
+    /// The step after which the learner takes over the run.
     pub from: Option<usize>,
+    /// The events that the learner has chosen since then.
     pub choices: Vec<usize>,
-    /// The name of the test that the run becomes.
+    /// Save the run as a test with this name.
     pub save: Option<String>,
-    /// Only the page shows the run.
+    /// Don't print the run, because the replay page will show it.
     pub is_quiet: bool,
-    /// With `--open`.
+    /// Set if `--open` asks for the replay page.
     pub open: Option<BookOptions>,
 }
 
@@ -316,7 +325,7 @@ impl Explore {
     }
 }
 
-/// What `diff`, `solution` and `reset` work on.
+/// The arguments of `diff`, `solution` and `reset`, which select a part of a lab.
 pub struct Part {
     pub command: &'static str,
     pub lab: String,
@@ -342,7 +351,7 @@ impl Part {
 }
 
 pub enum Reset {
-    /// With the lab's name.
+    /// Restore only the generated files of the lab with this name.
     Manifest(String),
     Code(Part),
 }

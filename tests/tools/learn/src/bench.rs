@@ -1,4 +1,5 @@
-//! `cargo lab bench`: hands over to the lab's criterion benchmark, with the learner's code beside the reference.
+//! `cargo lab bench` runs a lab's criterion benchmark, which compares the learner's code with the
+//! reference solution.
 
 use crate::args;
 use crate::real::has_feature;
@@ -51,7 +52,8 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     }
 }
 
-/// The manifest of the benchmarks. It is empty in a workbook that was released without one, because none of its labs has a benchmark.
+/// Reads the benchmarks' manifest. Returns an empty one if the workbook was released without it,
+/// because none of its labs has a benchmark.
 fn read_manifest(workbook: &Workbook) -> Result<String, Error> {
     let path = workbook.root.join(MANIFEST);
     if path.exists() || checksums::listed(&workbook.root)?.contains_key(MANIFEST) {
@@ -61,7 +63,8 @@ fn read_manifest(workbook: &Workbook) -> Result<String, Error> {
     }
 }
 
-/// The features that add this lab's implementations. A handout can lack the reference.
+/// Returns the cargo features that add `lab`'s implementations to the benchmark, or none if it
+/// doesn't have one. A handout may only have the learner's.
 fn features(manifest: &str, lab: &str) -> Vec<String> {
     ["yours", "reference"]
         .into_iter()

@@ -1,4 +1,8 @@
-//! The book's program: built in the background, started when it is built, stopped with the runner. Nothing waits for it.
+//! Builds and runs the book's server in the background, so that the learner never waits for it.
+//!
+//! A thread downloads the labs' crates, compiles `lab-book`, and starts it. Until the book is
+//! rendered, a [`WaitingPage`] holds its port. The address is then written to a file in `.lab`, so
+//! that commands such as `replay --open` can use the same server.
 
 use crate::args::BookOptions;
 use lab::error::Error;
@@ -17,18 +21,18 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
-/// How far the book is.
+/// The progress that a [`Server`] reports.
 #[derive(Clone, Debug)]
 pub enum State {
     /// Cargo has found crates to compile, so the book will take a while.
     Compiling,
     /// The book is served at this address, which ends in `/`.
     Serving(String),
-    /// The build or the server has failed for this reason.
+    /// The build or the server failed for this reason.
     Failed(String),
 }
 
-/// The running server. It ends with this process, or by [`Server::stop`].
+/// A handle to the server, which runs until [`Server::stop`] is called or this process exits.
 pub struct Server {
     shared: Arc<Shared>,
     dir: OutputDir,
@@ -36,9 +40,9 @@ pub struct Server {
     pub address: Option<String>,
 }
 
-/// What [`Server::stop`] must end.
+/// The state that the background thread shares with [`Server::stop`].
 struct Shared {
-    /// First cargo, then the book's program.
+    /// The current child process: first cargo, then `lab-book`.
     child: Mutex<Option<Child>>,
     is_stopped: AtomicBool,
     /// Holds the port until the book is rendered.
@@ -58,7 +62,8 @@ impl Shared {
 }
 
 impl Server {
-    /// Builds and serves the book. Another thread calls `on_state` with each new state.
+    /// Starts to build and serve the book. A background thread calls `on_state` with each new
+    /// state.
     pub fn start(
         workbook: &Workbook,
         port: Option<u16>,
@@ -78,7 +83,8 @@ impl Server {
 
         let shared = Arc::clone(&server.shared);
         let paths = Paths::new(workbook, &server.dir);
-        // The thread lives as long as the server: the server ends with its parent, and that is this thread.
+        // This thread counts as the server's parent, and the server dies with its parent, so the
+        // thread has to keep running.
         thread::spawn(move || {
             let reason = match prepare(&paths, &shared, &on_state) {
                 Ok(program) => serve(&paths, &program, port, &shared, &on_state),
@@ -109,17 +115,19 @@ impl Server {
     }
 }
 
-/// The folder into which one window renders its book. Each window has its own, because a build first empties the folder.
+/// The directory that the book is rendered into. Each running `cargo lab` needs its own, because
+/// rendering starts by emptying it.
 struct OutputDir {
     parent: PathBuf,
     name: String,
-    /// Whether it is removed with the server: a hunt's folder, or one that is named after the process for lack of locks.
+    /// Whether to delete it when the server stops. We do that in a hunt, and if it's named after
+    /// this process because we couldn't lock it.
     is_temporary: bool,
     _lock: Option<File>,
 }
 
 impl OutputDir {
-    /// Takes `.lab/book`, or `.lab/book-2` and so on if other windows use the earlier ones.
+    /// Claims the first of `.lab/book`, `.lab/book-2` and so on that no other process is using.
     fn claim(workbook: &Workbook) -> OutputDir {
         let parent = &workbook.own_folder();
         let _ = fs::create_dir_all(parent);
@@ -144,18 +152,20 @@ impl OutputDir {
         dir(format!("book-of-{}", std::process::id()), None)
     }
 
-    /// The folder, or what belongs to it: `book.log`.
+    /// Returns the path of a sibling such as `book.log`, or of the directory if `extension` is
+    /// empty.
     fn file(&self, extension: &str) -> PathBuf {
         self.parent.join(&self.name).with_extension(extension)
     }
 }
 
-/// The path of the lock file that a window holds while it uses the book's folder.
+/// Returns the lock file for an [`OutputDir`], given its path or that of a sibling.
 fn lock_path(book: &Path) -> PathBuf {
     let name = book.file_stem().unwrap_or_default().display();
     book.with_file_name(format!(".{name}.lock"))
 }
 
+/// The paths that the background thread needs.
 struct Paths {
     root: PathBuf,
     log: PathBuf,
@@ -164,7 +174,7 @@ struct Paths {
     out: PathBuf,
     /// Where other commands find the address.
     address: PathBuf,
-    /// The name and the code of the hunt that the replay page shows.
+    /// In a hunt, its name and the directory of its code, for the replay page.
     hunt: Option<(String, PathBuf)>,
 }
 
@@ -174,7 +184,7 @@ impl Paths {
         Paths {
             root: workbook.root.clone(),
             log: dir.file("log"),
-            // The chapters show the learner's own results, also in a hunt.
+            // The chapters show the results of the learner's labs, even during a hunt.
             results: workbook.root.join(".lab/results.json"),
             trace: workbook.own_folder().join("traces/last.json"),
             out: dir.file(""),
@@ -184,7 +194,7 @@ impl Paths {
     }
 }
 
-/// Builds the book's program, and makes every lab's tests work offline by the time that's done.
+/// Downloads the labs' crates, so that their tests work offline, and builds `lab-book`.
 fn prepare(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<PathBuf, String> {
     let has_crates = download_for_labs(paths, shared)?;
     let program = build(paths, shared, on_state)?;
@@ -214,7 +224,7 @@ fn download_for_labs(paths: &Paths, shared: &Shared) -> Result<bool, String> {
     Ok(has_crates)
 }
 
-/// Returns the program, or why there is none.
+/// Builds `lab-book`, and returns its path.
 fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<PathBuf, String> {
     let mut cargo = cargo::build_book(&paths.root);
     lab::cargo::with_progress(&mut cargo);
@@ -252,7 +262,7 @@ fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<Pa
     fs::write(&paths.log, &log)
         .map_err(|error| Error::file("write", &paths.log)(error).to_string())?;
 
-    // Only cargo knows where it puts things: a learner may have told it another place.
+    // Get the path from cargo, because the learner's settings can change it.
     if succeeded && let Some(program) = programs.unwrap_or_default().remove("lab-book") {
         return Ok(program);
     }
@@ -263,7 +273,8 @@ fn build(paths: &Paths, shared: &Shared, on_state: &impl Fn(State)) -> Result<Pa
     Err(reason)
 }
 
-/// Keeps the child where `stop` finds it, and waits for its end.
+/// Waits for `child`, and returns whether it succeeded. In the meantime it's kept in `slot`, where
+/// [`Server::stop`] can take it and kill it.
 fn wait_for(slot: &Mutex<Option<Child>>, child: Child) -> bool {
     if let Ok(mut current) = slot.lock() {
         *current = Some(child);
@@ -299,7 +310,7 @@ fn spawn_server(paths: &Paths, program: &Path, port: Option<u16>) -> Result<Chil
         .arg("--trace")
         .arg(&paths.trace)
         .current_dir(&paths.root)
-        // Its end tells the server that the runner is gone. Only Linux has a signal for that.
+        // The server exits when this pipe closes. Only Linux can signal a parent's death.
         .stdin(Stdio::piped())
         .env("LAB_ENDS_WITH_INPUT", "1")
         // The program prints "rendered" when the waiting page must free the port.
@@ -312,7 +323,7 @@ fn spawn_server(paths: &Paths, program: &Path, port: Option<u16>) -> Result<Chil
             .env("LAB_CODE", code);
     }
     if let Ok(current_exe) = std::env::current_exe() {
-        // For the hint button: this runner, and not a cargo that would build it anew.
+        // The hint button runs this program directly, because cargo might rebuild it.
         command.env("LAB_RUNNER", current_exe);
     }
 
@@ -347,7 +358,7 @@ fn serve(
             shared.free_port();
         } else if let Some(start) = line.find("http://") {
             let address = format!("{}/", line[start..].trim().trim_end_matches('/'));
-            // Without it a replay is shown in a book of its own.
+            // If this fails, `replay --open` starts a server of its own.
             let _ = durable::replace(&paths.address, address.as_bytes());
             on_state(State::Serving(address));
         }
@@ -355,6 +366,7 @@ fn serve(
     format!("stopped: {}", log_summary(paths))
 }
 
+/// Returns the first error in the log, or else its last line.
 fn log_summary(Paths { root, log, .. }: &Paths) -> String {
     let text = match fs::read(log) {
         Ok(bytes) => String::from_utf8_lossy(&bytes).into_owned(),
@@ -371,12 +383,13 @@ fn log_summary(Paths { root, log, .. }: &Paths) -> String {
     }
 }
 
-/// `replay --open`: the player's page in the book of a running `cargo lab`, or in one that is started for it.
+/// Opens the replay page, for `replay --open`.
 pub fn open_replay(workbook: &Workbook, options: BookOptions) -> Result<(), Error> {
     open_page(workbook, options, "player", "replay.html")
 }
 
-/// Opens a page that only the book's server has. Starts a server if none is running.
+/// Opens `page` of the book, and prints its address after `label`. If no server is running, this
+/// starts one and blocks until Ctrl-C.
 pub fn open_page(
     workbook: &Workbook,
     options: BookOptions,
@@ -421,7 +434,7 @@ fn open_and_print(label: &str, address: &str, options: BookOptions) {
     style::put(&format!("  {label:<9} {address}{status}\n"));
 }
 
-/// The address of a book that another `cargo lab` serves.
+/// Returns the address at which another `cargo lab` is serving this workbook's book.
 fn find_running_server(workbook: &Workbook) -> Option<String> {
     fs::read_dir(workbook.own_folder())
         .ok()?

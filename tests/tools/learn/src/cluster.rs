@@ -1,4 +1,7 @@
-//! `cargo lab real challenges` and `cargo lab real shards`: compiles the program in `tests/exercises/cluster`, and hands over to it.
+//! `cargo lab real challenges` and `cargo lab real shards` run a design as real processes.
+//!
+//! This module compiles `tests/exercises/cluster` against the learner's code or ours, and hands
+//! over to it with the options as JSON.
 
 use crate::{args, real, shop};
 use lab::error::Error;
@@ -15,14 +18,14 @@ use std::hash::{BuildHasher, RandomState};
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-/// The lab whose stages run in this way.
+/// The lab in which every stage can run as a cluster.
 pub const CHALLENGES: &str = "challenges";
-/// The lab whose last stage runs in this way.
+/// The lab whose last stage can run as a cluster.
 pub const SHARDS: &str = "shards";
-/// The bank needs no later stage of the Raft lab.
+/// How many stages of the Raft lab the sharded bank needs.
 const RAFT_STAGES: usize = 5;
 
-/// Whether `cargo lab real` runs this lab as a cluster.
+/// Returns true if `cargo lab real` runs this lab as a cluster.
 pub fn supports(lab: &str) -> bool {
     [CHALLENGES, SHARDS].contains(&lab)
 }
@@ -61,6 +64,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
     shop::hand_over(program)
 }
 
+/// Fails unless the learner's Raft is complete enough for `--own-raft`.
 fn require_raft(workbook: &Workbook) -> Result<(), Error> {
     let Ok(raft) = workbook.lab("raft") else {
         return Err(Error::Environment(
@@ -80,6 +84,7 @@ fn require_raft(workbook: &Workbook) -> Result<(), Error> {
     }
 }
 
+/// Compiles the cluster's program, and returns a command that starts it.
 fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command, Error> {
     let fail = |message: &str| Err(Error::Environment(message.into()));
     let (feature, library) = match (lab.name == SHARDS, args.solution) {
@@ -119,7 +124,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
     if args.own_raft {
         command.args(["--features", &format!("{library}/own-raft")]);
     }
-    // The learner waits for the compiler, and the nodes wait for the disk.
+    // Favor compile time. The nodes mostly wait for the disk, so they don't need optimizing.
     for setting in [
         "opt-level=0",
         "package.sim.opt-level=0",
@@ -144,7 +149,8 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
     }
 }
 
-/// What the simulator has counted in the learner's last test, or else for the reference, under a title that says which.
+/// Returns a title and the costs that the simulator measured in the learner's last test. Uses our
+/// solution's costs instead if there are none, or if `solution` is set.
 fn costs(
     workbook: &Workbook,
     lab: &Lab,

@@ -1,4 +1,7 @@
-//! Hints about common mistakes: below a compiler error, and below a stage that passes only by luck.
+//! Hints about common mistakes, which are shown below a compiler error or a stage's results.
+//!
+//! We search the compiler's output for familiar errors, and the learner's code for things that make
+//! a run nondeterministic. For example, code that iterates over a `HashMap` may only pass by luck.
 
 use lab::rust_text::code_only;
 use lab::skeleton;
@@ -10,7 +13,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use std::path::Path;
 
-/// A word in the learner's code, and what to use instead.
+/// Words to look for in a node's code, each with advice.
 const SUSPECT_WORDS: [(&str, &str); 4] = [
     (
         "HashMap",
@@ -30,7 +33,8 @@ const SUSPECT_WORDS: [(&str, &str); 4] = [
     ),
 ];
 
-/// The same for async code. A line must have the word, and the path before it if one is given.
+/// The `(crate, word, advice)` to look for in async code. If the crate isn't empty, the word only
+/// counts if that's the last crate named before it on its line.
 const SUSPECT_ASYNC_WORDS: [(&str, &str, &str); 7] = [
     ("", SUSPECT_WORDS[0].0, SUSPECT_WORDS[0].1),
     ("", SUSPECT_WORDS[1].0, SUSPECT_WORDS[1].1),
@@ -61,7 +65,7 @@ const SUSPECT_ASYNC_WORDS: [(&str, &str, &str); 7] = [
     ),
 ];
 
-/// The hints for a run of these stages, as lines for the screen.
+/// Returns the hints for a run of `stages`, as lines for the terminal.
 pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -> String {
     let clocks = real_clocks::places(workbook, lab, stages);
     let mut hints: Vec<String> = real_clocks::advice(&clocks).into_iter().collect();
@@ -80,7 +84,8 @@ pub fn lines(workbook: &Workbook, lab: &Lab, stages: &[&Stage], built: &Built) -
     text
 }
 
-/// The line about crates that grading will not have. A manifest that cannot be read gets the line too.
+/// Returns a warning if the learner added crates that won't be available for grading, or if we
+/// can't read their manifest. Otherwise returns an empty string.
 pub fn added_crates(workbook: &Workbook, lab: &Lab) -> String {
     let warning = match crates::warning(workbook, lab) {
         Ok(None) => return String::new(),
@@ -90,7 +95,8 @@ pub fn added_crates(workbook: &Workbook, lab: &Lab) -> String {
     format!("  {} {warning}\n", paint(Color::Yellow, "warning:"))
 }
 
-/// Hints for the learner's sources. A word gives no hint if the reference uses it in the same file.
+/// Returns the hints for the learner's sources. In a node's code, we don't flag a word that the
+/// reference uses in the same file.
 fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
     let dir = workbook.lab_folder(lab);
     let yours = learner_sources::texts(&dir);
@@ -107,7 +113,7 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
 
     let lab = workbook.hunt.as_ref().map_or(lab, |hunt| &hunt.lab);
     let Ok(reference) = skeleton::read_sources(&workbook.solution_folder(lab)) else {
-        // Without the reference, a legitimate use of a word cannot be told from a mistake.
+        // Without the reference, we can't tell a legitimate use from a mistake.
         return Vec::new();
     };
     let mut hints = Vec::new();
@@ -127,7 +133,7 @@ fn in_sources(workbook: &Workbook, lab: &str) -> Vec<String> {
     hints
 }
 
-/// What breaks the replay of async code, each with the index of its line.
+/// Returns a line index and a hint for everything in `code` that keeps a run from being replayed.
 fn in_async_code(code: &str) -> Vec<(usize, String)> {
     let is_biased = |rest: &str| {
         rest.trim_start_matches([' ', '\t', '\r', '\n', '{', '('])
@@ -152,7 +158,7 @@ fn in_async_code(code: &str) -> Vec<(usize, String)> {
     hints
 }
 
-/// Hints for what the compiler said.
+/// Returns the hints for the errors in the compiler's `output`.
 fn in_errors(output: &str) -> Vec<String> {
     let mut hints = Vec::new();
     let borrows = ["error[E0502]", "error[E0499]", "error[E0503]"];
@@ -183,7 +189,7 @@ fn in_errors(output: &str) -> Vec<String> {
     hints
 }
 
-/// `word` not as a part of a longer one.
+/// Returns true if `line` contains `word` other than as part of a longer identifier.
 fn has_word(line: &str, word: &str) -> bool {
     line.match_indices(word).any(|(start, _)| {
         let is_word_char = |character: char| character.is_alphanumeric() || character == '_';

@@ -1,5 +1,9 @@
-//! `cargo lab diff` and `cargo lab solution` show the reference of the stages that are done. For other stages, the learner must
-//! confirm.
+//! `cargo lab solution` shows our solution, and `cargo lab diff` compares the learner's code with
+//! it.
+//!
+//! Both avoid spoilers: unless the learner confirms, they only show the stages that are done. The
+//! other stages' tasks are replaced with `todo!`, and a file that can't be split up that way is
+//! withheld.
 
 use crate::args;
 use crate::part::functions::{self, Function};
@@ -68,7 +72,7 @@ pub fn hunt(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     Ok(())
 }
 
-/// The hunks of each file that differs.
+/// Returns the path and the diff hunks of each file that differs.
 fn differences<'s>(yours: &'s Sources, ours: &'s Sources) -> Vec<(&'s Path, String)> {
     let mut files = Vec::new();
     let paths: BTreeSet<_> = yours.keys().chain(ours.keys()).collect();
@@ -115,17 +119,20 @@ pub fn solution(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     Ok(())
 }
 
-/// What of a lab may be shown.
+/// The portion of our solution that the learner may see.
 struct View<'w> {
     args: &'w args::Part,
     part: Part<'w>,
+    /// The stages of `part` that we reveal.
     shown: Vec<&'w Stage>,
     reference: Reference<'w>,
+    /// All files of our solution, before [`View::redact`].
     ours: Sources,
 }
 
 impl<'w> View<'w> {
-    /// The stages of the named part that are done. If none is done, the learner is asked first; `None` if the answer is no.
+    /// Selects the requested stages that are done, or all of them with `--yes`. If none is done,
+    /// this asks the learner, and returns `None` if they decline.
     fn request(workbook: &'w Workbook, args: &'w args::Part) -> Result<Option<View<'w>>, Error> {
         reference::require(workbook, &args.lab)?;
         let Some(part) = Part::select(workbook, args)? else {
@@ -174,18 +181,20 @@ impl<'w> View<'w> {
         format!("{} {}", self.args.command, self.part.stage_args())
     }
 
+    /// Returns our functions for the requested tasks in the shown stages.
     fn functions(&self) -> Vec<Function> {
         let mut tasks = self.part.tasks();
         tasks.retain(|task| self.shown.iter().any(|stage| stage.tasks.contains(task)));
         functions::of_tasks(&self.ours, &tasks)
     }
 
-    /// Whether single functions are shown. On the short course, a whole file would be mostly lent code.
+    /// Returns true if we show functions instead of files. On the short course, a whole file would
+    /// mostly be code that we filled in.
     fn shows_only_functions(&self) -> bool {
         self.part.task.is_some() || !self.part.lab.lent.is_empty()
     }
 
-    /// Whether one task is shown, whose solution has more than its functions.
+    /// Returns true if we show a single task whose solution needs more than its functions.
     fn is_excerpt(&self) -> bool {
         self.part
             .task
@@ -217,19 +226,19 @@ impl<'w> View<'w> {
         self.shown.iter().any(|shown| shown.number() == stage)
     }
 
-    /// Whether one of the shown stages lists the file.
+    /// Returns true if one of the shown stages lists this file.
     fn needs(&self, path: &Path) -> bool {
         let stages = self.part.lab.stages_of(path);
         stages.into_iter().any(|stage| self.shows(stage))
     }
 
-    /// Whether our file can only be shown whole, and would give away a stage that is not shown.
+    /// Returns true if our file can only be shown whole, which would give away a hidden stage.
     fn withholds(&self, path: &Path) -> bool {
         let is_forced = self.args.yes && self.needs(path);
         self.ours.contains_key(path) && self.reference.solves_more(&self.shown, path) && !is_forced
     }
 
-    /// The withheld files that the learner will miss.
+    /// Returns the withheld files that the shown stages need.
     fn withheld_files(&self) -> Vec<String> {
         if self.shows_only_functions() {
             return Vec::new();
@@ -241,15 +250,16 @@ impl<'w> View<'w> {
             .collect()
     }
 
-    /// The sources without the withheld files, and with the other stages' tasks still to do.
+    /// Removes the withheld files from `sources`, and replaces the hidden tasks with `todo!`.
     fn redact(&self, mut sources: Sources) -> Sources {
         sources.retain(|path, _| !self.withholds(path));
         for (path, text) in &mut sources {
             if self.reference.is_whole(path) {
                 continue;
             }
-            // Only a learner's file can have tasks that cannot be read.
+            // This can only fail for one of the learner's files.
             let tasks = skeleton::tasks(text).unwrap_or_default();
+            // Tasks can share a function, which stays if any of them is shown.
             let is_shown = |task: &Task| {
                 tasks
                     .iter()
@@ -294,7 +304,7 @@ impl<'w> View<'w> {
     }
 }
 
-/// A diff for the screen.
+/// Colors a diff's lines, and escapes any control characters.
 fn colorize(diff: &str) -> String {
     let lines = diff.lines().map(|line| {
         let escaped = style::visible(line);

@@ -1,4 +1,7 @@
-//! `cargo lab doctor`: what this machine has, and how to get what it lacks.
+//! `cargo lab doctor` checks this machine's setup, and says how to get whatever is missing.
+//!
+//! Each check prints its own result. The ones that grading depends on also return whether they
+//! passed.
 
 use crate::args;
 use lab::error::Error;
@@ -23,7 +26,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-/// True if nothing that grading needs is missing; real systems are optional.
+/// Runs all checks. Returns true if grading has all it needs, which doesn't include real systems.
 pub fn command(workbook: &Workbook, args: &args::Doctor) -> Result<bool, Error> {
     let mut passed = check_toolchain(workbook);
     passed &= check_linker(workbook);
@@ -67,6 +70,7 @@ fn report_note(what: &str, text: &str) {
     ));
 }
 
+/// Reports a failed check. Always returns false, for the check to return.
 fn report_missing(what: &str, text: &str) -> bool {
     style::put(&format!(
         "  {}  {what:<13} {text}\n",
@@ -75,7 +79,7 @@ fn report_missing(what: &str, text: &str) -> bool {
     false
 }
 
-/// The first line that a program prints about its version.
+/// Runs `program` with `flag`, and returns its first nonblank line of output if it succeeds.
 fn version_of(program: &Path, flag: &str) -> Option<String> {
     let limits = Limits {
         wall: Duration::from_secs(10),
@@ -121,6 +125,7 @@ fn check_toolchain(workbook: &Workbook) -> bool {
         && let Some(wanted) = pin.version()
         && !installed.is_some_and(|installed| installed.starts_with(&wanted))
     {
+        // Rustup passes its choice on in this variable.
         let advice = advice_on_toolchain(std::env::var_os("RUSTUP_TOOLCHAIN").is_some());
         let mut text = format!("{found}, but {} asks for {wanted}: {advice}", pin.file);
         if !lab::root::is_handed_out(&workbook.root) {
@@ -132,8 +137,8 @@ fn check_toolchain(workbook: &Workbook) -> bool {
     true
 }
 
-/// Advice for a wrong toolchain. Rustup follows `rust-toolchain.toml` unless an override exists, and passes its choice on in the
-/// environment.
+/// Returns advice for when the toolchain isn't the pinned one. Rustup obeys `rust-toolchain.toml`
+/// unless something overrides it.
 fn advice_on_toolchain(by_rustup: bool) -> &'static str {
     if !by_rustup {
         "this cargo doesn't come from rustup. Put ~/.cargo/bin first in PATH, or install Rust from \
@@ -147,7 +152,8 @@ fn advice_on_toolchain(by_rustup: bool) -> &'static str {
     }
 }
 
-/// Tries the linker, because it may not be `cc`: a cargo config or conda can choose another.
+/// Links a program instead of looking for `cc`, because a cargo config or conda can choose another
+/// linker.
 fn check_linker(workbook: &Workbook) -> bool {
     let limits = LimitsTable::default().of_compiler();
     match linker::fault(&build_folder::of(&workbook.root), &limits) {
@@ -205,7 +211,7 @@ fn check_temp_dir() -> bool {
     }
 }
 
-/// What a build of everything takes, roughly.
+/// Roughly how much space it takes to build everything.
 const MIN_FREE_MIB: u64 = 3_000;
 
 fn check_disk(workbook: &Workbook) -> bool {
@@ -254,7 +260,7 @@ fn check_browser() {
     }
 }
 
-/// Each program that one of the labs needs, once, with the names of these labs.
+/// Returns each program that `labs` need, with a comma-separated list of the labs that need it.
 fn needed_programs<'l>(labs: impl IntoIterator<Item = &'l Lab>) -> Vec<(&'l Program, String)> {
     let mut programs: Vec<(&Program, String)> = Vec::new();
     for lab in labs {
@@ -275,7 +281,7 @@ fn needed_programs<'l>(labs: impl IntoIterator<Item = &'l Lab>) -> Vec<(&'l Prog
     programs
 }
 
-/// Says which of this lab's real systems are not here, and how to get them.
+/// Says which of this lab's real systems aren't installed, and how to get them.
 pub fn report_missing_systems(lab: &Lab) {
     for (program, labs) in needed_programs([lab]) {
         if find_installed(&program.name).is_none() {
@@ -284,7 +290,8 @@ pub fn report_missing_systems(lab: &Lab) {
     }
 }
 
-/// The program of a real system. Debian keeps PostgreSQL's server in a folder for each version, and the exercise finds it there.
+/// Finds a real system's executable. Debian doesn't put PostgreSQL's server on the `PATH`, but in a
+/// directory for each version, where the exercise looks too.
 fn find_installed(program: &str) -> Option<PathBuf> {
     let in_postgres_dirs = || {
         fs::read_dir("/usr/lib/postgresql")

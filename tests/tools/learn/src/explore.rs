@@ -1,9 +1,11 @@
-//! `cargo lab explore LAB`: an interactive run of the learner's node. In a page of the book, the learner chooses each event.
+//! `cargo lab explore LAB` lets the learner run their node in the browser, choosing each event.
 //!
-//! For every click, the book's server runs `cargo lab explore LAB --format json`: a question on standard input, an answer on
-//! standard output. Only the built program is kept between two clicks, so the next answer comes from the newest code. The
-//! documentation of `sim::interactive` follows one click through the files. The exhaustive search of the graded tests is
-//! another thing: `sim::explore`.
+//! For every click, the book's server runs `cargo lab explore LAB --format json`, with the request
+//! on standard input and the response on standard output. Nothing but the compiled program survives
+//! between clicks, so each response comes from the newest code. The docs of `sim::interactive`
+//! follow a click through the files.
+//!
+//! This is separate from `sim::explore`, the exhaustive search that graded tests use.
 
 mod ask;
 mod program;
@@ -22,7 +24,7 @@ use lab_core::workbook::{results, standing};
 
 pub use saved::{replay, test_saved_paths};
 
-/// The test target of a lab that has scenes.
+/// The cargo test target with a lab's *scenes*, the setups that a learner can explore.
 const TARGET: &str = "explore";
 
 pub fn command(workbook: &Workbook, args: &args::Explore) -> Result<u8, Error> {
@@ -72,7 +74,8 @@ fn has_scenes(workbook: &Workbook, lab: &Lab) -> bool {
     file.is_file()
 }
 
-/// Builds the program first, so that compiler errors appear in the terminal, and then opens the page.
+/// Builds the program first, so that compiler errors appear in the terminal, and then opens the
+/// page.
 fn open(
     workbook: &Workbook,
     lab: &Lab,

@@ -1,4 +1,7 @@
-//! `cargo lab hint`: the next hint of a stage, and what it costs; all of them, free, once the stage is done.
+//! `cargo lab hint` shows a stage's next hint.
+//!
+//! In a course, hints after the first can cost points, so we ask before showing one. Once a stage
+//! is done, all of its hints are free.
 
 use crate::{args, take};
 use lab::error::Error;
@@ -15,33 +18,33 @@ use lab_core::workbook::standing;
 use lab_core::workbook::verdict::percent_after_hints;
 use serde::Serialize;
 
-/// A hint that was given.
+/// The result of asking for a hint. It's also the output of `--format json`.
 #[derive(Serialize)]
 pub struct ShownHint {
     lab: String,
     stage: u32,
-    /// 1 to 3: the last of `hints`.
+    /// The number of the last of `hints`, from 1 to 3.
     level: u8,
-    /// All of `hints`, a blank line between two.
+    /// The `hints`, separated by blank lines.
     text: String,
-    /// One, or all three once the stage is done.
+    /// One hint, or all of them once the stage is done.
     hints: Vec<String>,
     hints_used: u8,
-    /// What is left of the stage's points.
+    /// The percentage of the stage's points that the learner can still earn.
     percent_left: u64,
-    /// Whether there is another one, and what would be left then.
+    /// What `percent_left` would be after the next hint, if there is one.
     next_percent_left: Option<u64>,
-    /// What is left to do after the third hint.
+    /// After the third hint, how to see our solution.
     #[serde(skip)]
     solution_offer: String,
 }
 
-/// The hint that would come next, or the last one that the course gives; of a stage that is done, [`give`] shows all.
+/// Returns the number of the next hint, or of the last one that the course allows.
 pub fn next_level(progress: &Progress, lab: &Lab, stage: &Stage) -> u8 {
     (progress.stage(&lab.name, stage.number()).hints_used + 1).min(rules().most)
 }
 
-/// What `level` costs beyond what was paid, in words; none if it is free.
+/// Describes what hint `level` would cost, or returns `None` if it costs nothing more.
 pub fn cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<String> {
     let used = progress.stage(&lab.name, stage.number()).hints_used;
     let has_nothing_to_lose = stage.has_lent_tasks || progress.is_done(&lab.name, stage);
@@ -57,7 +60,8 @@ pub fn cost(progress: &Progress, lab: &Lab, stage: &Stage, level: u8) -> Option<
     })
 }
 
-/// Gives the hint and counts it. For a stage that is done, it gives all hints and counts none.
+/// Returns hint `level`, and records that the learner used it. If the stage is done, it returns all
+/// hints and doesn't record any.
 pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<ShownHint, Error> {
     let mut done = false;
     let loaded = Progress::update(workbook, |progress| {
@@ -69,7 +73,7 @@ pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<
     if let Some(warning) = loaded.warning {
         notes::say(&warning);
     }
-    // The page that asks next must know what the next one costs.
+    // The book's page needs to know what the next hint costs.
     results::publish(workbook, lab, None, &[], &loaded.progress)?;
 
     let used = loaded.progress.stage(&lab.name, stage.number()).hints_used;
@@ -102,7 +106,7 @@ pub fn give(workbook: &Workbook, lab: &Lab, stage: &Stage, level: u8) -> Result<
 }
 
 impl ShownHint {
-    /// The hints as text for the terminal, with the cost of the next one.
+    /// Formats the hints for the terminal, with the cost of the next one.
     pub fn render(&self) -> String {
         let first = usize::from(self.level) + 1 - self.hints.len();
         let mut rendered = String::new();

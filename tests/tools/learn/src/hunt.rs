@@ -1,4 +1,7 @@
-//! `cargo lab hunt`, and the other commands where they name a hunt in the place of a lab. [`lab_core::hunt`] has the design.
+//! Bug hunts: the `cargo lab hunt` command, and other commands that name a hunt instead of a lab.
+//!
+//! *Entering* a hunt gives us a [`Workbook`] whose only lab is the buggy copy of our solution, so
+//! `test`, `replay` and `watch` can treat it like any other lab. [`lab_core::hunt`] has the design.
 
 pub mod overview;
 pub mod texts;
@@ -21,7 +24,8 @@ use lab_core::workbook::{Workbook, standing};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{env, slice};
 
-/// The environment variable that tells the book's server, and so the commands of its replay page, which hunt its window shows.
+/// The environment variable that tells the book's server which hunt we're in. The commands that its
+/// replay page runs inherit it.
 pub const VARIABLE: &str = "LAB_HUNT";
 
 /// The commands that [`redirect`] runs.
@@ -29,7 +33,7 @@ const COMMANDS: [&str; 8] = [
     "", "watch", "test", "replay", "hint", "reset", "diff", "solution",
 ];
 
-/// `cargo lab hunt [LAB|HUNT]`
+/// Starts a hunt, or lists the hunts if the argument is a lab or is missing.
 pub fn command(workbook: &Workbook, args: &args::Hunt) -> Result<u8, Error> {
     let Some(word) = &args.word else {
         return overview::print(workbook, &workbook.labs).map(|()| GOOD);
@@ -67,7 +71,7 @@ fn find(workbook: &Workbook, name: &str) -> Result<Hunt, Error> {
         })
 }
 
-/// Asks in a terminal. Elsewhere, the error names the command that needs no answer.
+/// Asks `question`. Without a terminal, it fails and says to repeat `command` with `--yes`.
 fn confirm(question: &str, command: &str, hunt: &Hunt) -> Result<bool, Error> {
     part::confirm(question, &format!("{command} {}", hunt.name))
 }
@@ -82,7 +86,8 @@ fn hunt_of(entered: &Workbook) -> &Hunt {
     entered.hunt.as_ref().expect("a hunt was entered")
 }
 
-/// The hunt that a command for labs is about: the one that it names or, if it has no words, the one in whose folder it runs.
+/// Returns the hunt that `line` applies to, if any. That's the one it names or, if it has no
+/// arguments, the one given by the environment or the current directory.
 pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>, Error> {
     if !COMMANDS.contains(&line.command.name) {
         return Ok(None);
@@ -101,7 +106,6 @@ pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>
         .find(|hunt| hunt.name == word))
 }
 
-/// The name of the hunt's folder in which the current folder is.
 fn name_from_current_dir(workbook: &Workbook) -> Option<String> {
     let current_dir = env::current_dir().ok()?;
     let inside = current_dir
@@ -139,7 +143,7 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
                 "restored {}/src, including the bug\n",
                 hunt.code_folder()
             ));
-            // The hints begin again, too.
+            // Start the hints over, too.
             let entered = enter(workbook, hunt)?;
             standing::warn(Progress::update(&entered, |progress| {
                 progress.labs.clear()
@@ -172,7 +176,7 @@ pub fn redirect(workbook: &Workbook, hunt: Hunt, line: &CommandLine) -> Result<u
     Ok(GOOD)
 }
 
-/// The commands that build the hunt's code.
+/// Runs one of the commands that build the hunt's code.
 fn run_code(entered: &Workbook, line: &CommandLine) -> Result<u8, Error> {
     match line.command.name {
         "test" => test(entered, &line.read(args::Test::parse)?).map(code),
@@ -191,7 +195,7 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
             "a hunt doesn't use your own tests, so --mine doesn't apply".into(),
         ));
     }
-    // A part of the tests solves nothing.
+    // Only a normal run of all tests can solve the hunt.
     if args.words.len() > 1 || args.seconds.is_some() || args.run != args::RunOptions::default() {
         return test_command::test(entered, args);
     }
@@ -204,9 +208,10 @@ fn test(entered: &Workbook, args: &args::Test) -> Result<bool, Error> {
     Ok(is_solved)
 }
 
-/// Tests the stages of an entered hunt until one is not green. If all are green, the hunt is solved.
+/// Tests the stages of an entered hunt until one fails, and marks the hunt as solved if none does.
+/// Returns their results and the last build.
 ///
-/// The bug's stage comes first, so a save that does not fix the bug builds one stage, as in a lab.
+/// The bug's stage goes first, so a save that doesn't fix the bug only has to build one stage.
 pub fn judge(
     entered: &Workbook,
     print_results: bool,

@@ -1,7 +1,8 @@
-//! The run that is shown: its trace in `.lab/traces`, where the replay page looks, and its story in the terminal.
+//! Reads the traces that tests write, and shows them on the replay page or in the terminal.
 //!
-//! `last.json` is the run itself. `beside.json`, if it exists, is an earlier failure that the run is compared with: the same faults on
-//! older code, or the same code before a fault was switched off or the reader took over.
+//! The replay page reads two files in `.lab/traces`. `last.json` is the run to show. `beside.json`
+//! is an optional *baseline*, an earlier failure to compare it with: either the same faults on
+//! older code, or the same code before the learner turned off a fault or took over.
 
 mod authors;
 
@@ -23,7 +24,7 @@ fn trace_path(workbook: &Workbook, name: &str) -> Result<PathBuf, Error> {
     Ok(dir.join(name).with_extension("json"))
 }
 
-/// The plain trace of the test's last failure.
+/// Returns the trace of `test`'s last failure, which was recorded without details.
 pub fn failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Trace>, Error> {
     Ok(read_failure(workbook, lab, test)?.map(|file| file.trace))
 }
@@ -33,7 +34,7 @@ fn read_failure(workbook: &Workbook, lab: &str, test: &str) -> Result<Option<Tra
     read_from_test(workbook, &path)
 }
 
-/// Makes the plain trace that a failed test has left the shown run, and returns it.
+/// Publishes the trace of `test`'s last failure, and returns it.
 pub fn publish_failure(
     workbook: &Workbook,
     lab: &str,
@@ -44,12 +45,13 @@ pub fn publish_failure(
     Ok(trace)
 }
 
-/// Makes `trace` the shown run. The page loads both files when the second one changes.
+/// Hands the traces to the replay page. `None` deletes the corresponding file.
 pub fn publish(
     workbook: &Workbook,
     trace: Option<&TraceFile>,
     baseline: Option<&TraceFile>,
 ) -> Result<(), Error> {
+    // The order matters, because the page reloads both files when `last.json` changes.
     for (name, trace) in [("beside", baseline), ("last", trace)] {
         match trace {
             Some(trace) => {
@@ -61,7 +63,7 @@ pub fn publish(
     Ok(())
 }
 
-/// Calls a function that may write a trace to the given path, and returns that trace too.
+/// Calls `run` with a temporary path. Returns its result, and the trace if it wrote one there.
 pub fn record<T>(
     workbook: &Workbook,
     run: impl FnOnce(&Path) -> Result<T, Error>,
@@ -73,7 +75,8 @@ pub fn record<T>(
     Ok((result?, trace?))
 }
 
-/// The failure that was shown last of this test with this seed and these faults.
+/// Returns the published failure of `test` with this seed and these faults, if there is one. Runs
+/// that were changed with `--from` or `--without` don't count.
 pub fn previously_shown(
     workbook: &Workbook,
     lab: &str,
@@ -93,7 +96,7 @@ pub fn previously_shown(
     };
 
     for name in ["last", "beside"] {
-        // A damaged file is about to be replaced.
+        // Ignore a damaged file, which is about to be replaced anyway.
         if let Some(trace) = read(&trace_path(workbook, name)?)
             .ok()
             .flatten()
@@ -105,17 +108,18 @@ pub fn previously_shown(
     Ok(None)
 }
 
-/// Reads a trace that a test has written, and shortens the locations that `dbg!` printed.
-/// In a hunt, the trace gets the hunt's name, with which the page runs the test again.
+/// Reads a trace that a test wrote, and prepares it for display.
 fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>, Error> {
     let Some(mut file) = read(path)? else {
         return Ok(None);
     };
 
+    // The page uses this name to run the test again.
     if let Some(hunt) = &workbook.hunt {
         file.trace.lab.clone_from(&hunt.name);
     }
 
+    // Shorten the file paths that `dbg!` printed.
     for event in &mut file.trace.events {
         if event.m.starts_with('[')
             && let Some(short) = paths::with_short_dbg(&event.m)
@@ -128,7 +132,7 @@ fn read_from_test(workbook: &Workbook, path: &Path) -> Result<Option<TraceFile>,
     Ok(Some(file))
 }
 
-/// `None` if there is no such file.
+/// Reads a trace, or returns `None` if the file doesn't exist.
 pub fn read(path: &Path) -> Result<Option<TraceFile>, Error> {
     let text = match fs::read_to_string(path) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),
@@ -143,7 +147,7 @@ pub fn read(path: &Path) -> Result<Option<TraceFile>, Error> {
         })
 }
 
-/// Prints the story of a run, or its nodes after one step.
+/// Prints the story of a run or, with `--at`, one step and the nodes' fields after it.
 pub fn print(
     trace: TraceFile,
     baseline: Option<TraceFile>,

@@ -1,4 +1,8 @@
-//! The commands for learners: the window, `test`, `hint`, `replay` and the others.
+//! The `cargo lab` commands for learners, such as `test`, `hint` and `replay`.
+//!
+//! `lab` hands these commands over to this program, where [`run`] dispatches them. `args` has their
+//! arguments, and most commands have a module of their own. A bare `cargo lab` starts the `window`,
+//! the interactive screen that reruns the tests on every save.
 
 mod after_challenge;
 mod args;
@@ -49,7 +53,8 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         return hunt::redirect(&full_workbook, hunt, line);
     }
 
-    // Points and hunts belong to the full course. All other commands see only the learner's tasks.
+    // On the short course, most commands only see the learner's tasks. Points and hunts belong to
+    // the full course.
     let workbook = &match line.command.name {
         "grade" | "hunt" | "short" => full_workbook,
         "test" if line.flag("mine") => full_workbook,

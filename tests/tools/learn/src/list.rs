@@ -1,4 +1,5 @@
-//! `list`, `next` and `goto`: what there is, and where the learner stands.
+//! `list` shows the labs and the learner's progress, and `next` and `goto` change the current
+//! stage.
 
 use crate::args;
 use crate::hunt::overview;
@@ -23,7 +24,8 @@ pub fn list(workbook: &Workbook, args: &args::List) -> Result<(), Error> {
     print(workbook, labs, None)
 }
 
-/// Prints these labs. If one lab is `expanded`, each other lab gets one line, so that the list fits the window.
+/// Prints `labs` with their stages. If one lab is `expanded`, the others only get a line each, so
+/// that the list fits on the screen.
 pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Result<(), Error> {
     let progress = load(workbook)?;
     let (current_lab, current_stage) = current(workbook, &progress)?;
@@ -35,7 +37,7 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
     let only = labs.first().filter(|_| labs.len() == 1);
     let steps = texts::list(workbook, &progress, only);
     style::put(&steps);
-    // The steps stand in the place of the labs.
+    // On the short course, its steps replace the list of labs.
     let labs = if steps.is_empty() { labs } else { &[] };
 
     for lab in labs {
@@ -77,7 +79,7 @@ pub fn print(workbook: &Workbook, labs: &[Lab], expanded: Option<&Lab>) -> Resul
     Ok(())
 }
 
-/// One line for each star that the learner has earned in the stage.
+/// Returns a line for each star that the learner has earned in `stage`.
 fn star_lines(progress: &Progress, lab: &Lab, stage: &Stage) -> String {
     let mut text = String::new();
     for name in progress.stage(&lab.name, stage.number()).honours {
@@ -130,7 +132,6 @@ fn stage_line(
     }
 }
 
-/// The first stage after the current one that is not done; from the end it starts over.
 pub fn next(workbook: &Workbook) -> Result<(), Error> {
     match advance(workbook)? {
         Some(line) => say(&format!("{line}\n")),
@@ -143,10 +144,12 @@ pub fn next(workbook: &Workbook) -> Result<(), Error> {
     Ok(())
 }
 
+/// Moves to the next unfinished stage, wrapping around at the end, and returns a line that says so.
+/// Returns `None` if there isn't one.
 pub fn advance(workbook: &Workbook) -> Result<Option<String>, Error> {
     let progress = load(workbook)?;
     let (lab, stage) = current(workbook, &progress)?;
-    // Where nothing was chosen, the first open stage is the next one.
+    // If the learner hasn't chosen a stage yet, don't skip the first unfinished one.
     if progress.current.is_none() && !progress.is_done(&lab.name, stage) {
         return set_current(workbook, lab, stage).map(Some);
     }
@@ -173,6 +176,7 @@ pub fn goto(workbook: &Workbook, args: &args::Goto) -> Result<(), Error> {
     Ok(())
 }
 
+/// Saves `stage` as the current one, and returns a line that says where to find it.
 pub fn set_current(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
     let id = StageId {
         lab: lab.name.clone(),

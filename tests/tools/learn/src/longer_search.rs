@@ -1,4 +1,5 @@
-//! `cargo lab test --seconds N`: repeats the random tests that have passed, each round with new seeds, until the time is up.
+//! `cargo lab test --seconds N` looks for rare failures. It repeats the random tests that passed,
+//! with new seeds in each round, until one fails or the time is up.
 
 use crate::test_command::{self, Selection};
 use lab::error::Error;
@@ -18,10 +19,11 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
 use std::time::{Duration, Instant};
 
-/// The seconds between two lines of progress.
+/// How long to wait between two progress messages.
 pub const PROGRESS_INTERVAL_SECS: u64 = 10;
 
-/// Searches on after a run with these green `results`. Returns false if it finds a failure that costs points.
+/// Searches for `seconds`, after a run with these passing `results`. Returns false if it finds a
+/// failure that costs points.
 pub fn run(
     workbook: &Workbook,
     selection: &Selection<'_>,
@@ -74,10 +76,12 @@ pub fn run(
     Ok(true)
 }
 
-/// Calls `tick` with the elapsed seconds while `work` runs.
+/// Runs `work`. Until it returns, another thread calls `tick` every second with the elapsed
+/// seconds.
 pub fn every_second<T>(tick: impl Fn(u64) + Send, work: impl FnOnce() -> T) -> T {
     let start = Instant::now();
     thread::scope(|scope| {
+        // Nothing is ever sent. Dropping the sender wakes up the thread and ends it.
         let (_working, ended) = mpsc::channel::<()>();
         scope.spawn(move || {
             for second in 1.. {
@@ -109,19 +113,21 @@ fn passed_random_tests(selection: &Selection<'_>, results: &[StageResult]) -> BT
         .collect()
 }
 
+/// The state of a search, which is shared with the thread that keeps the time.
 struct Search<'a> {
     workbook: &'a Workbook,
     selection: &'a Selection<'a>,
     built: &'a Built,
     test_names: BTreeSet<String>,
     is_time_up: AtomicBool,
-    /// The rounds that have passed.
+    /// How many rounds have passed.
     rounds: AtomicU64,
-    /// The runs of these rounds.
+    /// The total number of runs in those rounds.
     runs: AtomicU64,
 }
 
 impl Search<'_> {
+    /// Runs rounds until a stage fails, and returns its result. Returns `None` once the time is up.
     fn find_failure(&self) -> Result<Option<StageResult>, Error> {
         let Selection { lab, stages, .. } = self.selection;
         let package = testing::package(self.workbook, lab, Side::Learner);
@@ -144,7 +150,7 @@ impl Search<'_> {
             )?;
 
             let is_time_up = self.is_time_up.load(Ordering::Relaxed);
-            // The time limit stops the tests that still run. These have no seed.
+            // A test that was stopped by the time limit has no seed, and isn't a real failure.
             let has_failure = |stage: &StageResult| {
                 stage.all().any(|test| {
                     test.verdict != Verdict::Passed && (!is_time_up || test.seed.is_some())
@@ -165,7 +171,8 @@ impl Search<'_> {
         }
     }
 
-    /// Stores the seed, and shows the failure by a usual run, which tries stored seeds first.
+    /// Saves the failing seed, and shows the failure by running the test normally, which tries
+    /// saved seeds first. Returns true if the failure doesn't cost points.
     fn report(&self, failed: StageResult) -> Result<bool, Error> {
         let lab = self.selection.lab;
         let seeded = failed

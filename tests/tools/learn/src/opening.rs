@@ -1,4 +1,8 @@
-//! Finds the steps to look at for a stage's simplest failure, by playing its run again with all details.
+//! Explains a stage's simplest failure right in the test results.
+//!
+//! Tests normally run without recording details. After a failure, we rerun that one test with them,
+//! and ask the debugger for the [`Opening`] of its story: the steps to look at, and their context.
+//! We skip this if it would keep the learner waiting.
 
 use crate::last_run;
 use lab::error::Error;
@@ -13,26 +17,27 @@ use lab_debugger::{Opening, Run, Trace, TraceFile};
 use std::slice;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// A slower test without a seed would keep the verdict waiting, because it must run again from its beginning.
+/// A test without a seed has to be rerun from the start, so we don't explain one that's slower than
+/// this.
 const MAX_RERUN_SECONDS: f64 = 5.0;
 
-/// The built tests of one stage.
+/// Runs and reruns the tests of one stage, which have already been built.
 pub struct Replayer<'a> {
-    /// Its own folder takes the traces for a moment.
+    /// The workbook, in whose `.lab` directory we write temporary traces.
     pub workbook: &'a Workbook,
     /// The stage's lab.
     pub lab: &'a Lab,
-    /// The stage.
+    /// The stage to test.
     pub stage: &'a Stage,
     /// The code under test.
     pub package: &'a Package,
-    /// Its test programs.
+    /// The package's test programs.
     pub built: &'a Built,
-    /// Stops a test when it is set.
+    /// Setting this stops a running test.
     pub cancel: &'a AtomicBool,
 }
 
-/// As [`testing::run_stages`], and the simplest failure of each stage has its [`Explanation`].
+/// Like [`testing::run_stages`], but adds an [`Explanation`] to each stage's simplest failure.
 pub(crate) fn run_stages(
     workbook: &Workbook,
     package: &Package,
@@ -54,7 +59,7 @@ pub(crate) fn run_stages(
             cancel,
         };
         let mut result = replayer.run(settings)?;
-        // The verdict stands without its explanation.
+        // The result is still valid without an explanation.
         if let Err(error) = replayer.add_explanation(&mut result, settings) {
             notes::say(&format!(
                 "can't show the steps that led to this failure: {error}"
@@ -81,7 +86,7 @@ impl Replayer<'_> {
         Ok(results.remove(0))
     }
 
-    /// Explains the simplest failure, unless that would take long.
+    /// Explains the simplest failure, unless that would take too long.
     fn add_explanation(&self, result: &mut StageResult, settings: &Settings) -> Result<(), Error> {
         let is_slow = |test: &TestResult| test.seed.is_none() && test.seconds > MAX_RERUN_SECONDS;
         if !replayable_failure(result).is_some_and(is_slow)
@@ -93,13 +98,14 @@ impl Replayer<'_> {
         Ok(())
     }
 
-    /// Whether the failure that the window shows is short enough to be explained at each save.
+    /// Returns true if there's a failure whose run is short enough to explain on every save.
     pub fn is_quick(&self, result: &StageResult, settings: &Settings) -> Result<bool, Error> {
         let Some(test) = replayable_failure(result) else {
             return Ok(false);
         };
 
-        // Details unfold the events of a lab with its own world. Other labs fold those of a detailed random run too.
+        // A plain trace folds some events away. The detailed one will have them all, except in a
+        // random run of a lab without its own world.
         let counts_folded = test.seed.is_none() || self.workbook.has_world(&self.lab.name);
         let trace = if counts_folded {
             plain_trace(test, settings)?
@@ -109,7 +115,8 @@ impl Replayer<'_> {
         Ok(is_short(test.events, trace.as_ref()))
     }
 
-    /// The detailed trace of the failure that the window shows, if it has one. `settings` are those that gave the result.
+    /// Reruns the simplest failure in `result`, and returns its detailed trace if it fails again.
+    /// `settings` have to be the ones that produced `result`.
     pub fn simplest_failure(
         &self,
         result: &StageResult,
@@ -119,7 +126,7 @@ impl Replayer<'_> {
             return Ok(None);
         };
 
-        // Details are slow, so only the script that has failed gets them.
+        // Recording details is slow, so only do it for the part of the test that failed.
         let part = match test.seed {
             Some(_) => None,
             None => plain_trace(test, settings)?.map(|trace| trace.part),
@@ -150,7 +157,8 @@ impl Replayer<'_> {
     }
 }
 
-/// A second run of code that is not deterministic would be another run.
+/// Returns the simplest failure if rerunning it would reproduce it, which rules out a failed
+/// determinism check.
 fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
     let (_, test) = most_telling(slice::from_ref(result))?;
     let has_run =
@@ -158,7 +166,8 @@ fn replayable_failure(result: &StageResult) -> Option<&TestResult> {
     (has_run && !test.invariant.ends_with("determinism")).then_some(test)
 }
 
-/// The number of events that a test has `reported` lacks those that its trace has folded.
+/// Returns true unless a run has more than [`MAX_EVENTS`]. We prefer the count in its `trace`,
+/// because the one that the test `reported` leaves out folded events.
 fn is_short(reported: Option<usize>, trace: Option<&Trace>) -> bool {
     trace
         .map(|trace| trace.events.len() + trace.folded)
@@ -166,7 +175,7 @@ fn is_short(reported: Option<usize>, trace: Option<&Trace>) -> bool {
         .is_none_or(|events| events <= MAX_EVENTS)
 }
 
-/// The plain trace that a failed test has left.
+/// Reads the trace without details that `test` wrote when it failed.
 fn plain_trace(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, Error> {
     let Some(dir) = &settings.failures else {
         return Ok(None);
@@ -175,7 +184,7 @@ fn plain_trace(test: &TestResult, settings: &Settings) -> Result<Option<Trace>, 
     Ok(file.map(|file| file.trace))
 }
 
-/// Gives the test that has made `run` its [`Explanation`].
+/// Attaches an [`Explanation`] to the test in `result` that produced `run`.
 pub fn explain(result: &mut StageResult, run: &Run) {
     let trace = run.trace();
     let mut tests = result.tests.iter_mut().chain(&mut result.stars);

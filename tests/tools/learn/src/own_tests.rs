@@ -1,4 +1,6 @@
-//! `tests/mine.rs` of a lab in which it earns no points: runs its tests on the learner's code, and adds a failed run to it.
+//! The learner's own tests in `tests/mine.rs`, in labs where they aren't graded.
+//!
+//! `cargo lab test --mine` runs them, and `cargo lab replay --save` adds a failed run to the file.
 
 use lab::error::Error;
 use lab::style;
@@ -13,13 +15,15 @@ use lab_debugger::{Trace, name_of};
 use std::fs;
 use std::sync::atomic::AtomicBool;
 
-/// Whether the lab has such a file. Where own tests earn points, a kept run would earn them for nothing.
+/// Returns true if the lab has a `tests/mine.rs` that doesn't earn points. Only then can we save
+/// runs in it, because they would otherwise be free points.
 pub fn are_ungraded(workbook: &Workbook, lab: &Lab) -> bool {
     workbook.graded_folder(&lab.name).join("mine.rs").is_file()
         && !lab.stages.iter().any(|stage| stage.own_tests)
 }
 
-/// Returns true unless a test fails. The example may belong to a stage that is still to do.
+/// Runs the tests, and returns true unless one fails or doesn't compile. Reaching a `todo!` is
+/// fine, because the example test may belong to a stage that the learner hasn't started.
 pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     workbook.require_lib(&lab.name)?;
     let mut package = testing::package(workbook, lab, Side::Learner);
@@ -34,6 +38,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     };
     package.quiet = true;
 
+    // A saved run imports its stage's module, which brings the graded tests along.
     let is_graded = |name: &String| {
         lab.stages
             .iter()
@@ -56,7 +61,8 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     Ok(passed)
 }
 
-/// Adds the run to the file, as the test `name`.
+/// Appends a test called `name` that repeats the run in `trace`. `stage` is `None` if the run came
+/// from one of the learner's own tests.
 pub fn save_run(
     workbook: &Workbook,
     lab: &Lab,
@@ -80,7 +86,7 @@ pub fn save_run(
         );
     };
 
-    // No keyword of Rust has an underscore.
+    // Requiring an underscore rules out Rust's keywords.
     let name = name.to_lowercase().replace([' ', '-'], "_");
     let is_plain = name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
     if !is_plain || !name.starts_with(char::is_alphabetic) || !name.contains('_') {
@@ -124,7 +130,8 @@ pub fn save_run(
     Ok(())
 }
 
-/// Adds a module to the file's list of `support` modules, if it has one. A file from an earlier release lacks those of newer stages.
+/// Adds a module to the file's list of `support` modules, if it has one. A file from an earlier
+/// release lacks those of newer stages.
 fn declare_support(text: &mut String, module: &str) {
     const LIST: &str = "mod support {";
     if !text.contains(&format!("mod {module};")) {
@@ -132,6 +139,7 @@ fn declare_support(text: &mut String, module: &str) {
     }
 }
 
+/// Generates the code of a test that repeats `trace`, with a comment on each fault.
 fn test_source(trace: &Trace, module: &str, seed: u64, name: &str) -> String {
     let one_line = |text: &str| style::visible(text.lines().next().unwrap_or_default());
     let mut text = String::from("\n");
@@ -162,7 +170,7 @@ fn test_source(trace: &Trace, module: &str, seed: u64, name: &str) -> String {
     text + "        .check();\n}\n"
 }
 
-/// The lines for the keys that belong to no listed fault.
+/// Generates the `.with(…)` calls for the keys that don't belong to one of the trace's faults.
 fn unlisted_keys(keys: Vec<&str>) -> String {
     let is_operation =
         |key: &&str| matches!(key.split_once(':'), Some(("skip" | "scene" | "probe", _)));

@@ -1,4 +1,5 @@
-//! The part of a lab that `solution`, `diff` and `reset` work on: the whole lab, some stages, or one task.
+//! The part of a lab that `solution`, `diff` and `reset` work on: the whole lab, some stages, or
+//! one task.
 
 pub mod change;
 pub mod finished;
@@ -21,12 +22,13 @@ pub struct Part<'w> {
     pub lab: &'w Lab,
     /// `None` for the whole lab.
     stages: Option<StageSet>,
-    /// A task of the only stage.
+    /// If this is set, `stages` contains only this task's stage.
     pub task: Option<&'w String>,
 }
 
 impl<'w> Part<'w> {
-    /// What the command line names; `None` if the learner was asked, and has chosen nothing.
+    /// Returns the part that the arguments name, or `None` if we had to ask and the learner
+    /// canceled.
     pub fn select(workbook: &'w Workbook, args: &args::Part) -> Result<Option<Part<'w>>, Error> {
         let lab = workbook.lab(&args.lab)?;
         let word = args.stage.as_deref();
@@ -40,6 +42,7 @@ impl<'w> Part<'w> {
             return part.narrow_to_task(workbook, task).map(Some);
         }
 
+        // Without `--task`, a number such as `2.3` can mean the task or all of stage 2.
         let bare_task = word.and_then(|word| names::find_task(lab, word));
         let Some((stage, task)) = bare_task.filter(|(stage, _)| stage.tasks.len() > 1) else {
             return Ok(Some(part));
@@ -64,7 +67,7 @@ impl<'w> Part<'w> {
         Ok(Some(part))
     }
 
-    /// The task of this part that `word` names.
+    /// Narrows this part to the task that `word` names.
     fn narrow_to_task(self, workbook: &Workbook, word: &str) -> Result<Part<'w>, Error> {
         let found = names::find_task(self.lab, word);
         let Some((stage, task)) = found.filter(|(stage, _)| self.has_stage(stage.number())) else {
@@ -76,7 +79,7 @@ impl<'w> Part<'w> {
             )));
         };
 
-        // As in a challenge, whose only task is a file.
+        // If a stage's only task is a whole file, as in a challenge, treat it as the stage.
         let reference = Reference::read(workbook, self.lab)?;
         let is_stage = stage.tasks.len() == 1 && !reference.whole_files(stage).is_empty();
         Ok(Part {
@@ -94,7 +97,7 @@ impl<'w> Part<'w> {
         self.stages.as_ref().is_none_or(|stages| stages.has(number))
     }
 
-    /// At least one, in order.
+    /// Returns the part's stages in order. There's always at least one.
     pub fn stages(&self) -> Vec<&'w Stage> {
         self.lab
             .stages
@@ -118,7 +121,8 @@ impl<'w> Part<'w> {
         }
     }
 
-    /// Notes in the progress whether the part's stages have our solution now. One taken task is not a stage.
+    /// Records whether the part's stages now contain our solution. Copying a single task doesn't
+    /// count as taking its stage.
     pub fn set_taken(&self, workbook: &Workbook, taken: bool) -> Result<(), Error> {
         if self.task.is_some() && taken {
             return Ok(());
@@ -131,7 +135,7 @@ impl<'w> Part<'w> {
         Ok(())
     }
 
-    /// As a sentence names it: `lock`, `lock 2` or `task 2.3 of lock`.
+    /// Names the part for use in a sentence: `lock`, `lock 2` or `task 2.3 of lock`.
     pub fn title(&self) -> String {
         let name = &self.lab.name;
         match (self.task, &self.stages) {
@@ -141,7 +145,7 @@ impl<'w> Part<'w> {
         }
     }
 
-    /// As a command takes it.
+    /// Returns the command-line arguments that select this part, such as `lock --task 2.3`.
     pub fn to_args(&self) -> String {
         let name = &self.lab.name;
         match (self.task, &self.stages) {
@@ -151,12 +155,12 @@ impl<'w> Part<'w> {
         }
     }
 
-    /// A task's whole stage, as a command takes it.
+    /// Returns the command-line arguments that select all of the part's first stage.
     pub fn stage_args(&self) -> String {
         format!("{} {}", self.lab.name, self.first_stage().number())
     }
 
-    /// The refusal of a task that has no function. `command` names the task's stage.
+    /// Returns the error for a task that isn't a function. It suggests `command` instead.
     pub fn not_a_function(&self, command: &str) -> Error {
         Error::Usage(format!(
             "{} isn't a separate function, so use the whole stage: `cargo lab {command}`",
@@ -165,7 +169,7 @@ impl<'w> Part<'w> {
     }
 }
 
-/// Asks in a terminal. Elsewhere, the error names `command` with `--yes`.
+/// Asks a yes-or-no question. Without a terminal, it fails and says to run `command` with `--yes`.
 pub fn confirm(question: &str, command: &str) -> Result<bool, Error> {
     if style::interactive() {
         Ok(style::confirm(&fit(question)))

@@ -1,4 +1,7 @@
-//! `cargo lab real`: hands over to the exercises, which have clients of real systems among their crates.
+//! `cargo lab real LAB` builds and runs the lab's exercise with a real system.
+//!
+//! The exercises are a separate program, `tests/exercises/real`, which depends on the real systems'
+//! client crates.
 
 use crate::{args, doctor, shop};
 use lab::error::Error;
@@ -12,7 +15,8 @@ use std::fs;
 use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
-/// The exercise's own exit code: 0 it showed what it should, 1 it did not, 3 the real system is not here.
+/// Runs the exercise, and returns its exit code: 0 if it showed what it should, 1 if it didn't, and
+/// 3 if the real system isn't installed.
 pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     let name = args.lab.as_str();
     let lab = workbook.lab(name)?;
@@ -42,7 +46,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     if !build_folder::programs(&dir).join(program).is_file() {
         eprintln!("note: the first run has to compile the exercise, which takes about a minute");
     }
-    // With the lab's feature only: else the clients of all labs would be compiled.
+    // Only enable this lab's feature, or we'd compile the clients for every lab.
     let feature_args = ["--no-default-features", "--features", name];
     let run_cargo = |subcommand: &str, arguments: &[&str]| {
         let mut command = cargo::allowing_warnings();
@@ -60,7 +64,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
             .map_err(shop::cannot_start_cargo)
     };
 
-    // Others may build while the exercise runs.
+    // Build in a separate step, so that we don't hold the lock while the exercise runs.
     let package = testing::package(workbook, lab, Side::Learner);
     let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
         run_cargo("build", &[])
@@ -83,7 +87,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
     }
 }
 
-/// Why `real` and `shop` do not run on Windows.
+/// Returns the error for running `real` or `shop` on Windows.
 pub fn needs_unix() -> Error {
     Error::Environment(
         "this command runs real servers and pauses them with signals, so it needs Linux or macOS. \
@@ -92,20 +96,20 @@ pub fn needs_unix() -> Error {
     )
 }
 
-/// An exercise asks only if its input is a terminal, and `--plain` promises no questions.
+/// Makes an exercise respect `--plain`. It only prompts if its standard input is a terminal.
 pub fn disable_prompts_unless_interactive(command: &mut Command) {
     if !style::interactive() {
         command.stdin(Stdio::null());
     }
 }
 
-/// Whether `tests/exercises/real` has the feature of this lab.
+/// Returns true if `tests/exercises/real` has a feature named `lab`.
 pub fn has_exercise(workbook: &Workbook, lab: &str) -> bool {
     let manifest = fs::read_to_string(workbook.root.join("tests/exercises/real/Cargo.toml"));
     has_feature(&manifest.unwrap_or_default(), lab)
 }
 
-/// Whether the text of a manifest defines this feature.
+/// Returns true if the text of a `Cargo.toml` has a line that starts with `feature =`.
 pub fn has_feature(manifest: &str, feature: &str) -> bool {
     manifest
         .lines()

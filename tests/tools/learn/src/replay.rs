@@ -1,4 +1,8 @@
-//! `cargo lab replay`: runs one test again, this time with all details, and tells the story of its run.
+//! `cargo lab replay` shows what happened in a test's run, step by step.
+//!
+//! This module works out which run the arguments mean: a path saved in the explorer, one of the
+//! learner's own tests, or a graded test, by default the one that failed last. [`detailed`] then
+//! reruns the test and shows it.
 
 mod detailed;
 
@@ -23,7 +27,7 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use std::fs;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Returns false if the failure is still there.
+/// Replays the selected run, and returns true if it passes now.
 pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
     if let Some(passed) = explore::replay(workbook, args)? {
         return Ok(passed);
@@ -39,7 +43,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<bool, Error> {
     Ok(result.verdict == Verdict::Passed)
 }
 
-/// The command that replays the last failure, which was in this lab.
+/// Returns the command that replays the last failure in `lab`. A hunt has to be named.
 pub fn command_for(lab: &Lab) -> String {
     match lab.original {
         Some(_) => format!("cargo lab replay {}", lab.name),
@@ -47,7 +51,7 @@ pub fn command_for(lab: &Lab) -> String {
     }
 }
 
-/// One of the learner's own tests on the learner's code, if that is what the words name.
+/// Replays a test from `tests/mine.rs`. Returns `None` if the arguments don't name one.
 fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
     let (Some(lab), Some(name)) = (&args.lab, args.test.as_deref()) else {
         return Ok(None);
@@ -55,7 +59,7 @@ fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<Te
     let lab = workbook.lab(lab)?;
     let is_graded = |stage: &Stage| stage.all_tests().any(|test| test.name == name);
     let file = workbook.lab_folder(&lab.name).join("tests/mine.rs");
-    // Reading a pipe would not end.
+    // Only read a regular file, because reading a pipe could block forever.
     if !file.is_file() {
         return Ok(None);
     }
@@ -77,7 +81,7 @@ fn replay_own_test(workbook: &Workbook, args: &args::Replay) -> Result<Option<Te
     )
 }
 
-/// Replays the last failure for the window's keys `r` and `p`, until `cancel` is set.
+/// Replays the last failure, for the `r` and `p` keys. Setting `cancel` stops it without an error.
 pub fn replay_last(workbook: &Workbook, is_quiet: bool, cancel: &AtomicBool) -> Result<(), Error> {
     let args = args::Replay {
         is_quiet,
@@ -89,7 +93,6 @@ pub fn replay_last(workbook: &Workbook, is_quiet: bool, cancel: &AtomicBool) -> 
     }
 }
 
-/// Shows the recorded failure if the arguments select it and it is available. Otherwise, runs the test that they select.
 fn replay_graded_test(
     workbook: &Workbook,
     args: &args::Replay,
@@ -126,7 +129,8 @@ fn replay_graded_test(
     })
 }
 
-/// Shows the last failure from its record, if another run would wait for a build, or could add nothing. The record has no details.
+/// Shows the last failure as it was recorded, without details, if a rerun would have to wait for
+/// another build or couldn't add anything. Returns `None` if the test should be rerun instead.
 fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<TestResult>, Error> {
     if args.run.seed.is_some()
         || args.run.schedule.is_some()
@@ -144,7 +148,8 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
 
     let package = testing::package(workbook, workbook.lab(&last.lab)?, Side::Learner);
     let is_same_code = last.code.is_some() && last.code == freshness::content_hash(&package.parts);
-    // After a save, the page names its test while the window compiles. It needs the verdict of the new code.
+    // After a save, the replay page asks for its test by name while `cargo lab` is still compiling.
+    // It needs the result of the new code.
     if !is_same_code && args.test.is_some() {
         return Ok(None);
     }
@@ -182,7 +187,8 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
 const NO_TRACE: &str =
     "  (no trace: this test doesn't use the simulator. To see more, add a `println!`)\n";
 
-/// A stage's name stands for its first test that has failed. Any other word is returned as it is.
+/// If `word` names a stage, returns its first test with a recorded failure. Otherwise returns
+/// `word`.
 fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String, Error> {
     let mut tests = lab.stages.iter().flat_map(Stage::all_tests);
     let is_test = tests.any(|test| test.is_called(&word));
@@ -203,6 +209,7 @@ fn test_named_by(workbook: &Workbook, lab: &Lab, word: String) -> Result<String,
     )))
 }
 
+/// Returns the lab, the stage and the settings of the graded test that the arguments select.
 fn select_run<'w>(
     workbook: &'w Workbook,
     args: &args::Replay,
@@ -258,7 +265,6 @@ fn select_run<'w>(
     Ok((lab, stage, settings))
 }
 
-/// Whether the recorded failure is one that the words ask for.
 fn matches_args(last: &Failure, args: &args::Replay) -> bool {
     args.lab.as_ref().is_none_or(|lab| *lab == last.lab)
         && args.test.as_ref().is_none_or(|test| *test == last.test)

@@ -1,4 +1,7 @@
-//! `cargo lab reset`: the skeleton back, derived from the reference and never from git: learners commit their work.
+//! `cargo lab reset` restores the starter code of a lab, some of its stages, or one task.
+//!
+//! We derive that code from the reference solution. It can't come from git, because learners commit
+//! their work.
 
 use crate::part::change::Change;
 use crate::part::reference::Reference;
@@ -63,7 +66,8 @@ pub fn reset(workbook: &Workbook, args: &args::Reset) -> Result<(), Error> {
     Ok(())
 }
 
-/// Asks first if the work of other stages is at stake; false if the answer is no.
+/// Resets some stages or a task. If that would affect other stages' work, it asks first, and
+/// returns false if the learner declines.
 fn reset_part(
     workbook: &Workbook,
     part: &Part,
@@ -106,7 +110,8 @@ fn reset_part(
     Ok(true)
 }
 
-/// Puts the files with markers back to where the part begins, and returns that state in words.
+/// Adds the files with markers to `change`, as they were before the part's first stage. Returns a
+/// description of that version, such as "our solution to stage 2".
 fn reset_whole_files(
     workbook: &Workbook,
     part: &Part,
@@ -134,7 +139,8 @@ fn reset_whole_files(
             .iter()
             .all(|stage| *stage > previous)
         {
-            // A file that the skeleton lacks becomes empty, because a `mod` line may still name it.
+            // If the skeleton doesn't have this file, empty it, because a `mod` may still refer to
+            // it.
             skeletons.get(&path).map_or("", String::as_str)
         } else if let Some(text) = snapshot.get(&path) {
             restored_to = format!("your code from when you first passed stage {previous}");
@@ -155,7 +161,7 @@ fn reset_whole_files(
     Ok(restored_to)
 }
 
-/// Restores the files with which cargo works in the lab's folder, and leaves the code alone.
+/// Restores the lab's generated files, such as `Cargo.toml`, and leaves its code alone.
 fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     let name = &lab.name;
     for file in generated::of_learner(workbook, lab)? {
@@ -177,7 +183,7 @@ fn restore_manifest(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     Ok(())
 }
 
-/// Puts the file for the learner's own tests where none is; true if it did.
+/// Recreates `tests/mine.rs` if it's missing, and returns whether it did.
 fn restore_own_tests(workbook: &Workbook, lab: &str) -> Result<bool, Error> {
     let starter = workbook.graded_folder(lab).join("mine.rs");
     let own_tests = workbook.lab_folder(lab).join("tests/mine.rs");

@@ -1,4 +1,7 @@
-//! `cargo lab shop`: compiles the program in `tests/exercises/real` that runs the capstone's shop as processes, and hands over to it.
+//! `cargo lab shop` runs the capstone's ticket shop as real processes.
+//!
+//! This module decides whose shop and whose servers to use, and then builds `tests/exercises/real`
+//! and hands over to it.
 
 use crate::short::{self, ending};
 use crate::{args, real};
@@ -45,7 +48,8 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     if solution {
         arguments.push("--solution".into());
     } else if let Ok(capstone) = workbook.lab("capstone") {
-        // The background work of a later stage would stop all the rest at its `todo!()`.
+        // Only enable the finished stages. A later stage's background work would bring down the
+        // shop when it reached a `todo!()`.
         let done = capstone
             .stages
             .iter()
@@ -57,7 +61,8 @@ pub fn command(workbook: &Workbook, args: &args::Shop) -> Result<u8, Error> {
     run(workbook, solution, &arguments)
 }
 
-/// Whether this is the plain command on the short course. A learner who has gone on to the capstone wants their own shop.
+/// Returns true for a plain `cargo lab shop` on the short course, which runs our shop on the
+/// learner's servers. A learner who has moved on to the capstone wants their own shop instead.
 fn is_short_course_ending(
     workbook: &Workbook,
     progress: &Progress,
@@ -70,7 +75,7 @@ fn is_short_course_ending(
     Ok(lab.name != "capstone")
 }
 
-/// Compiles the program with the learner's shop or with the reference's, and replaces this process by it.
+/// Builds the learner's shop, or ours if `solution` is set, and replaces this process with it.
 pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<u8, Error> {
     let feature = if solution {
         "capstone-reference"
@@ -83,7 +88,8 @@ pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<
     }
 
     let dir = build_folder::of(&workbook.root).join("shop");
-    // The program names this folder to cargo without links. Given two names of one folder, cargo waits for its own lock.
+    // The program passes this directory to cargo with its symlinks resolved. If cargo gets two
+    // names for one directory, it waits for its own lock.
     let resolved = fs::create_dir_all(&dir).and_then(|()| fs::canonicalize(&dir));
     let dir = resolved.map_err(Error::file("create", &dir))?;
     if !dir.join("debug/real").is_file() {
@@ -107,13 +113,14 @@ pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<
     hand_over(command)
 }
 
-/// The program starts cargo again for the servers, which then finds the same settings in its environment.
+/// Returns a cargo command for the shop. The settings go in the environment, so that they also
+/// apply when the program runs cargo to build the servers.
 fn cargo_for(workbook: &Workbook, subcommand: &str, feature: &str, dir: &Path) -> Command {
     let mut command = cargo::allowing_warnings();
     command.args([subcommand, "--package", "real", "--no-default-features"]);
     command.args(["--features", feature, "--target-dir"]);
     command.arg(dir).env("CARGO_BUILD_BUILD_DIR", dir);
-    // As in `tests/proofs/scripts/real.sh`: the learner waits for the compiler, not for the servers.
+    // Favor compile time over speed, as `tests/proofs/scripts/real.sh` does.
     command.env("CARGO_PROFILE_DEV_OPT_LEVEL", "0");
     command.env("CARGO_PROFILE_DEV_LTO", "false");
     command.current_dir(&workbook.root);
@@ -126,6 +133,7 @@ pub fn cannot_start_cargo(error: std::io::Error) -> Error {
     ))
 }
 
+/// Replaces this process with `command`, and only returns if that fails.
 #[cfg(unix)]
 pub fn hand_over(mut command: Command) -> Result<u8, Error> {
     let error = std::os::unix::process::CommandExt::exec(&mut command);
@@ -137,6 +145,7 @@ pub fn hand_over(_: Command) -> Result<u8, Error> {
     Err(real::needs_unix())
 }
 
+/// Fails if this is a handout that leaves out something that the shop needs.
 fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
     let has_server = |lab: &&str| {
         workbook.has_reference(lab) && workbook.root.join("labs/servers").join(lab).is_dir()

@@ -1,6 +1,11 @@
-//! `cargo lab short` begins the short course, and `--leave` ends it. [`lab_core::short`] has the design.
+//! `cargo lab short` starts the short course, and `cargo lab short --leave` ends it.
 //!
-//! Each file is replaced in one step, and both commands do only what is still missing. So an interrupted one can be repeated.
+//! Starting *lends* our code to the learner's labs, which means filling in the tasks that aren't
+//! part of a step. Leaving takes that code back. A `view` is the workbook cut down to the learner's
+//! tasks. [`lab_core::short`] has the design.
+//!
+//! Each file is replaced atomically, and both commands only do what's still missing, so it's safe
+//! to repeat one that was interrupted.
 
 pub mod ending;
 pub mod texts;
@@ -27,7 +32,7 @@ const QUESTION: &str = "In the short course, you write the key functions of all 
     about 15 hours. We fill in the other tasks, so the course doesn't earn points. You keep any \
     code you've already written. Start now?";
 
-/// `workbook` has all stages and tasks.
+/// Starts or leaves the course. `workbook` has to be the full one, not a view.
 pub fn command(workbook: &Workbook, args: &args::Short) -> Result<(), Error> {
     if args.leave {
         return leave(workbook);
@@ -70,7 +75,8 @@ fn require_steps(workbook: &Workbook) -> Result<Vec<Step>, Error> {
     }
 }
 
-/// Lends our code to all labs. Returns a line for each lab in which the learner has written a task that we would lend.
+/// Lends our code to all labs. Returns a line for each lab in which the learner has written a task
+/// that we would lend.
 pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     let steps = require_steps(workbook)?;
     let mut notices = String::new();
@@ -106,7 +112,8 @@ pub fn begin(workbook: &Workbook) -> Result<String, Error> {
     }
 }
 
-/// Lends our code to the open tasks of one lab. Returns the learner's tasks, unless the course lends nothing in this lab.
+/// Lends our code to one lab's untouched tasks. Returns the tasks that are left for the learner, or
+/// `None` if the course doesn't lend anything in this lab.
 pub fn lend(workbook: &Workbook, lab: &Lab, steps: &[Step]) -> Result<Option<Vec<String>>, Error> {
     let Some(own_tasks) = short::own_tasks(steps, lab) else {
         return Ok(None);
@@ -142,7 +149,7 @@ pub fn note_open_tasks(view: &Workbook) {
     }
 }
 
-/// On a second computer, the code of the steps is there, but their progress is not.
+/// Tests the steps that are written but not done, which restores the progress on a new computer.
 fn test_written_steps(view: &Workbook) -> Result<(), Error> {
     let progress = standing::load(view)?;
     if !Untested::any(view, &progress) {
@@ -183,7 +190,7 @@ fn test_step(view: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
     Ok(())
 }
 
-/// Stays at the current stage if it is an open step, and goes to the first open step otherwise.
+/// Moves to the first unfinished step, unless the current stage is already an unfinished step.
 pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
     test_unchecked_steps(view)?;
     let mut progress = standing::load(view)?;
@@ -200,7 +207,7 @@ pub fn go_to_open_step(view: &Workbook) -> Result<(&Lab, &Stage), Error> {
 
 fn leave(workbook: &Workbook) -> Result<(), Error> {
     let mut labs = Vec::new();
-    // Nothing is written before every lab has been read.
+    // Read every lab before we write to any of them.
     for lab in &workbook.labs {
         let count = short::lent(workbook, lab).len();
         if count > 0 {
@@ -258,6 +265,8 @@ fn with_sources<T>(
     Ok(change(&yours, &originals))
 }
 
+/// Writes `files` to the lab. Fails if one wasn't valid UTF-8 when we read it, because writing it
+/// back would corrupt it.
 fn write(workbook: &Workbook, lab: &Lab, files: &Sources) -> Result<(), Error> {
     let is_damaged = |text: &String| text.contains(char::REPLACEMENT_CHARACTER);
     if let Some((path, _)) = files.iter().find(|(_, text)| is_damaged(text)) {

@@ -1,4 +1,5 @@
-//! `cargo lab solution --write` puts our solution of a task, of stages or of the whole lab into the learner's code.
+//! `cargo lab solution --write` copies our solution to a task, some stages or a whole lab into the
+//! learner's code, after backing that up.
 
 use crate::args;
 use crate::part::change::Change;
@@ -69,6 +70,7 @@ pub fn take(workbook: &Workbook, args: &args::Part) -> Result<(), Error> {
     Ok(())
 }
 
+/// Replaces all of the lab's `src` with our solution.
 fn take_lab(
     workbook: &Workbook,
     part: &Part,
@@ -92,7 +94,7 @@ fn take_lab(
         );
     }
     question += QUESTION;
-    // A script needs no --yes for a finished lab.
+    // A script doesn't need `--yes` if the lab is finished.
     let must_ask = !yes && (unfinished > 0 || style::interactive());
     if must_ask && !confirm(&question, &format!("solution {name} --write"))? {
         return Ok(());
@@ -106,7 +108,7 @@ fn take_lab(
     Ok(())
 }
 
-/// What to do if our code and the learner's do not compile together.
+/// Returns advice for when our code doesn't compile together with the learner's.
 fn conflict_advice(part: &Part) -> String {
     let mut advice = format!(
         "Our code doesn't fit with the rest of yours. You can read it with `cargo lab solution {}` \
@@ -124,7 +126,8 @@ fn conflict_advice(part: &Part) -> String {
     advice
 }
 
-/// The lines that follow the last hint; empty in a handout without the reference.
+/// Returns the text after the last hint, which says how to see our solution. It's empty in a
+/// handout without the reference.
 pub fn solution_offer(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
     let name = &lab.name;
     if !workbook.has_reference(name) {

@@ -1,4 +1,4 @@
-//! Single keys from the terminal, a clean screen, and the terminal as it was afterwards.
+//! Terminal handling for the interactive `cargo lab`: reading single keys and clearing the screen.
 
 mod input;
 
@@ -9,24 +9,27 @@ use lab_core::console::{self, InputMode};
 use std::sync::mpsc::Sender;
 use std::thread;
 
-/// These turn bracketed paste on and off. While it's on, the terminal marks where pasted text starts and ends.
+/// These turn bracketed paste on and off. While it's on, the terminal marks where pasted text
+/// starts and ends.
 const MARK_PASTES: &str = "\x1b[?2004h";
 const STOP_MARKING_PASTES: &str = "\x1b[?2004l";
 
-/// While this lives, keys come one by one, are not echoed, and none of them stops the output.
+/// Keeps the terminal in single-key mode, and restores it when dropped. In that mode, keys arrive
+/// without Enter, aren't echoed, and can't pause the output.
 pub struct Keys {
     original_mode: Option<InputMode>,
     needs_enter: bool,
 }
 
-/// Ctrl-C and Ctrl-Z arrive as keys, so that the window can first stop its children and restore the terminal.
+/// Ctrl-C and Ctrl-Z arrive as keys instead of signals, so that we can stop our child processes and
+/// restore the terminal first.
 pub const CTRL_C: u8 = 3;
 pub const CTRL_D: u8 = 4;
 pub const CTRL_Z: u8 = 26;
 pub const QUIT: u8 = b'q';
 
 impl Keys {
-    /// Starts a thread that reads standard input and sends each input to `sender`, up to a key that closes the window.
+    /// Starts a thread that sends each input to `sender`. It stops after a key that quits.
     pub fn listen<T: Send + 'static>(
         sender: Sender<T>,
         to_event: impl Fn(Input) -> T + Send + 'static,
@@ -40,7 +43,8 @@ impl Keys {
 
         thread::spawn(move || {
             while let Some(input) = input::read(needs_enter) {
-                // A read that is still pending when the process ends can block the console for the shell.
+                // A read that is still pending when the process ends can block the console for the
+                // shell.
                 let is_last = matches!(input, Input::Key(QUIT | CTRL_C | CTRL_D));
                 if sender.send(to_event(input)).is_err() || is_last {
                     break;
@@ -50,7 +54,8 @@ impl Keys {
         keys
     }
 
-    /// Whether this terminal only sends whole lines, so that the user has pressed Enter after each key.
+    /// Whether this terminal only sends whole lines, so that the user has pressed Enter after each
+    /// key.
     pub fn needs_enter(&self) -> bool {
         self.needs_enter
     }
@@ -78,17 +83,17 @@ impl Keys {
         }
     }
 
-    /// What Ctrl-Z does: the shell has the terminal until it brings this job back.
+    /// Suspends the job as Ctrl-Z normally would, and returns when the shell resumes it.
     #[cfg(unix)]
     pub fn suspend(&self) {
         use rustix::process::{Signal, kill_current_process_group};
         self.restore();
-        // The whole job, as the terminal does it. Returns when the job goes on.
+        // Stop the whole process group, like the terminal does.
         let _ = kill_current_process_group(Signal::TSTP);
         self.enable_single_keys();
     }
 
-    /// The shells of Windows cannot suspend a job.
+    /// Does nothing, because Windows shells can't suspend a job.
     #[cfg(not(unix))]
     pub fn suspend(&self) {}
 }
@@ -99,13 +104,13 @@ impl Drop for Keys {
     }
 }
 
-/// An empty screen. What stood on it moves up into the terminal's history, as if more lines had been printed.
+/// Returns output that clears the screen, after scrolling its contents into the terminal's history.
 pub fn clear_screen() -> String {
     let lines = height() - 1;
     format!("{}\x1b[H\x1b[J", "\n".repeat(lines))
 }
 
-/// The number of the terminal's rows.
+/// Returns the terminal's number of rows, or 24 if it's unknown.
 pub fn height() -> usize {
     match console::size() {
         Some(size) if size.rows > 0 => size.rows.into(),

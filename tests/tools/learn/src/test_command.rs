@@ -1,4 +1,4 @@
-//! `cargo lab test`: grade once.
+//! `cargo lab test` runs the selected tests once, and tells the learner what to do next.
 
 use crate::part::finished;
 use crate::{
@@ -26,13 +26,14 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::path::Path;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// What a `[LAB [STAGE [TEST]]]` names.
+/// The tests to run: all those in `stages`, or only the one named `test`.
 pub struct Selection<'w> {
     pub lab: &'w Lab,
     pub stages: Vec<&'w Stage>,
     pub test: Option<String>,
 }
 
+/// Resolves the arguments `[LAB [STAGE [TEST]]]` or `LAB TEST`. The default is the current stage.
 pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<'w>, Error> {
     let Some(name) = words.first() else {
         let (lab, stage) = standing::current(workbook, &standing::load(workbook)?)?;
@@ -57,7 +58,6 @@ pub fn select<'w>(workbook: &'w Workbook, words: &[String]) -> Result<Selection<
     Ok(Selection { lab, stages, test })
 }
 
-/// The test that `word` means; the error names all.
 fn find_test<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Error> {
     stage
         .all_tests()
@@ -74,7 +74,6 @@ fn find_test<'l>(lab: &Lab, stage: &'l Stage, word: &str) -> Result<&'l Test, Er
         })
 }
 
-/// The stage that has the test of this name.
 fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
     let has_test = |stage: &&Stage| stage.all_tests().any(|test| test.is_called(name));
     lab.stages.iter().find(has_test).ok_or_else(|| {
@@ -90,6 +89,7 @@ fn stage_with_test<'l>(lab: &'l Lab, name: &str) -> Result<&'l Stage, Error> {
     })
 }
 
+/// Runs the command, and returns true if everything passes.
 pub fn test(workbook: &Workbook, args: &args::Test) -> Result<bool, Error> {
     if args.mine {
         return test_mine(workbook, select(workbook, &args.words)?.lab);
@@ -148,7 +148,7 @@ fn test_mine(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     Ok(unit_tests_pass && others_pass)
 }
 
-/// What follows a finished stage.
+/// Returns suggestions for what to do after the selected tests pass.
 fn next_steps(workbook: &Workbook, selection: &Selection<'_>, is_current: bool) -> String {
     let mut text = String::new();
     if let [stage] = selection.stages[..]
@@ -162,7 +162,7 @@ fn next_steps(workbook: &Workbook, selection: &Selection<'_>, is_current: bool) 
     text
 }
 
-/// Where to begin with a stage of which nothing is written yet.
+/// Says what to read and edit, if the learner hasn't started on the first failing stage yet.
 fn starting_advice(
     workbook: &Workbook,
     selection: &Selection<'_>,
@@ -174,7 +174,7 @@ fn starting_advice(
     let failing = results.iter().find(|result| !result.is_green())?;
     let stage = selection.lab.stage(failing.stage)?;
 
-    // Starter code has no `todo!`, so its tests fail like those of a wrong solution.
+    // Some starter code has no `todo!`, so its tests fail like those of a wrong solution.
     let is_untouched = || {
         let name = &selection.lab.name;
         let skeletons = skeleton::derive(&workbook.solution_folder(name));
@@ -194,14 +194,15 @@ fn starting_advice(
     ))
 }
 
-/// Drops the seed and the faults from the command that replays a failure. The runner has recorded them.
+/// Drops the seed and the faults from a failure's replay command. They're redundant once the
+/// failure has been recorded.
 pub fn shorten_replay(test: &mut TestResult) {
     if let Some(command) = &mut test.replay {
         command.truncate(command.find(" --seed ").unwrap_or(command.len()));
     }
 }
 
-/// A stage's result for the terminal, after its failures were recorded.
+/// Returns a copy of `result` with [`shorten_replay`] applied to every test.
 pub fn with_short_replays(result: &StageResult) -> StageResult {
     let mut result = result.clone();
     for test in result.tests.iter_mut().chain(&mut result.stars) {
@@ -210,7 +211,8 @@ pub fn with_short_replays(result: &StageResult) -> StageResult {
     result
 }
 
-/// Builds, runs and records. Unless it `print_results` the results, the caller does.
+/// Builds and runs the selected tests. Saves the results, unless the run is canceled or the
+/// settings only cover some of the seeds.
 pub fn run(
     workbook: &Workbook,
     selection: &Selection<'_>,
@@ -280,7 +282,8 @@ fn save_results(
     let before = standing::load(workbook)?;
     let progress = results::keep(workbook, lab, stage, results)?;
 
-    // Code that is tested on several stages at once may solve the later ones too.
+    // Only take a snapshot after a single stage. Code that's tested on several at once may solve
+    // the later ones too.
     if let [stage] = selection.stages[..]
         && workbook.hunt.is_none()
         && progress.is_done(&lab.name, stage)
@@ -291,7 +294,8 @@ fn save_results(
     Ok(progress)
 }
 
-/// Recommends an earlier stage, if the failing stage builds on one that is not done.
+/// Returns a line that recommends an earlier stage, if the failing one builds on a stage that
+/// doesn't pass. Otherwise returns an empty string.
 pub fn earlier_stage_advice(
     workbook: &Workbook,
     lab: &Lab,
@@ -322,14 +326,14 @@ pub fn earlier_stage_advice(
     format!("  Stage {number} {state}. Later stages build on it, so {advice}.\n")
 }
 
-/// The stages before the first failing one whose tests do not all pass either, and which do not have our solution.
+/// Returns the stages before the first failing one that neither pass nor have our solution.
 fn missing_stages<'l>(
     lab: &'l Lab,
     results: &[StageResult],
     progress: &Progress,
 ) -> Vec<&'l Stage> {
     let failing = results.iter().find(|result| !result.is_green());
-    // A hunt begins with its bug's stage.
+    // A hunt starts at its bug's stage, so its earlier stages haven't been tested yet.
     let Some(failing) = failing.filter(|_| !lab.independent && lab.original.is_none()) else {
         return Vec::new();
     };

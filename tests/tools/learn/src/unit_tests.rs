@@ -1,4 +1,5 @@
-//! The tests that a learner has written in the lab's `src`. `test --mine` runs them, and they earn no points.
+//! Runs the unit tests that a learner has written in a lab's `src`, as part of
+//! `cargo lab test --mine`. They don't earn points.
 
 use lab::error::Error;
 use lab::{rust_text, style};
@@ -12,7 +13,8 @@ use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
 use std::sync::atomic::AtomicBool;
 
-/// Returns true unless a test fails. A lab without unit tests is not compiled.
+/// Runs the tests and prints their results. Returns false if they don't compile, or if one fails
+/// other than at a `todo!`. Skips the build if the lab has no unit tests.
 pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let sources = learner_sources::texts(&workbook.lab_folder(&lab.name));
     if !sources.values().any(|text| has_test_attribute(text)) {
@@ -40,7 +42,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     Ok(passed)
 }
 
-/// Whether an attribute has the word `test`, as in `#[tokio::test]` or `#[cfg(test)]`.
+/// Returns true if an attribute contains the word `test`, as in `#[tokio::test]` or `#[cfg(test)]`.
 fn has_test_attribute(source: &str) -> bool {
     let words = rust_text::words(source);
     let mut attributes = words.split(|word| *word == "#").skip(1);

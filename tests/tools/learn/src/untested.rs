@@ -1,4 +1,7 @@
-//! Stages that are written, but have never run here. Git brings the code to a second computer, and leaves the progress behind.
+//! Notices that a learner has probably moved to another computer.
+//!
+//! Git brings their code along, but not their progress. The sign is a stage that has never been
+//! tested here, even though the `todo!`s of its starter code are gone.
 
 use lab::skeleton;
 use lab_core::workbook::Workbook;
@@ -8,6 +11,7 @@ use lab_core::workbook::standing;
 use std::fs;
 use std::path::Path;
 
+/// The stages that are written, but had never been tested when we looked.
 pub struct Untested {
     stages: Vec<StageId>,
     /// How the learner gets their progress back.
@@ -15,15 +19,16 @@ pub struct Untested {
 }
 
 impl Untested {
-    /// Reads the files of all labs, so the window calls it only once.
+    /// Searches all labs. This reads all of their files, so don't call it on every save.
     ///
-    /// The current stage doesn't count, because the learner may have written it here, before its tests could run.
+    /// The current stage doesn't count, because the learner may have written it here, before its
+    /// tests could run.
     pub fn find(workbook: &Workbook, progress: &Progress) -> Untested {
         let current = standing::current(workbook, progress).ok();
         Untested::find_except(current, workbook, progress)
     }
 
-    /// Whether any stage is written but has never run, including the current one.
+    /// Returns true if any stage is written but untested, including the current one.
     pub fn any(workbook: &Workbook, progress: &Progress) -> bool {
         !Untested::find_except(None, workbook, progress)
             .stages
@@ -43,7 +48,8 @@ impl Untested {
             let assigned = workbook.assigned(lab);
             let mut is_untested = false;
             for stage in &lab.stages {
-                // A stage that only changes earlier code has no `todo!`, and counts as the stage before it does.
+                // A stage that only changes earlier code never had a `todo!`, so it counts if the
+                // stage before it does.
                 is_untested = !progress.knows(&lab.name, stage.number())
                     && except != Some((&lab.name, stage.number()))
                     && has_no_todo(&yours, stage)
@@ -67,7 +73,8 @@ impl Untested {
         }
     }
 
-    /// One line of advice, until each of the stages has run.
+    /// Returns a line on how to restore the progress, or `None` once all the stages have been
+    /// tested.
     pub fn advice(&self, progress: &Progress) -> Option<String> {
         let has_run = |id: &StageId| progress.knows(&id.lab, id.stage);
         let line = format!("  Moved from another computer? {}.\n", self.remedy);
@@ -79,7 +86,8 @@ fn todo_prefix(stage: &Stage) -> String {
     format!("todo!(\"task {}.", stage.number())
 }
 
-/// False if the files are missing, as in a lab from a release without this stage.
+/// Returns true if none of the stage's tasks is still a `todo!`. Returns false if all of its files
+/// are missing, as in a lab from a release without this stage.
 pub fn has_no_todo(package: &Path, stage: &Stage) -> bool {
     let mut texts = texts(package, stage).peekable();
     texts.peek().is_some() && texts.all(|text| !text.contains(&todo_prefix(stage)))
@@ -91,7 +99,7 @@ fn skeleton_has_todo(reference: &Path, stage: &Stage) -> bool {
         .any(|skeleton| skeleton.contains(&todo_prefix(stage)))
 }
 
-/// The stage's files that the package has.
+/// Reads those of the stage's files that exist in `package`.
 fn texts(package: &Path, stage: &Stage) -> impl Iterator<Item = String> {
     stage
         .files

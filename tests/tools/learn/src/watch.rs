@@ -1,4 +1,5 @@
-//! Detects saved files by polling their modification times. A lab has about ten files, and polling works on every file system.
+//! Detects saved files by polling their modification times. A lab has about ten files, and polling
+//! works on every file system.
 
 use lab::stamp::{self, Stamp};
 use std::path::{Path, PathBuf};
@@ -6,19 +7,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::thread;
 use std::time::Duration;
 
-/// The time between two polls.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// What has changed.
 #[derive(Clone, Copy)]
 pub enum Change {
-    /// A file of the lab.
+    /// The learner saved a file in the lab.
     Saved,
-    /// The learner's progress: another command may have chosen another stage.
+    /// The progress file changed, so another command may have chosen a different stage.
     Progress,
 }
 
-/// The watched folder of the lab. `next` can change it.
+/// The directory of the lab to watch. It's shared with the polling thread, so that we can switch
+/// labs without restarting it.
 #[derive(Clone)]
 pub struct WatchedDir(Arc<Mutex<PathBuf>>);
 
@@ -39,7 +39,8 @@ impl WatchedDir {
     }
 }
 
-/// Calls `on_change` after each change of the lab or of the file `progress_file`, until it returns false.
+/// Starts a thread that calls `on_change` after each change to the lab or to `progress_file`. The
+/// thread ends when `on_change` returns false.
 pub fn start(
     watched: &WatchedDir,
     progress_file: PathBuf,
@@ -62,7 +63,7 @@ pub fn start(
 
             let dir = watched.get();
             let sources = stamp_sources(&dir);
-            // Switching to another lab is not a save. The switch has already requested a test.
+            // Switching labs isn't a save, and has already triggered a test run.
             let is_saved = dir == last_dir && sources != last_sources;
             last_dir = dir;
             last_sources = sources;
@@ -73,7 +74,7 @@ pub fn start(
     });
 }
 
-/// What a learner edits.
+/// Returns the stamp of the files that a learner edits.
 fn stamp_sources(lab: &Path) -> Stamp {
     stamp::below(vec![lab.join("src"), lab.join("tests")])
 }

@@ -1,7 +1,11 @@
-//! `cargo lab` and `cargo lab watch`: where you are, the stage tested on every save, the book beside it.
+//! The *window*: the interactive screen of `cargo lab` and `cargo lab watch`, which shows the
+//! current stage and tests it on every save.
 //!
-//! One loop takes keys, changed files, finished runs and the book's state from one channel. A save while a run is under
-//! way stops that run: only the last save's verdict counts.
+//! Background threads read keys, watch files, run tests and serve the book. They all send
+//! [`Event`]s to one loop, which owns the [`Window`]. Only one test run or replay happens at a
+//! time. A save cancels it, because only the newest code's result matters.
+//!
+//! The submodules add the methods that draw the screen and handle individual keys.
 
 mod compile_error;
 mod failure;
@@ -56,23 +60,25 @@ struct Window<'w> {
     stage: &'w Stage,
     sender: Sender<Event>,
     watched: watch::WatchedDir,
-    /// Set to stop the run that is under way.
+    /// The cancel flag of the test run or replay in progress, if any.
     running: Option<Arc<AtomicBool>>,
-    /// Test again when the present run has ended.
+    /// Whether to test again once that has ended.
     is_retest_pending: bool,
     /// `None` until the book has a state to report.
     book: Option<State>,
     server: Option<Server>,
     has_opened_book: bool,
+    /// Whether we may open the book in a browser without being asked.
     may_open: bool,
     /// Until it's answered, keys go to this question.
     question: Option<Question>,
-    /// What the header says of a stage that was chosen elsewhere, until the next key or save.
+    /// A notice for the header that another command changed the stage. The next key or save clears
+    /// it.
     moved: Option<String>,
-    /// The points that the header of the present screen shows.
+    /// The points that the header currently shows.
     totals: String,
     untested: Untested,
-    /// The heading of the task that the present screen shows.
+    /// The heading of the task that's currently shown.
     task_on_screen: Option<String>,
     /// The outcome that fills the screen, until a key or a save prints something else.
     outcome_on_screen: Option<Outcome>,
@@ -80,15 +86,16 @@ struct Window<'w> {
     has_failure: bool,
     /// Whether the last failure has a run that `p` can draw.
     has_diagram: bool,
-    /// `p` was pressed, and waits for the replay or for the book.
+    /// Whether the learner pressed `p`, and is waiting for the replay or for the book.
     awaits_diagram: bool,
+    /// `None` if the terminal isn't interactive, in which case we only append to the output.
     keys: Option<Keys>,
 }
 
-/// Runs until `q` or Ctrl-C.
+/// Runs the window until the learner quits. Also serves the book if `book` is given.
 pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> {
     let (lab, stage) = standing::current(workbook, &standing::load(workbook)?)?;
-    // From here on this is the current stage, also once it is done: only `n` goes on.
+    // Save the stage as the current one, so that we stay there even after it's done.
     list::set_current(workbook, lab, stage)?;
 
     let (sender, events) = mpsc::channel();
@@ -126,11 +133,11 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
     thread::scope(|scope| {
         if let Some(book) = book {
             let on_state = move |state| {
-                // The loop may be over.
+                // The event loop may have ended.
                 let _ = sender.send(Event::Book(state));
             };
             let server = Server::start(workbook, book.port, on_state);
-            // The front door may have opened the waiting page, which turns into the book.
+            // `lab` may have opened the waiting page already, which turns into the book.
             window.has_opened_book =
                 server.address.is_some() && server.address == std::env::var(OPENED).ok();
             window.server = Some(server);
@@ -144,6 +151,7 @@ pub fn run(workbook: &Workbook, book: Option<BookOptions>) -> Result<u8, Error> 
     })
 }
 
+/// The scope of the threads that run tests and replays, which borrow the workbook.
 type Scope<'scope, 'env> = &'scope thread::Scope<'scope, 'env>;
 
 impl<'w> Window<'w> {
@@ -189,7 +197,8 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// The first screen. The first build takes a while, so a new learner gets the task before the results.
+    /// Draws the first screen, and starts the tests. The first build takes a while, so a new
+    /// learner gets their task right away.
     fn begin(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         self.show_header()?;
         if self.is_entry_stage() {
@@ -199,9 +208,11 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
-    /// Tests the stage, now or as soon as the present run has stopped.
+    /// Tests the stage. If a run is in progress, this cancels it, and the test starts once it has
+    /// ended.
     fn test(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
-        // The learner has saved a file or moved to another stage, so an open question is out of date.
+        // The learner has saved a file or moved to another stage, so an open question is out of
+        // date.
         self.question = None;
         if let Some(cancel) = &self.running {
             cancel.store(true, Ordering::Relaxed);
@@ -246,12 +257,13 @@ impl<'w> Window<'w> {
                 Some(_) => hunt::judge(workbook, print_results, &cancel),
                 None => test_command::run(workbook, &selection, &settings, print_results, &cancel),
             };
-            // The loop may be over.
+            // The event loop may have ended.
             let _ = sender.send(Event::Tested(result));
         });
     }
 
-    /// Notes that a run has ended. If a save stopped that run, starts the next one and returns true.
+    /// Marks the current run as ended. If a new test was requested meanwhile, starts it and returns
+    /// true, and the caller should discard the old result.
     fn restart_if_pending(&mut self, scope: Scope<'_, 'w>) -> Result<bool, Error> {
         self.running = None;
         let is_retest_pending = std::mem::take(&mut self.is_retest_pending);
@@ -276,7 +288,7 @@ impl<'w> Window<'w> {
                 return Ok(());
             }
         };
-        // A run that was cancelled has no result.
+        // A canceled run has no result.
         let Some(result) = results.pop() else {
             return Ok(());
         };
@@ -322,7 +334,7 @@ impl<'w> Window<'w> {
                 self.outcome_on_screen = on_screen;
                 self.offer_short()
             }
-            // The keys are shown already, and more lines would push the header away.
+            // The list of keys is already shown, and more lines would scroll the header away.
             _ if on_screen.is_some() => {
                 self.outcome_on_screen = on_screen;
                 Ok(())

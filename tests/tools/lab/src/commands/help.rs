@@ -1,4 +1,4 @@
-//! The help, which is written from the table of the commands.
+//! Generates the `--help` text from the table of commands.
 
 use super::{COMMANDS, COMMON, Command, WITH_VALUE};
 
@@ -9,7 +9,7 @@ impl Command {
             .to_string()
     }
 
-    /// The text of `--help`. For `cargo lab` alone, it lists all commands.
+    /// Returns the text of `--help`. For a bare `cargo lab`, it lists all commands.
     pub fn help(&self) -> String {
         let mut text = String::new();
         if self.name.is_empty() {

@@ -1,6 +1,7 @@
-//! Which options take a value.
+//! Tells the command-line parser and the help which options take a value.
 
-/// The options that take a value, with the value's name in the help. Every other option of a command is a flag.
+/// Each option that takes a value, with the placeholder that `--help` shows for it. An option that
+/// isn't listed here is a flag.
 pub const WITH_VALUE: &[(&str, &str)] = &[
     ("at", "STEP"),
     ("choose", "N,N"),

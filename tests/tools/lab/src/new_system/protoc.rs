@@ -1,5 +1,9 @@
-//! Says beforehand whether the build of `raft` 0.7.0 will find a `protoc`. Its `protobuf-build` 0.14 takes the one in `PROTOC`,
-//! or else the one on the `PATH`, or else one that it brings along. It accepts only the versions 3.1 to 3.21.
+//! Checks that the `raft` crate will find a usable `protoc`, before we create a crate that needs
+//! it.
+//!
+//! `raft` 0.7.0 builds with `protobuf-build` 0.14, which only accepts versions 3.1 to 3.21. It uses
+//! the program in `PROTOC`, or else the one on the `PATH`, or else a copy that it bundles for some
+//! platforms.
 
 use crate::error::Error;
 use std::env::{self, consts};
@@ -7,6 +11,7 @@ use std::process::Command;
 
 const RELEASES: &str = "https://github.com/protocolbuffers/protobuf/releases";
 
+/// Fails with installation advice if building `raft` wouldn't find a usable `protoc`.
 pub fn check() -> Result<(), Error> {
     let from_env = env::var("PROTOC").ok();
     let program = from_env.as_deref().unwrap_or("protoc");
@@ -17,7 +22,8 @@ pub fn check() -> Result<(), Error> {
     validate(from_env.as_deref(), &version, (consts::OS, consts::ARCH)).map_err(Error::Environment)
 }
 
-/// `from_env` is the value of `PROTOC`, and `version` is what the program has printed.
+/// Decides whether the build would work, given the value of `PROTOC`, the output of
+/// `protoc --version` (empty if it didn't run), and the OS and architecture.
 fn validate(from_env: Option<&str>, version: &str, platform: (&str, &str)) -> Result<(), String> {
     let is_bundled = matches!(
         platform,

@@ -1,5 +1,7 @@
-//! The files of a new crate. In their texts, `@name` stands for the crate's name, and `@FOLDER` for the source of the package in
-//! that folder of the workbook.
+//! The templates that `new-system` creates a crate from.
+//!
+//! The caller fills in two kinds of placeholders: `@name` is the crate's name, and one like
+//! `@tests/sim` is the `path` or `git` source of the workbook's package in that directory.
 
 use crate::markers::{self, Marked};
 use std::collections::BTreeMap;
@@ -15,12 +17,14 @@ const COMMON_FILES: [(&str, &str); 5] = [
 ];
 
 pub struct Template {
+    /// The path and the text of each file, apart from the manifest and the [`COMMON_FILES`].
     files: &'static [(&'static str, &'static str)],
-    /// Files with the markers of a reference solution. Each goes to `src` as a skeleton, and to `src/finished` whole.
+    /// Exercises, with the same [`markers`] as a reference solution. Each one's skeleton goes in
+    /// `src`, and its solution in `src/finished`.
     steps: &'static [(&'static str, &'static str)],
-    /// What the manifest has after the common dependencies.
+    /// Text to insert in the manifest after the common dependencies.
     dependencies: &'static str,
-    /// The commands to try, and the page to read.
+    /// Printed once the crate exists: the commands to try, and the page to read.
     pub guide: &'static str,
 }
 
@@ -87,7 +91,7 @@ The book's page "Raft from a library" walks you through the four steps.
 };
 
 impl Template {
-    /// The text of each file, by its path.
+    /// Returns the text of each file by its path, with the placeholders still in it.
     pub fn texts(&self) -> BTreeMap<String, String> {
         let manifest = MANIFEST.replace("@dependencies", self.dependencies);
         let mut texts = BTreeMap::from([("Cargo.toml".to_string(), manifest)]);

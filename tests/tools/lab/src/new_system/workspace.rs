@@ -1,4 +1,7 @@
-//! Creates the crate so that a workspace around it keeps working. Cargo's rules for members are intricate, so cargo is asked.
+//! Creates a new crate without breaking a cargo workspace that surrounds it.
+//!
+//! Cargo's rules for membership are intricate, so instead of reimplementing them, we write the
+//! crate and ask cargo whether the enclosing manifests still load.
 
 use crate::archive::Files;
 use crate::error::Error;
@@ -16,14 +19,17 @@ debug = "line-tables-only"
 "#;
 const WORKSPACE: &str = "\n[workspace]\nexclude = [\"vendor\"]\n";
 
-/// A folder above the crate whose manifest cargo refuses.
+/// Cargo's reason for failing to load the manifest in the directory `root`.
 #[derive(PartialEq)]
 struct LoadError {
     root: PathBuf,
     reason: String,
 }
 
-/// Creates the crate as a workspace of its own, or else as a member, or else not at all. Returns what the user should know.
+/// Creates the crate in `dir`, and returns a note for the user if there's anything to know.
+///
+/// The crate becomes a separate workspace if possible, and otherwise a member of the enclosing one.
+/// If neither works, it's removed again.
 pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
     let (existing, relative) = split_at_existing(dir)?;
     let error_before = first_load_error(&existing);
@@ -40,7 +46,7 @@ pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
     };
 
     let outer_manifest = error.root.join("Cargo.toml").display().to_string();
-    // A glob can also match a folder that was created on the way to the crate.
+    // A glob in `members` can also match a parent directory that we created for the crate.
     let created = existing.join(relative.iter().next().unwrap_or_default());
     let excluded = portable::slashed(created.strip_prefix(&error.root).unwrap_or(&created));
     let exclude =
@@ -52,7 +58,7 @@ pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
         )));
     }
 
-    // A member would add its dependencies to the workbook's lock file.
+    // Never join a workbook, because that would add the crate's dependencies to its lock file.
     let advice = if root::is_workbook(&error.root) {
         "Choose a directory next to the workbook, such as ../my-system".to_string()
     } else if let Some(as_member) = try_with("")? {
@@ -76,7 +82,7 @@ pub fn create(dir: &Path, files: &Files) -> Result<Option<String>, Error> {
     )))
 }
 
-/// The real path of the nearest folder above `dir` that exists, and the way from there.
+/// Splits `dir` into the canonical path of its nearest existing ancestor, and the rest.
 fn split_at_existing(dir: &Path) -> Result<(PathBuf, PathBuf), Error> {
     let absolute = path::absolute(dir).map_err(Error::file("create", dir))?;
     let existing = absolute
@@ -89,7 +95,7 @@ fn split_at_existing(dir: &Path) -> Result<(PathBuf, PathBuf), Error> {
     Ok((real, relative))
 }
 
-/// Removes the crate, and the empty folders that were created for it.
+/// Removes the crate, and the parent directories that we created for it.
 fn remove(existing: &Path, relative: &Path) -> Result<(), Error> {
     let dir = existing.join(relative);
     fs::remove_dir_all(&dir).map_err(Error::file("remove", &dir))?;
@@ -99,7 +105,8 @@ fn remove(existing: &Path, relative: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Loads each manifest from the top down to `dir`. This needs no network, and writes no lock file.
+/// Asks cargo to load each manifest in `dir` and its ancestors, outermost first. This doesn't use
+/// the network or write a lock file.
 fn first_load_error(dir: &Path) -> Option<LoadError> {
     let roots: Vec<&Path> = dir
         .ancestors()

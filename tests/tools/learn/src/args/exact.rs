@@ -1,4 +1,7 @@
-//! Replaces the labs and stages of a command line by their exact names, before a command reads it.
+//! Rewrites the many ways to name a lab or a stage into the one form that the commands expect.
+//!
+//! For example, `test Vouchers` becomes `test challenges 3`, and `goto lock stage 3` becomes
+//! `goto lock 3`.
 
 use crate::cluster;
 use lab::command_line::CommandLine;
@@ -7,14 +10,14 @@ use lab_core::names::{self, Named};
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
 
-/// For example, `test Vouchers` becomes `test challenges 3`. `grade` and `explore` ask [`names`] themselves, because their
-/// command lines have no place for a stage.
+/// Returns `line` with exact lab names and stage numbers. `grade` and `explore` don't have a
+/// separate argument for a stage, so they look up their one word in [`names`] themselves.
 pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<CommandLine, Error> {
     let mut exact = line.clone();
     exact.words = without_labels(&line.words);
 
     if exact.words.is_empty() && ["diff", "solution", "reset"].contains(&line.command.name) {
-        // A task alone belongs to the current lab.
+        // Treat `--task 2.3` without a lab like a bare `2.3`, which refers to the current lab.
         exact.words.extend(line.text("task"));
     }
     if exact.words.is_empty() && line.command.name == "diff" {
@@ -39,7 +42,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
         "real" if named()?.lab.name == cluster::CHALLENGES => set_stage(words, named()?)?,
         "replay" if words.len() == 3 => {
             set_stage(words, named()?)?;
-            // The test's name is enough.
+            // The test's name already determines its stage.
             words.remove(1);
         }
         "grade" | "explore" if words.len() == 2 => join_stage(words, named()?.lab),
@@ -55,7 +58,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
     Ok(exact)
 }
 
-/// `lock stage 3` becomes `lock 3`, and `task 1.2` becomes `1.2`.
+/// Drops the word "stage" or "task" before a number.
 fn without_labels(words: &[String]) -> Vec<String> {
     let mut kept: Vec<String> = Vec::new();
     for word in words {
@@ -67,7 +70,8 @@ fn without_labels(words: &[String]) -> Vec<String> {
     kept
 }
 
-/// As [`set_stage`], but a task's number stays, because the command asks what it stands for.
+/// Like [`set_stage`], but keeps a task's number, so that the command can ask whether the learner
+/// means the task or its whole stage.
 fn set_stage_or_task(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Error> {
     let task = words
         .last()
@@ -79,14 +83,15 @@ fn set_stage_or_task(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Er
     Ok(())
 }
 
-/// `lock 3` becomes the one word `lock/fencing`. A second word that is no stage stays.
+/// Turns `lock 3` into the single word `lock/fencing`, if the second word names a stage.
 fn join_stage(words: &mut Vec<String>, lab: &Lab) {
     if let Some(stage) = names::find_stage(lab, &words[1]) {
         *words = vec![format!("{}/{}", lab.name, stage.slug)];
     }
 }
 
-/// Whether `test LAB WORD` takes the word for a test. That command also reports a word that is neither a test nor a stage.
+/// Returns true if `test LAB WORD` should treat `word` as a test. That includes a word that's
+/// neither a test nor a stage, which the command then reports.
 fn is_test(named: Named<'_>, word: &str) -> bool {
     let mut tests = named.lab.stages.iter().flat_map(Stage::all_tests);
     named.stage.is_none()
@@ -97,11 +102,12 @@ fn set_lab(words: &mut [String], lab: &Lab) {
     words[0].clone_from(&lab.name);
 }
 
-/// For words that begin with `LAB [STAGE]`, or with a stage in the place of both.
+/// Normalizes the leading `LAB [STAGE]` in `words`. `named` is what the first word refers to, which
+/// may be a stage.
 fn set_stage(words: &mut Vec<String>, named: Named<'_>) -> Result<(), Error> {
     set_lab(words, named.lab);
     if let Some(stage) = named.stage {
-        // As in `vouchers 3.1`.
+        // In `vouchers 3.1`, both words name the same stage.
         let second = words
             .get(1)
             .and_then(|word| names::find_stage(named.lab, word));

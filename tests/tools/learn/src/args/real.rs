@@ -1,14 +1,15 @@
-//! The arguments of the commands that start real processes.
+//! The arguments of `real` and `shop`, the commands that start real processes.
 
 use super::{BookOptions, require_lab};
 use crate::cluster;
 use lab::command_line::CommandLine;
 use lab::error::Error;
 
+/// The arguments of `real` for a lab that doesn't run as a [`Cluster`].
 pub struct Real {
     pub lab: String,
     pub solution: bool,
-    /// The options, as the exercise takes them. All but `--yes` are the capstone's.
+    /// The options to pass on to the exercise. Only the capstone takes any besides `--yes`.
     pub options: Vec<String>,
 }
 
@@ -64,12 +65,15 @@ impl Shop {
     }
 }
 
+/// The arguments of `real challenges` and `real shards`.
 pub struct Cluster {
     pub lab: String,
     pub own_raft: bool,
     pub stage: Option<String>,
     pub solution: bool,
+    /// Inject faults and print a result, instead of serving the page.
     pub check: bool,
+    /// How long the load runs with `--check`.
     pub seconds: u64,
     pub seed: Option<u64>,
     pub page: BookOptions,

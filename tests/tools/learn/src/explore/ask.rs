@@ -1,4 +1,5 @@
-//! One question of the page: the learner's code answers it in a process of its own, within limits.
+//! Handles one request from the explorer's page, by running the learner's code in a separate
+//! process with resource limits.
 
 use super::{program, saved, start};
 use lab::error::Error;
@@ -17,31 +18,32 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-/// The test that answers.
+/// The ignored test in the lab's `explore` target that serves a request.
 const TEST: &str = "by_hand";
-/// The longest question, in bytes.
 const MAX_REQUEST_BYTES: u64 = 1 << 20;
-/// The most output of the compiler or of the code that the page shows.
+/// How much output from the compiler or the learner's code the page shows.
 const MAX_OUTPUT_BYTES: usize = 20_000;
 
-/// What the page asks.
 #[derive(Deserialize)]
 struct Request {
     #[serde(default)]
     scene: String,
+    /// The events that the learner has chosen so far.
     #[serde(default)]
     path: Vec<String>,
+    /// Show what changed in this many steps at the end of the path.
     #[serde(default)]
     newest: usize,
-    /// `last`, or the name of a trace of the book.
+    /// The run to start from: `last` for the last failure, or the name of a trace in the book.
     #[serde(default)]
     from: Option<String>,
-    /// Keep the path as a regression.
+    /// Save the path as a regression test.
     #[serde(default)]
     save: bool,
 }
 
-/// The answer to the question on standard input, as JSON. What is wrong with the learner's code is an answer too.
+/// Reads a request from standard input, and returns the response. A problem with the learner's code
+/// is reported in the response, not as an error.
 pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
     let mut text = String::new();
     let request: Request = std::io::stdin()
@@ -81,6 +83,8 @@ pub fn handle_request(workbook: &Workbook, lab: &Lab) -> Result<Value, Error> {
     Ok(response)
 }
 
+/// Runs `program` on `request`, and returns its response along with what it printed. The request
+/// and the response are passed in files, and the response has to repeat the request's nonce.
 fn run_scene(
     workbook: &Workbook,
     lab: &Lab,
@@ -128,7 +132,7 @@ fn run_scene(
     Ok(response)
 }
 
-/// The last part of a long text.
+/// Returns at most the last [`MAX_OUTPUT_BYTES`] of `text`.
 fn tail(text: &str) -> &str {
     let mut start = text.len().saturating_sub(MAX_OUTPUT_BYTES);
     while !text.is_char_boundary(start) {

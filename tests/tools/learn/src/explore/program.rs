@@ -1,4 +1,7 @@
-//! The program with the lab's scenes. It is built again when a source has changed.
+//! Builds the program that plays a lab's scenes.
+//!
+//! Running cargo takes longer than playing a path, so we cache the result in
+//! `.lab/explore/LAB.json`, and only rebuild when a source file changes.
 
 use super::TARGET;
 use lab::error::Error;
@@ -16,17 +19,17 @@ use std::sync::atomic::AtomicBool;
 
 #[derive(Serialize, Deserialize)]
 pub struct Program {
-    /// The content of the sources that it was built from.
+    /// The hash of the sources that it was built from.
     stamp: Option<u64>,
     #[serde(rename = "program")]
     pub file: PathBuf,
-    /// The slug of each independent stage that does not compile → its error. The stage's scene has the same name, and must not be
-    /// played, because it has the skeleton's node.
+    /// The error of each independent stage that doesn't compile, by its slug. The scene with that
+    /// name must not be played, because it was built with the skeleton's node.
     #[serde(default)]
     pub left_out: BTreeMap<String, String>,
 }
 
-/// The program, or the compiler's errors. Cargo runs only if a file has changed, because it takes longer than playing a path.
+/// Returns an up-to-date program. The inner error has the compiler's messages.
 pub fn ensure_built(
     workbook: &Workbook,
     lab: &Lab,
@@ -46,7 +49,7 @@ pub fn ensure_built(
     }
 
     package.quiet = quiet;
-    // The build replaces the program that it names, also where a file changes meanwhile.
+    // The build overwrites the cached program, even if we end up not caching the new one.
     let _ = fs::remove_file(&cache_file);
     let built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
     let Some(executable) = built.programs.get(TARGET) else {
@@ -66,12 +69,12 @@ pub fn ensure_built(
         left_out,
     };
 
-    // A file that was saved meanwhile may be in the program or not.
+    // If a file was saved during the build, we don't know which version was compiled.
     if freshness::content_hash(&package.parts) != stamp {
         return Ok(Ok(program));
     }
     fs::create_dir_all(&cache_dir).map_err(Error::file("create", &cache_dir))?;
-    // Without it the next question asks cargo again.
+    // Without the cache, the next request only has to run cargo again.
     if let Ok(text) = serde_json::to_string(&program) {
         durable::replace(&cache_file, text.as_bytes())?;
     }

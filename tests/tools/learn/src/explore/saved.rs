@@ -1,4 +1,7 @@
-//! Saved paths. They are stored beside the seeds that failed; `cargo lab test` tries them, and `cargo lab replay` shows them.
+//! Saves a path, which is a sequence of events chosen in the explorer, as a regression test.
+//!
+//! Paths are stored along with the seeds that failed. `cargo lab test` plays all of them, and
+//! `cargo lab replay` shows one.
 
 use super::{TARGET, has_scenes, program};
 use crate::args;
@@ -18,7 +21,7 @@ use std::sync::atomic::AtomicBool;
 /// The test that plays saved paths.
 const TEST: &str = "saved_paths";
 
-/// Saves the events that the learner has chosen in the explorer as a regression. Returns its name, or why it was not saved.
+/// Saves the path in `response`. Returns JSON for the page, with either its name or an error.
 pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, Error> {
     let frame = &response["frame"];
     let steps = frame["path"].as_array().filter(|steps| !steps.is_empty());
@@ -49,7 +52,8 @@ pub fn save(workbook: &Workbook, lab: &Lab, response: &Value) -> Result<Value, E
     })
 }
 
-/// `cargo lab replay LAB path-1`: true if it holds; `None` if the words name no saved path.
+/// Replays a saved path, as in `cargo lab replay lock path-1`, and returns whether it passes.
+/// Returns `None` if the arguments don't name one.
 pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, Error> {
     let (Some(lab), Some(name)) = (&args.lab, args.test.as_deref()) else {
         return Ok(None);
@@ -75,7 +79,7 @@ pub fn replay(workbook: &Workbook, args: &args::Replay) -> Result<Option<bool>, 
     Ok(Some(outcome.verdict == Verdict::Passed))
 }
 
-/// Plays every saved path of the lab again, if there is one; true if none breaks anything.
+/// Plays all of the lab's saved paths, and returns true unless one fails.
 pub fn test_saved_paths(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let paths = regressions::paths(workbook, &lab.name);
     if paths.is_empty() || !has_scenes(workbook, lab) {
@@ -114,7 +118,8 @@ impl Outcome {
     }
 }
 
-/// Plays one path and records it, or all of them.
+/// Plays all saved paths, or `only` the one with the given name, whose trace is then written to the
+/// given file.
 fn play(workbook: &Workbook, lab: &Lab, only: Option<(&str, &Path)>) -> Result<Outcome, Error> {
     workbook.require_lib(&lab.name)?;
     let Ok(program) = program::ensure_built(workbook, lab, false)? else {

@@ -1,4 +1,5 @@
-//! Where an interactive run can start: a schedule in a file, the last failure, a run that the book shows.
+//! Determines where the explorer starts: at a stage's scene, a schedule in a file, the last
+//! failure, or a run from the book.
 
 use crate::args;
 use lab::error::Error;
@@ -12,7 +13,8 @@ use std::fs;
 use std::path::PathBuf;
 use std::sync::atomic::AtomicBool;
 
-/// The part of the page's address that says where it begins. `stage` is the one that the user has named.
+/// Returns the URL fragment that tells the page where to start, which may be empty. `stage` is the
+/// one that the user named, if any.
 pub fn fragment(
     workbook: &Workbook,
     lab: &Lab,
@@ -37,11 +39,11 @@ pub fn fragment(
     Ok(schedule_fragment(&text))
 }
 
-/// A schedule as a part of an address.
+/// Converts a schedule, with one event per line, to a fragment such as `#scene=plain&step=tick`.
 fn schedule_fragment(text: &str) -> String {
     let mut parts = Vec::new();
     for line in text.trim_start_matches('\u{feff}').lines().map(str::trim) {
-        // As the explorer prints it: `   3  deliver …`.
+        // The explorer prints numbered steps, such as `3  deliver …`.
         let line = line.trim_start_matches(|c: char| c.is_ascii_digit()).trim();
         match line.strip_prefix("scene ") {
             Some(scene) => parts.insert(0, format!("scene={}", percent_encode(scene))),
@@ -52,7 +54,6 @@ fn schedule_fragment(text: &str) -> String {
     format!("#{}", parts.join("&"))
 }
 
-/// Percent-encoded, so that any text is one value of an address.
 fn percent_encode(text: &str) -> String {
     let is_safe = |byte: u8| byte.is_ascii_alphanumeric() || b"-_.~/".contains(&byte);
     let encode = |byte: u8| {
@@ -65,7 +66,8 @@ fn percent_encode(text: &str) -> String {
     text.bytes().map(encode).collect()
 }
 
-/// The trace of the run that `from` names, or why there is none.
+/// Returns the trace file for `from`, which is `last` or the name of a run in the book. The inner
+/// error is a message for the page.
 pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBuf, String>, Error> {
     if from == "last" {
         return last_failure(workbook, lab);
@@ -81,7 +83,7 @@ pub fn trace(workbook: &Workbook, lab: &Lab, from: &str) -> Result<Result<PathBu
     })
 }
 
-/// Runs the test that failed last once more, with a trace.
+/// Reruns the test that failed last, to record its trace.
 fn last_failure(workbook: &Workbook, lab: &Lab) -> Result<Result<PathBuf, String>, Error> {
     let last = regressions::last(workbook).filter(|last| last.lab == lab.name);
     let Some(last) = last else {

@@ -1,4 +1,5 @@
-//! Which hunts there are, and how far the learner is with each.
+//! Lists the bug hunts and the learner's progress on them, for `hunt`, `list` and the screen after
+//! a finished stage.
 
 use lab::error::Error;
 use lab::style::{self, Color, paint};
@@ -38,7 +39,8 @@ pub fn print(workbook: &Workbook, labs: &[Lab]) -> Result<(), Error> {
     Ok(())
 }
 
-/// A word in seven columns, unless the hunt still waits for its stages.
+/// Returns the hunt's status, padded to seven columns. Returns `None` if the learner has neither
+/// started it nor finished the stages that it gives away.
 fn status_label(
     workbook: &Workbook,
     progress: &Progress,
@@ -54,7 +56,7 @@ fn status_label(
     }
 }
 
-/// The lines below a lab's stages in `cargo lab list`.
+/// Returns the lines that `cargo lab list` shows below a lab's stages.
 pub fn below_stages(workbook: &Workbook, progress: &Progress, lab: &Lab) -> Result<String, Error> {
     let line = |hunt: &Hunt| {
         let status = status_label(workbook, progress, lab, hunt)?;
@@ -64,7 +66,7 @@ pub fn below_stages(workbook: &Workbook, progress: &Progress, lab: &Lab) -> Resu
     Ok(hunts.iter().filter_map(line).collect())
 }
 
-/// The window's line for a hunt that a finished stage has made ready. It is empty if there is none.
+/// Returns a line that suggests an unsolved hunt unlocked by `stage`, or an empty string.
 pub fn offer(
     workbook: &Workbook,
     progress: &Progress,

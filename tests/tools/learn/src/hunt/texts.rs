@@ -1,4 +1,4 @@
-//! What a hunt tells the learner: the report, the hints, and in the end the bug's story.
+//! The text that a hunt shows the learner: the bug report, the hints, and finally the bug's story.
 
 use lab::chapter::without_markup;
 use lab::error::Error;
@@ -12,6 +12,7 @@ pub fn report(hunt: &Hunt) -> String {
     format!("{on_call}     \"{}\"\n", hunt.report)
 }
 
+/// Returns the header line that says where the hunt's code is, and which stages it covers.
 pub fn code_line(hunt: &Hunt) -> String {
     format!("  code      {} · {}\n", hunt.code_folder(), hunt.scope())
 }
@@ -25,7 +26,8 @@ pub fn instructions(hunt: &Hunt) -> String {
     )
 }
 
-/// Counts one more hint, and returns it below the earlier ones.
+/// Records that the learner took another hint, and returns all of their hints so far. `entered` is
+/// the workbook from [`Hunt::enter`].
 pub fn next_hint(entered: &Workbook, hunt: &Hunt) -> Result<String, Error> {
     let name = &hunt.name;
     let stage = hunt.bug.stage;
@@ -49,7 +51,7 @@ pub fn solved() -> String {
     format!("\n  {}\n", paint(Color::Green, "Solved: all tests pass."))
 }
 
-/// The bug's title and its page, as plain text.
+/// Returns the bug's title and story as plain text, without the story's headings.
 pub fn story(hunt: &Hunt) -> String {
     let title = format!("Bug {}: {}", hunt.bug.id, hunt.bug.title);
     let mut text = format!("  {}\n", paint(Color::Bold, &title));
@@ -60,7 +62,7 @@ pub fn story(hunt: &Hunt) -> String {
     text
 }
 
-/// The [`story`], with the addresses of its sources and the place of its diff.
+/// Returns the [`story`], followed by the URLs that it links to and the path of the bug's diff.
 pub fn story_with_sources(workbook: &Workbook, hunt: &Hunt) -> String {
     let mut text = story(hunt);
     let links = hunt.bug.story.split("](http").skip(1);

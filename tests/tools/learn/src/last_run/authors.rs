@@ -1,11 +1,12 @@
-//! Tells the debugger which of a lab's files are the learner's, so that "Look at" can prefer them.
+//! Tells the debugger which of a lab's files the learner writes and which we provide, so that its
+//! "Look at" list can favor the learner's code.
 
 use lab::portable::slashed;
 use lab_core::source::learner_sources;
 use lab_core::workbook::Workbook;
 use lab_debugger::TraceFile;
 
-/// One of the learner's own tests has no stage, and so no files with tasks.
+/// Fills in the trace's `task_files` and `provided_files`.
 pub(super) fn add(workbook: &Workbook, TraceFile { trace, facts }: &mut TraceFile) {
     let Some(lab) = workbook.labs.iter().find(|lab| lab.name == trace.lab) else {
         return;
@@ -18,6 +19,7 @@ pub(super) fn add(workbook: &Workbook, TraceFile { trace, facts }: &mut TraceFil
     facts.task_files = match stage {
         Some(stage) if stage.has_lent_tasks => stage.own_files.clone(),
         Some(stage) => stage.files.clone(),
+        // The learner's own tests don't belong to a stage.
         None => Vec::new(),
     };
 
@@ -29,7 +31,8 @@ pub(super) fn add(workbook: &Workbook, TraceFile { trace, facts }: &mut TraceFil
     }
 }
 
-/// Whether the file's own doc comment says so. A file that the learner has added doesn't.
+/// Returns true if the file's header says "provided" and it has no tasks. Checking the header rules
+/// out files that the learner added.
 fn is_provided(text: &str) -> bool {
     let mut header = text.lines().take_while(|line| line.starts_with("//!"));
     header.any(|line| line.to_lowercase().contains("provided")) && !text.contains("**Task ")

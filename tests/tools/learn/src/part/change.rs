@@ -1,4 +1,5 @@
-//! Replaces functions and files of a learner's lab, unless that breaks its build.
+//! Replaces functions and files in a learner's lab, for `reset` and `solution --write`. If that
+//! breaks the build, the change is rolled back.
 
 use super::Part;
 use super::functions::{self, Function};
@@ -19,19 +20,21 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 
-/// Nothing is written before [`Change::apply`].
+/// A set of pending replacements. Nothing is written until [`Change::apply`].
 pub struct Change<'p> {
     workbook: &'p Workbook,
     part: &'p Part<'p>,
     dir: PathBuf,
     originals: Files,
-    /// All files with the replacements so far. A file that is not UTF-8 has one character for each byte.
+    /// The compiled files, with the replacements so far. A file that isn't UTF-8 is decoded as
+    /// Latin-1, which preserves its bytes.
     texts: Sources,
     changed: BTreeSet<PathBuf>,
-    /// A line for each replacement.
+    /// A line for each replacement, to show to the learner.
     pub summary: String,
-    /// Whether a replaced file also has the work of a stage outside of the part.
+    /// Whether a replaced file is shared with a stage outside the part.
     pub touches_other_stages: bool,
+    /// False as long as we've only replaced bodies with `todo!`.
     may_break_build: bool,
     replaces_whole_file: bool,
 }
@@ -64,7 +67,8 @@ impl<'p> Change<'p> {
         })
     }
 
-    /// Gives each function of the part's tasks its body from `ours`, except in the files that are already replaced whole.
+    /// Gives each function of the part's tasks its body from `ours`, except in the files that are
+    /// already replaced whole.
     pub fn replace_functions(&mut self, ours: &Sources) -> Result<(), Error> {
         let mut wanted = functions::of_tasks(ours, &self.part.tasks());
         wanted.retain(|function| !self.changed.contains(&function.file));
@@ -86,7 +90,7 @@ impl<'p> Change<'p> {
         if let ["{", "todo", "!", "(", _, ")", "}"] = words(body)[..] {
             text.replace_range(yours.body.clone(), &with_line_ends_of(text, body));
         } else {
-            // Our body needs our names of the parameters.
+            // Our body uses our parameter names, so replace the signature too.
             let code = with_line_ends_of(text, &our_text[ours.after_name(our_text)]);
             text.replace_range(yours.after_name(text), &code);
             self.may_break_build = true;
@@ -133,7 +137,8 @@ impl<'p> Change<'p> {
         Ok(())
     }
 
-    /// Backs up the lab, and writes the files. If only the old code compiles, it is restored, and the error ends with `advice`.
+    /// Backs up the lab, and writes the changes. If they break a lab that used to compile, this
+    /// restores the old code and returns an error that ends with `advice`.
     pub fn apply(&self, advice: &str) -> Result<(), Error> {
         let files: Files = self
             .changed
@@ -150,6 +155,7 @@ impl<'p> Change<'p> {
             return Ok(());
         };
 
+        // Find out whether the change is to blame. We also restore if the check itself failed.
         self.restore()?;
         let error = error?;
         if self.compile_error()?.is_none() {
@@ -166,7 +172,7 @@ impl<'p> Change<'p> {
         Ok(())
     }
 
-    /// The new file, in the encoding of the old one.
+    /// Returns the file's new contents in its original encoding.
     fn encode(&self, path: &Path) -> Vec<u8> {
         let text = &self.texts[path];
         match self.originals.get(path) {
@@ -188,7 +194,8 @@ impl<'p> Change<'p> {
         Ok(())
     }
 
-    /// Builds the library. After a whole file has changed, its types may no longer fit the tests, so it builds the part's tests too.
+    /// Builds the lab, and returns the first error. If we replaced a whole file, its types may no
+    /// longer match the tests, so the part's tests are built too.
     fn compile_error(&self) -> Result<Option<String>, Error> {
         if let Err(missing) = self.workbook.require_lib(&self.part.lab.name) {
             return Ok(Some(missing.to_string()));
@@ -214,12 +221,13 @@ impl<'p> Change<'p> {
         let built = every_second(tick, || cargo::build_tests(&package, &targets, &never))?;
 
         let has_programs = targets.iter().all(|target| built.program(target).is_some());
-        // A lab of independent stages has its programs despite an error.
+        // A lab with independent stages can produce test programs despite an error.
         let compiles = has_programs && built.left_out.is_empty() && built.errors().next().is_none();
         Ok((!compiles).then(|| built.first_error()))
     }
 }
 
+/// Converts `code` to the line endings that `file` uses.
 fn with_line_ends_of(file: &str, code: &str) -> String {
     let code = code.replace("\r\n", "\n");
     if file.contains("\r\n") {

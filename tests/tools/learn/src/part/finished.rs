@@ -1,5 +1,8 @@
-//! `.lab/finished`: the learner's code at the end of a stage, where the next stage goes on in the same whole files. A reset of that
-//! next stage returns to it.
+//! Snapshots of the learner's code at the end of a stage, in `.lab/finished/LAB/STAGE`.
+//!
+//! Some files can only be reset as a whole. If two consecutive stages share one, resetting the
+//! second stage to the starter code would also wipe out the first. `reset` restores the snapshot
+//! instead.
 
 use super::reference::Reference;
 use lab::error::Error;
@@ -16,7 +19,8 @@ fn snapshot_dir(workbook: &Workbook, lab: &Lab, stage: u32) -> PathBuf {
         .join(format!("finished/{}/{stage}", lab.name))
 }
 
-/// Keeps the code with which `stage` has just passed for the first time. A failure must not hide that result, so it is only a note.
+/// Takes a snapshot if the next stage needs one. Call this when `stage` passes for the first time.
+/// An error only prints a note, so that it doesn't hide the test result.
 pub fn save(workbook: &Workbook, lab: &Lab, stage: &Stage) {
     if let Err(error) = try_save(workbook, lab, stage) {
         notes::say(&format!(
@@ -44,7 +48,7 @@ fn try_save(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> 
     skeleton::lay(&snapshot_dir(workbook, lab, stage.number()), &code)
 }
 
-/// Empty if nothing was kept.
+/// Reads the snapshot from the end of `stage`, which is empty if none was saved.
 pub fn read(workbook: &Workbook, lab: &Lab, stage: u32) -> Sources {
     learner_sources::with_unused_texts(&snapshot_dir(workbook, lab, stage))
 }

@@ -1,4 +1,8 @@
-//! Finds a task's function in the learner's code, also if the learner has moved it, renamed it, or removed its label.
+//! Finds a task's function in the learner's code, even if they moved it, renamed it, or removed its
+//! `**Task**` label.
+//!
+//! Any function with the right name or the right label is a candidate. For example, if the learner
+//! renamed `renew` to `extend`, its label still identifies it.
 
 use lab::portable::slashed;
 use lab::rust_text::{code_only, next_body, words};
@@ -7,24 +11,26 @@ use lab_core::source::function_path;
 use std::ops::Range;
 use std::path::PathBuf;
 
+/// A function with a body. Its positions are byte offsets in `file`.
 pub struct Function {
     pub file: PathBuf,
-    /// Such as `LockTable::renew`.
+    /// The qualified name, such as `LockTable::renew`.
     pub path: String,
+    /// The task labels in its doc comment.
     pub tasks: Vec<String>,
-    /// Where its `fn` stands.
+    /// The position of the `fn` keyword.
     start: usize,
     pub body: Range<usize>,
 }
 
 impl Function {
-    /// The signature after the function's name, and the body.
+    /// Returns the range from the end of the function's name to the end of its body.
     pub fn after_name(&self, text: &str) -> Range<usize> {
         let name_end = text[self.start..].find(['(', '<']).unwrap_or_default();
         self.start + name_end..self.body.end
     }
 
-    /// Its lines, without the doc comment.
+    /// Returns the function's source, without its doc comment.
     pub fn lines<'s>(&self, sources: &'s Sources) -> &'s str {
         let text = &sources[&self.file];
         let start = text[..self.start]
@@ -46,7 +52,7 @@ impl Function {
     }
 }
 
-/// The functions that have the label of one of these tasks.
+/// Returns the functions that are labeled with one of `tasks`.
 pub fn of_tasks(sources: &Sources, tasks: &[String]) -> Vec<Function> {
     let mut functions = all(sources);
     functions.retain(|function| function.has_any_task(tasks));
@@ -59,7 +65,7 @@ fn all(sources: &Sources) -> Vec<Function> {
         if file.extension().is_none_or(|extension| extension != "rs") {
             continue;
         }
-        // Where the labels cannot be read, the names remain.
+        // If the labels don't parse, we can still go by names.
         let tasks = skeleton::tasks(text).unwrap_or_default();
         for (path, start) in with_inner_functions(text) {
             let Some(body) = next_body(text, start) else {
@@ -78,7 +84,8 @@ fn all(sources: &Sources) -> Vec<Function> {
     functions
 }
 
-/// The path and the start of each function. A task can stand inside of a given function.
+/// Returns the qualified name and the start of each function. That includes nested ones, because a
+/// task can be inside a provided function.
 fn with_inner_functions(text: &str) -> Vec<(String, usize)> {
     let mut found = Vec::new();
     for (path, range) in function_path::all(text) {
@@ -91,20 +98,21 @@ fn with_inner_functions(text: &str) -> Vec<(String, usize)> {
     found
 }
 
-/// The learner's version of the function `wanted` in `ours`, or why it cannot be found.
+/// Finds the learner's version of `wanted`, a function in `ours`. The error tells them what to fix.
 pub fn find(yours: &Sources, wanted: &Function, ours: &Sources) -> Result<Function, String> {
     let mut others = all(ours);
     others.retain(|other| !other.has_same_location(wanted));
     let mut candidates = all(yours);
     candidates
         .retain(|candidate| candidate.path == wanted.path || candidate.has_any_task(&wanted.tasks));
+    // Rule out the learner's versions of our other functions.
     candidates.retain(|candidate| {
         !others
             .iter()
             .any(|other| other.has_same_location(candidate))
     });
 
-    // The name counts most, because a new helper may stand between a label and its function.
+    // The name matters most, because a new helper may have come between a label and its function.
     let rank = |candidate: &Function| {
         [
             candidate.path == wanted.path,

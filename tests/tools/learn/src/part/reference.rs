@@ -1,7 +1,9 @@
-//! Our solution of a lab, stage by stage.
+//! Works out which parts of our solution belong to which stage.
 //!
-//! No label says to which stage the code between markers belongs, so such a file is used whole. If several stages share it, the
-//! right variant `after-stage-N` can have the file as it is after stage N. No handout has the variants.
+//! A task's label names its stage, but [`markers`] don't. A file with markers can therefore only be
+//! shown or replaced in one piece, and we call it a *whole file*. If several stages share one, the
+//! lab can have a variant `after-stage-N` with the file as it is after stage N. Handouts don't
+//! include variants.
 
 use super::functions::{self, Function};
 use lab::error::Error;
@@ -14,12 +16,13 @@ use std::path::{Path, PathBuf};
 
 pub struct Reference<'w> {
     lab: &'w Lab,
-    /// With their markers.
+    /// The finished solution, including its markers.
     sources: Sources,
+    /// The files of each variant `after-stage-N`, by N.
     after_stage: BTreeMap<u32, Sources>,
 }
 
-/// Refuses a lab whose reference the course has withheld.
+/// Fails if this is a handout that doesn't include the reference solution to `lab`.
 pub fn require(workbook: &Workbook, lab: &str) -> Result<(), Error> {
     if workbook.has_reference(lab) {
         Ok(())
@@ -31,7 +34,7 @@ pub fn require(workbook: &Workbook, lab: &str) -> Result<(), Error> {
 }
 
 impl<'w> Reference<'w> {
-    /// In a handout without the reference, this reads the skeleton.
+    /// Reads the lab's solution. In a handout without one, this reads the skeleton.
     pub fn read(workbook: &Workbook, lab: &'w Lab) -> Result<Reference<'w>, Error> {
         let mut after_stage = BTreeMap::new();
         for number in lab.stages.iter().map(Stage::number) {
@@ -49,12 +52,13 @@ impl<'w> Reference<'w> {
         })
     }
 
-    /// Whether the file has markers. A handout lacks the files that are the learner's alone.
+    /// Returns true if the file has markers. A missing file counts too, because a handout omits the
+    /// files that the learner writes from scratch.
     pub fn is_whole(&self, path: &Path) -> bool {
         self.sources.get(path).is_none_or(|text| markers::any(text))
     }
 
-    /// The stage's files with markers. The files of a variant fit only each other, so the next stage replaces them all.
+    /// Returns the whole files that belong to `stage`.
     pub fn whole_files(&self, stage: &Stage) -> BTreeSet<PathBuf> {
         // In a step of the short course, the other files only have our code.
         let listed = if stage.has_lent_tasks {
@@ -64,6 +68,7 @@ impl<'w> Reference<'w> {
         };
         let mut files: BTreeSet<PathBuf> = listed.iter().map(PathBuf::from).collect();
 
+        // A variant's files only work with each other, so the next stage replaces all of them.
         for (_, variant) in self.after_stage.range(stage.number() - 1..=stage.number()) {
             files.extend(variant.keys().cloned());
         }
@@ -71,12 +76,12 @@ impl<'w> Reference<'w> {
         files
     }
 
-    /// The file of the variant `after-stage-N`.
+    /// Returns the file as it is after `stage`, if a variant has it.
     pub fn after_stage(&self, stage: u32, path: &Path) -> Option<&String> {
         self.after_stage.get(&stage)?.get(path)
     }
 
-    /// The last of `stages` that has this among its whole files.
+    /// Returns the last of `stages` that has `path` among its whole files.
     fn last_stage_with(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
         stages
             .iter()
@@ -84,13 +89,14 @@ impl<'w> Reference<'w> {
             .map(|stage| stage.number())
     }
 
-    /// The stage whose variant stands in for this file of the reference, in the solution of `stages`.
+    /// Returns N if the solution to `stages` takes this file from the variant `after-stage-N`.
     pub fn variant_of(&self, stages: &[&Stage], path: &Path) -> Option<u32> {
         let last = self.last_stage_with(stages, path)?;
         self.after_stage(last, path).map(|_| last)
     }
 
-    /// All files without their markers. The whole files of `stages` solve no later stage, if a variant allows that.
+    /// Returns all files, without their markers. The whole files of `stages` come from a variant
+    /// where there is one, so that they don't give away later stages.
     pub fn solution(&self, stages: &[&Stage]) -> Sources {
         let mut solution = Sources::new();
         for (path, text) in &self.sources {
@@ -101,7 +107,8 @@ impl<'w> Reference<'w> {
         solution
     }
 
-    /// Whether this file of [`Reference::solution`] is a whole file that solves more than `stages` and what they build on.
+    /// Returns true if this is a whole file whose version in [`Reference::solution`] solves more
+    /// than `stages` and what they build on.
     pub fn solves_more(&self, stages: &[&Stage], path: &Path) -> bool {
         if !self.is_whole(path) || self.variant_of(stages, path).is_some() {
             return false;
@@ -112,7 +119,8 @@ impl<'w> Reference<'w> {
         }
     }
 
-    /// Whether the task's functions are all of its solution: their files have no marker outside of the tasks' bodies.
+    /// Returns true if the task's functions are its entire solution, which is the case if their
+    /// files have no markers outside of task bodies.
     pub fn stands_alone(&self, task: &str) -> bool {
         let has_outside_markers = |function: &Function| {
             let text = &self.sources[&function.file];

@@ -1,4 +1,8 @@
-//! Runs a test with all details: as it was, without one fault, or with the reader's own choices.
+//! Reruns a test with detailed tracing, and shows the run.
+//!
+//! `--without` and `--from` refer to the faults and steps of a trace. So we first repeat the run as
+//! it was, and then run it again with the change, keeping the original as a baseline to compare
+//! with.
 
 use super::NO_TRACE;
 use crate::{args, last_run, own_tests};
@@ -18,7 +22,8 @@ use lab_debugger::{Run, Trace, TraceFile, name_of};
 const OPTIONS_HELP: &str = "takes --at STEP for all fields, --only TEXT for the steps that mention \
     a value, --whole,\n  --without FAULT, --from STEP to take over, and --open for a diagram.\n";
 
-/// Runs a test of the learner's code, and prints what happened and how it ended. An own test has no stage.
+/// Reruns the test `name` by calling `run_test`, publishes its trace, and prints or saves the run.
+/// `stage` is `None` for one of the learner's own tests. Returns `None` if there's no such test.
 pub(super) fn rerun(
     workbook: &Workbook,
     lab: &Lab,
@@ -51,7 +56,8 @@ pub(super) fn rerun(
         settings.keep.as_deref(),
     )?;
 
-    // Details are slow, so only the script or swarm that has failed gets them.
+    // Recording details is slow, so only do it for the part of the test that failed last time. If
+    // the trace turns out to be from another part, run again for that one.
     let failed = last_run::failure(workbook, &lab.name, name)?
         .filter(|trace| trace.seed.is_none() && settings.seed.is_none());
     settings.part = failed
@@ -89,7 +95,7 @@ pub(super) fn rerun(
     if let Some(TraceFile { trace, .. }) = &mut trace {
         record_changes(args, trace, &mut result)?;
     }
-    // The page keeps its run while the code does not compile.
+    // If the code doesn't compile, leave the previous run on the page.
     if trace.is_some() {
         last_run::publish(workbook, trace.as_ref(), baseline.as_ref())?;
     }
@@ -101,6 +107,7 @@ pub(super) fn rerun(
     Ok(Some(result))
 }
 
+/// Returns the questions and actions that the replay page can offer for `trace`.
 fn replay_info(workbook: &Workbook, lab: &Lab, stage: Option<&Stage>, trace: &Trace) -> Replay {
     let questions = trace
         .violation
@@ -116,7 +123,7 @@ fn replay_info(workbook: &Workbook, lab: &Lab, stage: Option<&Stage>, trace: &Tr
     }
 }
 
-/// Writes into the trace what the reader has changed. A run that waits for the reader's next choice has not failed.
+/// Records the learner's changes in `trace`, and rejects a choice that's out of range.
 fn record_changes(
     args: &args::Replay,
     trace: &mut Trace,
@@ -130,6 +137,7 @@ fn record_changes(
         return Ok(());
     }
 
+    // The run stopped to wait for the next choice, which isn't a failure.
     result.verdict = Verdict::Passed;
     match args.choices.get(trace.chosen.len()) {
         Some(number) => Err(Error::Usage(format!(
@@ -140,6 +148,7 @@ fn record_changes(
     }
 }
 
+/// Prints the run, followed by its result or by what to try next.
 fn print(
     lab: &Lab,
     trace: Option<TraceFile>,
@@ -188,7 +197,7 @@ fn print(
     Ok(())
 }
 
-/// Changes the settings to those of this very run, with these faults.
+/// Makes `settings` repeat the run in `trace`, with only the `kept` faults.
 fn pin_run(trace: &Trace, kept: &[String], settings: &mut Settings) {
     settings.keep = trace.seed.map(|_| regressions::keep_of(kept));
     settings.seed = trace.seed;
@@ -203,6 +212,7 @@ fn leave_out_fault(number: usize, trace: &Trace, settings: &mut Settings) -> Res
     Ok(())
 }
 
+/// Makes `settings` repeat the run in `file` up to `step`, and then follow `choices`.
 fn take_over(
     step: usize,
     choices: &[usize],

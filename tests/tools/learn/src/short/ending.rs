@@ -1,4 +1,6 @@
-//! The end of the short course: our shop on the learner's servers.
+//! The end of the short course, in which `cargo lab shop` runs our shop on the learner's servers.
+//!
+//! This module picks the servers, and writes the text that shows the learner their code at work.
 
 use super::texts;
 use lab::style::{Color, paint};
@@ -8,7 +10,8 @@ use lab_core::short;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::progress::Progress;
 
-/// For each lab, which functions of its steps the shop calls. `tests/proofs/browser/ending.mjs` compares this with a run.
+/// Describes which of the learner's functions the shop calls. `tests/proofs/browser/ending.mjs`
+/// checks this against a real run.
 const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
     (
         "raft",
@@ -35,7 +38,8 @@ const FUNCTIONS_BY_LAB: [(&str, &str); 6] = [
     ("message-log", "The shop doesn't call `to_commit`."),
 ];
 
-/// Says which of the learner's servers the shop won't use, and how to change that. The learner needs this before the long build.
+/// Returns a warning about the steps that keep the shop from using the learner's servers, or an
+/// empty string. Show it before the long build.
 pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     let mut lines = String::new();
     for (name, _) in FUNCTIONS_BY_LAB {
@@ -67,7 +71,8 @@ pub fn unpassed_steps(workbook: &Workbook, progress: &Progress) -> String {
     )
 }
 
-/// The options of the shop's program. A lab's server is the learner's if all steps of the lab are green.
+/// Returns the shop's command-line options. It uses the learner's server for each lab whose steps
+/// all pass.
 pub fn options(workbook: &Workbook, progress: &Progress) -> Vec<String> {
     let steps = short::path(workbook);
     let mut arguments = Vec::new();

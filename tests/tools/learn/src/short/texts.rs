@@ -1,4 +1,4 @@
-//! What the window and `list` say about the short course.
+//! The messages about the short course that `cargo lab`, `list`, `next` and `shop` print.
 
 use lab::style::{Color, paint};
 use lab_core::short::{self, LEAVE};
@@ -6,13 +6,14 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::progress::Progress;
 use lab_core::workbook::{Workbook, standing};
 
-/// The line below the first ten minutes. `how` names the key or the command.
+/// Returns the line that recommends the course after the first stage. `how` says which key or
+/// command starts it.
 pub fn offer(how: &str) -> String {
     let name = paint(Color::Bold, "We recommend the short course");
     format!("  short     {name}: the core of all six patterns in 15 hours. {how}.\n")
 }
 
-/// One line for each step, or for each step of one lab.
+/// Returns a line for each step, or for `only` one lab's steps. It's empty on the full course.
 pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> String {
     let current = standing::current(workbook, progress).ok();
     let mut text = String::new();
@@ -43,7 +44,8 @@ pub fn list(workbook: &Workbook, progress: &Progress, only: Option<&Lab>) -> Str
     text
 }
 
-/// Offers the first open step unless it's `next`. The learner skipped it, or an update added it.
+/// Returns a reminder about the first unfinished step, unless that's `next`. Either the learner
+/// skipped it, or an update added it.
 pub fn earlier_step(workbook: &Workbook, progress: &Progress, next: &Stage) -> String {
     let mut steps = (1..).zip(short::path(workbook));
     match steps.find(|(_, (lab, stage))| !progress.is_done(&lab.name, stage)) {
@@ -57,14 +59,14 @@ pub fn earlier_step(workbook: &Workbook, progress: &Progress, next: &Stage) -> S
 
 const FINISHED: &str = "You've finished the short course.";
 
-/// What a learner can do when every step is done.
+/// Returns the message for a learner who has finished every step.
 pub fn course_finished() -> String {
     let finished = paint(Color::Green, FINISHED);
     let shop = "  shop      Sell tickets with your code, then kill the leader: `cargo lab shop`";
     format!("  {finished}\n{shop}\n{}", next_steps())
 }
 
-/// The same after the shop, which a learner can also start before the last step.
+/// Returns the message for when the shop closes. A learner can run it before finishing the course.
 pub fn after_the_shop(is_finished: bool) -> String {
     let status = if is_finished {
         paint(Color::Green, FINISHED)

@@ -1,7 +1,7 @@
 //! Tells a keypress from text that was meant for the shell or the editor.
 //!
-//! Most terminals mark pasted text when we ask them to. For the others, we rely on timing: the bytes of a paste arrive together in
-//! one *burst*, while a person types one key at a time.
+//! Most terminals mark pasted text when we ask them to. For the others, we rely on timing: the
+//! bytes of a paste arrive together in one *burst*, while a person types one key at a time.
 
 use super::{CTRL_C, CTRL_Z};
 use lab_core::console::{self, InputMode};
@@ -17,7 +17,8 @@ pub enum Input {
     Text,
 }
 
-/// Waits for the next input. Returns `None` if the terminal is gone.
+/// Waits for the next input, or returns `None` if the terminal is gone. Set `needs_enter` if the
+/// terminal only sends whole lines.
 pub fn read(needs_enter: bool) -> Option<Input> {
     loop {
         if let Some(input) = interpret(&read_burst(needs_enter)?, needs_enter) {
@@ -47,14 +48,16 @@ fn read_available(needs_enter: bool) -> Option<Vec<u8>> {
             stdin.consume(bytes.len());
             Some(bytes)
         }
-        // On Windows, the standard library reports Ctrl-Z as the end of the input, even though more keys can follow.
+        // On Windows, the standard library reports Ctrl-Z as the end of the input, even though more
+        // keys can follow.
         Ok(_) if is_windows_console => InputMode::current().is_ok().then(|| vec![CTRL_Z]),
         Err(error) if error.kind() == ErrorKind::Interrupted => Some(Vec::new()),
         _ => None,
     }
 }
 
-/// Returns `None` for keys that we have no use for, such as the arrows.
+/// Classifies a burst as a key or as text. Returns `None` for keys that we don't use, such as
+/// arrows.
 fn interpret(burst: &str, needs_enter: bool) -> Option<Input> {
     // Ctrl-C has to work even if the end of a paste never arrives.
     if burst.contains(char::from(CTRL_C)) {
@@ -75,7 +78,7 @@ fn interpret(burst: &str, needs_enter: bool) -> Option<Input> {
     }
 }
 
-/// A terminal sends an arrow key as `ESC [ A` or `ESC O A`, and Alt-N as `ESC n`.
+/// Removes special keys, such as an arrow (`ESC [ A` or `ESC O A`) or Alt-N (`ESC n`).
 fn without_escape_sequences(burst: &str) -> Vec<char> {
     let mut typed = Vec::new();
     let mut rest = burst.chars();
@@ -83,6 +86,7 @@ fn without_escape_sequences(burst: &str) -> Vec<char> {
         if character != '\x1b' {
             typed.push(character);
         } else if matches!(rest.find(|c| *c != '\x1b'), Some('[' | 'O')) {
+            // Skip to the end of the sequence.
             let _ = rest.find(|c| c.is_ascii_alphabetic() || *c == '~');
         }
     }

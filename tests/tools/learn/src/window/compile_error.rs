@@ -1,11 +1,22 @@
-//! Fits a compiler's error into the terminal's width, so that its marks stay below the code that they point at.
+//! Fits a compiler error into the terminal's width.
+//!
+//! Wrapping the quoted code would separate it from the `^^^` marks below it. Instead, we scroll
+//! both sideways until the marks are in view:
+//!
+//! ```text
+//! 47 | mount)) = self.wating {
+//!    |                ^^^^^^
+//!    | unknown field
+//! ```
 
 use lab::{style, wrap};
 use lab_core::report::readable::cut;
 
-/// At least this many columns are visible from the first mark on.
+/// How many columns have to be visible, starting at the first `^`.
 const MIN_VISIBLE_COLUMNS: usize = 20;
 
+/// Fits rustc's rendered `error` into `width` columns. Lines that are shifted or cut lose their
+/// colors.
 pub fn fit(error: &str, width: usize) -> String {
     let plain = style::without_colors(error);
     let first_mark = plain
@@ -28,7 +39,8 @@ pub fn fit(error: &str, width: usize) -> String {
     fitted
 }
 
-/// Moves code or marks `shift` columns to the left. The label behind the marks gets a line of its own.
+/// Moves a line of code or marks `shift` columns to the left. A label after the marks goes on its
+/// own line.
 fn fit_quoted_line(gutter: &str, text: &str, shift: usize, width: usize) -> String {
     let is_label = |c: char| is_marks_line(gutter) && !" ^-+~_|/".contains(c);
     let (quoted, label) = text.split_at(text.find(is_label).unwrap_or(text.len()));
@@ -44,7 +56,7 @@ fn is_marks_line(line: &str) -> bool {
     line.trim_start().starts_with('|')
 }
 
-/// Splits a line behind `47 | `, or behind the same without a number.
+/// Splits `line` after a gutter such as `47 | `, in which the number is optional.
 fn split_gutter(line: &str) -> Option<(&str, &str)> {
     let rest = line.trim_start_matches(|c: char| c == ' ' || c.is_ascii_digit());
     let text = rest.strip_prefix("| ")?;

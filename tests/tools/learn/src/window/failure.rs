@@ -1,4 +1,4 @@
-//! The part of a screen that explains one failed test.
+//! Lays out the part of the window that explains one failed test.
 
 use super::header;
 use super::layout::{Layout, Part};
@@ -10,16 +10,18 @@ use lab_core::run::regressions::MAX_EVENTS;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
-/// The size of the smallest terminal that the window is made for.
+/// The size of the smallest terminal that the window is designed for.
 const COLUMNS: usize = 80;
 const ROWS: usize = 24;
 
+/// Adds the failure's message, the evidence for it, and advice on how to see more.
 pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &TestResult) {
     let status = paint(Color::Red, test.word());
     layout.add_prose(Part::Top, &format!("  {status} {}\n", test.shown()));
 
     let verdict = screen::verdict(test);
-    // Without an explanation, the other lines are a panic's text or a list of faults.
+    // The lines after the first are a drawing, such as a history. In a panic or a failure without
+    // an explanation, they're the rest of the message or a list of faults instead.
     let has_drawing = test.verdict == Verdict::Failed && test.explanation.is_some();
     let (sentence, drawing) = verdict
         .split_once('\n')
@@ -59,7 +61,8 @@ pub(super) fn add_failure(layout: &mut Layout, lab: &Lab, stage: &Stage, test: &
     layout.add_prose(Part::Advice, &command_for_all_tests(lab, stage));
 }
 
-/// The window of 80 × 24 after a failure, without a learner's points, book and open task. The first two keep their rows.
+/// Renders a failure as an 80×24 window would show it, without colors. It leaves out the learner's
+/// points, the book's address and the open task, but keeps the header's rows.
 pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &TestResult) -> String {
     let mut layout = Layout::new(COLUMNS);
     let stage_line = header::stage_line(lab, stage);

@@ -1,4 +1,5 @@
-//! What the window says about the work: the open task, and what a finished stage has achieved and leads to.
+//! Guides the learner through a stage. While it's unfinished, the window shows the *open task*, the
+//! one to work on now. Afterward it shows a recap and what to do next.
 
 use super::Window;
 use crate::hunt::overview;
@@ -33,13 +34,14 @@ impl Window<'_> {
         }
     }
 
-    /// A task as the chapter has it.
+    /// Returns the text of a task from the stage's chapter.
     fn task(&self, number: &str) -> Option<Task> {
         let mut task = self.chapter().task(number)?;
         self.add_provided_code(&mut task);
         Some(task)
     }
 
+    /// Returns the text of the open task, if we can tell which one it is.
     pub(super) fn open_task(&self) -> Result<Option<Task>, Error> {
         let stage_progress =
             standing::load(self.workbook)?.stage(&self.lab.name, self.stage.number());
@@ -58,7 +60,8 @@ impl Window<'_> {
         })
     }
 
-    /// A line for a task that turns no test green, so that the learner does not look for a mistake. Otherwise it is empty.
+    /// Returns a warning if finishing `task` won't make any more tests pass, so that the learner
+    /// doesn't go looking for a mistake. Otherwise returns an empty string.
     pub(super) fn outlook(&self, task: &Task) -> String {
         match self.stage.next_green_task(&task.number) {
             Some(next) => {
@@ -68,21 +71,21 @@ impl Window<'_> {
         }
     }
 
-    /// Whether this is the stage with which a workbook begins.
+    /// Returns true at the first stage of the first lab.
     pub(super) fn is_first_stage(&self) -> bool {
         let first = self.workbook.labs.first();
         self.stage.number() == 1 && first.is_some_and(|lab| lab.name == self.lab.name)
     }
 
-    /// Whether a newcomer may start at this stage. They have no book yet, so the window shows
-    /// whole tasks.
+    /// Returns true if a newcomer may start at this stage. Their book isn't built yet, so we show
+    /// tasks in full.
     pub(super) fn is_entry_stage(&self) -> bool {
         self.is_first_stage() || (self.lab.name == standing::SHOP && self.stage.number() == 1)
     }
 
-    /// Shows the open task, unless this screen has it already. After a newcomer's first stage, only
-    /// its heading is shown, except in a step of the short course, because the chapter's file
-    /// doesn't have the obvious version.
+    /// Prints the open task, unless it's already on the screen. Usually the heading is enough. We
+    /// print all of it for a newcomer, and on the short course, whose obvious versions aren't in
+    /// the chapter's file.
     pub(super) fn show_open_task(&mut self) -> Result<(), Error> {
         let Some(task) = self.open_task()? else {
             return Ok(());
@@ -106,7 +109,7 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// The key `i`: the open task, or all tasks of the stage if the window cannot tell which one is open.
+    /// Handles the `i` key: prints the open task, or all of the stage's tasks if none is open.
     pub(super) fn show_instructions(&self) -> Result<(), Error> {
         let tasks: Vec<Task> = match self.open_task()? {
             Some(task) => vec![task],
@@ -128,7 +131,7 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// What the finished stage has achieved.
+    /// Returns the announcement that the stage is done, with the lessons from its chapter.
     pub(super) fn recap(&self) -> String {
         let Window { lab, stage, .. } = *self;
         let done = format!("{} {} is done", lab.name, stage.number());
@@ -146,7 +149,7 @@ impl Window<'_> {
         text
     }
 
-    /// What the learner can do after the finished stage.
+    /// Returns suggestions for what to do after finishing the stage.
     pub(super) fn next_steps(&self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         let Window { lab, stage, .. } = *self;
@@ -155,7 +158,7 @@ impl Window<'_> {
         }
 
         let mut text = String::new();
-        // A stage is done without the learner's own tests, but not all of its points are earned.
+        // A stage can be done while the points for the learner's own tests are still open.
         let own_tests = learner_tests::names(self.workbook, lab, stage);
         let remaining = progress.open_own_points(&lab.name, stage, &own_tests);
         if remaining > Points::default() {
@@ -194,7 +197,7 @@ impl Window<'_> {
         )
     }
 
-    /// Says why `next` passes over the following stage of this lab.
+    /// Explains why `next` skips this lab's following stage, if that's postponed until a later lab.
     fn postponed_stage_line(&self, progress: &Progress) -> Option<String> {
         let name = &self.lab.name;
         let number = self.stage.number() + 1;
@@ -205,7 +208,8 @@ impl Window<'_> {
         (!progress.is_done(name, stage)).then_some(line)
     }
 
-    /// The real system and the challenges of a finished lab. The challenges do not wait for a stage that is put off.
+    /// Returns the extras that a finished lab unlocks: its real system and its challenges. The
+    /// challenges don't require postponed stages.
     fn offers(&self, progress: &Progress) -> String {
         let lab = self.lab;
         let name = &lab.name;
@@ -245,7 +249,7 @@ impl Window<'_> {
     }
 }
 
-/// The first task that still has its `todo!`, or that a failing test names in `lab.toml`.
+/// Returns the first task that still has its `todo!`, or that a failing test names in `lab.toml`.
 fn first_open<'s>(
     stage: &'s Stage,
     sources: &Sources,
@@ -259,12 +263,12 @@ fn first_open<'s>(
     })
 }
 
-/// The whole task, if it fits in `rows` rows.
+/// Renders all of `task`, or returns `None` if it doesn't fit in `rows`.
 pub(super) fn task_within(task: &Task, rows: usize) -> Option<String> {
     Some(task.render_within(task_width(), rows)).filter(|text| text.lines().count() <= rows)
 }
 
-/// What the screen shows of a task that doesn't fit.
+/// Renders only the heading of `task`, with the key that shows the rest.
 pub(super) fn task_heading(task: &Task) -> String {
     let title = paint(Color::Bold, &task.title);
     readable::fit(&format!("\n  {title} (press i to read it)\n"))

@@ -1,4 +1,5 @@
-//! What stands above and below the verdicts: where the learner is, the book's address, the keys.
+//! The frame around the test results: a header with the learner's points, the book's status and the
+//! current stage, and a footer with the keys.
 
 use super::{Window, on_call};
 use crate::book::State;
@@ -16,13 +17,14 @@ pub(super) const NAME: &str = "Distributed systems patterns";
 pub(super) const KEYS: &str = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
 
 impl Window<'_> {
+    /// Shows the book's new state, and opens any page that was waiting for it.
     pub(super) fn on_book_state(&mut self, state: State) -> Result<(), Error> {
         let changes_book_line = !matches!(state, State::Compiling);
         self.book = Some(state);
         self.open_book(false);
 
         if let Some(outcome) = self.outcome_on_screen.take_if(|_| changes_book_line) {
-            // One more line would push the header off a full screen.
+            // Redraw, because one more line would push the header off a full screen.
             self.draw_outcome(&outcome)?;
             self.outcome_on_screen = Some(outcome);
         } else if changes_book_line {
@@ -35,7 +37,9 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// Opens the stage's page, or the waiting page. Without a browser, the user can copy the address.
+    /// Opens the stage's page or the waiting page in a browser. Unless the learner requested it,
+    /// this happens at most once. If they did, we also print the address, in case there's no
+    /// browser.
     pub(super) fn open_book(&mut self, is_requested: bool) {
         let address = match &self.book {
             Some(State::Serving(address)) => Some(format!("{address}{}", self.page())),
@@ -53,7 +57,7 @@ impl Window<'_> {
     }
 
     fn show_book_line(&self) {
-        // The compiler's status may stand in this row.
+        // Erase the compiler's progress, which may be on this row.
         if style::interactive() {
             style::put("\x1b[K");
         }
@@ -64,6 +68,7 @@ impl Window<'_> {
         self.server.as_ref()?.address.as_ref()
     }
 
+    /// Returns the path of the book's page for the current stage or hunt.
     fn page(&self) -> String {
         if self.workbook.hunt.is_some() {
             return "hunts.html".into();
@@ -107,7 +112,8 @@ impl Window<'_> {
         format!("{name} · {}\n", self.totals)
     }
 
-    /// The header is printed before a run. If the run has changed the points, this prints them again.
+    /// Prints the title again if the run changed the points, since the header was printed before
+    /// it.
     pub(super) fn show_changed_points(&mut self) -> Result<(), Error> {
         let totals = standing::totals(self.workbook, &standing::load(self.workbook)?);
         if totals != self.totals && self.workbook.hunt.is_none() {
@@ -117,6 +123,7 @@ impl Window<'_> {
         Ok(())
     }
 
+    /// Starts the screen that's shown while the tests run.
     pub(super) fn show_header(&mut self) -> Result<(), Error> {
         let header = self.new_screen()?;
         let page = standing::page(self.lab, self.stage);
@@ -129,16 +136,16 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// Clears a terminal, and returns the lines with which each screen begins.
+    /// Clears the terminal if it's interactive, and returns the header for the caller to print.
     pub(super) fn new_screen(&mut self) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
         self.task_on_screen = None;
 
         let mut text = String::new();
         if self.keys.is_some() {
-            // From the top, so that the verdicts are always in the same place.
+            // Start at the top, so that the results always appear in the same place.
             style::put(&terminal::clear_screen());
-            // Said before, and out of sight by now.
+            // Repeat the notes that we just scrolled out of sight.
             for note in notes::printed() {
                 text.push_str(&format!("{} {note}\n", paint(Color::Yellow, "note:")));
             }
@@ -166,7 +173,8 @@ impl Window<'_> {
     }
 }
 
-/// Only the first of the stage's files has its whole path: `labs/rpc/src/client.rs, server.rs`.
+/// Returns the header's line for a stage. Only its first file has a full path, as in
+/// `labs/rpc/src/client.rs, server.rs`.
 pub(super) fn stage_line(lab: &Lab, stage: &Stage) -> String {
     let prefix = format!(", labs/{}/src/", lab.name);
     let files = standing::files(lab, stage).replace(&prefix, ", ");

@@ -1,4 +1,7 @@
-//! Shares the terminal's rows among the parts of a screen, so that the header never scrolls away.
+//! Divides the terminal's rows among the parts of a screen, so that the header never scrolls away.
+//!
+//! Callers add text to each [`Part`] without worrying about space. [`Layout::render`] then hands
+//! out rows in the order of [`PRIORITIES`], and truncates the parts that didn't get enough.
 
 use lab::{style, wrap};
 use lab_core::report::{readable, screen};
@@ -7,46 +10,51 @@ use std::collections::BTreeMap;
 /// The parts of a screen, from top to bottom.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// All above the book's line.
+    /// Everything above the book's line.
     Header,
     Book,
-    /// Down to the first row of the stage's line.
+    /// Everything after that, through the first row of the stage's line.
     Stage,
     /// The rest of that line.
     Files,
-    /// The counts of the verdicts.
+    /// The summary of the test results.
     Top,
     /// One line for each test.
     Tests,
-    /// The compiler's error, the failure, or what a finished stage has achieved.
+    /// The compiler's error, the failure's message, or the recap of a finished stage.
     Verdict,
     /// What a test has drawn below its failure, such as a history.
     Drawing,
     Backtrace,
     /// The steps to look at.
     LookAt,
-    /// The operations of the verdict, the faults, and the costs.
+    /// The operations involved in the failure, the faults, and the costs.
     Context,
     Remarks,
-    /// What the learner's code has printed. This part keeps its last rows, and the others keep their first.
+    /// What the learner's code has printed. This part keeps its last rows, and the others keep
+    /// their first.
     Printed,
     Questions,
     Hints,
     /// How to see more of a failure.
     Advice,
-    /// What the tests that passed have to say, below a failure.
+    /// Remarks from the tests that passed, shown below a failure.
     Lessons,
     Next,
     Task,
-    /// Which task turns a test green, if the open one does not.
+    /// Which task will make a test pass, if the open one won't.
     Outlook,
 }
 
-/// What the header's line with the book's address begins with.
+/// The start of the header's line with the book's address.
 const BOOK_LABEL: &str = "  book";
 const ALL: usize = usize::MAX;
 
-/// While there is room, each entry lets one part grow to a number of rows.
+/// The order in which parts get rows. Each entry lets a part grow to a total number of rows, as
+/// long as there's room. For example, the first 5 rows of `Verdict` come before `LookAt`, but the
+/// rest come after it.
+///
+/// Every part has to be listed, and its limits must not decrease.
 const PRIORITIES: [(Part, usize); 29] = [
     (Part::Header, ALL),
     (Part::Stage, ALL),
@@ -79,6 +87,7 @@ const PRIORITIES: [(Part, usize); 29] = [
     (Part::Lessons, ALL),
 ];
 
+/// The rows of a screen, fitted to its width but not yet to its height.
 pub struct Layout {
     width: usize,
     parts: BTreeMap<Part, Vec<String>>,
@@ -109,12 +118,12 @@ impl Layout {
         self.add_verbatim(Part::Files, rest);
     }
 
-    /// Adds lines that may break between words.
+    /// Adds text that's wrapped between words.
     pub fn add_prose(&mut self, part: Part, text: &str) {
         self.add_verbatim(part, &wrap::lines(text, self.width));
     }
 
-    /// The same, but a line continues with an indent.
+    /// Like [`Layout::add_prose`], but indents the continuation of each line.
     pub fn add_list(&mut self, part: Part, text: &str) {
         for line in text.lines() {
             let rows = wrap::lines(line, self.width.saturating_sub(2));
@@ -122,7 +131,8 @@ impl Layout {
         }
     }
 
-    /// Adds lines that may hold the learner's own text, which continues on the next row at the terminal's edge.
+    /// Adds text that may come from the learner's code, with `margin` before each row. Even a long
+    /// word is wrapped instead of cut off.
     pub fn add_quoted(&mut self, part: Part, margin: &str, text: &str) {
         for line in text.lines() {
             let quoted = screen::quoted(margin, line, self.width);
@@ -146,17 +156,17 @@ impl Layout {
         self.parts.remove(&part);
     }
 
-    /// The number of rows that this part would take.
+    /// Returns how many rows `part` needs in full.
     pub fn rows(&self, part: Part) -> usize {
         self.parts.get(&part).map_or(0, Vec::len)
     }
 
-    /// The number of rows that all parts together would take.
+    /// Returns how many rows the whole screen needs in full.
     pub fn height(&self) -> usize {
         self.parts.values().map(Vec::len).sum()
     }
 
-    /// The screen in at most `room` rows. A part that is cut says so.
+    /// Renders the screen in at most `room` rows.
     pub fn render(&self, mut room: usize) -> String {
         let mut shares = BTreeMap::new();
         for (part, max_rows) in PRIORITIES {
@@ -175,17 +185,18 @@ impl Layout {
     }
 }
 
+/// Cuts a part down to `share` rows. In most parts, one of them says how many were left out.
 fn truncate(part: Part, rows: &[String], share: usize) -> Vec<String> {
     if share == rows.len() || matches!(part, Part::Files | Part::Advice) {
         return rows[..share].to_vec();
     }
-    // The mark alone would say nothing.
+    // There's no point in showing only the ellipsis.
     if share < 2 {
         return Vec::new();
     }
 
     let mut kept = share - 1;
-    // Half of a test's line would read like a whole one.
+    // Don't cut a test's wrapped line in the middle, where it would look complete.
     while part == Part::Tests && kept > 1 && rows[kept].starts_with(screen::MARGIN) {
         kept -= 1;
     }

@@ -1,4 +1,5 @@
-//! What the window shows in a hunt, in the place of the tasks and of the next stage.
+//! The window during a bug hunt, in which the learner is "on call". The bug's report, hints and
+//! story take the place of a stage's tasks and next steps.
 
 use super::Window;
 use super::layout::{Layout, Part};
@@ -12,7 +13,8 @@ use lab_core::workbook::{Workbook, standing};
 pub(super) const KEYS: &str = "p picture  r replay  i info  h hint  b book  l list  q quit";
 
 impl Window<'_> {
-    /// The keys `h`, `i`, `l` and `n`.
+    /// Handles the keys that work differently in a hunt: `h`, `i`, and `l` or `n` to list the
+    /// hunts.
     pub(super) fn on_key_in_hunt(&mut self, hunt: &Hunt, key: u8) -> Result<(), Error> {
         let root = &self.workbook.root;
         say("\n");
@@ -21,6 +23,7 @@ impl Window<'_> {
             b'i' if hunt.is_solved(root) => say(&texts::story_with_sources(self.workbook, hunt)),
             b'i' => say(&(texts::report(hunt) + &texts::instructions(hunt))),
             _ => {
+                // Our own workbook only contains this hunt.
                 let full_workbook = Workbook::at(root.clone())?;
                 overview::print(&full_workbook, &full_workbook.labs)?;
             }
@@ -28,7 +31,7 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// A new hint needs a yes, because it gives away a part of the hunt.
+    /// Asks before showing a new hint, because it gives away part of the hunt.
     fn offer_hint_in_hunt(&mut self, hunt: &Hunt) -> Result<(), Error> {
         let progress = standing::load(self.workbook)?.stage(&hunt.name, hunt.bug.stage);
         let level = usize::from(progress.hints_used) + 1;
@@ -51,6 +54,7 @@ impl Window<'_> {
     }
 }
 
+/// Adds the screen for a solved hunt.
 pub(super) fn add_solved(layout: &mut Layout, hunt: &Hunt) {
     layout.add_prose(Part::Top, &texts::solved());
     layout.add_prose(Part::Verdict, &texts::story(hunt));

@@ -1,4 +1,7 @@
-//! The screen after a run. In a terminal it explains one thing, and fits with its header.
+//! The screen after a test run.
+//!
+//! In a terminal, it has to fit without scrolling, so it focuses on one thing: the first compiler
+//! error, the simplest failure, the open task, or the recap of a finished stage.
 
 use super::failure::add_failure;
 use super::layout::{Layout, Part};
@@ -16,20 +19,20 @@ use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::slice;
 
-/// The keys with the empty line above them, and the cursor's line.
+/// The rows for a blank line, the list of keys, and the cursor.
 pub(super) const FOOTER_ROWS: usize = 3;
 
-/// The most passed tests that stand above the to-dos, so that a long list does not hide the first green one.
+/// How many passing tests go above the to-dos, so that a long list can't hide the first success.
 const MAX_PASSED_ON_TOP: usize = 2;
 
-/// What a run of the window's stage has found.
+/// The result of building and testing the window's stage.
 pub(super) struct Outcome {
     pub(super) result: StageResult,
     pub(super) built: Built,
 }
 
 impl Outcome {
-    /// The failure that the window explains and replays.
+    /// Returns the failure that the window explains and replays.
     pub(super) fn failure(&self) -> Option<&TestResult> {
         regressions::most_telling(slice::from_ref(&self.result)).map(|(_, test)| test)
     }
@@ -44,7 +47,8 @@ impl Outcome {
 }
 
 impl Window<'_> {
-    /// Without a terminal, the run has printed its verdicts already. This adds what follows from them.
+    /// Prints the hints and next steps when there's no terminal. The run has already printed its
+    /// results.
     pub(super) fn print_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         self.show_changed_points()?;
         if let Some(advice) = self.untested.advice(&standing::load(self.workbook)?) {
@@ -63,7 +67,7 @@ impl Window<'_> {
         Ok(())
     }
 
-    /// Fills the terminal. What the compiler has printed moves up into the terminal's history.
+    /// Redraws the whole screen. The compiler's output moves up into the terminal's history.
     pub(super) fn draw_outcome(&mut self, outcome: &Outcome) -> Result<(), Error> {
         let room = terminal::height().saturating_sub(FOOTER_ROWS);
         let mut layout = Layout::new(readable::width());
@@ -107,7 +111,7 @@ impl Window<'_> {
                 }
                 None => add_tests(layout, &outcome.result),
             }
-            // A step asks for one obvious version at a time.
+            // On the short course, the learner has to fix a failure before they get the next task.
             if outcome.failure().is_none() || !self.stage.has_lent_tasks {
                 self.add_task(layout, outcome, room)?;
             }
@@ -140,7 +144,8 @@ impl Window<'_> {
         common_mistakes::lines(self.workbook, self.lab, &[self.stage], &outcome.built)
     }
 
-    /// Adds the open task's heading. A newcomer has no book yet, and gets the whole task if it fits.
+    /// Adds the open task's heading. A newcomer has no book yet, and gets the whole task if it
+    /// fits.
     fn add_task(&self, layout: &mut Layout, outcome: &Outcome, room: usize) -> Result<(), Error> {
         let Some(task) = self.open_task()? else {
             return Ok(());
@@ -191,7 +196,7 @@ fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
     layout.add_prose(Part::Next, &advice);
 }
 
-/// Lists the tests. The rows that say most come first, because the end of the list may be cut.
+/// Adds the list of tests. The most informative ones go first, because the end may be cut off.
 fn add_tests(layout: &mut Layout, result: &StageResult) {
     let mut listed = test_command::with_short_replays(result);
     listed
@@ -208,7 +213,8 @@ fn add_tests(layout: &mut Layout, result: &StageResult) {
     }
 }
 
-/// The first line of each passed test's remark. Later tests come first, because the end may be cut.
+/// Returns the first line of each passing test's remarks. Later tests go first, because the end may
+/// be cut off.
 fn lessons(result: &StageResult) -> String {
     let remarks: Vec<String> = result
         .tests
@@ -226,7 +232,7 @@ fn lessons(result: &StageResult) -> String {
         .collect()
 }
 
-/// Consecutive equal lines appear once.
+/// Adds what the test printed, collapsing repeated lines.
 pub(super) fn add_printed(layout: &mut Layout, test: &TestResult) {
     let mut lines: Vec<&str> = test.output.printed.lines().collect();
     lines.dedup();

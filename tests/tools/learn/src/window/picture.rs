@@ -1,4 +1,8 @@
-//! The keys `p` and `r`: the last failure as a picture on the replay page, or as text.
+//! The keys that replay the last failure: `r` prints it as text, and `p` opens it as a diagram on
+//! the book's replay page.
+//!
+//! Both start a replay in the background. The diagram opens once the replay has finished and the
+//! book is being served, whichever comes last.
 
 use super::{Event, Scope, Window};
 use crate::book::State;
@@ -10,7 +14,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 impl<'w> Window<'w> {
-    /// Draws the failure of the last run. Without a book, prints it.
+    /// Handles the `p` key. If the book isn't being served, the run is printed as text.
     pub(super) fn show_diagram(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         if self.running.is_some() {
             say("  the tests are still running; press p when they're done\n");
@@ -24,7 +28,7 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
-    /// Opens the replay page, if the book is served. Without a browser, the user can copy the address.
+    /// Opens the replay page if the book is being served, and prints its address.
     pub(super) fn open_diagram(&mut self) {
         if let Some(State::Serving(book)) = &self.book {
             let address = format!("{book}replay.html");
@@ -38,7 +42,7 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Why `p` has printed the run as text.
+    /// Explains why `p` printed the run as text.
     fn text_fallback_notice(&self) -> String {
         match (&self.server, &self.book) {
             (Some(_), None | Some(State::Compiling)) => {
@@ -54,7 +58,8 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Replays the last failure in another thread, unless something else is running.
+    /// Replays the last failure in another thread, unless something else is running. A quiet replay
+    /// only updates the replay page.
     pub(super) fn replay(&mut self, scope: Scope<'_, 'w>, is_quiet: bool) {
         if self.running.is_some() {
             return say("  the tests are still running; press r when they're done\n");
@@ -66,7 +71,7 @@ impl<'w> Window<'w> {
         let workbook = self.workbook;
         scope.spawn(move || {
             let result = replay::replay_last(workbook, is_quiet, &cancel);
-            // The loop may be over.
+            // The event loop may have ended.
             let _ = sender.send(Event::Replayed(result));
         });
     }

@@ -1,6 +1,8 @@
-//! Asks before a key does something that lasts, because the learner may think that they're typing into the shell or the editor.
+//! Asks for confirmation before a key has a lasting effect, because the learner may think that
+//! they're typing in their shell or editor.
 //!
-//! Only `y` followed by Enter confirms. A second letter wouldn't be enough, since any two letters occur in some word.
+//! Only `y` followed by Enter confirms. A second letter wouldn't be enough, since any two letters
+//! occur in some word.
 
 use super::{Scope, Window};
 use crate::hint;
@@ -26,11 +28,12 @@ pub(super) enum Action {
 pub(super) struct Question {
     text: String,
     action: Action,
+    /// What the learner has typed so far.
     answer: String,
 }
 
 impl<'w> Window<'w> {
-    /// `text` has to fit on one row.
+    /// Opens a question, which the event loop then shows. `text` has to fit on one row.
     pub(super) fn ask(&mut self, text: &str, action: Action) {
         self.question = Some(Question {
             text: text.to_string(),
@@ -48,7 +51,7 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// Clears that row for other output.
+    /// Erases the open question from the screen, to make way for other output.
     pub(super) fn hide_question(&self) {
         if self.question.is_some() {
             style::put(ERASE_ROW);
@@ -91,7 +94,7 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// The key `h`. A new hint needs a yes, because it's recorded and may cost points.
+    /// Handles the `h` key. We ask before a new hint, because it's recorded and may cost points.
     pub(super) fn offer_hint(&mut self) -> Result<(), Error> {
         let Window { lab, stage, .. } = *self;
         let progress = standing::load(self.workbook)?;
@@ -113,7 +116,7 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
-    /// The key `n`. Leaving an unfinished stage needs a yes.
+    /// Handles the `n` key. We ask before leaving an unfinished stage.
     pub(super) fn offer_next(&mut self, scope: Scope<'_, 'w>) -> Result<(), Error> {
         let name = &self.lab.name;
         let number = self.stage.number();

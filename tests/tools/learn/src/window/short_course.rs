@@ -1,4 +1,8 @@
-//! The window on the short course: its offer, the way in and out, and what follows a step.
+//! The window's support for the short course: offering it, switching to and from it, and presenting
+//! its steps.
+//!
+//! A step can first ask for the *obvious version* of a task, which has a bug. The learner watches
+//! it fail before the chapter explains the fix.
 
 use super::question::Action;
 use super::{Scope, Window};
@@ -16,7 +20,8 @@ use lab_core::workbook::verdict::TestResult;
 use lab_core::workbook::{Workbook, standing};
 
 impl<'w> Window<'w> {
-    /// The offer at the end of the first step; empty elsewhere.
+    /// Returns the recommendation to take the short course once the first stage is done, and an
+    /// empty string anywhere else.
     pub(super) fn short_offer(&self, progress: &Progress) -> Result<String, Error> {
         let is_candidate = self.workbook.steps.is_empty()
             && self.is_first_stage()
@@ -30,7 +35,7 @@ impl<'w> Window<'w> {
         }))
     }
 
-    /// The key `s`, which works only where the offer stands.
+    /// Handles the `s` key, which only works while the course is on offer.
     pub(super) fn offer_short(&mut self) -> Result<(), Error> {
         let progress = standing::load(self.workbook)?;
         if self.short_offer(&progress)?.is_empty() {
@@ -62,8 +67,8 @@ impl<'w> Window<'w> {
         self.switch_to(scope, lab, stage)
     }
 
-    /// Follows a command that has lent or taken back tasks of these labs. Otherwise lent code would earn points here.
-    /// Returns whether there was such a command.
+    /// Reloads the workbook if another command has filled in or removed our code in `labs`, and
+    /// returns whether it did. With a stale workbook, our code would earn the learner points.
     pub(super) fn reload_if_lending_changed(&mut self, labs: &[Lab]) -> Result<bool, Error> {
         let is_stale = |lab: &Lab| short::lent(self.workbook, lab) != lab.lent;
         let has_changed = self.workbook.hunt.is_none() && labs.iter().any(is_stale);
@@ -74,7 +79,8 @@ impl<'w> Window<'w> {
     }
 
     fn reload_workbook(&mut self) -> Result<(), Error> {
-        // A run that is under way still borrows the old workbook. This happens a few times in a window's life.
+        // A run in progress may still borrow the old workbook, so we never free one. This only
+        // happens a few times in a session.
         self.workbook = Box::leak(Box::new(short::view(Workbook::open()?)?));
         let progress = standing::load(self.workbook)?;
         (self.lab, self.stage) = standing::current(self.workbook, &progress)?;
@@ -83,7 +89,7 @@ impl<'w> Window<'w> {
         Ok(())
     }
 
-    /// Adds to a step's task which given and lent code it needs.
+    /// Appends the step's note on which provided and filled-in code `task` needs.
     pub(super) fn add_provided_code(&self, task: &mut Task) {
         let step = short::step(self.workbook, self.lab, self.stage);
         if let Some(provided) = step.and_then(|(_, step)| step.given.get(&task.number)) {
@@ -91,7 +97,8 @@ impl<'w> Window<'w> {
         }
     }
 
-    /// The obvious version of a task. It stands in for the chapter's text, which has the fix.
+    /// Returns the instructions for a task's obvious version. They replace the chapter's text,
+    /// which gives away the fix.
     pub(super) fn obvious_version(&self, number: &str) -> Option<Task> {
         let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
         let instructions = step.obvious.get(number)?;
@@ -103,7 +110,8 @@ impl<'w> Window<'w> {
         Chapter::new(&text).task(number)
     }
 
-    /// While a test fails, the task before `open` whose obvious version has to be fixed first.
+    /// If a test fails, returns the last task before `open` that has an obvious version. The
+    /// learner has to fix that one first.
     pub(super) fn task_to_fix(&self, open: &str) -> Option<&String> {
         let (_, step) = short::step(self.workbook, self.lab, self.stage)?;
         step.tasks
@@ -114,7 +122,8 @@ impl<'w> Window<'w> {
             .filter(|_| self.has_failure)
     }
 
-    /// Why the step's obvious version fails this test. It is empty if the steps to look at say enough.
+    /// Explains why the step's obvious version fails `test`. Returns an empty string where the
+    /// debugger's own explanation is enough.
     pub(super) fn why_obvious_fails(&self, test: &TestResult) -> String {
         short::step(self.workbook, self.lab, self.stage)
             .and_then(|(_, step)| step.why.get(&test.name))
@@ -122,7 +131,7 @@ impl<'w> Window<'w> {
             .unwrap_or_default()
     }
 
-    /// What follows a finished step.
+    /// Returns suggestions for what to do after finishing a step.
     pub(super) fn after_step(&self, progress: &Progress) -> String {
         let step = short::step(self.workbook, self.lab, self.stage);
         let mut text = String::new();
