@@ -1,11 +1,12 @@
 //! Suggests what to try once a learner's solution to a challenge passes its tests.
 
+use crate::exercises;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::{Workbook, standing};
 
 /// Returns the suggestions as lines for the terminal, or `None` if `stage` isn't a challenge.
 pub fn next_steps(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Option<String> {
-    if lab.name != crate::cluster::CHALLENGES {
+    if lab.name != exercises::CHALLENGES {
         return None;
     }
 

@@ -2,7 +2,7 @@
 //! reference solution.
 
 use crate::args;
-use crate::real::has_feature;
+use crate::exercises::{self, has_feature};
 use lab::error::{Error, GOOD};
 use lab::machine::advice_after_build;
 use lab_core::build::cargo;
@@ -40,7 +40,7 @@ pub fn command(workbook: &Workbook, args: &args::Bench) -> Result<u8, Error> {
     let status = command
         .current_dir(&workbook.root)
         .status()
-        .map_err(crate::shop::cannot_start_cargo)?;
+        .map_err(exercises::cannot_start_cargo)?;
 
     match status.code() {
         Some(0) => Ok(GOOD),

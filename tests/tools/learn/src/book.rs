@@ -21,6 +21,10 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::thread;
 
+/// The environment variable that tells the book's server which hunt we're in. The commands that its
+/// replay page runs inherit it.
+pub const HUNT_VARIABLE: &str = "LAB_HUNT";
+
 /// The progress that a [`Server`] reports.
 #[derive(Clone, Debug)]
 pub enum State {
@@ -318,9 +322,7 @@ fn spawn_server(paths: &Paths, program: &Path, port: Option<u16>) -> Result<Chil
         .stdout(Stdio::piped())
         .stderr(log);
     if let Some((name, code)) = &paths.hunt {
-        command
-            .env(crate::hunt::VARIABLE, name)
-            .env("LAB_CODE", code);
+        command.env(HUNT_VARIABLE, name).env("LAB_CODE", code);
     }
     if let Ok(current_exe) = std::env::current_exe() {
         // The hint button runs this program directly, because cargo might rebuild it.

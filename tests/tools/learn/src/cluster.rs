@@ -3,7 +3,8 @@
 //! This module compiles `tests/exercises/cluster` against the learner's code or ours, and hands
 //! over to it with the options as JSON.
 
-use crate::{args, real, shop};
+use crate::args;
+use crate::exercises::{self, CHALLENGES, SHARDS};
 use lab::error::Error;
 use lab::machine::advice_after_build;
 use lab_core::build::build_folder;
@@ -18,10 +19,6 @@ use std::hash::{BuildHasher, RandomState};
 use std::process::Command;
 use std::sync::atomic::AtomicBool;
 
-/// The lab in which every stage can run as a cluster.
-pub const CHALLENGES: &str = "challenges";
-/// The lab whose last stage can run as a cluster.
-pub const SHARDS: &str = "shards";
 /// How many stages of the Raft lab the sharded bank needs.
 const RAFT_STAGES: usize = 5;
 
@@ -61,7 +58,7 @@ pub fn command(workbook: &Workbook, args: &args::Cluster) -> Result<u8, Error> {
     program
         .args(["--options", &options.to_string()])
         .current_dir(&workbook.root);
-    shop::hand_over(program)
+    exercises::hand_over(program)
 }
 
 /// Fails unless the learner's Raft is complete enough for `--own-raft`.
@@ -95,7 +92,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
     };
     let path = workbook.root.join("tests/exercises/cluster/Cargo.toml");
     let manifest = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
-    if !real::has_feature(&manifest, feature) {
+    if !exercises::has_feature(&manifest, feature) {
         return fail(
             "this handout doesn't include the reference solution, so you can't use --solution",
         );
@@ -137,7 +134,7 @@ fn build(workbook: &Workbook, lab: &Lab, args: &args::Cluster) -> Result<Command
 
     let package = testing::package(workbook, lab, Side::Learner);
     let built = cargo::with_lock(&package, &dir, &AtomicBool::new(false), || {
-        command.status().map_err(shop::cannot_start_cargo)
+        command.status().map_err(exercises::cannot_start_cargo)
     })?;
     match built {
         Ok(status) if status.success() => Ok(Command::new(program)),

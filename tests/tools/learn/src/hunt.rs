@@ -7,8 +7,8 @@ pub mod overview;
 pub mod texts;
 
 use crate::args::{self, BookOptions};
-use crate::test_command::{self, Selection};
-use crate::{compare, part, replay, window};
+use crate::test_run::{self, Selection};
+use crate::{book, compare, part, replay, test_command, window};
 use lab::command_line::CommandLine;
 use lab::error::{Error, GOOD, code};
 use lab::spelling::suggestion;
@@ -23,10 +23,6 @@ use lab_core::workbook::verdict::StageResult;
 use lab_core::workbook::{Workbook, standing};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::{env, slice};
-
-/// The environment variable that tells the book's server which hunt we're in. The commands that its
-/// replay page runs inherit it.
-pub const VARIABLE: &str = "LAB_HUNT";
 
 /// The commands that [`redirect`] runs.
 const COMMANDS: [&str; 8] = [
@@ -93,7 +89,7 @@ pub fn target_of(workbook: &Workbook, line: &CommandLine) -> Result<Option<Hunt>
         return Ok(None);
     }
     let Some(word) = line.word(0) else {
-        let name = env::var(VARIABLE)
+        let name = env::var(book::HUNT_VARIABLE)
             .ok()
             .or_else(|| name_from_current_dir(workbook));
         return name.map(|name| find(workbook, &name)).transpose();
@@ -230,7 +226,7 @@ pub fn judge(
             stages: vec![stage],
             test: None,
         };
-        let (result, built) = test_command::run(
+        let (result, built) = test_run::run(
             entered,
             &selection,
             &Settings::default(),

@@ -12,6 +12,7 @@ mod cluster;
 mod common_mistakes;
 mod compare;
 mod doctor;
+mod exercises;
 mod explore;
 mod hint;
 mod hunt;
@@ -30,6 +31,8 @@ mod short;
 mod take;
 mod terminal;
 mod test_command;
+mod test_run;
+mod ticker;
 mod unit_tests;
 mod untested;
 mod watch;
@@ -89,7 +92,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         "solution" => compare::solution(workbook, &line.read(args::Part::parse)?).map(success),
         "reset" => reset::reset(workbook, &line.read(args::Reset::parse)?).map(success),
         "grade" => grade::command(workbook, line).map(code),
-        "real" | "shop" if !cfg!(unix) => Err(real::needs_unix()),
+        "real" | "shop" if !cfg!(unix) => Err(exercises::needs_unix()),
         "real" if line.word(0).is_some_and(|lab| cluster::supports(&lab)) => {
             cluster::command(workbook, &line.read(args::Cluster::parse)?)
         }

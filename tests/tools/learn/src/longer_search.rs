@@ -1,7 +1,8 @@
 //! `cargo lab test --seconds N` looks for rare failures. It repeats the random tests that passed,
 //! with new seeds in each round, until one fails or the time is up.
 
-use crate::test_command::{self, Selection};
+use crate::test_run::{self, Selection};
+use crate::ticker::{PROGRESS_INTERVAL_SECS, every_second};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::Built;
@@ -15,12 +16,6 @@ use lab_core::workbook::verdict::{StageResult, Verdict};
 use std::collections::BTreeSet;
 use std::hash::{BuildHasher, RandomState};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
-use std::thread;
-use std::time::{Duration, Instant};
-
-/// How long to wait between two progress messages.
-pub const PROGRESS_INTERVAL_SECS: u64 = 10;
 
 /// Searches for `seconds`, after a run with these passing `results`. Returns false if it finds a
 /// failure that costs points.
@@ -74,26 +69,6 @@ pub fn run(
     }
     say(&format!("  No failure found in {effort} of these tests.\n"));
     Ok(true)
-}
-
-/// Runs `work`. Until it returns, another thread calls `tick` every second with the elapsed
-/// seconds.
-pub fn every_second<T>(tick: impl Fn(u64) + Send, work: impl FnOnce() -> T) -> T {
-    let start = Instant::now();
-    thread::scope(|scope| {
-        // Nothing is ever sent. Dropping the sender wakes up the thread and ends it.
-        let (_working, ended) = mpsc::channel::<()>();
-        scope.spawn(move || {
-            for second in 1.. {
-                let wait = Duration::from_secs(second).saturating_sub(start.elapsed());
-                match ended.recv_timeout(wait) {
-                    Err(RecvTimeoutError::Timeout) => tick(second),
-                    _ => break,
-                }
-            }
-        });
-        work()
-    })
 }
 
 fn passed_random_tests(selection: &Selection<'_>, results: &[StageResult]) -> BTreeSet<String> {
@@ -196,7 +171,7 @@ impl Search<'_> {
                 filter: Filter::Named(test.name.clone()),
                 ..Settings::default()
             };
-            let (rerun, _) = test_command::run(
+            let (rerun, _) = test_run::run(
                 self.workbook,
                 &selection,
                 &settings,

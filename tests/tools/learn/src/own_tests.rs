@@ -2,6 +2,7 @@
 //!
 //! `cargo lab test --mine` runs them, and `cargo lab replay --save` adds a failed run to the file.
 
+use crate::test_run;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo;
@@ -54,7 +55,7 @@ pub fn run(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     for name in names.iter().filter(|name| !is_graded(name)) {
         if let Some(mut result) = testing::run_own(&package, lab, name, &settings)? {
             passed &= matches!(result.verdict, Verdict::Passed | Verdict::Todo);
-            crate::test_command::shorten_replay(&mut result);
+            test_run::shorten_replay(&mut result);
             style::put(&screen::one(&result));
         }
     }

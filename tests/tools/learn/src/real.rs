@@ -3,16 +3,13 @@
 //! The exercises are a separate program, `tests/exercises/real`, which depends on the real systems'
 //! client crates.
 
-use crate::{args, doctor, shop};
+use crate::{args, doctor, exercises, shop};
 use lab::error::Error;
 use lab::machine::advice_after_build;
-use lab::style;
 use lab_core::build::build_folder;
 use lab_core::build::cargo;
 use lab_core::run::testing::{self, Side};
 use lab_core::workbook::Workbook;
-use std::fs;
-use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
 /// Runs the exercise, and returns its exit code: 0 if it showed what it should, 1 if it didn't, and
@@ -33,7 +30,7 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
         let arguments = [std::slice::from_ref(&args.lab), &args.options].concat();
         return shop::run(workbook, args.solution, &arguments);
     }
-    if !has_exercise(workbook, &lab.name) {
+    if !exercises::has_exercise(workbook, &lab.name) {
         return Err(Error::Environment(format!(
             "`{name}` has no exercise with a real system in this workbook; to test the lab, run \
              `cargo lab test {name}`"
@@ -57,11 +54,11 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
             .args(["--package", "real"])
             .args(feature_args)
             .args(arguments);
-        disable_prompts_unless_interactive(&mut command);
+        exercises::disable_prompts_unless_interactive(&mut command);
         command
             .current_dir(&workbook.root)
             .status()
-            .map_err(shop::cannot_start_cargo)
+            .map_err(exercises::cannot_start_cargo)
     };
 
     // Build in a separate step, so that we don't hold the lock while the exercise runs.
@@ -85,33 +82,4 @@ pub fn command(workbook: &Workbook, args: &args::Real) -> Result<u8, Error> {
             "the exercise stopped early; see its output above".into(),
         )),
     }
-}
-
-/// Returns the error for running `real` or `shop` on Windows.
-pub fn needs_unix() -> Error {
-    Error::Environment(
-        "this command runs real servers and pauses them with signals, so it needs Linux or macOS. \
-         On Windows, use WSL 2. You don't need it for any graded test"
-            .into(),
-    )
-}
-
-/// Makes an exercise respect `--plain`. It only prompts if its standard input is a terminal.
-pub fn disable_prompts_unless_interactive(command: &mut Command) {
-    if !style::interactive() {
-        command.stdin(Stdio::null());
-    }
-}
-
-/// Returns true if `tests/exercises/real` has a feature named `lab`.
-pub fn has_exercise(workbook: &Workbook, lab: &str) -> bool {
-    let manifest = fs::read_to_string(workbook.root.join("tests/exercises/real/Cargo.toml"));
-    has_feature(&manifest.unwrap_or_default(), lab)
-}
-
-/// Returns true if the text of a `Cargo.toml` has a line that starts with `feature =`.
-pub fn has_feature(manifest: &str, feature: &str) -> bool {
-    manifest
-        .lines()
-        .any(|line| line.split('=').next().map(str::trim) == Some(feature))
 }

@@ -10,7 +10,7 @@ use crate::args;
 use crate::book;
 use crate::explore;
 use crate::last_run;
-use crate::test_command::{self, Selection};
+use crate::test_run::{self, Selection};
 use detailed::rerun;
 use lab::error::Error;
 use lab::style;
@@ -164,7 +164,7 @@ fn show_recorded(workbook: &Workbook, args: &args::Replay) -> Result<Option<Test
         if let Some(trace) = trace {
             last_run::print(trace, None, &args.steps)?;
         }
-        test_command::shorten_replay(&mut result);
+        test_run::shorten_replay(&mut result);
         style::put(&screen::one(&result));
     }
     if !has_trace {
@@ -244,7 +244,7 @@ fn select_run<'w>(
         }
     };
     let words = [lab.name.clone(), test_named_by(workbook, lab, test)?];
-    let Selection { lab, stages, test } = test_command::select(workbook, &words)?;
+    let Selection { lab, stages, test } = test_run::select(workbook, &words)?;
     let (&[stage], Some(test)) = (&stages[..], test) else {
         return Err(Error::Usage(format!(
             "`replay` takes a lab and a test; `cargo lab test {}` lists the tests",

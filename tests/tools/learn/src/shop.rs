@@ -4,7 +4,7 @@
 //! and hands over to it.
 
 use crate::short::{self, ending};
-use crate::{args, real};
+use crate::{args, exercises};
 use lab::error::Error;
 use lab::machine::advice_after_build;
 use lab_core::build::{build_folder, cargo};
@@ -100,7 +100,7 @@ pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<
         );
     }
     let built = cargo_for(workbook, "build", feature, &dir).status();
-    if !built.map_err(cannot_start_cargo)?.success() {
+    if !built.map_err(exercises::cannot_start_cargo)?.success() {
         return Err(Error::Environment(format!(
             "the shop didn't compile; see cargo's errors above. {}",
             advice_after_build(&dir)
@@ -109,8 +109,8 @@ pub fn run(workbook: &Workbook, solution: bool, arguments: &[String]) -> Result<
 
     let mut command = cargo_for(workbook, "run", feature, &dir);
     command.args(["--quiet", "--"]).args(arguments);
-    real::disable_prompts_unless_interactive(&mut command);
-    hand_over(command)
+    exercises::disable_prompts_unless_interactive(&mut command);
+    exercises::hand_over(command)
 }
 
 /// Returns a cargo command for the shop. The settings go in the environment, so that they also
@@ -127,24 +127,6 @@ fn cargo_for(workbook: &Workbook, subcommand: &str, feature: &str, dir: &Path) -
     command
 }
 
-pub fn cannot_start_cargo(error: std::io::Error) -> Error {
-    Error::Environment(format!(
-        "cannot start cargo ({error}): run `cargo lab doctor`"
-    ))
-}
-
-/// Replaces this process with `command`, and only returns if that fails.
-#[cfg(unix)]
-pub fn hand_over(mut command: Command) -> Result<u8, Error> {
-    let error = std::os::unix::process::CommandExt::exec(&mut command);
-    Err(cannot_start_cargo(error))
-}
-
-#[cfg(not(unix))]
-pub fn hand_over(_: Command) -> Result<u8, Error> {
-    Err(real::needs_unix())
-}
-
 /// Fails if this is a handout that leaves out something that the shop needs.
 fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
     let has_server = |lab: &&str| {
@@ -157,7 +139,7 @@ fn require_parts(workbook: &Workbook, feature: &str) -> Result<(), Error> {
 
     let missing = if !missing_servers.is_empty() {
         format!("our servers for {}", missing_servers.join(", "))
-    } else if real::has_exercise(workbook, feature) {
+    } else if exercises::has_exercise(workbook, feature) {
         return Ok(());
     } else if feature == "capstone-reference" {
         "our solution to the capstone".into()

@@ -10,7 +10,7 @@
 pub mod ending;
 pub mod texts;
 
-use crate::test_command::{self, Selection};
+use crate::test_run::{self, Selection};
 use crate::untested::{Untested, has_no_todo};
 use crate::{args, list, part};
 use lab::error::Error;
@@ -183,7 +183,7 @@ fn test_step(view: &Workbook, lab: &Lab, stage: &Stage) -> Result<(), Error> {
         test: None,
     };
     let never = AtomicBool::new(false);
-    let (results, _) = test_command::run(view, &selection, &Settings::default(), false, &never)?;
+    let (results, _) = test_run::run(view, &selection, &Settings::default(), false, &never)?;
     for result in &results {
         say(&format!("{}\n", screen::heading(&lab.name, result)));
     }

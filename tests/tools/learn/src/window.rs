@@ -25,7 +25,7 @@ use crate::book::{Server, State};
 use crate::hunt;
 use crate::list;
 use crate::terminal::{CTRL_C, CTRL_D, CTRL_Z, Input, Keys, QUIT};
-use crate::test_command::{self, Selection};
+use crate::test_run::{self, Selection};
 use crate::untested::Untested;
 use crate::watch::{self, Change};
 use lab::error::Error;
@@ -255,7 +255,7 @@ impl<'w> Window<'w> {
             let settings = Settings::default();
             let result = match workbook.hunt {
                 Some(_) => hunt::judge(workbook, print_results, &cancel),
-                None => test_command::run(workbook, &selection, &settings, print_results, &cancel),
+                None => test_run::run(workbook, &selection, &settings, print_results, &cancel),
             };
             // The event loop may have ended.
             let _ = sender.send(Event::Tested(result));

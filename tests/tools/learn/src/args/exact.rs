@@ -3,7 +3,7 @@
 //! For example, `test Vouchers` becomes `test challenges 3`, and `goto lock stage 3` becomes
 //! `goto lock 3`.
 
-use crate::cluster;
+use crate::exercises;
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab_core::names::{self, Named};
@@ -39,7 +39,7 @@ pub fn with_exact_names(workbook: &Workbook, line: &CommandLine) -> Result<Comma
         "reset" if line.flag("manifest") => set_lab(words, named()?.whole_lab()),
         "diff" | "solution" | "reset" => set_stage_or_task(words, named()?)?,
         "test" | "goto" | "hint" => set_stage(words, named()?)?,
-        "real" if named()?.lab.name == cluster::CHALLENGES => set_stage(words, named()?)?,
+        "real" if named()?.lab.name == exercises::CHALLENGES => set_stage(words, named()?)?,
         "replay" if words.len() == 3 => {
             set_stage(words, named()?)?;
             // The test's name already determines its stage.

@@ -1,7 +1,7 @@
 //! The arguments of `real` and `shop`, the commands that start real processes.
 
 use super::{BookOptions, require_lab};
-use crate::cluster;
+use crate::exercises;
 use lab::command_line::CommandLine;
 use lab::error::Error;
 
@@ -81,8 +81,8 @@ pub struct Cluster {
 
 impl Cluster {
     pub fn parse(line: &CommandLine) -> Result<Self, Error> {
-        let lab = require_lab(line, cluster::CHALLENGES)?;
-        let is_shards = lab == cluster::SHARDS;
+        let lab = require_lab(line, exercises::CHALLENGES)?;
+        let is_shards = lab == exercises::SHARDS;
         line.at_most(if is_shards { 1 } else { 2 })?;
 
         let check = line.flag("check");

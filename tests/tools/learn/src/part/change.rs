@@ -3,7 +3,7 @@
 
 use super::Part;
 use super::functions::{self, Function};
-use crate::longer_search::{PROGRESS_INTERVAL_SECS, every_second};
+use crate::ticker::{PROGRESS_INTERVAL_SECS, every_second};
 use lab::error::Error;
 use lab::portable::slashed;
 use lab::rust_text::words;

@@ -1,8 +1,7 @@
 //! Lays out the part of the window that explains one failed test.
 
-use super::header;
+use super::header::{self, FOOTER_ROWS};
 use super::layout::{Layout, Part};
-use super::outcome::{FOOTER_ROWS, add_printed, command_for_all_tests, indented};
 use lab::style::{self, Color, paint};
 use lab::wrap;
 use lab_core::report::{costs, screen};
@@ -76,4 +75,20 @@ pub fn failure_screen(lab: &Lab, stage: &Stage, result: &StageResult, test: &Tes
         header::KEYS
     );
     style::without_colors(&text)
+}
+
+/// Adds what the test printed, collapsing repeated lines.
+pub(super) fn add_printed(layout: &mut Layout, test: &TestResult) {
+    let mut lines: Vec<&str> = test.output.printed.lines().collect();
+    lines.dedup();
+    layout.add_quoted(Part::Printed, "    | ", &lines.join("\n"));
+}
+
+pub(super) fn command_for_all_tests(lab: &Lab, stage: &Stage) -> String {
+    let command = format!("cargo lab test {} {}", lab.name, stage.number());
+    format!("  `{command}` shows every test in full.\n")
+}
+
+pub(super) fn indented(text: &str) -> String {
+    wrap::indented("    ", text)
 }

@@ -3,7 +3,7 @@
 
 use super::Window;
 use crate::hunt::overview;
-use crate::{real, terminal};
+use crate::{exercises, terminal};
 use lab::chapter::{Chapter, Task};
 use lab::error::Error;
 use lab::skeleton::Sources;
@@ -228,11 +228,11 @@ impl Window<'_> {
             let finished = format!("You've finished the lab \"{}\".", lab.title);
             text += &format!("  {}\n", paint(Color::Green, &finished));
         }
-        if is_finished && real::has_exercise(self.workbook, name) {
+        if is_finished && exercises::has_exercise(self.workbook, name) {
             let system = &lab.real;
             text += &format!("  real      Try your code with {system}: `cargo lab real {name}`\n");
         }
-        if is_finished && name == crate::cluster::SHARDS {
+        if is_finished && name == exercises::SHARDS {
             text +=
                 &format!("  real      Run your bank as nine processes: `cargo lab real {name}`\n");
         }

@@ -16,6 +16,9 @@ use lab_core::workbook::standing;
 pub(super) const NAME: &str = "Distributed systems patterns";
 pub(super) const KEYS: &str = "p picture  r replay  i task  h hint  b book  l list  n next  q quit";
 
+/// The rows for a blank line, the list of keys, and the cursor.
+pub(super) const FOOTER_ROWS: usize = 3;
+
 impl Window<'_> {
     /// Shows the book's new state, and opens any page that was waiting for it.
     pub(super) fn on_book_state(&mut self, state: State) -> Result<(), Error> {

@@ -3,24 +3,21 @@
 //! In a terminal, it has to fit without scrolling, so it focuses on one thing: the first compiler
 //! error, the simplest failure, the open task, or the recap of a finished stage.
 
-use super::failure::add_failure;
+use super::failure::{add_failure, add_printed, command_for_all_tests, indented};
+use super::header::FOOTER_ROWS;
 use super::layout::{Layout, Part};
 use super::{Window, compile_error, guide, on_call};
 use crate::hunt::texts;
-use crate::{common_mistakes, terminal, test_command};
+use crate::{common_mistakes, terminal, test_run};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::Built;
 use lab_core::report::readable::{self, say};
 use lab_core::report::screen;
 use lab_core::run::regressions;
-use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::standing;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use std::slice;
-
-/// The rows for a blank line, the list of keys, and the cursor.
-pub(super) const FOOTER_ROWS: usize = 3;
 
 /// How many passing tests go above the to-dos, so that a long list can't hide the first success.
 const MAX_PASSED_ON_TOP: usize = 2;
@@ -125,7 +122,7 @@ impl Window<'_> {
 
     fn summary(&self, Outcome { result, built }: &Outcome) -> Result<String, Error> {
         let progress = standing::load(self.workbook)?;
-        let earlier = test_command::earlier_stage_advice(
+        let earlier = test_run::earlier_stage_advice(
             self.workbook,
             self.lab,
             slice::from_ref(result),
@@ -171,11 +168,6 @@ impl Window<'_> {
     }
 }
 
-pub(super) fn command_for_all_tests(lab: &Lab, stage: &Stage) -> String {
-    let command = format!("cargo lab test {} {}", lab.name, stage.number());
-    format!("  `{command}` shows every test in full.\n")
-}
-
 /// Shows the first error, because later errors often follow from it.
 fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
     let not_built = result.all().find(|test| test.verdict == Verdict::NotBuilt);
@@ -198,7 +190,7 @@ fn add_compile_error(layout: &mut Layout, Outcome { result, built }: &Outcome) {
 
 /// Adds the list of tests. The most informative ones go first, because the end may be cut off.
 fn add_tests(layout: &mut Layout, result: &StageResult) {
-    let mut listed = test_command::with_short_replays(result);
+    let mut listed = test_run::with_short_replays(result);
     listed
         .tests
         .sort_by_key(|test| (test.verdict == Verdict::Passed, test.costs.is_empty()));
@@ -230,15 +222,4 @@ fn lessons(result: &StageResult) -> String {
         .filter_map(|remark| remark.lines().next())
         .map(|line| format!("  ok  {line}\n"))
         .collect()
-}
-
-/// Adds what the test printed, collapsing repeated lines.
-pub(super) fn add_printed(layout: &mut Layout, test: &TestResult) {
-    let mut lines: Vec<&str> = test.output.printed.lines().collect();
-    lines.dedup();
-    layout.add_quoted(Part::Printed, "    | ", &lines.join("\n"));
-}
-
-pub(super) fn indented(text: &str) -> String {
-    lab::wrap::indented("    ", text)
 }
