@@ -25,6 +25,7 @@ const MAX_REQUEST_BYTES: u64 = 1 << 20;
 const MAX_OUTPUT_BYTES: usize = 20_000;
 
 #[derive(Deserialize)]
+#[serde(expecting = "struct Question")]
 struct Request {
     #[serde(default)]
     scene: String,
