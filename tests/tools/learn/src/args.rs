@@ -107,7 +107,7 @@ impl Test {
         } else {
             RunOptions::parse(line)
         };
-        let seconds = if mine { None } else { line.number("seconds") };
+        let seconds = if mine { None } else { parse_seconds(line)? };
         if seconds.is_some() && (run.seeds.or(run.seed).is_some() || run.schedule.is_some()) {
             return Err(Error::Usage(
                 "--seconds picks its own seeds, so you can't combine it with --seeds, --seed or \
@@ -123,6 +123,15 @@ impl Test {
             run,
         })
     }
+}
+
+fn parse_seconds(line: &CommandLine) -> Result<Option<u64>, Error> {
+    let Some(text) = line.text("seconds") else {
+        return Ok(None);
+    };
+    text.parse()
+        .map(Some)
+        .map_err(|_| Error::Usage(format!("--seconds takes a whole number, not `{text}`")))
 }
 
 pub struct List {
@@ -391,5 +400,22 @@ impl Doctor {
         Ok(Doctor {
             port: line.number("port"),
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn seconds_must_be_a_whole_number() {
+        let parse = |value: &str| {
+            let line = CommandLine::parse(["test", "--seconds", value].map(Into::into))?;
+            Test::parse(&line).map(|args| args.seconds)
+        };
+        assert_eq!(parse("300").unwrap(), Some(300));
+        for value in ["5m", "1.5", "-1"] {
+            assert!(matches!(parse(value), Err(Error::Usage(_))), "{value}");
+        }
     }
 }
