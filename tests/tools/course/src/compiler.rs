@@ -33,11 +33,11 @@ pub fn command(root: &Path, word: &str) -> Result<(), Error> {
             "Rust {version} is too old for this workbook: choose {MINIMUM_RUST}.0 or later"
         )));
     }
-    record(root, &version, "")
+    write_pin(root, &version, "")
 }
 
 /// Makes sure that the workbook has a record for a handout to copy, and returns it.
-pub fn ensure_record(root: &Path) -> Result<Pin, Error> {
+pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
     if let Some(pin) = Pin::read(root)? {
         note_if_unversioned(&pin);
         return Ok(pin);
@@ -52,7 +52,7 @@ pub fn ensure_record(root: &Path) -> Result<Pin, Error> {
                  Choose one with {HOW_TO_RECORD}, then write the handout again"
             ))
         })?;
-    record(root, &version, &format!(", which {reason}"))?;
+    write_pin(root, &version, &format!(", which {reason}"))?;
     style::put(&format!(
         "If your class already has a different version, or you'd prefer one, run {HOW_TO_RECORD} \
          and write a new handout.\n"
@@ -136,7 +136,7 @@ fn note_if_unversioned(pin: &Pin) {
 
 /// Writes the record, and tells the instructor what to do next. `origin` follows the version in
 /// that message.
-fn record(root: &Path, version: &Version, origin: &str) -> Result<(), Error> {
+fn write_pin(root: &Path, version: &Version, origin: &str) -> Result<(), Error> {
     // If the workbook has the legacy file, rustup ignores the other one.
     let file = Pin::read(root)?.map_or(PIN, |pin| pin.file);
     durable::replace(&root.join(file), pin_text(version).as_bytes())?;
@@ -166,7 +166,7 @@ fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, St
     }
 
     // If the results disagree, we assume that the course moved to the newer version.
-    let stored = siblings::below(root);
+    let stored = siblings::find_under(root);
     let courses = stored.iter().map(|(_, course)| course).chain(earlier);
     let version = courses
         .filter(|course| !course.students.is_empty())

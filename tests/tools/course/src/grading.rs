@@ -42,12 +42,12 @@ use std::path::Path;
 /// Returns true if no row needs a look.
 pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let name = options.assignment.as_ref().map(|it| it.name.as_str());
-    siblings::choose(&mut options.output, name, &options.lab)?;
-    let earlier = Course::earlier(&options.output.folder)?;
-    let remembered = earlier::remember(earlier.as_ref(), &mut options)?;
+    siblings::choose_dir(&mut options.output, name, &options.lab)?;
+    let earlier = Course::read_if_exists(&options.output.dir)?;
+    let remembered = earlier::restore_options(earlier.as_ref(), &mut options)?;
     let options = &options;
     let lab = workbook.lab(&options.lab)?;
-    let out = &options.output.folder;
+    let out = &options.output.dir;
     reference::check_workbook(workbook, options)?;
     let stages = options
         .stages
@@ -55,13 +55,13 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         .unwrap_or_else(|| workbook.assigned(lab));
     let mut stages = stages.within(lab)?;
     let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
-    let mut course = earlier::continued(workbook, earlier.as_ref(), some_stages, options)?;
+    let mut course = earlier::build_course(workbook, earlier.as_ref(), some_stages, options)?;
     compiler::check(&workbook.root, earlier.as_ref(), options)?;
-    let skeleton = Skeleton::of(workbook, &lab.name)?;
+    let skeleton = Skeleton::new(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
     if let Some(roster) = &course.roster {
-        class = matching::merge(roster, class, &lab.name, course.is_group_work);
+        class = matching::assign_uploads(roster, class, &lab.name, course.is_group_work);
     }
     submissions::name_rows(&mut class);
     if options.stages.is_none()
@@ -73,7 +73,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     {
         let counted = earlier.as_ref().and_then(|it| it.counted_stages(out));
         stages = counted
-            .unwrap_or_else(|| handed_out(lab, &class, &skeleton, options))
+            .unwrap_or_else(|| infer_stages(lab, &class, &skeleton, options))
             .within(lab)?;
     }
     let mut uploads = BTreeSet::new();
@@ -82,14 +82,14 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         course.digests.extend(upload.digest.clone());
     }
     let absent = assign_rows(&mut course, earlier.as_ref(), &mut class, options)?;
-    earlier::keep_key(earlier.as_ref(), &mut course, &class, options)?;
+    earlier::check_seed_key(earlier.as_ref(), &mut course, &class, options)?;
     course.announce(earlier.as_ref(), out);
     for option in remembered {
         style::put(&format!("  as in the last run: {option}\n"));
     }
     course.skipped.clone_from(&inventory.skipped);
     print_skipped(&course.skipped);
-    let hidden = hidden::Hidden::read(workbook, lab)?.of_stages(&stages);
+    let hidden = hidden::HiddenTests::read(workbook, lab)?.for_stages(&stages);
     let points = grader::stage_points(lab, &stages, &hidden, options.in_handout);
     if let Some(note) = gradebook::compare_maxima(&course, points.iter().map(|it| it.max).sum())? {
         style::put(&format!("note: {note}\n"));
@@ -105,7 +105,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     }
     let grader = Grader::new(workbook, lab, stages, &skeleton, hidden, options)?;
     let store = Store::open(out, earlier.as_ref(), uploads)?;
-    sources::write(&sources::skeleton_folder(out), &skeleton.files)?;
+    sources::write(&sources::skeleton_dir(out), &skeleton.files)?;
     // An autograder's image is prepared with an empty class.
     if course.students.is_empty() {
         // If the build is stopped, `merge` must still find this part.
@@ -128,21 +128,25 @@ fn assign_rows(
     let with_uploads = class.iter().filter(|it| !it.uploads.is_empty());
     let names = with_uploads.map(|it| it.name.clone());
     course.handed_in.extend(names);
-    class.retain(|it| options.shard.has(&it.name) || course.kept.contains(&it.name));
+    class.retain(|it| options.shard.contains(&it.name) || course.kept.contains(&it.name));
     course.set_rows(class.iter().chain(&absent));
-    let chosen = chosen(course, class, options)?;
+    let chosen = select_rows(course, class, options)?;
     class.retain(|it| chosen.contains(&it.name));
     absent.retain(|it| chosen.contains(&it.name));
     Ok(absent)
 }
 
 /// The rows that this run decides: those of its shard, or those that `--student` names and that share an upload with them.
-fn chosen(course: &Course, class: &[Student], options: &Grade) -> Result<BTreeSet<String>, Error> {
+fn select_rows(
+    course: &Course,
+    class: &[Student],
+    options: &Grade,
+) -> Result<BTreeSet<String>, Error> {
     if options.students.is_empty() {
         return Ok(course
             .students
             .iter()
-            .filter(|name| options.shard.has(name))
+            .filter(|name| options.shard.contains(name))
             .cloned()
             .collect());
     }
@@ -181,7 +185,7 @@ fn chosen(course: &Course, class: &[Student], options: &Grade) -> Result<BTreeSe
 }
 
 /// The stages that the class has received. They are the same for all students and shards, so that all have the same maximum.
-fn handed_out(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Grade) -> StageSet {
+fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Grade) -> StageSet {
     let all = StageSet::all(lab);
     if !lab.stages.iter().any(|stage| stage.added_later) {
         return all;
@@ -226,13 +230,13 @@ fn take_inventory(
     known: &BTreeSet<String>,
 ) -> Result<inventory::Inventory, Error> {
     let own_files = [
-        (Some(&options.output.folder), "it is the results directory"),
+        (Some(&options.output.dir), "it is the results directory"),
         (options.roster.as_ref(), "it is the roster"),
         (options.seed_key.as_ref(), "it is the seed key"),
     ];
     let own_files = own_files
         .into_iter()
-        .filter_map(|(path, why)| Some((path?.as_path(), why)));
+        .filter_map(|(path, reason)| Some((path?.as_path(), reason)));
     let own_files: Vec<(&Path, &str)> = own_files.collect();
     inventory::take(
         &options.submissions,

@@ -38,20 +38,20 @@ use toml::{Table, Value};
 
 struct Handout<'w> {
     workbook: &'w Workbook,
-    to: PathBuf,
+    dest: PathBuf,
     labs: BTreeSet<String>,
     assignments: Assignments,
     pin: Pin,
     /// Labs whose reference another lab is compiled with, or whose hunts are released.
-    kept: BTreeSet<String>,
+    with_reference: BTreeSet<String>,
     /// Those of them that the capstone runs on. Their servers stay too, for `cargo lab shop`.
-    served: BTreeSet<String>,
+    with_server: BTreeSet<String>,
     /// Labs whose hunts are released. Their bugs keep their diffs.
-    hunted: BTreeSet<String>,
+    with_hunts: BTreeSet<String>,
 }
 
 pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
-    let to = resolved(&options.folder)?;
+    let to = resolved(&options.dir)?;
     if to.exists() {
         return Err(Error::Usage(format!(
             "{0} already exists: choose a new directory. To update an earlier handout, write a new one and run `cargo lab update {0}` in it",
@@ -64,13 +64,13 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
             to.display()
         )));
     }
-    let assignments = assigned::of(workbook, options)?;
+    let assignments = assigned::assignments(workbook, options)?;
     let chosen: BTreeSet<String> = assignments.current.keys().cloned().collect();
     let packages = Packages::read(&workbook.root)?;
     let served = packages.references_of_worlds(&chosen);
-    let hunted = assigned::with_hunts(workbook, options, &chosen)?;
+    let hunted = assigned::released_hunts(workbook, options, &chosen)?;
     let kept = &(&packages.references_of(&chosen) | &served) | &hunted;
-    style::put(&style::visible(&assigned::revealed(
+    style::put(&style::visible(&assigned::reveal_notes(
         workbook, options, &kept,
     )));
     if !options.yes {
@@ -78,7 +78,7 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
         early.retain(|lab| assigned::may_be_due(workbook, options, lab));
         let labs = workbook.labs.iter().filter(|it| chosen.contains(&it.name));
         let foundations = BTreeSet::from_iter(labs.flat_map(|it| it.built_on.clone()));
-        ask_about(&[
+        confirm_reveals(&[
             ("the simulated services", &served),
             ("the labs that are built on another lab", &foundations),
             ("the hunts", &early),
@@ -86,13 +86,13 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     }
     let handout = Handout {
         workbook,
-        to,
+        dest: to,
         labs: chosen,
         assignments,
-        pin: compiler::ensure_record(&workbook.root)?,
-        kept,
-        served,
-        hunted,
+        pin: compiler::ensure_pin(&workbook.root)?,
+        with_reference: kept,
+        with_server: served,
+        with_hunts: hunted,
     };
     handout.write(options, packages)
 }
@@ -105,7 +105,7 @@ pub fn references_of(workbook: &Workbook, lab: &str) -> Result<BTreeSet<String>,
 }
 
 /// Asks if one of these parts brings the references of labs that an instructor may still want to assign.
-fn ask_about(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
+fn confirm_reveals(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
     let mut warnings = Vec::new();
     for (part, labs) in parts.iter().filter(|(_, labs)| !labs.is_empty()) {
         let names = Vec::from_iter(labs.iter().map(String::as_str)).join(", ");
@@ -129,33 +129,38 @@ fn ask_about(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
 
 impl Handout<'_> {
     fn write(&self, options: &Options, mut packages: Packages) -> Result<(), Error> {
-        for file in files(&self.workbook.root)? {
+        for file in release_files(&self.workbook.root)? {
             let inside = file.strip_prefix(&self.workbook.root).unwrap_or(&file);
-            if self.has(inside) && !is_for_authors(&file)? {
-                copy(&file, &self.to.join(inside))?;
+            if self.includes(inside) && !is_for_authors(&file)? {
+                copy(&file, &self.dest.join(inside))?;
             }
         }
         for lab in &self.labs {
             self.write_lab(lab, options.hints)?;
         }
         let about = "This is the starter code for the labs, which `cargo lab reset` restores. Your instructor has the reference solutions.\n";
-        put(&self.to.join(checksums::HANDED_OUT), about)?;
+        write_text(&self.dest.join(checksums::HANDED_OUT), about)?;
         self.write_pin()?;
         self.write_catalogue(options)?;
         self.write_summary()?;
         let is_chosen = |name: &str| self.labs.contains(name);
         let chosen = self.workbook.labs.iter().filter(|lab| is_chosen(&lab.name));
         let chosen: Vec<&Lab> = chosen.collect();
-        pages::adapt(&self.workbook.root, &self.to)?;
-        assigned::adapt_term(self.workbook, options, &self.to.join("book/src/term.md"))?;
-        let gone = |folder: &Path| !self.has(&folder.join("Cargo.toml"));
-        packages.write(&self.to, &gone)?;
+        pages::adapt(&self.workbook.root, &self.dest)?;
+        assigned::adapt_schedule(self.workbook, options, &self.dest.join("book/src/term.md"))?;
+        let gone = |dir: &Path| !self.includes(&dir.join("Cargo.toml"));
+        packages.write(&self.dest, &gone)?;
         let absent: Vec<&str> = self.all_labs().filter(|lab| !is_chosen(lab)).collect();
-        withheld::remove(&self.to, options.designs, &absent)?;
-        spoilers::remove(self.workbook, &self.to, &self.kept, options.hints)?;
-        let readme = readme::text(&self.to, &chosen, &self.assignments);
-        put(&self.to.join("README.md"), &readme)?;
-        let handout = Workbook::at(self.to.clone())?;
+        withheld::remove(&self.dest, options.designs, &absent)?;
+        spoilers::remove(
+            self.workbook,
+            &self.dest,
+            &self.with_reference,
+            options.hints,
+        )?;
+        let readme = readme::text(&self.dest, &chosen, &self.assignments);
+        write_text(&self.dest.join("README.md"), &readme)?;
+        let handout = Workbook::at(self.dest.clone())?;
         // The instructor may have worked in a lab's folder.
         for lab in &handout.labs {
             for file in generated::of_learner(&handout, lab)? {
@@ -164,12 +169,16 @@ impl Handout<'_> {
         }
         checksums::write(&handout)?;
         let labs: Vec<&str> = self.labs.iter().map(String::as_str).collect();
-        style::put(&format!("{} has {}\n", self.to.display(), labs.join(", ")));
+        style::put(&format!(
+            "{} has {}\n",
+            self.dest.display(),
+            labs.join(", ")
+        ));
         if options.designs {
             style::put("note: its pages describe the designs of the reference solutions\n");
         }
-        for lab in &self.kept {
-            let reason = match self.hunted.contains(lab) {
+        for lab in &self.with_reference {
+            let reason = match self.with_hunts.contains(lab) {
                 true => {
                     "its hunts are released. It solves every stage, including the ones you haven't assigned"
                 }
@@ -187,7 +196,7 @@ impl Handout<'_> {
     }
 
     /// Whether students get the file.
-    fn has(&self, path: &Path) -> bool {
+    fn includes(&self, path: &Path) -> bool {
         if path.starts_with(PROOFS)
             || archive::is_hidden_test(path)
             || path == Path::new(checksums::LAST_RELEASE)
@@ -196,7 +205,7 @@ impl Handout<'_> {
         {
             return false;
         }
-        if let Some(has) = bench::has(&self.workbook.root, &self.labs, path) {
+        if let Some(has) = bench::includes(&self.workbook.root, &self.labs, path) {
             return has;
         }
         let of_lab = |place: &str, lab: &str| path.starts_with(Path::new(place).join(lab));
@@ -204,9 +213,9 @@ impl Handout<'_> {
             if of_lab("solutions", lab) {
                 // Its tests are built with the graded ones.
                 let tests = Path::new("solutions").join(lab).join("tests");
-                return self.kept.contains(lab) && !path.starts_with(tests);
+                return self.with_reference.contains(lab) && !path.starts_with(tests);
             }
-            if of_lab("labs/servers", lab) && self.served.contains(lab) {
+            if of_lab("labs/servers", lab) && self.with_server.contains(lab) {
                 return true;
             }
             if !self.labs.contains(lab) && LAB_PLACES.iter().any(|place| of_lab(place, lab)) {
@@ -226,30 +235,30 @@ impl Handout<'_> {
     /// Writes the skeleton into `labs`, and into `solutions` for `cargo lab reset`. Removes the diffs from the pages of bugs.
     fn write_lab(&self, lab: &str, hints: u8) -> Result<(), Error> {
         let skeletons = skeleton::derive(&self.workbook.solution_folder(lab))?;
-        skeleton::lay(&self.to.join("labs").join(lab), &skeletons)?;
-        if !self.kept.contains(lab) {
+        skeleton::lay(&self.dest.join("labs").join(lab), &skeletons)?;
+        if !self.with_reference.contains(lab) {
             let in_place = skeleton::in_place_of_reference(&self.workbook.solution_folder(lab))?;
-            skeleton::lay(&self.to.join("solutions").join(lab), &in_place)?;
+            skeleton::lay(&self.dest.join("solutions").join(lab), &in_place)?;
         }
-        let graded = self.to.join("tests/graded").join(lab);
-        let own = self.to.join("labs").join(lab).join("tests/mine.rs");
+        let graded = self.dest.join("tests/graded").join(lab);
+        let own = self.dest.join("labs").join(lab).join("tests/mine.rs");
         if graded.join("mine.rs").is_file() {
             let copied = fs::copy(graded.join("mine.rs"), &own);
             copied.map_err(Error::file("write", &own))?;
         }
-        if !self.hunted.contains(lab) {
+        if !self.with_hunts.contains(lab) {
             for page in fs::read_dir(graded.join("bugs"))
                 .into_iter()
                 .flatten()
                 .flatten()
             {
-                let text = read(&page.path())?;
-                put(&page.path(), &without_diff(&text))?;
+                let text = read_text(&page.path())?;
+                write_text(&page.path(), &without_diff(&text))?;
             }
         }
         if hints < 3 {
             let path = graded.join("lab.toml");
-            put(&path, &with_hints(&path, hints)?)?;
+            write_text(&path, &with_hints(&path, hints)?)?;
         }
         Ok(())
     }
@@ -259,7 +268,7 @@ impl Handout<'_> {
         if self.pin.file == archive::PIN {
             return Ok(());
         }
-        let mut text = read(&self.workbook.root.join(self.pin.file))?;
+        let mut text = read_text(&self.workbook.root.join(self.pin.file))?;
         if let Some(channel) = self
             .pin
             .channel
@@ -268,12 +277,12 @@ impl Handout<'_> {
         {
             text = format!("[toolchain]\nchannel = \"{channel}\"\n");
         }
-        put(&self.to.join(archive::PIN), &text)
+        write_text(&self.dest.join(archive::PIN), &text)
     }
 
     /// The course's own rules for hints, and the stages of its assignment.
     fn write_catalogue(&self, options: &Options) -> Result<(), Error> {
-        let path = self.to.join("tests/graded/catalogue.toml");
+        let path = self.dest.join("tests/graded/catalogue.toml");
         let mut kept = String::from("# This file marks the workbook's directory.\n\n");
         if options.hints < 3 || options.free_hints {
             let rules = format!(
@@ -283,28 +292,28 @@ impl Handout<'_> {
             kept.push_str(&rules);
         }
         kept.push_str(&self.assignments.to_table()?.to_string());
-        put(&path, &kept)
+        write_text(&path, &kept)
     }
 
     /// The book's table of contents, without the pages that are not there.
     fn write_summary(&self) -> Result<(), Error> {
-        let path = self.to.join("book/src/SUMMARY.md");
+        let path = self.dest.join("book/src/SUMMARY.md");
         if !path.is_file() {
             return Ok(());
         }
         let is_there = |line: &&str| {
             let mut links = markdown::links(line.trim_start()).into_iter();
-            links.all(|link| self.to.join("book/src").join(link.target).is_file())
+            links.all(|link| self.dest.join("book/src").join(link.target).is_file())
         };
-        let text = read(&path)?;
+        let text = read_text(&path)?;
         let lines: Vec<&str> = text.lines().filter(is_there).collect();
         let text = lines.join("\n") + "\n";
-        put(&path, &contents::without_empty_warm_up(&text))
+        write_text(&path, &contents::without_empty_warm_up(&text))
     }
 }
 
 /// The files of the release. Other files in the workbook, such as seed keys, results and submissions, are the instructor's.
-fn files(root: &Path) -> Result<Vec<PathBuf>, Error> {
+fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut places = vec![
         root.join(".cargo/config.toml"),
         root.join(".gitignore"),
@@ -331,18 +340,18 @@ fn copy(from: &Path, to: &Path) -> Result<(), Error> {
 }
 
 fn is_for_authors(file: &Path) -> Result<bool, Error> {
-    if file.extension().is_none_or(|ending| ending != "md") {
+    if file.extension().is_none_or(|extension| extension != "md") {
         return Ok(false);
     }
     let bytes = fs::read(file).map_err(Error::file("read", file))?;
     Ok(marks::is_for_authors(&String::from_utf8_lossy(&bytes)))
 }
 
-fn read(path: &Path) -> Result<String, Error> {
+fn read_text(path: &Path) -> Result<String, Error> {
     fs::read_to_string(path).map_err(Error::file("read", path))
 }
 
-fn put(path: &Path, text: &str) -> Result<(), Error> {
+fn write_text(path: &Path, text: &str) -> Result<(), Error> {
     fs::write(path, text).map_err(Error::file("write", path))
 }
 

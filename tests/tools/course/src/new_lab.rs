@@ -43,7 +43,7 @@ const CHECKS: [&str; 11] = [
 ];
 
 pub fn command(workbook: &Workbook, name: &str) -> Result<(), Error> {
-    refuse_name(workbook, name)?;
+    validate_name(workbook, name)?;
     if checksums::is_handed_out(&workbook.root) {
         return Err(Error::Usage(
             "this workbook is a handout: add the lab to the workbook that has the reference solutions".into(),
@@ -51,8 +51,8 @@ pub fn command(workbook: &Workbook, name: &str) -> Result<(), Error> {
     }
     if let Err(error) = write(workbook, name) {
         // Cargo cannot load a workspace with half a lab in it.
-        for folder in folders(workbook, name) {
-            let _ = fs::remove_dir_all(folder);
+        for dir in lab_dirs(workbook, name) {
+            let _ = fs::remove_dir_all(dir);
         }
         return Err(error);
     }
@@ -67,12 +67,12 @@ After each change, run `cargo lab check {name} --write`. The guide is book/src/w
     Ok(())
 }
 
-fn folders(workbook: &Workbook, name: &str) -> [PathBuf; 4] {
+fn lab_dirs(workbook: &Workbook, name: &str) -> [PathBuf; 4] {
     let places = ["solutions", "tests/graded", "labs", "book/src"];
     places.map(|place| workbook.root.join(place).join(name))
 }
 
-fn refuse_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
+fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let is_word = |word: &str| {
         let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
         !word.is_empty() && word.bytes().all(is_allowed)
@@ -85,15 +85,15 @@ fn refuse_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
         )));
     }
     let is_reserved = CHECKS.contains(&name) || name == "target";
-    let why = match folders(workbook, name)
+    let reason = match lab_dirs(workbook, name)
         .into_iter()
-        .find(|folder| folder.exists())
+        .find(|dir| dir.exists())
     {
-        Some(folder) => format!("{} already exists", folder.display()),
+        Some(dir) => format!("{} already exists", dir.display()),
         None if is_reserved => format!("the workbook uses the name `{name}` itself"),
         None => return Ok(()),
     };
-    Err(Error::Usage(format!("{why}: choose another name")))
+    Err(Error::Usage(format!("{reason}: choose another name")))
 }
 
 fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {

@@ -163,7 +163,7 @@ pub struct Grade {
     pub names: Option<Pattern>,
     pub tries: Tries,
     /// Without `--tries`, an earlier run decides.
-    pub are_tries_named: bool,
+    pub is_tries_explicit: bool,
     pub shard: Shard,
     /// For one try.
     pub time_limit: Duration,
@@ -190,7 +190,7 @@ pub struct Merge {
 }
 
 pub struct Handout {
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     pub syllabus: Syllabus,
     /// `None` if the command names labs.
     pub assignment: Option<Assignment>,
@@ -206,17 +206,17 @@ pub struct Handout {
 
 /// Where the results go, and in which formats.
 pub struct Output {
-    pub folder: PathBuf,
+    pub dir: PathBuf,
     /// Without `--out`, the command looks for the folder.
-    pub is_folder_named: bool,
+    pub is_dir_explicit: bool,
     pub scale: bool,
     pub reports: Vec<ReportKind>,
-    pub assignment: Option<String>,
+    pub title: Option<String>,
 }
 
 impl Output {
     /// The name of the folder without `--out`.
-    pub fn usual_folder(assignment: Option<&str>) -> PathBuf {
+    pub fn default_dir(assignment: Option<&str>) -> PathBuf {
         assignment.map_or("results".into(), |name| format!("results-{name}").into())
     }
 }
@@ -241,7 +241,7 @@ impl Command {
     pub fn parse(arguments: &[OsString]) -> Result<Command, Error> {
         let mut line = Line::default();
         let read = line.read(arguments);
-        let name = line.name.clone();
+        let name = line.subcommand.clone();
         if !name.is_empty() && !COMMANDS.contains(&name.as_str()) {
             return Err(Error::Usage(format!(
                 "`course` has no command `{name}`: `cargo lab course` lists them{}",
@@ -252,8 +252,8 @@ impl Command {
         read.map_err(usage)?;
         if matches!(name.as_str(), "grade" | "handout") && !line.wants_help {
             let workbook = Workbook::open()?;
-            line.use_assignment(&workbook)?;
-            line.use_exact_names(&workbook)?;
+            line.expand_assignment(&workbook)?;
+            line.resolve_lab_names(&workbook)?;
         }
         let command = match (name.as_str(), line.wants_help) {
             ("grade", true) => return Ok(Command::Help(GRADE_HELP)),
@@ -291,8 +291,8 @@ fn usage_error(command: &str, error: lexopt::Error) -> Error {
 /// A command line. A subcommand takes its options out, and the ignored ones remain.
 #[derive(Default)]
 struct Line {
-    name: String,
-    words: Vec<OsString>,
+    subcommand: String,
+    positional: Vec<OsString>,
     options: Vec<(String, OsString)>,
     wants_help: bool,
     syllabus: Syllabus,
@@ -317,8 +317,8 @@ impl Line {
                 }
                 Long("plain") => style::set_plain(),
                 Short('h') | Long("help") => self.wants_help = true,
-                Value(word) if self.name.is_empty() => self.name = word.string()?,
-                Value(word) => self.words.push(word),
+                Value(word) if self.subcommand.is_empty() => self.subcommand = word.string()?,
+                Value(word) => self.positional.push(word),
                 other => return Err(other.unexpected()),
             }
         }
@@ -326,35 +326,35 @@ impl Line {
     }
 
     /// If the word behind the folder names an assignment, puts its lab and its stages there.
-    fn use_assignment(&mut self, workbook: &Workbook) -> Result<(), Error> {
+    fn expand_assignment(&mut self, workbook: &Workbook) -> Result<(), Error> {
         self.syllabus = Syllabus::find(workbook, self.take("course").map(PathBuf::from))?;
-        let Some(word) = self.words.get(1) else {
+        let Some(word) = self.positional.get(1) else {
             return Ok(());
         };
-        self.assignment = self.syllabus.named(workbook, &word.to_string_lossy())?;
+        self.assignment = self.syllabus.get(workbook, &word.to_string_lossy())?;
         let Some(assignment) = self.assignment.clone() else {
             return Ok(());
         };
-        if self.words.len() > 2 || self.take("stages").is_some() {
+        if self.positional.len() > 2 || self.take("stages").is_some() {
             return Err(Error::Usage(format!(
                 "the course file gives the lab and the stages of `{}`: name one assignment, without --stages",
                 assignment.name
             )));
         }
-        self.words[1] = assignment.lab.into();
+        self.positional[1] = assignment.lab.into();
         self.options
             .push(("stages".into(), assignment.stages.to_string().into()));
         Ok(())
     }
 
     /// Rewrites the labs behind the folder, and `--stages`. For example, `Vouchers` becomes `challenges --stages 3`.
-    fn use_exact_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
+    fn resolve_lab_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let option = self.take("stages");
         let option = option.as_ref().map(|text| text.to_string_lossy());
-        for word in self.words.iter_mut().skip(1) {
+        for word in self.positional.iter_mut().skip(1) {
             let typed = word.to_string_lossy().into_owned();
             let named = names::find(workbook, &typed)
-                .map_err(|error| self.syllabus.with_names(&typed, error))?;
+                .map_err(|error| self.syllabus.suggest_assignments(&typed, error))?;
             *word = named.lab.name.clone().into();
             if let Some(stages) = named.stages(option.as_deref())? {
                 self.options
@@ -373,7 +373,7 @@ impl Line {
         self.take_all(option).pop()
     }
 
-    fn parsed<T>(
+    fn take_parsed<T>(
         &mut self,
         option: &str,
         parse: fn(&str) -> Result<T, String>,
@@ -396,31 +396,31 @@ impl Line {
         let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
         let assignment = self.take("assignment");
         Ok(Output {
-            is_folder_named: self.options.iter().any(|(name, _)| name == "out"),
+            is_dir_explicit: self.options.iter().any(|(name, _)| name == "out"),
             scale: self.take("scale").is_some(),
-            folder: self.take("out").unwrap_or_default().into(),
-            assignment: assignment.map(ValueExt::string).transpose()?,
+            dir: self.take("out").unwrap_or_default().into(),
+            title: assignment.map(ValueExt::string).transpose()?,
             reports,
         })
     }
 
     fn grade(&mut self) -> Parsed<Grade> {
-        let Ok([submissions, lab]) = <[OsString; 2]>::try_from(self.words.clone()) else {
+        let Ok([submissions, lab]) = <[OsString; 2]>::try_from(self.positional.clone()) else {
             return Err("`grade` needs the directory of submissions, and an assignment or a lab: `cargo lab course grade handed-in week-2`".into());
         };
-        let tries = self.parsed("tries", |word| match word {
+        let tries = self.take_parsed("tries", |word| match word {
             "last" => Ok(Tries::Last),
             "best" => Ok(Tries::Best),
             _ => Err("choose last or best".into()),
         })?;
-        let minutes = self.parsed("minutes", |word| {
+        let minutes = self.take_parsed("minutes", |word| {
             word.parse::<u64>().map_err(|it| it.to_string())
         })?;
         Ok(Grade {
             submissions: submissions.into(),
             syllabus: std::mem::take(&mut self.syllabus),
             new_key: self.take("new-key").is_some(),
-            are_tries_named: tries.is_some(),
+            is_tries_explicit: tries.is_some(),
             assignment: self.assignment.clone(),
             students: self
                 .take_all("student")
@@ -430,15 +430,17 @@ impl Line {
             replace: self.take("replace").is_some(),
             groups: self.take("groups").is_some(),
             lab: lab.string()?,
-            stages: self.parsed("stages", str::parse)?,
+            stages: self.take_parsed("stages", str::parse)?,
             output: self.output()?,
             roster: self.take("roster").map(PathBuf::from),
             seed_key: self.take("seed-key").map(PathBuf::from),
-            names: self.parsed("names", |text| {
+            names: self.take_parsed("names", |text| {
                 Pattern::parse(text).map_err(|it| it.to_string())
             })?,
             tries: tries.unwrap_or(Tries::Last),
-            shard: self.parsed("shard", Shard::parse)?.unwrap_or(Shard::WHOLE),
+            shard: self
+                .take_parsed("shard", Shard::parse)?
+                .unwrap_or(Shard::WHOLE),
             time_limit: Duration::from_secs(60 * minutes.unwrap_or(30).clamp(1, 24 * 60)),
             no_sandbox: self.take("no-sandbox").is_some(),
             dry_run: self.take("dry-run").is_some(),
@@ -447,43 +449,43 @@ impl Line {
     }
 
     fn merge(&mut self) -> Parsed<Merge> {
-        if self.words.is_empty() {
+        if self.positional.is_empty() {
             return Err(
                 "`merge` needs the directories of the parts: `cargo lab course merge part-1 part-2`"
                     .into(),
             );
         }
         Ok(Merge {
-            parts: self.words.iter().map(PathBuf::from).collect(),
+            parts: self.positional.iter().map(PathBuf::from).collect(),
             new_key: self.take("new-key").is_some(),
             output: self.output()?,
         })
     }
 
     fn new_lab(&mut self) -> Parsed<String> {
-        match self.words.len() {
-            1 => self.words.remove(0).string(),
+        match self.positional.len() {
+            1 => self.positional.remove(0).string(),
             _ => Err("`new-lab` needs one name: `cargo lab course new-lab vector-clocks`".into()),
         }
     }
 
     fn rust(&mut self) -> Parsed<String> {
-        match self.words.len() {
-            1 => self.words.remove(0).string(),
+        match self.positional.len() {
+            1 => self.positional.remove(0).string(),
             _ => Err("`rust` needs one version: `cargo lab course rust 1.95.0`".into()),
         }
     }
 
     fn handout(&mut self) -> Parsed<Handout> {
-        if self.words.len() < 2 {
+        if self.positional.len() < 2 {
             return Err("`handout` needs a new directory, and an assignment or labs: `cargo lab course handout ../for-students week-2`".into());
         }
-        let hints = self.parsed("hints", |word| match word.parse() {
+        let hints = self.take_parsed("hints", |word| match word.parse() {
             Ok(hints @ 1..=3) => Ok(hints),
             _ => Err("a stage has three hints, and the book shows the first: choose 1 to 3".into()),
         })?;
-        let stages = self.parsed("stages", str::parse)?;
-        if stages.is_some() && self.words.len() > 2 {
+        let stages = self.take_parsed("stages", str::parse)?;
+        if stages.is_some() && self.positional.len() > 2 {
             return Err(
                 "a stage or --stages needs one lab: for several labs, name an assignment from the course file".into(),
             );
@@ -493,10 +495,10 @@ impl Line {
             return Err("instead of --hunts, add `hunts = \"LAB\"` to this assignment in the course file, so that every later handout has them too".into());
         }
         let hunts = hunts.into_iter().map(ValueExt::string);
-        let labs = self.words.drain(1..).map(ValueExt::string);
+        let labs = self.positional.drain(1..).map(ValueExt::string);
         Ok(Handout {
             labs: labs.collect::<Parsed<_>>()?,
-            folder: self.words.remove(0).into(),
+            dir: self.positional.remove(0).into(),
             stages,
             syllabus: std::mem::take(&mut self.syllabus),
             assignment: self.assignment.take(),
@@ -530,7 +532,7 @@ impl Shard {
 
     /// Whether the student belongs to this shard. Only the name decides, so the shards still fit together if a student joins or
     /// leaves between their starts.
-    pub fn has(self, student: &str) -> bool {
+    pub fn contains(self, student: &str) -> bool {
         let [a, b, c, d, ..] = hmac_sha256::Hash::hash(student.as_bytes());
         u32::from_be_bytes([a, b, c, d]) as usize % self.of == self.number - 1
     }
@@ -548,7 +550,7 @@ mod tests {
         let mut sizes = [0; 3];
         for student in 0..300 {
             let name = format!("student {student}");
-            let having: Vec<usize> = (0..3).filter(|at| shards[*at].has(&name)).collect();
+            let having: Vec<usize> = (0..3).filter(|i| shards[*i].contains(&name)).collect();
             assert_eq!(having.len(), 1);
             sizes[having[0]] += 1;
         }

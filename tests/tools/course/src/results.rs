@@ -94,7 +94,7 @@ pub struct Course {
 
 impl Course {
     /// What an earlier run has written into this folder, if there was one.
-    pub fn earlier(results: &Path) -> Result<Option<Course>, Error> {
+    pub fn read_if_exists(results: &Path) -> Result<Option<Course>, Error> {
         results
             .join("course.json")
             .exists()
@@ -114,7 +114,7 @@ impl Course {
         self.handed_in.extend(other.handed_in.iter().cloned());
         self.earlier_rosters.extend(other.known_rosters());
         match (&mut self.roster, &other.roster) {
-            (Some(roster), Some(old)) => roster.complete(old, self.is_group_work),
+            (Some(roster), Some(old)) => roster.fill_in_from(old, self.is_group_work),
             (None, old) => self.roster.clone_from(old),
             (Some(_), None) => {}
         }
@@ -160,12 +160,12 @@ impl Course {
 
     /// Says which results this run continues, and what differs from them.
     pub fn announce(&self, earlier: Option<&Course>, results: &Path) {
-        let folder = results.display();
+        let dir = results.display();
         let Some(earlier) = earlier else {
-            return style::put(&format!("this run starts new results in {folder}\n"));
+            return style::put(&format!("this run starts new results in {dir}\n"));
         };
         let students = style::count(earlier.students.len(), "student");
-        let mut text = format!("this run adds to the results of {students} in {folder}\n");
+        let mut text = format!("this run adds to the results of {students} in {dir}\n");
         let mut differences = earlier.conditions.differences(&self.conditions);
         for ((what, before), (_, now)) in earlier.settings().into_iter().zip(self.settings()) {
             differences.extend((before != now).then(|| format!("{what} ({before} and {now})")));
@@ -206,7 +206,7 @@ impl Course {
     }
 
     /// Fails if these results belong to another assignment, because two assignments must not share a table.
-    pub fn refuse_another(
+    pub fn check_same_assignment(
         &self,
         results: &Path,
         name: Option<&String>,
@@ -259,48 +259,48 @@ impl Course {
     /// Why records do not fit today's roster, by their positions.
     pub fn doubts(&self, records: &[Record]) -> BTreeMap<usize, String> {
         let mut doubts = BTreeMap::new();
-        for (at, record) in records.iter().enumerate() {
-            let who = self.identities.get(&record.student);
+        for (i, record) in records.iter().enumerate() {
+            let identity = self.identities.get(&record.student);
             let is_missing = record.status == Status::NothingHandedIn && record.counted.is_none();
-            if is_missing && who.is_some_and(|it| it.has_submitted == Some(true)) {
-                let why = "the roster says that this student has submitted, but no files were found: download the submissions again";
-                doubts.insert(at, why.to_string());
+            if is_missing && identity.is_some_and(|it| it.has_submitted == Some(true)) {
+                let reason = "the roster says that this student has submitted, but no files were found: download the submissions again";
+                doubts.insert(i, reason.to_string());
             }
             if is_missing && record.uploads.is_empty() && self.handed_in.contains(&record.student) {
-                let why = "an earlier run had a submission from this student: grade it again, or confirm the 0 with --replace --student NAME";
-                doubts.insert(at, why.to_string());
+                let reason = "an earlier run had a submission from this student: grade it again, or confirm the 0 with --replace --student NAME";
+                doubts.insert(i, reason.to_string());
             }
         }
-        for at in groups::in_doubt(self, records) {
-            doubts.insert(at, groups::DOUBT.to_string());
+        for i in groups::in_doubt(self, records) {
+            doubts.insert(i, groups::DOUBT.to_string());
         }
-        for (at, label) in unclaimed::possible_owners(self, records) {
+        for (i, label) in unclaimed::possible_owners(self, records) {
             let advice = "An earlier run had it: grade it again with this roster";
-            doubts.insert(at, format!("{label} may be this student's work. {advice}"));
+            doubts.insert(i, format!("{label} may be this student's work. {advice}"));
         }
         doubts
     }
 
     /// Makes the rows need a look whose stored results do not fit today's roster, and releases those that fit again.
-    fn note_changed_roster(
+    fn update_doubts(
         &self,
         store: &Store,
         output: &Output,
         records: &mut [Record],
     ) -> Result<(), Error> {
         let mut doubts = self.doubts(records);
-        for (at, record) in records.iter_mut().enumerate() {
-            let doubt = doubts.remove(&at);
+        for (i, record) in records.iter_mut().enumerate() {
+            let doubt = doubts.remove(&i);
             let before = record.outcome();
             if record.set_doubt(doubt.as_deref()) {
                 if record.outcome() != before {
-                    store.note(&record.student, &before, &record.outcome())?;
+                    store.log_change(&record.student, &before, &record.outcome())?;
                 }
                 record.write_files(output)?;
             }
-            if let Some(why) = doubt {
+            if let Some(reason) = doubt {
                 style::put(&style::visible(&format!(
-                    "{}  needs a look: {why}\n",
+                    "{}  needs a look: {reason}\n",
                     record.student
                 )));
             }
@@ -364,8 +364,8 @@ impl Course {
         output: &Output,
         mut records: Vec<Record>,
     ) -> Result<bool, Error> {
-        let groups = sources::equal(&output.folder, &records)?;
-        self.note_changed_roster(store, output, &mut records)?;
+        let groups = sources::find_identical(&output.dir, &records)?;
+        self.update_doubts(store, output, &mut records)?;
         store.print_changes()?;
         for group in &groups {
             style::put(&style::visible(&format!(
@@ -373,11 +373,11 @@ impl Course {
                 group.join(", ")
             )));
         }
-        note_equal(&mut records, &groups);
+        note_identical(&mut records, &groups);
         self.note_outdated(&mut records);
-        self.write_table(&output.folder, &records)?;
+        self.write_table(&output.dir, &records)?;
         style::put(&style::visible(&failures::summary(self, &records)));
-        let table = output.folder.join("course.csv");
+        let table = output.dir.join("course.csv");
         style::put(&format!(
             "{}\nthe table: {}\n",
             totals(&records),
@@ -387,8 +387,7 @@ impl Course {
             (ReportKind::Canvas, "canvas"),
             (ReportKind::Moodle, "moodle"),
         ] {
-            if !output.reports.contains(&kind) && output.folder.join(format!("{name}.csv")).exists()
-            {
+            if !output.reports.contains(&kind) && output.dir.join(format!("{name}.csv")).exists() {
                 style::put(&format!(
                     "{name}.csv is from an earlier run: use `--report {name}` to update it\n"
                 ));
@@ -401,7 +400,7 @@ impl Course {
                 ReportKind::Moodle => ("moodle.csv", gradebook::moodle(self, &records)?),
                 ReportKind::Gradescope | ReportKind::Classroom50 => continue,
             };
-            let path = output.folder.join(name);
+            let path = output.dir.join(name);
             durable::replace(&path, &book.csv)?;
             style::put(&format!("to import: {}\n", path.display()));
             for student in &book.untouched {
@@ -410,28 +409,28 @@ impl Course {
             for warning in &book.warnings {
                 style::put(&style::visible(&format!("note: {warning}\n")));
             }
-            if !book.left_out.is_empty() {
+            if !book.without_id.is_empty() {
                 is_complete = false;
-                let names = style::visible(&listed(&book.left_out));
+                let names = style::visible(&listed(&book.without_id));
                 style::put(&format!(
                     "{name} leaves out the students whose ID is unknown: {names}. Grade with a --roster that has their IDs\n"
                 ));
             }
-            feedback_zip::write(self, &records, *kind, &output.folder)?;
+            feedback_zip::write(self, &records, *kind, &output.dir)?;
         }
         Ok(is_complete && records.iter().all(|one| one.status != Status::NeedsALook))
     }
 }
 
 /// Names the others in the note of each student of a group. The note is only for the table: no student's own file gets it.
-fn note_equal(records: &mut [Record], groups: &[Vec<String>]) {
+fn note_identical(records: &mut [Record], groups: &[Vec<String>]) {
     let mut notes = BTreeMap::new();
     for group in groups {
         let mut others: Vec<&String> = group.iter().skip(1).collect();
-        for (at, student) in group.iter().enumerate() {
+        for (i, student) in group.iter().enumerate() {
             notes.insert(student, format!("the same code as {}", listed(&others)));
             // This student takes the place of the next one.
-            if let Some(next) = others.get_mut(at) {
+            if let Some(next) = others.get_mut(i) {
                 *next = student;
             }
         }
@@ -452,7 +451,7 @@ fn totals(records: &[Record]) -> String {
         Status::NeedsALook,
     ];
     let count = |status| records.iter().filter(|one| one.status == status).count();
-    let parts = all.map(|status| format!("{} {}", count(status), status.words()));
+    let parts = all.map(|status| format!("{} {}", count(status), status.label()));
     let students = style::count(records.len(), "student");
     format!("{students}: {}", parts.join(", "))
 }

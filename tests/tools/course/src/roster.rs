@@ -39,7 +39,7 @@ pub struct Roster {
 
 impl Roster {
     /// Takes from an earlier run's roster what this one lacks. A fresh export has no column that was added by hand.
-    pub fn complete(&mut self, earlier: &Roster, is_group_work: bool) {
+    pub fn fill_in_from(&mut self, earlier: &Roster, is_group_work: bool) {
         if self.maxima.is_empty() {
             self.maxima.clone_from(&earlier.maxima);
         }
@@ -106,21 +106,21 @@ impl Roster {
     }
 
     /// A student whose group or excuses differ between the two rosters.
-    pub fn disputed<'a>(&self, other: &'a Roster) -> Option<&'a Identity> {
+    pub fn find_conflict<'a>(&self, other: &'a Roster) -> Option<&'a Identity> {
         let index = index::Index::new(&self.students, "", "");
-        let facts = |who: &Identity| {
-            let mut excuses = who.grades.clone();
+        let facts = |identity: &Identity| {
+            let mut excuses = identity.grades.clone();
             excuses.retain(|_, cell| is_excuse(cell));
-            (who.group.clone(), excuses)
+            (identity.group.clone(), excuses)
         };
-        other.students.iter().find(|who| {
-            let own = index.find(who).student();
-            own.is_some_and(|row| facts(&self.students[row]) != facts(who))
+        other.students.iter().find(|identity| {
+            let own = index.find(identity).student();
+            own.is_some_and(|row| facts(&self.students[row]) != facts(identity))
         })
     }
 
     /// Moodle's words in the roster's language, or else in English.
-    pub fn words(&self) -> Worksheet {
+    pub fn moodle_labels(&self) -> Worksheet {
         self.worksheet.clone().unwrap_or_default()
     }
 }
@@ -132,7 +132,7 @@ pub fn without_assignment_id(title: &str) -> Option<&str> {
 }
 
 /// The value of a cell such as `7.50`, `7,50` or `1,000.00`.
-pub fn number(cell: &str) -> Option<f64> {
+pub fn parse_number(cell: &str) -> Option<f64> {
     let cell: String = cell.nfkc().filter(|it| !" '=\"".contains(*it)).collect();
     let (whole, decimals) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));
     let whole = whole.replace(['.', ','], "");
@@ -217,9 +217,12 @@ pub fn read(path: &Path) -> Result<Roster, Error> {
         true => Err("it is larger than 16 MiB".to_string()),
         false => parse(&fs::read(path).map_err(Error::file("read", path))?),
     };
-    students.map_err(|why| {
-        let why = style::visible(&why);
-        Error::Usage(format!("cannot use the roster {}: {why}", path.display()))
+    students.map_err(|reason| {
+        let reason = style::visible(&reason);
+        Error::Usage(format!(
+            "cannot use the roster {}: {reason}",
+            path.display()
+        ))
     })
 }
 
@@ -234,12 +237,13 @@ fn parse(bytes: &[u8]) -> Result<Roster, String> {
     let mut by_id: BTreeMap<String, usize> = BTreeMap::new();
     for row in &table.rows {
         let student = table.student(row);
-        let Some(student) = student.map_err(|why| format!("line {}: {why}", row.line))? else {
+        let Some(student) = student.map_err(|reason| format!("line {}: {reason}", row.line))?
+        else {
             continue;
         };
         let id = student.ids().next();
-        let at = id.map(|id| *by_id.entry(id.to_string()).or_insert(students.len()));
-        match at.and_then(|at| students.get(at)) {
+        let i = id.map(|id| *by_id.entry(id.to_string()).or_insert(students.len()));
+        match i.and_then(|i| students.get(i)) {
             None => students.push((row.line, student)),
             Some((line, old)) if old.name == student.name && old.group != student.group => {
                 return Err(format!(
@@ -341,11 +345,11 @@ impl Table {
             cells: record.iter().map(|cell| cell.trim().to_string()).collect(),
         };
         let mut rows: Vec<Row> = records.map(row).collect();
-        let known = |at: &usize| columns(&rows[*at]).iter().flatten().count();
-        let at = (0..rows.len().min(MAX_TITLE_ROWS))
+        let known = |i: &usize| columns(&rows[*i]).iter().flatten().count();
+        let i = (0..rows.len().min(MAX_TITLE_ROWS))
             .rev()
             .max_by_key(known)?;
-        let header = rows.drain(..=at).next_back()?;
+        let header = rows.drain(..=i).next_back()?;
         let has = |title: &str| header.cells.iter().any(|cell| folded(cell) == title);
         let mut table = Table {
             titles: header.cells.clone(),
@@ -355,15 +359,15 @@ impl Table {
                 || (has("id") && has("section") && (has("student") || has("sisuserid"))),
             rows,
         };
-        table.recognise_translated_canvas();
-        table.worksheet = worksheet::recognise(&mut table);
+        table.recognize_translated_canvas();
+        table.worksheet = worksheet::recognize(&mut table);
         let mut known = table.columns.iter().flatten();
         let tells_who = known.any(|it| *it < Column::Section);
         tells_who.then_some(table)
     }
 
     /// Canvas's gradebook begins with the name, `ID` and one or two ids of the SIS, whatever the other words of the titles are.
-    fn recognise_translated_canvas(&mut self) {
+    fn recognize_translated_canvas(&mut self) {
         if self.is_canvas || self.columns.get(1) != Some(&Some(Column::Id)) {
             return;
         }
@@ -395,7 +399,7 @@ impl Table {
                 None => {
                     without_assignment_id(title).is_some()
                         || is_excuse(cell)
-                        || number(cell).is_some()
+                        || parse_number(cell).is_some()
                 }
                 Some(column) => *column == Column::Grade,
             };
@@ -438,7 +442,7 @@ impl Table {
         let logins = self.cells(row, Column::Login).skip(1);
         let cell = self.cells(row, Column::Alias).chain(logins).next();
         let cell = cell.unwrap_or_default().trim_matches(['@', '/']);
-        plain_id(cell.split_once(".com/").map_or(cell, |(_, name)| name))
+        clean_id(cell.split_once(".com/").map_or(cell, |(_, name)| name))
     }
 
     fn score(&self) -> (usize, usize) {
@@ -480,9 +484,9 @@ impl Table {
         {
             return Err("it has more cells than the header. Put quotes around any cell that contains the separator".into());
         }
-        let id = |column| plain_id(cell(column));
+        let id = |column| clean_id(cell(column));
         let mut student = Identity {
-            name: name(
+            name: full_name(
                 cell(Column::Name),
                 cell(Column::FirstName),
                 cell(Column::LastName),
@@ -494,7 +498,7 @@ impl Table {
             has_submitted: worksheet::has_submitted(self, row),
             section: cell(Column::Section).to_string(),
             graded_at: cell(Column::GradedAt).to_string(),
-            group: group(cell(Column::Group)),
+            group: group_name(cell(Column::Group)),
             grades: self.grades(row),
             ..Identity::default()
         };
@@ -522,7 +526,7 @@ impl Table {
 }
 
 /// The name of a group. It is empty if the cell says that the student has none, because such students share no work.
-fn group(cell: &str) -> String {
+fn group_name(cell: &str) -> String {
     let placeholders = [
         "",
         "na",
@@ -544,7 +548,7 @@ fn group(cell: &str) -> String {
     }
 }
 
-fn name(full: &str, first: &str, last: &str) -> Result<String, String> {
+fn full_name(full: &str, first: &str, last: &str) -> Result<String, String> {
     let name = match (full, first, last) {
         // Beside a column of first names, "Name" may be the family name.
         (_, _, "") if !first.is_empty() && !full.contains(first) => format!("{first} {full}"),
@@ -558,15 +562,14 @@ fn name(full: &str, first: &str, last: &str) -> Result<String, String> {
 }
 
 /// An id without what a spreadsheet has added: `="0042"`, `'0042`, `42.0`, `4,200`.
-fn plain_id(cell: &str) -> Result<String, String> {
+fn clean_id(cell: &str) -> Result<String, String> {
     if cell.contains('\n') {
         return Err("a quote is never closed".into());
     }
     let id = cell.trim_start_matches(['=', '\'']).trim_matches('"');
     let is_numeric = |text: &str| {
-        let is_part =
-            |letter: char| letter.is_ascii_digit() || ".,' \u{a0}\u{202f}".contains(letter);
-        text.starts_with(|letter: char| letter.is_ascii_digit()) && text.chars().all(is_part)
+        let is_part = |c: char| c.is_ascii_digit() || ".,' \u{a0}\u{202f}".contains(c);
+        text.starts_with(|c: char| c.is_ascii_digit()) && text.chars().all(is_part)
     };
     if id
         .to_uppercase()
@@ -585,9 +588,7 @@ fn plain_id(cell: &str) -> Result<String, String> {
         .iter()
         .find_map(|zeros| id.strip_suffix(zeros))
         .unwrap_or(id);
-    let groups: Vec<&str> = whole
-        .split(|letter: char| !letter.is_ascii_digit())
-        .collect();
+    let groups: Vec<&str> = whole.split(|c: char| !c.is_ascii_digit()).collect();
     let has_thousands = groups[1..].iter().all(|group| group.len() == 3);
     Ok(if has_thousands {
         groups.concat()
@@ -627,7 +628,7 @@ mod tests {
         for text in texts {
             assert_eq!(students(text.as_bytes()), wanted, "{text:?}");
         }
-        let latin: Vec<u8> = plain.chars().map(|letter| letter as u8).collect();
+        let latin: Vec<u8> = plain.chars().map(|c| c as u8).collect();
         let wide: Vec<u8> = plain.encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [latin, [&[0xff, 0xfe], &wide[..]].concat(), wide] {
             assert_eq!(students(&bytes), wanted);
@@ -654,8 +655,8 @@ mod tests {
             ),
             ("PK\x03\x04", "save it as CSV"),
         ] {
-            let why = parse(text.as_bytes()).unwrap_err();
-            assert!(why.contains(cause), "{text:?}: {why}");
+            let reason = parse(text.as_bytes()).unwrap_err();
+            assert!(reason.contains(cause), "{text:?}: {reason}");
         }
     }
 }

@@ -59,7 +59,7 @@ pub struct Identity {
 
 impl Identity {
     /// Takes from `other` the name and the ids that are not known yet.
-    pub fn complete(&mut self, other: &Identity) {
+    pub fn fill_in_from(&mut self, other: &Identity) {
         self.has_submitted = self.has_submitted.or(other.has_submitted);
         for (known, new) in [
             (&mut self.name, &other.name),
@@ -136,7 +136,7 @@ pub enum Sequence {
 
 impl Sequence {
     /// What a course system has written into the name of the upload with this label.
-    pub fn of_label(label: &str) -> Sequence {
+    pub fn from_label(label: &str) -> Sequence {
         let name = label.rsplit('/').next().unwrap_or(label);
         let attempt = gradescope::number(name).map(Sequence::Attempt);
         download::parse(name)
@@ -163,7 +163,7 @@ pub struct Sender {
 }
 
 /// Groups uploads by their sender. The first upload of a student gives the name.
-fn group(uploads: Vec<(Sender, Upload)>) -> Vec<Student> {
+fn group_by_sender(uploads: Vec<(Sender, Upload)>) -> Vec<Student> {
     let mut students: BTreeMap<String, Student> = BTreeMap::new();
     for (sender, upload) in uploads {
         let student = students.entry(sender.key).or_insert_with(|| Student {
@@ -210,7 +210,7 @@ pub fn name_rows(students: &mut [Student]) {
 
 /// A file name as text in Unicode's composed form (NFC). Bytes that are not UTF-8 are read as Latin-1, so that two different names
 /// stay different.
-fn text_of(name: &[u8]) -> String {
+fn decode_name(name: &[u8]) -> String {
     if name.is_ascii() {
         return String::from_utf8_lossy(name).into_owned();
     }

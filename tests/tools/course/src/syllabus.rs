@@ -30,12 +30,12 @@ pub struct Syllabus {
 struct Entry {
     name: String,
     lab: String,
-    #[serde(default, deserialize_with = "text")]
+    #[serde(default, deserialize_with = "lenient_string")]
     stages: String,
     title: Option<String>,
-    #[serde(default, deserialize_with = "text")]
+    #[serde(default, deserialize_with = "lenient_string")]
     due: String,
-    #[serde(default, deserialize_with = "text")]
+    #[serde(default, deserialize_with = "lenient_string")]
     hunts: String,
 }
 
@@ -55,7 +55,7 @@ pub struct Assignment {
 }
 
 /// A string, or a date, number or list that was typed without quotes.
-fn text<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+fn lenient_string<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
     fn as_text(value: Value) -> String {
         match value {
             Value::String(text) => text,
@@ -103,9 +103,9 @@ impl Syllabus {
     }
 
     fn read(workbook: &Workbook, file: &Path) -> Result<Syllabus, Error> {
-        let refused = |why: String| {
+        let refused = |reason: String| {
             Error::Usage(format!(
-                "cannot use the course file {}: {why}",
+                "cannot use the course file {}: {reason}",
                 file.display()
             ))
         };
@@ -146,10 +146,10 @@ impl Syllabus {
             .iter()
             .enumerate()
             .map(move |(position, entry)| {
-                entry.resolve(workbook, position).map_err(|why| {
-                    let why = why.to_string().replace("--stages", "`stages`");
+                entry.resolve(workbook, position).map_err(|reason| {
+                    let reason = reason.to_string().replace("--stages", "`stages`");
                     Error::Usage(format!(
-                        "{}, assignment `{}`: {why}",
+                        "{}, assignment `{}`: {reason}",
                         self.file.display(),
                         entry.name
                     ))
@@ -157,23 +157,23 @@ impl Syllabus {
             })
     }
 
-    pub fn has(&self, name: &str) -> bool {
+    pub fn contains(&self, name: &str) -> bool {
         self.entries.iter().any(|it| it.name == name)
     }
 
     /// The assignment of this name, if there is one.
-    pub fn named(&self, workbook: &Workbook, name: &str) -> Result<Option<Assignment>, Error> {
+    pub fn get(&self, workbook: &Workbook, name: &str) -> Result<Option<Assignment>, Error> {
         let position = self
             .entries
             .iter()
             .position(|it| normalized(&it.name) == normalized(name));
         position
-            .and_then(|at| self.assignments(workbook).nth(at))
+            .and_then(|i| self.assignments(workbook).nth(i))
             .transpose()
     }
 
     /// Adds the names of the assignments to an error about an unknown lab.
-    pub fn with_names(&self, typed: &str, error: Error) -> Error {
+    pub fn suggest_assignments(&self, typed: &str, error: Error) -> Error {
         let names: Vec<&str> = self.entries.iter().map(|it| it.name.as_str()).collect();
         match names.is_empty() {
             true => error,
@@ -222,7 +222,7 @@ mod tests {
             assert_eq!(cells[3], format!("`{}` {}", week.lab, week.stages));
             assert_eq!(
                 cells[6],
-                revealed.map_or("never".into(), |at| format!("week {}", at + 1))
+                revealed.map_or("never".into(), |i| format!("week {}", i + 1))
             );
         }
     }

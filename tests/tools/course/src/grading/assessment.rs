@@ -8,7 +8,7 @@ use lab_core::source::real_clocks;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
 /// A student's own test runs on the reference and could print its source, so the message is cut to this many characters.
-const MAX_OWN_MESSAGE: usize = 200;
+const MAX_OWN_MESSAGE_CHARS: usize = 200;
 
 /// Verdicts that the note counts, because the points alone do not show that the tests were stopped.
 const STOPPED: [(Verdict, &str); 3] = [
@@ -33,10 +33,10 @@ pub fn assess(record: &mut Record, mut report: Report) {
     let stages = report.labs.iter_mut().flat_map(|lab| &mut lab.stages);
     for test in stages.flat_map(|stage| &mut stage.tests) {
         if test.is_own() {
-            test.message = shortened(&test.message, MAX_OWN_MESSAGE);
+            test.message = shortened(&test.message, MAX_OWN_MESSAGE_CHARS);
         }
     }
-    record.take(report);
+    record.set_report(report);
 }
 
 fn status(report: &Report, notes: &mut Vec<String>) -> Status {
@@ -86,7 +86,7 @@ fn status(report: &Report, notes: &mut Vec<String>) -> Status {
             notes.push(format!(
                 "the test {} ended without a result: {}",
                 test.name,
-                shortened(&test.message, MAX_OWN_MESSAGE)
+                shortened(&test.message, MAX_OWN_MESSAGE_CHARS)
             ));
             Status::NeedsALook
         }

@@ -4,7 +4,7 @@
 //! removed afterwards. The template is compiled under the name `now`, so cargo finds its own paths in each copy. Several graders on
 //! one machine each have their own pair of folders.
 
-use super::hidden::Hidden;
+use super::hidden::HiddenTests;
 use super::program;
 use lab::archive;
 use lab::error::Error;
@@ -21,7 +21,7 @@ use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 pub struct CleanCopy {
-    folder: PathBuf,
+    dir: PathBuf,
     /// Whether a student's code can write to the compiled files. If it cannot, large files are hard links to the template.
     pub is_writable: bool,
     lab: String,
@@ -30,7 +30,7 @@ pub struct CleanCopy {
 }
 
 /// The parts of the workbook that grading needs.
-const RELEASE: [&str; 9] = [
+const RELEASE_PATHS: [&str; 9] = [
     "Cargo.toml",
     "Cargo.lock",
     archive::PIN,
@@ -47,7 +47,7 @@ impl CleanCopy {
     pub fn claim(workbook: &Workbook, lab: &str, stages: &StageSet) -> Result<CleanCopy, Error> {
         let all = build_folder::of(&workbook.root).join("course");
         let copy = |name: String, claim| CleanCopy {
-            folder: all.join(name),
+            dir: all.join(name),
             is_writable: true,
             lab: lab.to_string(),
             stages: stages.clone(),
@@ -55,9 +55,9 @@ impl CleanCopy {
         };
         for number in 1.. {
             let name = format!("{lab}-{number}");
-            let folder = all.join(&name);
-            fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-            match durable::claim(&folder.join("taken")) {
+            let dir = all.join(&name);
+            fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+            match durable::claim(&dir.join("taken")) {
                 Claim::Mine(file) => return Ok(copy(name, Some(file))),
                 Claim::Taken => {}
                 // This file system has no locks, so the folder may be in use.
@@ -65,52 +65,56 @@ impl CleanCopy {
             }
         }
         let own = copy(format!("{lab}-process-{}", std::process::id()), None);
-        fs::create_dir_all(&own.folder).map_err(Error::file("create", &own.folder))?;
+        fs::create_dir_all(&own.dir).map_err(Error::file("create", &own.dir))?;
         Ok(own)
     }
 
     /// The folder of the student who is being graded.
-    pub fn current(&self) -> PathBuf {
-        self.folder.join("now")
+    pub fn student_dir(&self) -> PathBuf {
+        self.dir.join("now")
     }
 
-    pub fn workbook(&self) -> PathBuf {
-        self.folder.join("now/workbook")
+    pub fn workbook_dir(&self) -> PathBuf {
+        self.dir.join("now/workbook")
     }
 
-    pub fn target(&self) -> PathBuf {
-        self.folder.join("now/target")
+    pub fn target_dir(&self) -> PathBuf {
+        self.dir.join("now/target")
     }
 
-    pub fn temporary(&self) -> PathBuf {
-        self.folder.join("now/tmp")
+    pub fn temp_dir(&self) -> PathBuf {
+        self.dir.join("now/tmp")
     }
 
     /// The log lies outside of the folder that the student's code can write to.
-    pub fn log(&self) -> PathBuf {
-        self.folder.join("log.txt")
+    pub fn log_path(&self) -> PathBuf {
+        self.dir.join("log.txt")
     }
 
     /// Holds `clean` and `ready`. Each assignment keeps its own, for late hand-ins.
-    fn shared(&self) -> PathBuf {
-        self.folder.join(format!("stages-{}", self.stages))
+    fn cache_dir(&self) -> PathBuf {
+        self.dir.join(format!("stages-{}", self.stages))
     }
 
     /// Whether the template is compiled for the release with this hash.
     pub fn is_ready(&self, release: &str) -> bool {
-        fs::read_to_string(self.shared().join("ready")).is_ok_and(|ready| ready == release)
+        fs::read_to_string(self.cache_dir().join("ready")).is_ok_and(|ready| ready == release)
     }
 
     /// Removes the template, and copies the release into `now`.
-    pub fn create(&self, workbook: &Workbook, hidden: &Hidden) -> Result<(), Error> {
-        let shared = self.shared();
+    pub fn create(&self, workbook: &Workbook, hidden: &HiddenTests) -> Result<(), Error> {
+        let shared = self.cache_dir();
         fs::create_dir_all(&shared).map_err(Error::file("create", &shared))?;
-        for path in [shared.join("ready"), shared.join("clean"), self.current()] {
+        for path in [
+            shared.join("ready"),
+            shared.join("clean"),
+            self.student_dir(),
+        ] {
             remove(&path)?;
         }
-        let root = self.workbook();
+        let root = self.workbook_dir();
         let never = |_: &Path| false;
-        for file in files(workbook)? {
+        for file in release_files(workbook)? {
             let relative = file.strip_prefix(&workbook.root).unwrap_or(&file);
             // Hidden tests that do not run stay out, because the log is then not private.
             if !(hidden.is_empty() && archive::is_hidden_test(relative)) {
@@ -119,30 +123,30 @@ impl CleanCopy {
         }
         Baseline::of(&workbook.root)?.write_into(&root)?;
         program::add(workbook.lab(&self.lab)?, &self.stages, hidden, &root)?;
-        let temporary = self.temporary();
+        let temporary = self.temp_dir();
         fs::create_dir_all(&temporary).map_err(Error::file("create", &temporary))
     }
 
     /// Makes `now` the template for all students.
     pub fn save_as_template(&self, release: &str) -> Result<(), Error> {
         self.remove_unneeded_output()?;
-        for own in [self.workbook().join(".lab"), self.temporary()] {
+        for own in [self.workbook_dir().join(".lab"), self.temp_dir()] {
             remove(&own)?;
         }
-        let (now, clean) = (self.folder.join("now"), self.shared().join("clean"));
+        let (now, clean) = (self.dir.join("now"), self.cache_dir().join("clean"));
         lab::portable::rename(&now, &clean).map_err(Error::file("keep", &now))?;
-        durable::replace(&self.shared().join("ready"), release.as_bytes())
+        durable::replace(&self.cache_dir().join("ready"), release.as_bytes())
     }
 
     /// Removes the compiled reference, which a student's code could include, and the incremental caches of the crates that no student changes.
     fn remove_unneeded_output(&self) -> Result<(), Error> {
-        let entries = |folder: &Path| {
-            let found = fs::read_dir(folder).into_iter().flatten().flatten();
+        let entries = |dir: &Path| {
+            let found = fs::read_dir(dir).into_iter().flatten().flatten();
             found.map(|entry| entry.path()).collect::<Vec<_>>()
         };
         let manifest = read_table(
             &self
-                .workbook()
+                .workbook_dir()
                 .join("tests/graded")
                 .join(&self.lab)
                 .join("Cargo.toml"),
@@ -154,9 +158,9 @@ impl CleanCopy {
             || format!("{}_lab", self.lab.replace('-', "_")),
             str::to_string,
         );
-        let folders = entries(&self.target().join("lab"));
-        let of_platforms = folders.iter().flat_map(|it| build_folder::platforms(it));
-        for built in of_platforms.chain(folders.clone()) {
+        let dirs = entries(&self.target_dir().join("lab"));
+        let of_platforms = dirs.iter().flat_map(|it| build_folder::platforms(it));
+        for built in of_platforms.chain(dirs.clone()) {
             let built = built.join(build_folder::PROFILE);
             for kept in entries(&built.join("incremental")) {
                 let name = kept.file_name().unwrap_or_default().to_string_lossy();
@@ -171,7 +175,7 @@ impl CleanCopy {
             // Older versions of cargo compile into `deps`, and newer ones into `build/PACKAGE/HASH/out`.
             for file in checksums::files_below(&[built.join("deps"), built.join("build")])? {
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
-                if name.starts_with(&library) || is_program(&file) {
+                if name.starts_with(&library) || is_executable(&file) {
                     remove(&file)?;
                 }
             }
@@ -179,44 +183,42 @@ impl CleanCopy {
         Ok(())
     }
 
-    fn lab_folder(&self) -> PathBuf {
-        self.workbook().join("labs").join(&self.lab)
+    fn lab_dir(&self) -> PathBuf {
+        self.workbook_dir().join("labs").join(&self.lab)
     }
 
     /// Copies the template to `now`, for the next student.
     pub fn reset(&self) -> Result<(), Error> {
         self.clear()?;
-        let is_linked = |file: &Path| !self.is_writable && is_replaced(file);
+        let is_linked = |file: &Path| !self.is_writable && is_safe_to_link(file);
         copy(
-            &self.shared().join("clean"),
-            &self.folder.join("now"),
+            &self.cache_dir().join("clean"),
+            &self.dir.join("now"),
             &is_linked,
         )?;
-        let temporary = self.temporary();
+        let temporary = self.temp_dir();
         fs::create_dir_all(&temporary).map_err(Error::file("create", &temporary))
     }
 
     /// Replaces the lab's folder with a student's files. A file that equals the template's keeps its modification time, so that
     /// cargo does not compile it again.
-    pub fn put(&self, student: &Files) -> Result<(), Error> {
-        let folder = self.lab_folder();
+    pub fn write_submission(&self, student: &Files) -> Result<(), Error> {
+        let dir = self.lab_dir();
         let time_of_same = |path: &Path, bytes: &[u8]| {
             let is_same = fs::read(path).is_ok_and(|old| old == bytes);
             is_same.then(|| fs::metadata(path).ok()?.modified().ok())?
         };
-        let files = student
-            .iter()
-            .map(|(path, bytes)| (folder.join(path), bytes));
+        let files = student.iter().map(|(path, bytes)| (dir.join(path), bytes));
         let files: Vec<_> = files
             .map(|(path, bytes)| (time_of_same(&path, bytes), path, bytes))
             .collect();
-        remove(&folder)?;
+        remove(&dir)?;
         for (time, path, bytes) in files {
-            let parent = path.parent().unwrap_or(&folder);
+            let parent = path.parent().unwrap_or(&dir);
             fs::create_dir_all(parent).map_err(Error::file("create", parent))?;
             fs::write(&path, bytes).map_err(Error::file("write", &path))?;
             if let Some(time) = time {
-                set_time(&path, time).map_err(Error::file("write", &path))?;
+                set_mtime(&path, time).map_err(Error::file("write", &path))?;
             }
         }
         Ok(())
@@ -224,13 +226,13 @@ impl CleanCopy {
 
     /// Removes all that the last student has left.
     pub fn clear(&self) -> Result<(), Error> {
-        remove(&self.folder.join("now"))
+        remove(&self.dir.join("now"))
     }
 }
 
 /// The files of the release.
-fn files(workbook: &Workbook) -> Result<Vec<PathBuf>, Error> {
-    let places = RELEASE.map(|name| workbook.root.join(name));
+fn release_files(workbook: &Workbook) -> Result<Vec<PathBuf>, Error> {
+    let places = RELEASE_PATHS.map(|name| workbook.root.join(name));
     let there: Vec<PathBuf> = places.into_iter().filter(|place| place.exists()).collect();
     checksums::files_below(&there)
 }
@@ -238,7 +240,7 @@ fn files(workbook: &Workbook) -> Result<Vec<PathBuf>, Error> {
 /// A hash of the release's files and of `more`.
 pub fn release_hash(workbook: &Workbook, more: &[&str]) -> Result<String, Error> {
     let mut all = String::new();
-    for file in files(workbook)? {
+    for file in release_files(workbook)? {
         let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
         let name = file.strip_prefix(&workbook.root).unwrap_or(&file);
         all.push_str(&format!(
@@ -252,16 +254,16 @@ pub fn release_hash(workbook: &Workbook, more: &[&str]) -> Result<String, Error>
 }
 
 /// Whether this is a compiled program other than a build script.
-fn is_program(file: &Path) -> bool {
+fn is_executable(file: &Path) -> bool {
     let name = file.file_stem().unwrap_or_default().to_string_lossy();
     // A program has no file ending, except on Windows. The compiler lists its sources next to it.
-    file.extension().is_none_or(|ending| ending == "exe")
+    file.extension().is_none_or(|extension| extension == "exe")
         && file.with_extension("d").is_file()
         && !name.starts_with("build_script_")
 }
 
 /// Whether the compiler only ever replaces this file, and never writes into it. This is true of libraries and incremental caches.
-fn is_replaced(file: &Path) -> bool {
+fn is_safe_to_link(file: &Path) -> bool {
     let end = file.extension().unwrap_or_default().to_string_lossy();
     let is_library = ["rlib", "rmeta", "so"].contains(&&*end);
     is_library || file.iter().any(|part| part == "incremental")
@@ -289,11 +291,11 @@ fn copy(from: &Path, to: &Path, is_linked: &dyn Fn(&Path) -> bool) -> Result<(),
     let copied = fs::create_dir_all(parent).and_then(|()| fs::copy(from, to));
     copied.map_err(Error::file("copy", from))?;
     let time = fs::metadata(from).and_then(|file| file.modified());
-    time.and_then(|time| set_time(to, time))
+    time.and_then(|time| set_mtime(to, time))
         .map_err(Error::file("copy", from))
 }
 
-fn set_time(file: &Path, time: SystemTime) -> io::Result<()> {
+fn set_mtime(file: &Path, time: SystemTime) -> io::Result<()> {
     // Windows needs write access to set the time.
     let mut options = File::options();
     let file = options.read(true).write(cfg!(windows)).open(file)?;
@@ -323,11 +325,11 @@ fn remove(path: &Path) -> Result<(), Error> {
 }
 
 #[cfg(unix)]
-fn make_writable(folder: &Path) {
+fn make_writable(dir: &Path) {
     use std::os::unix::fs::PermissionsExt;
     // If this fails, the removal fails too and reports the error.
-    let _ = fs::set_permissions(folder, fs::Permissions::from_mode(0o700));
-    for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
+    let _ = fs::set_permissions(dir, fs::Permissions::from_mode(0o700));
+    for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
         if entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             make_writable(&entry.path());
         }

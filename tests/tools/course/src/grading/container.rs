@@ -24,8 +24,8 @@ impl Engine {
     pub fn find(root: &Path) -> Result<Result<Engine, String>, Error> {
         let mut wrong = Vec::new();
         for name in ["podman", "docker"] {
-            let folders = env::var_os("PATH").unwrap_or_default();
-            let mut programs = env::split_paths(&folders).map(|folder| folder.join(name));
+            let dirs = env::var_os("PATH").unwrap_or_default();
+            let mut programs = env::split_paths(&dirs).map(|dir| dir.join(name));
             let Some(program) = programs.find(|program| program.is_file()) else {
                 continue;
             };
@@ -35,7 +35,7 @@ impl Engine {
             };
             match engine.probe() {
                 Ok(()) => return Ok(Ok(engine)),
-                Err(why) => wrong.push(format!("{name}: {why}")),
+                Err(reason) => wrong.push(format!("{name}: {reason}")),
             }
         }
         Ok(Err(match wrong.is_empty() {
@@ -50,13 +50,13 @@ impl Engine {
         import.args(["import", "-", IMAGE]);
         // An empty tar archive.
         run(import, &[0; 1024])?;
-        let mut probe = self.command();
+        let mut probe = self.base_command();
         probe.args([IMAGE, "/bin/sh", "-c", "exit 0"]);
         run(probe, &[])
     }
 
     /// A `run` command without network and capabilities, in which the system's programs are mounted.
-    fn command(&self) -> Command {
+    fn base_command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command.args(["run", "--rm", "--interactive", "--pull", "never"]);
         command.args(["--network", "none", "--read-only", "--cap-drop", "all"]);
@@ -90,19 +90,14 @@ impl Engine {
         }
     }
 
-    /// The same command in a container that may write to `folder` only, and reads `files` beside what every program needs.
-    pub fn around(
-        &self,
-        inner: &Command,
-        folder: &Path,
-        files: &[&Path],
-    ) -> Result<Command, Error> {
+    /// The same command in a container that may write to `dir` only, and reads `files` beside what every program needs.
+    pub fn wrap(&self, inner: &Command, dir: &Path, files: &[&Path]) -> Result<Command, Error> {
         let own = env::current_exe().map_err(Error::file("find", Path::new("cargo lab")))?;
         let home = env::var_os("HOME").map(|home| Path::new(&home).join(".cargo"));
         let cargo = env::var_os("CARGO_HOME").map(PathBuf::from).or(home);
         let cargo = cargo.unwrap_or_default();
-        let mut command = self.command();
-        mount(&mut command, folder, "rw");
+        let mut command = self.base_command();
+        mount(&mut command, dir, "rw");
         for path in [&own, &self.sysroot].map(PathBuf::as_path) {
             mount(&mut command, path, "ro");
         }
@@ -118,17 +113,17 @@ impl Engine {
         }
         let programs = self.sysroot.join("bin");
         let path = format!("{}:/usr/bin:/bin", programs.display());
-        set(&mut command, "PATH", &path);
-        set(&mut command, "HOME", "/tmp");
-        set(&mut command, "CARGO_HOME", cargo);
-        set(&mut command, "CARGO", programs.join("cargo"));
-        set(&mut command, "CARGO_NET_OFFLINE", "true");
+        set_env(&mut command, "PATH", &path);
+        set_env(&mut command, "HOME", "/tmp");
+        set_env(&mut command, "CARGO_HOME", cargo);
+        set_env(&mut command, "CARGO", programs.join("cargo"));
+        set_env(&mut command, "CARGO_NET_OFFLINE", "true");
         for (name, value) in inner.get_envs() {
             if let Some(value) = value {
-                set(&mut command, &name.to_string_lossy(), value);
+                set_env(&mut command, &name.to_string_lossy(), value);
             }
         }
-        command.arg("--workdir").arg(folder.join("workbook"));
+        command.arg("--workdir").arg(dir.join("workbook"));
         command.arg(IMAGE).arg(own).args(inner.get_args());
         Ok(command)
     }
@@ -140,7 +135,7 @@ fn mount(command: &mut Command, path: &Path, how: &str) {
     command.arg("--volume").arg(format!("{path}:{path}:{how}"));
 }
 
-fn set(command: &mut Command, name: &str, value: impl Into<OsString>) {
+fn set_env(command: &mut Command, name: &str, value: impl Into<OsString>) {
     let mut text = OsString::from(format!("{name}="));
     text.push(value.into());
     command.arg("--env").arg(text);

@@ -60,9 +60,9 @@ fn shingles(body: &str) -> BTreeSet<u64> {
     let mut tokens = rust_text::words(body);
     // A formatter adds and removes a comma before a closing bracket, and braces around the body of a closure.
     tokens.retain(|token| ![",", "{", "}", ";"].contains(token));
-    let normal = |at: usize| {
-        let token = tokens[at];
-        let is_named = matches!(tokens.get(at + 1), Some(&("(" | "!")));
+    let normal = |i: usize| {
+        let token = tokens[i];
+        let is_named = matches!(tokens.get(i + 1), Some(&("(" | "!")));
         match token.chars().next() {
             Some('"') => "\"",
             Some('0'..='9') => "0",
@@ -89,11 +89,11 @@ struct Original {
 pub struct GradedTests(Vec<Original>);
 
 impl GradedTests {
-    /// Reads the Rust files below `folder`, which is `tests/graded/LAB`.
-    pub fn read(folder: &Path) -> Result<GradedTests, Error> {
+    /// Reads the Rust files below `dir`, which is `tests/graded/LAB`.
+    pub fn read(dir: &Path) -> Result<GradedTests, Error> {
         let (mut examples, mut graded) = (Vec::new(), Vec::new());
-        let hidden = folder.join("hidden");
-        for path in checksums::files_below(&[folder.to_path_buf()])? {
+        let hidden = dir.join("hidden");
+        for path in checksums::files_below(&[dir.to_path_buf()])? {
             if path.extension().is_none_or(|it| it != "rs") || path.starts_with(&hidden) {
                 continue;
             }

@@ -17,7 +17,7 @@ pub fn print(
     class: &[Student],
     absent: &[Student],
 ) -> bool {
-    let out = &plan.options.output.folder;
+    let out = &plan.options.output.dir;
     let mut rows = Vec::from_iter(class);
     for row in absent {
         match Record::read(out, &row.name) {
@@ -36,7 +36,7 @@ pub fn print(
     let mut texts = BTreeMap::new();
     let mut expected = BTreeMap::new();
     for student in rows {
-        let (record, mut lines) = foresee(plan, &mut course, store, student);
+        let (record, mut lines) = predict(plan, &mut course, store, student);
         lines.extend(
             student
                 .uploads
@@ -49,12 +49,12 @@ pub fn print(
     let records = course.records(out, expected);
     let mut doubts = course.doubts(&records);
     let (mut to_grade, mut nothing, mut unclear, mut kept) = (0, 0, 0, 0);
-    for (at, record) in records.iter().enumerate() {
+    for (i, record) in records.iter().enumerate() {
         let mut lines = texts.remove(&record.student).unwrap_or_default();
         let own_doubt = (!record.has_points()).then(|| record.note.clone());
-        match doubts.remove(&at).or(own_doubt) {
-            Some(why) => {
-                lines.insert(0, format!("needs a look: {why}"));
+        match doubts.remove(&i).or(own_doubt) {
+            Some(reason) => {
+                lines.insert(0, format!("needs a look: {reason}"));
                 unclear += 1;
             }
             None if lines.is_empty() => continue,
@@ -77,14 +77,14 @@ pub fn print(
 }
 
 /// The record that the run would leave, and the lines that say so. A new record has no stages, because its points are not known.
-fn foresee(
+fn predict(
     plan: &Plan,
     course: &mut Course,
     store: &Store,
     student: &Student,
 ) -> (Record, Vec<String>) {
-    let (stored, why) = match plan.step(course, store, student) {
-        Step::Keep(stored, why) => (stored, why),
+    let (stored, reason) = match plan.step(course, store, student) {
+        Step::Keep(stored, reason) => (stored, reason),
         Step::Reuse(stored) => (stored, "as before"),
         Step::Write(selection, _, Some(stored))
             if plan.may_reuse(&stored)
@@ -93,24 +93,26 @@ fn foresee(
             (stored, "as before")
         }
         Step::Write(selection, arrival, stored) => {
-            let (mut record, mut lines) = describe(&course.lab, selection);
+            let (mut record, mut lines) = predict_new(&course.lab, selection);
             record.student.clone_from(&student.name);
             record.uploads = arrival.uploads;
             lines.extend(stored.map(|it| format!("would replace: {}", it.outcome())));
             return (record, lines);
         }
     };
-    let line = format!("would keep \"{}\" ({why})", stored.outcome());
+    let line = format!("would keep \"{}\" ({reason})", stored.outcome());
     (stored, vec![line])
 }
 
-fn describe(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
+fn predict_new(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
     let mut record = Record::new(lab, Vec::new(), Status::NothingHandedIn, String::new());
     let mut lines = Vec::new();
     match selection.outcome {
         Outcome::Grade(copies) => {
             let works = copies.iter().map(|(_, work)| work);
-            selection.notes.extend(works.filter_map(selection::note_on));
+            selection
+                .notes
+                .extend(works.filter_map(selection::partial_note));
             let names: Vec<&str> = copies.iter().map(|(name, _)| name.as_str()).collect();
             lines.push(format!("would grade {}", names.join(" and ")));
             record.status = Status::Graded;
@@ -124,9 +126,9 @@ fn describe(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
         Outcome::NoFiles => lines.push("nothing handed in".into()),
         Outcome::Undecided => {}
     }
-    if let Some(why) = selection.doubt {
+    if let Some(reason) = selection.doubt {
         record.status = Status::NeedsALook;
-        record.note = why;
+        record.note = reason;
     }
     lines.extend(selection.notes.iter().map(|note| format!("note: {note}")));
     (record, lines)

@@ -14,7 +14,10 @@ use lab_core::workbook::{Workbook, standing};
 use std::path;
 
 /// Adds the earlier run's options that the command line leaves out, and returns them as words.
-pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<String>, Error> {
+pub fn restore_options(
+    earlier: Option<&Course>,
+    options: &mut Grade,
+) -> Result<Vec<String>, Error> {
     let mut words = Vec::new();
     let Some(earlier) = earlier else {
         return Ok(words);
@@ -39,7 +42,7 @@ pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<Str
         words.push(format!("--names {text}"));
     }
     let tries = earlier.conditions.option("--tries");
-    if !options.are_tries_named && tries.is_some_and(|it| it == "best") {
+    if !options.is_tries_explicit && tries.is_some_and(|it| it == "best") {
         options.tries = Tries::Best;
         words.push("--tries best".into());
     }
@@ -47,7 +50,7 @@ pub fn remember(earlier: Option<&Course>, options: &mut Grade) -> Result<Vec<Str
 }
 
 /// The course of this run, without its rows. What the options do not say comes from the earlier run.
-pub fn continued(
+pub fn build_course(
     workbook: &Workbook,
     earlier: Option<&Course>,
     stages: Option<StageSet>,
@@ -56,14 +59,14 @@ pub fn continued(
     let name = options.assignment.as_ref().map(|it| &it.name);
     if let Some(earlier) = earlier {
         let name = name.filter(|_| !may_be_renamed(earlier, options));
-        earlier.refuse_another(&options.output.folder, name, &options.lab, stages.as_ref())?;
+        earlier.check_same_assignment(&options.output.dir, name, &options.lab, stages.as_ref())?;
     } else {
-        look_for_others(stages.as_ref(), options)?;
+        check_siblings(stages.as_ref(), options)?;
     }
     let roster = options.roster.as_deref().map(roster::read).transpose()?;
     let has_roster = roster.is_some() || earlier.is_some_and(|it| it.roster.is_some());
     let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
-    let named_title = options.output.assignment.clone();
+    let named_title = options.output.title.clone();
     let planned_title = options.assignment.as_ref().and_then(|it| it.title.clone());
     let key_file = options.seed_key.as_ref();
     let lab = workbook.lab(&options.lab)?;
@@ -76,7 +79,7 @@ pub fn continued(
         seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
         seed_key_file: key_file.and_then(|file| path::absolute(file).ok()),
         chapters: chapters.collect(),
-        conditions: Conditions::of(workbook, options, has_roster)?,
+        conditions: Conditions::new(workbook, options, has_roster)?,
         shard: options.shard,
         assignment: name.cloned(),
         title: named_title.clone().or(planned_title),
@@ -104,33 +107,33 @@ pub fn continued(
 /// Whether the course file has lost the name of the stored assignment, so that this run's name may have replaced it.
 fn may_be_renamed(stored: &Course, options: &Grade) -> bool {
     let name = stored.assignment.as_ref();
-    options.assignment.is_some() && name.is_some_and(|it| !options.syllabus.has(it))
+    options.assignment.is_some() && name.is_some_and(|it| !options.syllabus.contains(it))
 }
 
 /// Names the [`siblings`] of a new folder. Fails if one seems to be this assignment under an old name.
-fn look_for_others(stages: Option<&StageSet>, options: &Grade) -> Result<(), Error> {
-    let out = &options.output.folder;
-    for (folder, other) in siblings::find(out, &options.lab, stages) {
-        let (old, new) = (folder.display(), out.display());
-        if may_be_renamed(&other, options) && !options.output.is_folder_named {
+fn check_siblings(stages: Option<&StageSet>, options: &Grade) -> Result<(), Error> {
+    let out = &options.output.dir;
+    for (dir, other) in siblings::find(out, &options.lab, stages) {
+        let (old, new) = (dir.display(), out.display());
+        if may_be_renamed(&other, options) && !options.output.is_dir_explicit {
             return Err(Error::Usage(format!(
                 "{old} has results for the same stages, under a name that isn't in the course file. If you renamed the assignment, rename that directory to {new}. To start new results, add `--out {new}`"
             )));
         }
-        siblings::note(&folder);
+        siblings::print_note(&dir);
     }
     Ok(())
 }
 
 /// Fails if the run would drop the seed key, or grade only a part of the class with another one.
 /// A run without hand-ins only writes the tables again, and needs no key.
-pub fn keep_key(
+pub fn check_seed_key(
     earlier: Option<&Course>,
     course: &mut Course,
     class: &[Student],
     options: &Grade,
 ) -> Result<(), Error> {
-    let out = &options.output.folder;
+    let out = &options.output.dir;
     let Some(earlier) = earlier.filter(|it| it.seed_key_id != course.seed_key_id) else {
         return Ok(());
     };

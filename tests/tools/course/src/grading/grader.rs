@@ -3,7 +3,7 @@
 use super::clean_copy::{self, CleanCopy};
 use super::container::Engine;
 use super::copied_tests::GradedTests;
-use super::hidden::Hidden;
+use super::hidden::HiddenTests;
 use super::{assessment, log, program, reference};
 use crate::options::Grade;
 use crate::results::record::{Graded, Record, StagePoints, Status};
@@ -34,18 +34,18 @@ pub struct Grader<'a> {
     pub stages: StageSet,
     workbook: &'a Workbook,
     pub skeleton: &'a Skeleton,
-    hidden: Hidden,
+    hidden: HiddenTests,
     graded_tests: GradedTests,
     copy: CleanCopy,
     /// A hash of everything that is compiled for all students.
-    release: String,
+    release_hash: String,
     /// The file of the seed key, and the key.
     key: Option<(PathBuf, SeedKey)>,
     isolation: Isolation,
     in_handout: bool,
     time_limit: Duration,
     /// The files that differ from the release only because the grader has added to them.
-    added: Vec<String>,
+    patched_files: Vec<String>,
 }
 
 /// What separates a student's code from the rest of the machine.
@@ -60,7 +60,7 @@ impl Isolation {
     fn find(root: &Path, lab: &str) -> Result<Isolation, Error> {
         let no_sandbox = match Sandbox::find(root, lab)? {
             Ok(sandbox) => return Ok(Isolation::Sandbox(sandbox)),
-            Err(why) => why,
+            Err(reason) => reason,
         };
         match Engine::find(root)? {
             Ok(engine) => Ok(Isolation::Container(engine)),
@@ -77,7 +77,7 @@ struct Run {
     report: Option<Report>,
     log: String,
     seconds: f64,
-    was_stopped: bool,
+    timed_out: bool,
 }
 
 impl<'a> Grader<'a> {
@@ -86,7 +86,7 @@ impl<'a> Grader<'a> {
         lab: &'a Lab,
         stages: StageSet,
         skeleton: &'a Skeleton,
-        hidden: Hidden,
+        hidden: HiddenTests,
         options: &Grade,
     ) -> Result<Grader<'a>, Error> {
         let key = options.seed_key.as_ref().map(|path| {
@@ -100,14 +100,14 @@ impl<'a> Grader<'a> {
         };
         let mut copy = CleanCopy::claim(workbook, &lab.name, &stages)?;
         copy.is_writable = !matches!(isolation, Isolation::Sandbox(_));
-        let place = copy.workbook().display().to_string();
+        let place = copy.workbook_dir().display().to_string();
         let (toolchain, assigned) = (grade::toolchain(), stages.to_string());
         let changed = checksums::changed(workbook)?;
-        let mut added = program::files(&lab.name).to_vec();
+        let mut added = program::patched_files(&lab.name).to_vec();
         added.retain(|file| !changed.contains(file));
         Ok(Grader {
             graded_tests: GradedTests::read(&workbook.graded_folder(&lab.name))?,
-            release: clean_copy::release_hash(
+            release_hash: clean_copy::release_hash(
                 workbook,
                 &[&toolchain, &lab.name, &assigned, &place],
             )?,
@@ -121,12 +121,12 @@ impl<'a> Grader<'a> {
             copy,
             key,
             isolation,
-            added,
+            patched_files: added,
         })
     }
 
     /// A record without points.
-    pub fn record(&self, status: Status, note: String) -> Record {
+    pub fn blank_record(&self, status: Status, note: String) -> Record {
         let stages = stage_points(self.lab, &self.stages, &self.hidden, self.in_handout);
         Record::new(&self.lab.name, stages, status, note)
     }
@@ -134,12 +134,12 @@ impl<'a> Grader<'a> {
     /// Compiles what all students share, once for each assignment, by grading the reference. If the reference fails, no student could
     /// pass.
     pub fn prepare(&self) -> Result<(), Error> {
-        if self.copy.is_ready(&self.release) {
+        if self.copy.is_ready(&self.release_hash) {
             return Ok(());
         }
         self.copy.create(self.workbook, &self.hidden)?;
         if self.in_handout {
-            return self.copy.save_as_template(&self.release);
+            return self.copy.save_as_template(&self.release_hash);
         }
         eprintln!(
             "compiling the shared code and grading the reference solution, once for the whole class …"
@@ -149,10 +149,10 @@ impl<'a> Grader<'a> {
         let mut files = learner_sources::files(&reference);
         let own = self.skeleton.files.get_key_value(Path::new(OWN_TESTS));
         files.extend(own.map(|(path, bytes)| (path.clone(), bytes.clone())));
-        self.copy.put(&files)?;
+        self.copy.write_submission(&files)?;
         let run = self.run()?;
         let failure = match &run.report {
-            None if run.was_stopped => Some(format!(
+            None if run.timed_out => Some(format!(
                 "the reference was stopped after {:.0} s; use --minutes to allow more time",
                 run.seconds
             )),
@@ -162,29 +162,29 @@ impl<'a> Grader<'a> {
             )),
             Some(report) => reference::failure(report, self.lab),
         };
-        if let Some(why) = failure {
+        if let Some(reason) = failure {
             return Err(Error::Environment(format!(
-                "no student was graded, because {why}. See the log in {}",
-                self.copy.log().display()
+                "no student was graded, because {reason}. See the log in {}",
+                self.copy.log_path().display()
             )));
         }
         eprintln!("the reference earned full points in {:.0} s", run.seconds);
-        self.copy.save_as_template(&self.release)
+        self.copy.save_as_template(&self.release_hash)
     }
 
     /// Grades the copy of the lab that was found at `name`.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
         self.prepare()?;
-        let mut notes = Vec::from_iter(selection::note_on(&work));
+        let mut notes = Vec::from_iter(selection::partial_note(&work));
         notes.extend(self.graded_tests.remove_from(&mut work));
         self.copy.reset()?;
-        let run = self.copy.put(&work.files).map(|()| self.run());
+        let run = self.copy.write_submission(&work.files).map(|()| self.run());
         self.copy.clear()?;
         let mut graded = match run {
-            Ok(run) => self.result_of(run?),
+            Ok(run) => self.interpret(run?),
             Err(error) => {
-                let why = format!("{name}: {}", not_written(error));
-                let mut record = self.record(Status::NeedsALook, why);
+                let reason = format!("{name}: {}", describe_write_error(error));
+                let mut record = self.blank_record(Status::NeedsALook, reason);
                 record.is_final = false;
                 Graded::from(record)
             }
@@ -196,8 +196,8 @@ impl<'a> Grader<'a> {
         Ok(graded)
     }
 
-    fn result_of(&self, run: Run) -> Graded {
-        let mut record = self.record(Status::NeedsALook, String::new());
+    fn interpret(&self, run: Run) -> Graded {
+        let mut record = self.blank_record(Status::NeedsALook, String::new());
         record.seconds = run.seconds;
         let mut details = String::new();
         match run.report {
@@ -208,7 +208,7 @@ impl<'a> Grader<'a> {
                 details = self.hidden.conceal(&mut report, self.lab.independent);
                 assessment::assess(&mut record, report);
             }
-            None if run.was_stopped => {
+            None if run.timed_out => {
                 record.note = format!(
                     "stopped after {:.0} s; use --minutes to allow more time",
                     run.seconds
@@ -216,12 +216,12 @@ impl<'a> Grader<'a> {
                 record.stopped_after = Some(self.time_limit.as_secs());
             }
             None => {
-                let why = if self.hidden.is_empty() {
+                let reason = if self.hidden.is_empty() {
                     log::last_line(&run.log)
                 } else {
                     "see the log"
                 };
-                record.note = format!("there is no report: {why}");
+                record.note = format!("there is no report: {reason}");
                 // The machine may be the cause, so the next run grades this student again.
                 record.is_final = false;
             }
@@ -236,16 +236,16 @@ impl<'a> Grader<'a> {
     /// Runs `cargo lab grade` on the files that are in the clean copy.
     fn run(&self) -> Result<Run, Error> {
         let start = Instant::now();
-        let path = self.copy.log();
+        let path = self.copy.log_path();
         let log = File::create(&path).map_err(Error::file("write", &path))?;
         let mut command = launcher::child(&self.command()?)?;
         if let Isolation::Container(engine) = &self.isolation {
             let key = self.key.iter().map(|(path, _)| path.as_path());
             let files: Vec<&Path> = key.collect();
-            command = engine.around(&command, &self.copy.current(), &files)?;
+            command = engine.wrap(&command, &self.copy.student_dir(), &files)?;
         }
         command
-            .current_dir(self.copy.workbook())
+            .current_dir(self.copy.workbook_dir())
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(log);
@@ -273,15 +273,15 @@ impl<'a> Grader<'a> {
             text
         });
         child.wait().map_err(Error::file("wait for", &path))?;
-        let mut report: Option<Report> = serde_json::from_str(&self.without_key(&text)).ok();
+        let mut report: Option<Report> = serde_json::from_str(&self.redact_key(&text)).ok();
         if let Some(report) = &mut report {
-            report.overlook(&self.added);
+            report.overlook(&self.patched_files);
         }
         Ok(Run {
             report,
-            log: self.without_key(&log::read(&path)?),
+            log: self.redact_key(&log::read(&path)?),
             seconds: (start.elapsed().as_secs_f64() * 10.0).round() / 10.0,
-            was_stopped: too_late.load(Ordering::Relaxed),
+            timed_out: too_late.load(Ordering::Relaxed),
         })
     }
 
@@ -296,15 +296,15 @@ impl<'a> Grader<'a> {
         command.env(grade::TOGETHER, program::TARGET);
         // A backtrace takes longer than most tests, and has no line numbers without debug information.
         command.env("RUST_BACKTRACE", "0");
-        command.env("CARGO_TARGET_DIR", self.copy.target());
+        command.env("CARGO_TARGET_DIR", self.copy.target_dir());
         for name in ["TMPDIR", "TMP", "TEMP"] {
-            command.env(name, self.copy.temporary());
+            command.env(name, self.copy.temp_dir());
         }
         match &self.isolation {
             Isolation::Sandbox(sandbox) => {
                 let mut sandbox = sandbox.clone();
-                sandbox.workbook = self.copy.workbook();
-                sandbox.target = self.copy.target();
+                sandbox.workbook = self.copy.workbook_dir();
+                sandbox.target = self.copy.target_dir();
                 command.env(sandbox::VARIABLE, sandbox.text()?)
             }
             _ => command.env_remove(sandbox::VARIABLE),
@@ -313,7 +313,7 @@ impl<'a> Grader<'a> {
     }
 
     /// Removes the seed key from what the student's code has printed. The key gives the seeds of all students.
-    fn without_key(&self, text: &str) -> String {
+    fn redact_key(&self, text: &str) -> String {
         let key = self.key.as_ref().and_then(|(_, key)| key.value());
         match key {
             Some(key) => text.replace(key, "(seed key)"),
@@ -326,7 +326,7 @@ impl<'a> Grader<'a> {
 pub fn stage_points(
     lab: &Lab,
     assigned: &StageSet,
-    hidden: &Hidden,
+    hidden: &HiddenTests,
     in_handout: bool,
 ) -> Vec<StagePoints> {
     let stages = lab.stages.iter();
@@ -345,7 +345,7 @@ pub fn stage_points(
 }
 
 /// Why a student's file could not be written. Students read this, so it names no folder of the grader's machine.
-fn not_written(error: Error) -> String {
+fn describe_write_error(error: Error) -> String {
     match error {
         Error::File { path, source, .. } => {
             let name = path.file_name().unwrap_or_default().to_string_lossy();

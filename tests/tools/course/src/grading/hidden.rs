@@ -23,7 +23,7 @@ pub const PREFIX: &str = "hidden::";
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub struct Hidden {
+pub struct HiddenTests {
     tests: Vec<Row>,
 }
 
@@ -34,13 +34,13 @@ struct Row {
     points: Points,
 }
 
-impl Hidden {
+impl HiddenTests {
     /// The lab's hidden tests. There are none if the folder is missing.
-    pub fn read(workbook: &Workbook, lab: &Lab) -> Result<Hidden, Error> {
+    pub fn read(workbook: &Workbook, lab: &Lab) -> Result<HiddenTests, Error> {
         let source = workbook.graded_folder(&lab.name).join(SOURCE);
         let path = source.with_extension("toml");
-        if !source.parent().is_some_and(|folder| folder.is_dir()) {
-            return Ok(Hidden::default());
+        if !source.parent().is_some_and(|dir| dir.is_dir()) {
+            return Ok(HiddenTests::default());
         }
         if !source.exists() || !path.exists() {
             return Err(Error::Usage(format!(
@@ -58,23 +58,23 @@ impl Hidden {
             line: 1 + text[..offset].matches('\n').count(),
             message,
         };
-        let hidden: Hidden = toml::from_str(&text).map_err(|error| {
+        let hidden: HiddenTests = toml::from_str(&text).map_err(|error| {
             let row =
                 "each row looks like `{ name = \"my_test\", stage = 1, points = 2 }` in the list `tests`";
             let message = format!("{}; {row}", error.message().trim_end());
             complaint(error.span().map_or(0, |span| span.start), message)
         })?;
         for (index, row) in hidden.tests.iter().enumerate() {
-            let at = text.rfind(&format!("\"{}\"", row.name)).unwrap_or(0);
+            let i = text.rfind(&format!("\"{}\"", row.name)).unwrap_or(0);
             if lab.stage(row.stage).is_none() {
-                return Err(complaint(at, format!("the lab has no stage {}", row.stage)));
+                return Err(complaint(i, format!("the lab has no stage {}", row.stage)));
             }
             if hidden.tests[..index]
                 .iter()
                 .any(|other| other.name == row.name)
             {
                 return Err(complaint(
-                    at,
+                    i,
                     format!("the test `{}` has two rows", row.name),
                 ));
             }
@@ -92,7 +92,7 @@ impl Hidden {
     }
 
     /// Only the tests whose points go to these stages.
-    pub fn of_stages(mut self, stages: &StageSet) -> Hidden {
+    pub fn for_stages(mut self, stages: &StageSet) -> HiddenTests {
         self.tests.retain(|row| stages.has(row.stage));
         self
     }
@@ -121,7 +121,7 @@ impl Hidden {
     }
 
     /// The extra stage, as text to append to `lab.toml`.
-    pub fn stage(&self, lab: &Lab) -> String {
+    pub fn stage_toml(&self, lab: &Lab) -> String {
         let points: Points = self.tests.iter().map(|row| row.points).sum();
         let features = lab.stages.iter().flat_map(|stage| &stage.features);
         let features: Vec<&String> = features.collect();

@@ -29,7 +29,7 @@ impl Plan<'_> {
     /// Also notes in `course` whether the row still has an earlier run's result, and a hand-in.
     pub fn step(&self, course: &mut Course, store: &Store, student: &Student) -> Step {
         course.kept.remove(&student.name);
-        let stored = match Record::read(&self.options.output.folder, &student.name) {
+        let stored = match Record::read(&self.options.output.dir, &student.name) {
             Ok(old) if self.has_same_uploads(course, student, &old) => return Step::Reuse(old),
             stored => stored,
         };
@@ -44,9 +44,9 @@ impl Plan<'_> {
             Ok(old) if !self.options.replace => {
                 if store.is_reassigned(&old, &arrival) {
                     selection.doubt = Some(REASSIGNED.into());
-                } else if let Some(why) = store.reason_to_keep(&old, &arrival) {
+                } else if let Some(reason) = store.reason_to_keep(&old, &arrival) {
                     course.kept.insert(student.name.clone());
-                    return Step::Keep(old, why);
+                    return Step::Keep(old, reason);
                 }
                 Ok(old)
             }
@@ -61,7 +61,7 @@ impl Plan<'_> {
 
     /// Whether the stored result is complete, and was given for exactly these uploads under this run's conditions.
     fn has_same_uploads(&self, course: &Course, student: &Student, stored: &Record) -> bool {
-        let sources = sources::folder(&self.options.output.folder, &student.name);
+        let sources = sources::dir(&self.options.output.dir, &student.name);
         stored.stamp.is_some()
             && stored.stamp == self.stamp(course, student)
             && self.may_reuse(stored)
@@ -98,7 +98,7 @@ impl Plan<'_> {
         let mut all = format!("{grader} {about:?}").into_bytes();
         if let Outcome::Grade(copies) = &selection.outcome {
             for (name, work) in copies {
-                all.extend(format!("\n{name} {:?}", selection::note_on(work)).bytes());
+                all.extend(format!("\n{name} {:?}", selection::partial_note(work)).bytes());
                 for (path, bytes) in &work.files {
                     all.extend(
                         format!("\n{} {}\n", lab::portable::slashed(path), bytes.len()).bytes(),

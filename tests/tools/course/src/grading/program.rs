@@ -1,7 +1,7 @@
 //! Adds one test program with the assigned stages to the clean copy. A learner has a program for each stage, because a save builds only one
 //! stage. A submission is built once, and with one program the simulator's generic code is compiled once.
 
-use super::hidden::{self, Hidden};
+use super::hidden::{self, HiddenTests};
 use lab::error::Error;
 use lab_core::build::build_folder::PROFILE;
 use lab_core::workbook::generated::programs;
@@ -14,29 +14,29 @@ use std::path::Path;
 pub const TARGET: &str = "submission";
 
 /// The files of the clean copy that [`add`] changes, as a report names them.
-pub fn files(lab: &str) -> [String; 3] {
+pub fn patched_files(lab: &str) -> [String; 3] {
     ["Cargo.toml", &format!("{TARGET}.rs"), "lab.toml"]
         .map(|file| format!("tests/graded/{lab}/{file}"))
 }
 
 /// Adds the program and the hidden tests to the clean copy at `root`, and writes the compiler's settings beside the copy.
-pub fn add(lab: &Lab, assigned: &StageSet, hidden: &Hidden, root: &Path) -> Result<(), Error> {
-    let [manifest, program, stages] = files(&lab.name).map(|file| root.join(file));
+pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) -> Result<(), Error> {
+    let [manifest, program, stages] = patched_files(&lab.name).map(|file| root.join(file));
     let target =
         |name: &str, path: &str| format!("\n[[test]]\nname = \"{name}\"\npath = \"{path}\"\n");
     let assigned = lab.stages.iter().filter(|it| assigned.has(it.number()));
     let mut modules = programs::together(assigned.collect(), program.parent().unwrap_or(root), "");
     append(&manifest, &target(TARGET, &format!("{TARGET}.rs")))?;
     if !hidden.is_empty() {
-        let name = Hidden::target(lab);
+        let name = HiddenTests::target(lab);
         modules += &format!("#[path = \"{}\"]\nmod {name};\n", hidden::SOURCE);
         append(&manifest, &target(&name, hidden::SOURCE))?;
-        append(&stages, &hidden.stage(lab))?;
+        append(&stages, &hidden.stage_toml(lab))?;
     }
     fs::write(&program, modules).map_err(Error::file("write", &program))?;
-    let folder = root.with_file_name(".cargo");
-    fs::create_dir_all(&folder).map_err(Error::file("create", &folder))?;
-    let settings = folder.join("config.toml");
+    let dir = root.with_file_name(".cargo");
+    fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
+    let settings = dir.join("config.toml");
     fs::write(&settings, profile(&lab.name)).map_err(Error::file("write", &settings))
 }
 

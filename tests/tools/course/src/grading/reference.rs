@@ -10,7 +10,7 @@ use lab_core::workbook::{Workbook, checksums};
 /// Fails if the workbook lacks the reference, or has it although `--in-handout` says that students can read this workbook.
 pub fn check_workbook(workbook: &Workbook, options: &Grade) -> Result<(), Error> {
     let is_handout = checksums::is_handed_out(&workbook.root);
-    let why = if options.in_handout && !is_handout {
+    let reason = if options.in_handout && !is_handout {
         "--in-handout needs a handout, but this workbook has the reference solutions. Give students the directory that `cargo lab course handout` writes".into()
     } else if options.in_handout {
         let mut changed = checksums::changed(workbook)?;
@@ -26,7 +26,7 @@ pub fn check_workbook(workbook: &Workbook, options: &Grade) -> Result<(), Error>
     } else {
         return Ok(());
     };
-    Err(Error::Usage(why))
+    Err(Error::Usage(reason))
 }
 
 /// What is wrong if the reference has failed a test.

@@ -48,7 +48,7 @@ impl<'a> Run<'a> {
 
     /// Grades `class`. `absent` are earlier rows that are not in it. Returns true if no row needs a look.
     pub fn grade(mut self, class: Vec<Student>, absent: &[Student]) -> Result<bool, Error> {
-        let out = &self.options.output.folder;
+        let out = &self.options.output.dir;
         let size = class.len();
         let (without_uploads, with_uploads): (Vec<_>, Vec<_>) =
             class.into_iter().partition(|it| it.uploads.is_empty());
@@ -59,19 +59,19 @@ impl<'a> Run<'a> {
         self.course.write(out)?;
         // The uploads come first, because they can answer the questions about the other rows.
         for student in &with_uploads {
-            self.step(student, size)?;
+            self.process(student, size)?;
         }
         for row in absent {
             match Record::read(out, &row.name) {
                 Ok(stored) if self.options.replace || self.store.is_superseded(row, &stored) => {
                     self.store.remove(&mut self.course, &stored)?
                 }
-                Ok(stored) => self.leave(stored)?,
-                Err(_) => drop(self.decide(row)?),
+                Ok(stored) => self.keep(stored)?,
+                Err(_) => drop(self.update_row(row)?),
             }
         }
         for student in &without_uploads {
-            self.step(student, size)?;
+            self.process(student, size)?;
         }
         self.course.write(out)?;
         let records = self.course.records(out, self.unchanged);
@@ -79,15 +79,15 @@ impl<'a> Run<'a> {
             .finish(&self.store, &self.options.output, records)
     }
 
-    fn step(&mut self, student: &Student, of: usize) -> Result<(), Error> {
-        let line = self.decide(student)?;
+    fn process(&mut self, student: &Student, of: usize) -> Result<(), Error> {
+        let line = self.update_row(student)?;
         self.done += 1;
         style::put(&style::visible(&format!(
             "{} of {of}  {}  {line}\n",
             self.done, student.name
         )));
         if self.table_written.elapsed() > TABLE_INTERVAL {
-            let out = &self.options.output.folder;
+            let out = &self.options.output.dir;
             let mut records = self.course.records(out, BTreeMap::new());
             records.retain(|it| !it.has_open_doubt());
             self.course.write_table(out, &records)?;
@@ -97,38 +97,38 @@ impl<'a> Run<'a> {
     }
 
     /// Keeps or replaces the student's result, and returns it as a line for the screen.
-    fn decide(&mut self, student: &Student) -> Result<String, Error> {
+    fn update_row(&mut self, student: &Student) -> Result<String, Error> {
         match self.plan.step(&mut self.course, &self.store, student) {
             Step::Reuse(stored) => self.reuse(stored),
-            Step::Keep(stored, why) => {
-                let line = format!("{} (kept: {why})", line(&stored));
-                self.leave(stored)?;
+            Step::Keep(stored, reason) => {
+                let line = format!("{} (kept: {reason})", progress_line(&stored));
+                self.keep(stored)?;
                 Ok(line)
             }
             Step::Write(selection, arrival, stored) => {
-                self.write(student, selection, &arrival, stored)
+                self.replace(student, selection, &arrival, stored)
             }
         }
     }
 
     /// Counts a stored result as this run's own, and returns it as a line for the screen.
     fn reuse(&mut self, stored: Record) -> Result<String, Error> {
-        let line = format!("{} (as before)", line(&stored));
+        let line = format!("{} (as before)", progress_line(&stored));
         self.by_inputs
             .insert(stored.inputs.clone(), stored.student.clone());
-        self.leave(stored)?;
+        self.keep(stored)?;
         Ok(line)
     }
 
     /// Leaves a stored result as it is, but writes the reports that this run asks for.
-    fn leave(&mut self, stored: Record) -> Result<(), Error> {
+    fn keep(&mut self, stored: Record) -> Result<(), Error> {
         stored.write_reports(&self.options.output)?;
         self.unchanged.insert(stored.student.clone(), stored);
         Ok(())
     }
 
     /// A result for the same inputs is reused: the student's own, or that of another member of the group.
-    fn write(
+    fn replace(
         &mut self,
         student: &Student,
         selection: Selection,
@@ -136,7 +136,7 @@ impl<'a> Run<'a> {
         mut stored: Option<Record>,
     ) -> Result<String, Error> {
         let (options, course) = (self.options, &self.course);
-        let out = &options.output.folder;
+        let out = &options.output.dir;
         let conditions = course.conditions.id(&course.seed_key_id);
         let tests = course.conditions.id_of_tests(&course.seed_key_id);
         let inputs = self.plan.inputs(course, student, &selection);
@@ -147,14 +147,14 @@ impl<'a> Run<'a> {
                 .collect(),
             _ => BTreeMap::new(),
         };
-        let folder = sources::folder(out, &student.name);
+        let dir = sources::dir(out, &student.name);
         let keep_sources = |record: &Record| {
             let counted = record.counted.as_ref().and_then(|name| copies.get(name));
-            sources::write(&folder, counted.unwrap_or(&Files::new()))
+            sources::write(&dir, counted.unwrap_or(&Files::new()))
         };
         // A run can take hours, so an upload may have changed since its digest was taken.
         let is_current =
-            |it: &Upload| digest::of(&it.path, &it.label, self.grader.skeleton) == it.digest;
+            |it: &Upload| digest::compute(&it.path, &it.label, self.grader.skeleton) == it.digest;
         let stamp = self
             .plan
             .stamp(course, student)
@@ -162,7 +162,7 @@ impl<'a> Run<'a> {
         if let Some(mut old) =
             stored.take_if(|old| old.inputs == inputs && self.plan.may_reuse(old))
         {
-            if !folder.exists() {
+            if !dir.exists() {
                 keep_sources(&old)?;
             }
             if old.conditions != conditions || old.stamp != stamp {
@@ -180,7 +180,7 @@ impl<'a> Run<'a> {
             .and_then(|member| Graded::read(out, member))
         {
             Some(graded) => graded,
-            None => result_of(self.grader, selection)?,
+            None => grade_selection(self.grader, selection)?,
         };
         let record = &mut graded.record;
         record.student.clone_from(&student.name);
@@ -193,9 +193,9 @@ impl<'a> Run<'a> {
         record.tests = tests;
         record.had_work = false;
         record.set_doubt(None);
-        self.store.make_room(stored.as_ref(), record)?;
+        self.store.prepare_to_replace(stored.as_ref(), record)?;
         keep_sources(record)?;
-        record.code = sources::hash_of_code(&folder)?;
+        record.code = sources::hash_of_code(&dir)?;
         if !stored.as_ref().is_some_and(Record::has_points)
             || stored.is_some_and(|old| old.code != record.code)
         {
@@ -203,13 +203,14 @@ impl<'a> Run<'a> {
         }
         graded.write(&options.output)?;
         self.by_inputs.insert(inputs, student.name.clone());
-        Ok(line(&graded.record))
+        Ok(progress_line(&graded.record))
     }
 }
 
-fn result_of(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
-    let nothing = |why: String| Graded::from(grader.record(Status::NothingHandedIn, why));
-    let undecided = || Graded::from(grader.record(Status::NeedsALook, String::new()));
+fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
+    let nothing =
+        |reason: String| Graded::from(grader.blank_record(Status::NothingHandedIn, reason));
+    let undecided = || Graded::from(grader.blank_record(Status::NeedsALook, String::new()));
     let mut graded = match selection.outcome {
         Outcome::Grade(copies) => {
             let mut all = Vec::new();
@@ -242,11 +243,11 @@ fn result_of(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
     Ok(graded)
 }
 
-fn line(record: &Record) -> String {
+fn progress_line(record: &Record) -> String {
     let points = format!("{} of {} points", record.points, record.max);
     let text = match record.status {
         Status::Graded => format!("{points}, {:.0} s", record.seconds),
-        status => status.words().to_string(),
+        status => status.label().to_string(),
     };
     match record.note.lines().next() {
         Some(note) => format!("{text}: {note}"),

@@ -1,6 +1,6 @@
 //! What a handout assigns, and which assignments it gives away.
 
-use super::{put, read};
+use super::{read_text, write_text};
 use crate::options::Handout as Options;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// The handout's labs, each with its stages.
-pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
+pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
     let mut all = Assignments::default();
     let mut due = Due {
         lab: options.labs[0].clone(),
@@ -41,12 +41,12 @@ pub fn of(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> 
 }
 
 /// Takes the assignments out of the page "Twelve weeks", unless they are those of the course.
-pub fn adapt_term(workbook: &Workbook, options: &Options, page: &Path) -> Result<(), Error> {
+pub fn adapt_schedule(workbook: &Workbook, options: &Options, page: &Path) -> Result<(), Error> {
     const LABEL: &str = "- **Assignment:**";
     if !page.is_file() {
         return Ok(());
     }
-    let text = read(page)?;
+    let text = read_text(page)?;
     let planned = options.syllabus.assignments(workbook).flatten();
     let planned = planned.map(|it| format!("{LABEL} `{}` {}", it.lab, it.stages));
     if options.assignment.is_some() && planned.eq(text.lines().filter(|it| it.starts_with(LABEL))) {
@@ -56,11 +56,11 @@ pub fn adapt_term(workbook: &Workbook, options: &Options, page: &Path) -> Result
         true => format!("{LABEL} as announced by your instructor\n"),
         false => format!("{line}\n"),
     });
-    put(page, &lines.collect::<String>())
+    write_text(page, &lines.collect::<String>())
 }
 
 /// The labs whose hunts `--hunts` releases, or an assignment up to this one. `labs` are those of the handout.
-pub fn with_hunts(
+pub fn released_hunts(
     workbook: &Workbook,
     options: &Options,
     labs: &BTreeSet<String>,
@@ -95,7 +95,11 @@ pub fn may_be_due(workbook: &Workbook, options: &Options, lab: &str) -> bool {
 }
 
 /// One line for each assignment whose solution is among these references.
-pub fn revealed(workbook: &Workbook, options: &Options, references: &BTreeSet<String>) -> String {
+pub fn reveal_notes(
+    workbook: &Workbook,
+    options: &Options,
+    references: &BTreeSet<String>,
+) -> String {
     let mut lines = String::new();
     if references.is_empty() {
         return lines;
@@ -103,8 +107,8 @@ pub fn revealed(workbook: &Workbook, options: &Options, references: &BTreeSet<St
     for assignment in options.syllabus.assignments(workbook) {
         let assignment = match assignment {
             Ok(assignment) => assignment,
-            Err(why) => {
-                lines += &format!("note: not checked for a revealed solution: {why}\n");
+            Err(reason) => {
+                lines += &format!("note: not checked for a revealed solution: {reason}\n");
                 continue;
             }
         };

@@ -1,25 +1,25 @@
 //! The benchmarks in a handout: those of its labs, which measure the student's code.
 
-use super::packages::joined;
+use super::packages::join_normalized;
 use std::collections::BTreeSet;
 use std::path::Path;
 use toml::{Table, Value};
 
 /// The package with the measurements of the book's pages.
-pub const FOLDER: &str = "tests/exercises/tables";
+pub const TABLES_PACKAGE: &str = "tests/exercises/tables";
 
 /// The package of `cargo lab bench`, with a folder for each lab.
-const OF_LABS: &str = "tests/exercises/bench";
+const BENCH_PACKAGE: &str = "tests/exercises/bench";
 
 /// Whether students get this file; `None` if it is no part of the two packages. `pages` adds the measurements that their pages name.
-pub fn has(root: &Path, labs: &BTreeSet<String>, path: &Path) -> Option<bool> {
-    if let Ok(inside) = path.strip_prefix(FOLDER) {
-        let measurements = ["examples", "benches"].map(|folder| Some(Path::new(folder)));
+pub fn includes(root: &Path, labs: &BTreeSet<String>, path: &Path) -> Option<bool> {
+    if let Ok(inside) = path.strip_prefix(TABLES_PACKAGE) {
+        let measurements = ["examples", "benches"].map(|dir| Some(Path::new(dir)));
         return Some(!measurements.contains(&inside.parent()));
     }
-    let inside = path.strip_prefix(OF_LABS).ok()?;
+    let inside = path.strip_prefix(BENCH_PACKAGE).ok()?;
     // Cargo refuses a package without a target.
-    let has_benchmark = |lab: &String| root.join(OF_LABS).join(lab).is_dir();
+    let has_benchmark = |lab: &String| root.join(BENCH_PACKAGE).join(lab).is_dir();
     let is_shared = inside.iter().count() == 1 && labs.iter().any(has_benchmark);
     Some(is_shared || labs.iter().any(|lab| inside.starts_with(lab)))
 }
@@ -33,7 +33,8 @@ pub fn measure_own_code(manifest: &mut Table, gone: &dyn Fn(&Path) -> bool) {
         };
         dependencies.retain(|name, dependency| {
             let path = dependency.get("path").and_then(Value::as_str);
-            let is_gone = path.is_some_and(|path| gone(&joined(Path::new(FOLDER), path)));
+            let is_gone =
+                path.is_some_and(|path| gone(&join_normalized(Path::new(TABLES_PACKAGE), path)));
             lost.extend(is_gone.then(|| Value::from(format!("dep:{name}"))));
             !is_gone
         });

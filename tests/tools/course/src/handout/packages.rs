@@ -1,6 +1,6 @@
 //! Rewrites the manifests of a handout. A package, feature or target that needs a removed package is removed too.
 
-use super::{bench, profiles, read};
+use super::{bench, profiles, read_text};
 use lab::error::Error;
 use lab_core::source::scratch::read_table;
 use lab_core::workbook::generated::manifests::inherited_dependencies;
@@ -28,11 +28,13 @@ fn members(root: &Path) -> Result<Vec<String>, Error> {
         .and_then(|workspace| workspace.get("members"));
     let members = members.and_then(Value::as_array).into_iter().flatten();
     let members = members.filter_map(Value::as_str);
-    Ok(members.flat_map(|member| expanded(root, member)).collect())
+    Ok(members
+        .flat_map(|member| expand_member(root, member))
+        .collect())
 }
 
 /// The packages that a member such as `solutions/*` stands for.
-fn expanded(root: &Path, member: &str) -> Vec<String> {
+fn expand_member(root: &Path, member: &str) -> Vec<String> {
     let Some(parent) = member.strip_suffix("/*") else {
         return vec![member.to_string()];
     };
@@ -41,11 +43,11 @@ fn expanded(root: &Path, member: &str) -> Vec<String> {
         .flatten()
         .flatten();
     let packages = entries.filter(|entry| entry.path().join("Cargo.toml").is_file());
-    let mut folders: Vec<String> = packages
+    let mut dirs: Vec<String> = packages
         .map(|entry| format!("{parent}/{}", entry.file_name().to_string_lossy()))
         .collect();
-    folders.sort();
-    folders
+    dirs.sort();
+    dirs
 }
 
 impl Packages {
@@ -72,9 +74,12 @@ impl Packages {
     fn references_in(&self, labs: &BTreeSet<String>, package: &str) -> BTreeSet<String> {
         let mut found = BTreeSet::new();
         for lab in labs {
-            let folder = joined(&Path::new("tests/graded").join(lab), package);
-            let manifest = self.0.get(&folder);
-            for path in manifest.into_iter().flat_map(|table| paths(&folder, table)) {
+            let dir = join_normalized(&Path::new("tests/graded").join(lab), package);
+            let manifest = self.0.get(&dir);
+            for path in manifest
+                .into_iter()
+                .flat_map(|table| path_dependencies(&dir, table))
+            {
                 if let Ok(other) = path.strip_prefix("solutions") {
                     found.insert(other.display().to_string());
                 }
@@ -85,23 +90,23 @@ impl Packages {
 
     /// Replaces each dependency on a removed reference with the student's lab, which has the same library name. A package that
     /// already depends on the lab just loses the reference, because cargo refuses the same dependency twice.
-    fn use_own_labs(&mut self, gone: &dyn Fn(&Path) -> bool) {
-        let labs = self.0.iter().filter(|(folder, _)| !gone(folder));
+    fn use_student_labs(&mut self, gone: &dyn Fn(&Path) -> bool) {
+        let labs = self.0.iter().filter(|(dir, _)| !gone(dir));
         let names: BTreeMap<PathBuf, Value> = labs
-            .filter_map(|(folder, table)| {
-                Some((folder.clone(), table.get("package")?.get("name")?.clone()))
+            .filter_map(|(dir, table)| {
+                Some((dir.clone(), table.get("package")?.get("name")?.clone()))
             })
             .collect();
-        for (folder, table) in &mut self.0 {
-            let others = paths(folder, table);
+        for (dir, table) in &mut self.0 {
+            let others = path_dependencies(dir, table);
             let own = |path: &str| {
-                let lab = joined(folder, path)
+                let lab = join_normalized(dir, path)
                     .strip_prefix("solutions")
                     .ok()?
                     .to_path_buf();
                 let own = Path::new("tests/graded").join(&lab);
                 let is_free = gone(&Path::new("solutions").join(lab))
-                    && own != *folder
+                    && own != *dir
                     && !others.contains(&own);
                 names.get(&own).filter(|_| is_free).cloned()
             };
@@ -131,25 +136,25 @@ impl Packages {
 
     /// Writes the manifests into the copy at `root`, without the packages whose folder is `gone`.
     pub fn write(&mut self, root: &Path, gone: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
-        if let Some(manifest) = self.0.get_mut(Path::new(bench::FOLDER)) {
+        if let Some(manifest) = self.0.get_mut(Path::new(bench::TABLES_PACKAGE)) {
             bench::measure_own_code(manifest, gone);
         }
-        self.use_own_labs(gone);
+        self.use_student_labs(gone);
         let mut removed: BTreeSet<PathBuf> = BTreeSet::new();
         loop {
             let before = removed.len();
-            for (folder, table) in &mut self.0 {
-                if gone(folder) || !without(folder, table, &removed) {
-                    removed.insert(folder.clone());
+            for (dir, table) in &mut self.0 {
+                if gone(dir) || !prune(dir, table, &removed) {
+                    removed.insert(dir.clone());
                 }
             }
             if removed.len() == before {
                 break;
             }
         }
-        for (folder, table) in &mut self.0 {
-            let path = root.join(folder).join("Cargo.toml");
-            if removed.contains(folder) {
+        for (dir, table) in &mut self.0 {
+            let path = root.join(dir).join("Cargo.toml");
+            if removed.contains(dir) {
                 // Those that students do not get at all are not there.
                 let _ = fs::remove_file(&path);
                 continue;
@@ -157,23 +162,23 @@ impl Packages {
             // The graded tests of a lab whose reference is there for another lab.
             retain_targets(table, &|target| {
                 let file = target.get("path").and_then(Value::as_str);
-                file.is_none_or(|file| root.join(folder).join(file).is_file())
+                file.is_none_or(|file| root.join(dir).join(file).is_file())
             });
             if read_table(&path)? != *table {
                 fs::write(&path, table.to_string()).map_err(Error::file("write", &path))?;
             }
         }
-        self.0.retain(|folder, _| !removed.contains(folder));
+        self.0.retain(|dir, _| !removed.contains(dir));
         // A handout has folders without a manifest, which cargo refuses behind a `*`.
         let left = |member: &str| {
-            let mut folders = expanded(root, member);
-            folders.retain(|folder| !removed.contains(Path::new(folder)));
-            folders
+            let mut dirs = expand_member(root, member);
+            dirs.retain(|dir| !removed.contains(Path::new(dir)));
+            dirs
         };
         let path = root.join("Cargo.toml");
-        let mut manifest = read(&path)?
+        let mut manifest = read_text(&path)?
             .parse()
-            .map_err(|why| Error::Environment(format!("{}: {why}", path.display())))?;
+            .map_err(|reason| Error::Environment(format!("{}: {reason}", path.display())))?;
         set_members(&mut manifest, &left);
         let used = self.0.values().flat_map(inherited_dependencies).collect();
         retain_dependencies(&mut manifest, &used);
@@ -182,18 +187,18 @@ impl Packages {
 }
 
 /// The folders of the packages that this one names.
-fn paths(folder: &Path, table: &Table) -> Vec<PathBuf> {
+fn path_dependencies(dir: &Path, table: &Table) -> Vec<PathBuf> {
     let tables = DEPENDENCIES
         .iter()
         .filter_map(|name| table.get(*name)?.as_table());
     let all = tables.flat_map(|table| table.values());
-    all.filter_map(|one| Some(joined(folder, one.get("path")?.as_str()?)))
+    all.filter_map(|one| Some(join_normalized(dir, one.get("path")?.as_str()?)))
         .collect()
 }
 
 /// `a/b` and `../c` are `a/c`.
-pub fn joined(folder: &Path, path: &str) -> PathBuf {
-    let mut whole = folder.to_path_buf();
+pub fn join_normalized(dir: &Path, path: &str) -> PathBuf {
+    let mut whole = dir.to_path_buf();
     for part in Path::new(path).components() {
         match part {
             Component::ParentDir => drop(whole.pop()),
@@ -205,7 +210,7 @@ pub fn joined(folder: &Path, path: &str) -> PathBuf {
 }
 
 /// Takes the removed packages out of a manifest; returns false if the package cannot be built without them.
-fn without(folder: &Path, table: &mut Table, removed: &BTreeSet<PathBuf>) -> bool {
+fn prune(dir: &Path, table: &mut Table, removed: &BTreeSet<PathBuf>) -> bool {
     let mut lost = BTreeSet::new();
     for name in DEPENDENCIES {
         let Some(Value::Table(dependencies)) = table.get_mut(name) else {
@@ -213,7 +218,7 @@ fn without(folder: &Path, table: &mut Table, removed: &BTreeSet<PathBuf>) -> boo
         };
         let is_gone = |one: &Value| {
             let path = one.get("path").and_then(Value::as_str);
-            path.is_some_and(|path| removed.contains(&joined(folder, path)))
+            path.is_some_and(|path| removed.contains(&join_normalized(dir, path)))
         };
         let gone = dependencies.iter().filter(|(_, one)| is_gone(one));
         let gone: Vec<(String, bool)> = gone
@@ -231,15 +236,15 @@ fn without(folder: &Path, table: &mut Table, removed: &BTreeSet<PathBuf>) -> boo
         }
     }
     if !lost.is_empty() {
-        let features = without_features(table, lost);
-        without_targets(table, &features);
+        let features = remove_features(table, lost);
+        remove_targets(table, &features);
     }
     true
 }
 
 /// Removes the features that need a removed dependency, and returns their names. A removed default feature is replaced by its
 /// remaining parts, which also stand in for it where another feature asks for it.
-fn without_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<String> {
+fn remove_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<String> {
     let mut removed = BTreeSet::new();
     let Some(Value::Table(features)) = table.get_mut("features") else {
         return removed;
@@ -267,7 +272,7 @@ fn without_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<Strin
         };
         let parts = features.remove(&broken);
         if let Some(Value::Array(items)) = features.get_mut("default")
-            && let Some(at) = items.iter().position(|item| item.as_str() == Some(&broken))
+            && let Some(i) = items.iter().position(|item| item.as_str() == Some(&broken))
         {
             let parts = parts
                 .as_ref()
@@ -281,7 +286,7 @@ fn without_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<Strin
                 .filter(|part| !items.contains(part))
                 .cloned()
                 .collect();
-            items.splice(at..=at, new);
+            items.splice(i..=i, new);
         }
         if defaults.contains(&broken.as_str().into()) {
             let others = features.iter_mut().filter_map(|(_, it)| it.as_array_mut());
@@ -292,7 +297,7 @@ fn without_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<Strin
 }
 
 /// Removes the targets that are built with one of these features only.
-fn without_targets(table: &mut Table, features: &BTreeSet<String>) {
+fn remove_targets(table: &mut Table, features: &BTreeSet<String>) {
     retain_targets(table, &|target| {
         let needed = target.get("required-features").and_then(Value::as_array);
         let mut needed = needed.into_iter().flatten().filter_map(Value::as_str);

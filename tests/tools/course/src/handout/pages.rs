@@ -1,7 +1,7 @@
 //! Adapts the pages of a handout, so that every included file exists and no link leads to a missing page.
 
-use super::packages::joined;
-use super::{bench, put, read, without_diff};
+use super::packages::join_normalized;
+use super::{bench, read_text, without_diff, write_text};
 use lab::error::Error;
 use lab_core::workbook::trace_of;
 use lab_pages::markdown::{self, includes};
@@ -15,50 +15,50 @@ pub fn adapt(from: &Path, to: &Path) -> Result<(), Error> {
     let mut open = pages.clone();
     while let Some(page) = open.pop() {
         let inside = page.strip_prefix(to).unwrap_or(&page);
-        for shown in shown(inside, &read(&page)?) {
+        for shown in files_used_by(inside, &read_text(&page)?) {
             let (source, target) = (from.join(&shown), to.join(&shown));
             let is_hidden = shown.starts_with("solutions");
             if is_hidden || target.exists() || !source.is_file() {
                 continue;
             }
-            let folder = target.parent().unwrap_or(to);
-            fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-            put(&target, &without_diff(&read(&source)?))?;
+            let dir = target.parent().unwrap_or(to);
+            fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+            write_text(&target, &without_diff(&read_text(&source)?))?;
             open.push(target);
         }
     }
     for page in pages {
-        let text = read(&page)?;
-        let folder = page.parent().unwrap_or(to);
+        let text = read_text(&page)?;
+        let dir = page.parent().unwrap_or(to);
         let has_line = |path: &str, line| {
-            let included = fs::read_to_string(folder.join(path));
+            let included = fs::read_to_string(dir.join(path));
             included.is_ok_and(|text| text.lines().count() >= line)
         };
         let changed = without_empty_folds(&text, &has_line);
-        let changed = without_links(&changed, &|target| folder.join(target).exists());
+        let changed = without_dead_links(&changed, &|target| dir.join(target).exists());
         if changed != text {
-            put(&page, &changed)?;
+            write_text(&page, &changed)?;
         }
     }
     Ok(())
 }
 
 /// The files of the workbook that a page includes, the traces that it plays, and the measurements that it runs.
-pub fn shown(page: &Path, text: &str) -> Vec<PathBuf> {
-    let folder = page.parent().unwrap_or(page);
+pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
+    let dir = page.parent().unwrap_or(page);
     let included = includes(text).into_iter().map(|one| {
         let path = one.split(':').next().unwrap_or(one);
-        let file = joined(folder, path);
+        let file = join_normalized(dir, path);
         trace_of(&file).unwrap_or(file)
     });
     let traces = Path::new("book/src/assets/traces");
     let played = markdown::attributes(text, &["data-trace"]).into_iter();
     let played = played.map(|(_, name)| traces.join(format!("{name}.json")));
-    let measured = [("--example ", "examples"), ("--bench ", "benches")].map(|(option, folder)| {
-        let is_end = |letter: char| letter == '`' || letter.is_whitespace();
+    let measured = [("--example ", "examples"), ("--bench ", "benches")].map(|(option, dir)| {
+        let is_end = |c: char| c == '`' || c.is_whitespace();
         let names = text.split(option).skip(1);
         let names = names.filter_map(move |rest| rest.split(is_end).next());
-        names.map(move |name| Path::new(bench::FOLDER).join(format!("{folder}/{name}.rs")))
+        names.map(move |name| Path::new(bench::TABLES_PACKAGE).join(format!("{dir}/{name}.rs")))
     });
     let measured = measured.into_iter().flatten();
     included.chain(played).chain(measured).collect()
@@ -81,7 +81,7 @@ fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> St
 }
 
 /// Turns each link to a missing page into plain text, and each directive with a missing file into a note.
-fn without_links(text: &str, is_there: &dyn Fn(&str) -> bool) -> String {
+fn without_dead_links(text: &str, is_there: &dyn Fn(&str) -> bool) -> String {
     let leads_nowhere = |target: &str| {
         let path = target.split('#').next().unwrap_or(target);
         path.ends_with(".md") && !path.contains("://") && !is_there(path)
@@ -104,7 +104,7 @@ mod tests {
         let text =
             "[one](a.md), [the `x[1]` of\ntwo](../b.md#two) and [three](https://c.org/d.md).";
         assert_eq!(
-            without_links(text, &|path| path == "a.md"),
+            without_dead_links(text, &|path| path == "a.md"),
             "[one](a.md), the `x[1]` of\ntwo and [three](https://c.org/d.md)."
         );
     }
@@ -123,7 +123,7 @@ mod tests {
     fn a_page_names_what_it_shows() {
         let text = "{{#include ../a/b.rs:part}}\n<figure data-trace=\"lock/hello\">";
         assert_eq!(
-            shown(Path::new("book/src/page.md"), text),
+            files_used_by(Path::new("book/src/page.md"), text),
             ["book/a/b.rs", "book/src/assets/traces/lock/hello.json"].map(PathBuf::from)
         );
     }
@@ -135,7 +135,7 @@ mod tests {
             "{{{{#signature b.rs 1.1}}}}\n[*one*][r], [r], [r][] [two](<b.md> \"B\") {stays}"
         );
         assert_eq!(
-            without_links(&text, &|path| path == "my file.md"),
+            without_dead_links(&text, &|path| path == "my file.md"),
             format!("*This copy of the workbook leaves out this part.*\n*one*, r, r two {stays}")
         );
     }

@@ -1,6 +1,6 @@
 //! Removes the profile settings of crates that a handout does not use. Cargo would warn of them at each command.
 
-use super::put;
+use super::write_text;
 use lab::error::Error;
 use lab_core::workbook::generated::lock_file;
 use std::path::Path;
@@ -8,12 +8,12 @@ use toml_edit::{DocumentMut, Item};
 
 /// Writes the workspace's manifest. Cargo then shortens the lock file, which tells what is still used.
 pub fn write_without_unused(root: &Path, mut manifest: DocumentMut) -> Result<(), Error> {
-    put(&root.join("Cargo.toml"), &manifest.to_string())?;
+    write_text(&root.join("Cargo.toml"), &manifest.to_string())?;
     if !root.join("Cargo.lock").is_file() {
         return Ok(());
     }
     let advice = "Delete the handout, run `cargo fetch`, and write it again";
-    lock_file::resolve(root).map_err(|why| Error::Environment(format!("{why}\n{advice}")))?;
+    lock_file::resolve(root).map_err(|reason| Error::Environment(format!("{reason}\n{advice}")))?;
     let needed = lock_file::names(root);
     let profiles = manifest.get_mut("profile").and_then(Item::as_table_mut);
     for (_, profile) in profiles.into_iter().flat_map(|all| all.iter_mut()) {
@@ -21,7 +21,7 @@ pub fn write_without_unused(root: &Path, mut manifest: DocumentMut) -> Result<()
             packages.retain(|name, _| name == "*" || needed.contains(name));
         }
     }
-    put(&root.join("Cargo.toml"), &manifest.to_string())
+    write_text(&root.join("Cargo.toml"), &manifest.to_string())
 }
 
 #[cfg(test)]
@@ -32,8 +32,8 @@ mod tests {
 
     #[test]
     fn settings_go_with_the_last_package_that_needs_the_crate() {
-        let folder = PrivateFolder::new().unwrap();
-        let root = folder.join("handout");
+        let dir = PrivateFolder::new().unwrap();
+        let root = dir.join("handout");
         for (name, dependency) in [
             ("server", "lua.path = '../lua'"),
             ("lab", "toml.path = '../toml'"),
@@ -46,7 +46,7 @@ mod tests {
             generated::write(&root, &(format!("{name}/Cargo.toml"), text)).unwrap();
         }
         let path = root.join("Cargo.toml");
-        put(&path, "workspace.members = ['lab', 'server']").unwrap();
+        write_text(&path, "workspace.members = ['lab', 'server']").unwrap();
         lock_file::resolve(&root).unwrap();
 
         let members = "workspace.members = ['lab']\n";

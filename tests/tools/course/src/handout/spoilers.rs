@@ -1,7 +1,7 @@
 //! Removes from the pages of a handout what would give an answer away: later hints, and lines of a reference without the mark
 //! `<!-- may stay -->`. On our own pages, `cargo lab check files` allows such lines only in text that is marked as a solution.
 
-use super::{put, read};
+use super::{read_text, write_text};
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::Workbook;
@@ -12,7 +12,7 @@ use std::path::Path;
 
 const LEFT_OUT: &str = "// Left out in this copy of the workbook.";
 /// A hint with fewer characters gives nothing away.
-const MIN_HINT: usize = 20;
+const MIN_HINT_BYTES: usize = 20;
 
 /// Rewrites the Markdown files of the handout at `to`. The references of the labs in `kept` are handed out anyway.
 pub fn remove(
@@ -34,9 +34,9 @@ pub fn remove(
         let handed_out = reference_lines(&workbook.solution_folder(lab))?;
         lines.retain(|line| !handed_out.contains(line));
     }
-    later_hints.retain(|hint| hint.len() >= MIN_HINT);
+    later_hints.retain(|hint| hint.len() >= MIN_HINT_BYTES);
     for page in markdown::pages(to, &[""])? {
-        let text = read(&page)?;
+        let text = read_text(&page)?;
         let quoted = suspects(&text, &lines);
         // The number of lines stays, because pages include others by line numbers.
         let mut cleaned = markdown::replaced(&text, quoted.iter().map(|it| (it.clone(), LEFT_OUT)));
@@ -44,7 +44,7 @@ pub fn remove(
             cleaned = cleaned.replace(hint.trim(), "(a later hint)");
         }
         if cleaned != text {
-            put(&page, &cleaned)?;
+            write_text(&page, &cleaned)?;
             let name = page.strip_prefix(to).unwrap_or(&page).display();
             style::put(&format!(
                 "note: removed lines of a reference solution or later hints from {name}\n"

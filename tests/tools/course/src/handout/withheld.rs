@@ -1,7 +1,7 @@
 //! Removes the marked text from the pages of a handout.
 
-use super::pages::shown;
-use super::{put, read};
+use super::pages::files_used_by;
+use super::{read_text, write_text};
 use lab::error::Error;
 use lab_pages::markdown;
 use lab_pages::marks::{self, DESIGN, REFERENCE};
@@ -16,22 +16,22 @@ const LEFT_OUT: &str = "*This copy of the workbook leaves out the description of
 pub fn remove(to: &Path, keeps_designs: bool, absent: &[&str]) -> Result<(), Error> {
     let (mut shown_before, mut still_shown) = (BTreeSet::new(), BTreeSet::new());
     for page in markdown::pages(to, &["book/src", "labs"])? {
-        let text = read(&page)?;
+        let text = read_text(&page)?;
         let mut changed = without_commands(&without_marked(&text, REFERENCE, ""));
         if !keeps_designs {
             changed = without_folds(&without_marked(&changed, DESIGN, LEFT_OUT));
         }
         changed = with_note(&changed, absent);
         if changed != text {
-            put(&page, &changed)?;
+            write_text(&page, &changed)?;
         }
         let inside = page.strip_prefix(to).unwrap_or(&page);
-        shown_before.extend(shown(inside, &text));
-        still_shown.extend(shown(inside, &changed));
+        shown_before.extend(files_used_by(inside, &text));
+        still_shown.extend(files_used_by(inside, &changed));
     }
     for file in shown_before.difference(&still_shown) {
-        let ending = file.extension().unwrap_or_default();
-        if file.starts_with("book/src") && (ending == "json" || ending == "svg") {
+        let extension = file.extension().unwrap_or_default();
+        if file.starts_with("book/src") && (extension == "json" || extension == "svg") {
             let file = to.join(file);
             fs::remove_file(&file).map_err(Error::file("remove", &file))?;
         }

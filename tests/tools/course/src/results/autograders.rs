@@ -3,7 +3,7 @@
 //! Gradescope: <https://gradescope-autograders.readthedocs.io/en/latest/specs/>. Classroom 50:
 //! <https://github.com/foundation50/classroom50/wiki/Advanced-Autograding>.
 
-use super::feedback::{in_words, score};
+use super::feedback::{describe_verdict, score};
 use super::record::{Record, Status};
 use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{TestResult, Verdict};
@@ -19,7 +19,7 @@ pub fn gradescope(record: &Record) -> String {
             "output": "This 0 is not your grade: this submission could not be graded automatically. Fix it and submit it again, or ask your instructor.",
             "output_format": "text",
             "stdout_visibility": "hidden",
-            "tests": [{ "name": record.status.words(), "status": "failed", "output": record.note }],
+            "tests": [{ "name": record.status.label(), "status": "failed", "output": record.note }],
         })
         .to_string();
     }
@@ -40,7 +40,7 @@ pub fn gradescope(record: &Record) -> String {
         .collect();
     let summary = match record.status {
         Status::Graded => format!("{} of {} points", record.points, record.max),
-        status => format!("{}: {}", status.words(), record.note),
+        status => format!("{}: {}", status.label(), record.note),
     };
     json!({
         "score": record.points,
@@ -57,8 +57,8 @@ pub fn gradescope(record: &Record) -> String {
 fn output(test: &TestResult) -> String {
     match (test.verdict, &test.replay) {
         (Verdict::Passed, _) => String::new(),
-        (_, Some(replay)) => format!("{}\n{}\n{replay}", in_words(test), test.message),
-        (_, None) => format!("{}\n{}", in_words(test), test.message),
+        (_, Some(replay)) => format!("{}\n{}\n{replay}", describe_verdict(test), test.message),
+        (_, None) => format!("{}\n{}", describe_verdict(test), test.message),
     }
 }
 

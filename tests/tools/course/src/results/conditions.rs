@@ -16,7 +16,7 @@ const RELEASE: &str = "the release";
 const COMPILER: &str = "the compiler";
 
 /// The code that runs and judges the tests.
-const KIT: [&str; 6] = [
+const GRADER_SOURCES: [&str; 6] = [
     "labs/node",
     "labs/services",
     "tests/sim",
@@ -32,16 +32,20 @@ pub struct Conditions(BTreeMap<String, String>);
 
 impl Conditions {
     /// The time limit is no condition, because a student who reaches it gets no points but a look.
-    pub fn of(workbook: &Workbook, options: &Grade, has_roster: bool) -> Result<Conditions, Error> {
+    pub fn new(
+        workbook: &Workbook,
+        options: &Grade,
+        has_roster: bool,
+    ) -> Result<Conditions, Error> {
         let root = &workbook.root;
-        let kit = checksums::files_below(&KIT.map(|folder| root.join(folder)))?;
+        let kit = checksums::files_below(&GRADER_SOURCES.map(|dir| root.join(dir)))?;
         let mut labs = handout::references_of(workbook, &options.lab)?;
         labs.insert(options.lab.clone());
-        let folders: Vec<PathBuf> = labs
+        let dirs: Vec<PathBuf> = labs
             .iter()
             .map(|lab| workbook.solution_folder(lab))
             .collect();
-        let solutions = checksums::files_below(&folders)?;
+        let solutions = checksums::files_below(&dirs)?;
         let tests = checksums::files_below(&[workbook.graded_folder(&options.lab)])?;
         let is_hidden =
             |file: &PathBuf| archive::is_hidden_test(file.strip_prefix(root).unwrap_or(file));

@@ -7,7 +7,7 @@ use lab_core::workbook::verdict::Verdict;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-const TESTS_PER_STAGE: usize = 5;
+const MAX_TESTS_PER_STAGE: usize = 5;
 
 pub fn summary(course: &Course, records: &[Record]) -> String {
     let graded = records.iter().filter(|it| it.status == Status::Graded);
@@ -32,7 +32,7 @@ pub fn summary(course: &Course, records: &[Record]) -> String {
                 "at least half of the graded students fail {count} of stage {number} ({chapter}), most often:\n"
             );
         }
-        for (name, failed) in tests.iter().take(TESTS_PER_STAGE) {
+        for (name, failed) in tests.iter().take(MAX_TESTS_PER_STAGE) {
             text += &format!("  {failed} of {}  {name}\n", reports.len());
         }
     }

@@ -23,7 +23,7 @@ li { margin: .5rem 0; }
 "#;
 
 /// The most characters of one message. The replay shows the rest.
-const MAX_MESSAGE: usize = 1_500;
+const MAX_MESSAGE_CHARS: usize = 1_500;
 
 pub fn page(record: &Record) -> String {
     let mut page = String::from(HEAD);
@@ -34,7 +34,7 @@ pub fn page(record: &Record) -> String {
     let report = record.report.iter().flat_map(|report| &report.labs);
     if record.status != Status::DoesNotCompile {
         for result in report.flat_map(|lab| &lab.stages) {
-            stage(&mut page, record, result);
+            write_stage(&mut page, record, result);
         }
     }
     page.push_str("</html>\n");
@@ -44,7 +44,10 @@ pub fn page(record: &Record) -> String {
 fn summary(record: &Record) -> String {
     let block = |text: &str| match text {
         "" => String::new(),
-        _ => format!("<pre>{}</pre>\n", escape(&shortened(text, MAX_MESSAGE))),
+        _ => format!(
+            "<pre>{}</pre>\n",
+            escape(&shortened(text, MAX_MESSAGE_CHARS))
+        ),
     };
     let (lab, note) = (escape(&record.lab), block(&record.note));
     match record.status {
@@ -80,7 +83,7 @@ fn summary(record: &Record) -> String {
     }
 }
 
-fn stage(page: &mut String, record: &Record, result: &StageResult) {
+fn write_stage(page: &mut String, record: &Record, result: &StageResult) {
     let (lab, number) = (escape(&record.lab), result.stage);
     let of_stage = |one: &&StagePoints| one.stage == number;
     let points = record
@@ -117,7 +120,7 @@ fn stage(page: &mut String, record: &Record, result: &StageResult) {
     let tried = |test: &&TestResult| !matches!(test.verdict, Verdict::Passed | Verdict::Todo);
     for test in result.tests.iter().filter(tried) {
         if !last.is_some_and(|last| test.is_unrun_like(last)) {
-            item(page, test);
+            write_failure(page, test);
         }
         last = Some(test);
     }
@@ -156,16 +159,16 @@ fn open_tasks(result: &StageResult, open: usize) -> String {
     }
 }
 
-fn item(page: &mut String, test: &TestResult) {
+fn write_failure(page: &mut String, test: &TestResult) {
     let name = test.shown().replace('_', " ");
     let _ = write!(
         page,
         "<li><strong>{}</strong>: {}",
         escape(&name),
-        in_words(test)
+        describe_verdict(test)
     );
     if !test.message.is_empty() {
-        let message = shortened(&test.message, MAX_MESSAGE);
+        let message = shortened(&test.message, MAX_MESSAGE_CHARS);
         let _ = write!(page, "<pre>{}</pre>", escape(&message));
     }
     if let Some(replay) = &test.replay {
@@ -179,7 +182,7 @@ fn item(page: &mut String, test: &TestResult) {
 }
 
 /// The verdict of a test as a sentence for the student who wrote the code.
-pub fn in_words(test: &TestResult) -> &'static str {
+pub fn describe_verdict(test: &TestResult) -> &'static str {
     match test.verdict {
         _ if test.untried => "not tried.",
         Verdict::Passed => "passed.",

@@ -16,7 +16,7 @@ use zip::write::{SimpleFileOptions, ZipWriter};
 
 const PAGE: &str = "feedback.html";
 /// The kinds of a student's files whose names can carry feedback.
-const ENDINGS: [&str; 5] = [".zip", ".gz", ".tgz", ".rs", ".txt"];
+const EXTENSIONS: [&str; 5] = [".zip", ".gz", ".tgz", ".rs", ".txt"];
 
 /// Writes the file for Canvas or for Moodle. It has the students who have handed in, and whose points are decided.
 pub fn write(
@@ -30,10 +30,10 @@ pub fn write(
     let mut files = BTreeMap::new();
     let mut left_out = Vec::new();
     for record in records.iter().filter(|it| !it.uploads.is_empty()) {
-        let who = course.identities.get(&record.student);
+        let identity = course.identities.get(&record.student);
         let name = match kind {
             ReportKind::Canvas => canvas_name(record),
-            _ => who.and_then(|who| moodle_name(record, who)),
+            _ => identity.and_then(|identity| moodle_name(record, identity)),
         };
         if let Some(name) = name.filter(|_| record.has_points()) {
             let bytes = content(&name, record).map_err(Error::file("write", &path))?;
@@ -43,7 +43,7 @@ pub fn write(
         }
     }
     if files.is_empty() {
-        return record::remove(&path);
+        return record::remove_if_exists(&path);
     }
     durable::replace(&path, &zip(files).map_err(Error::file("write", &path))?)?;
     let mut text = format!("feedback to upload: {}\n", path.display());
@@ -64,9 +64,13 @@ fn file_names(record: &Record) -> impl Iterator<Item = &str> {
 /// Canvas takes only the name of a file of the latest attempt (`app/models/abstract_assignment.rb`).
 fn canvas_name(record: &Record) -> Option<String> {
     file_names(record)
-        .filter(|name| matches!(Sequence::of_label(name), Sequence::FileId(_)))
-        .filter(|name| ENDINGS.iter().any(|it| name.to_lowercase().ends_with(it)))
-        .max_by_key(|name| Sequence::of_label(name))
+        .filter(|name| matches!(Sequence::from_label(name), Sequence::FileId(_)))
+        .filter(|name| {
+            EXTENSIONS
+                .iter()
+                .any(|it| name.to_lowercase().ends_with(it))
+        })
+        .max_by_key(|name| Sequence::from_label(name))
         .map(str::to_string)
 }
 

@@ -5,7 +5,7 @@
 use super::Course;
 use super::feedback::score;
 use super::record::{Record, Status};
-use super::table::without_formula;
+use super::table::escape_formulas;
 use crate::roster::{self, Roster, matching::folded};
 use crate::submissions::Identity;
 use lab::error::Error;
@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 pub struct Gradebook {
     pub csv: Vec<u8>,
     /// The students who are not in the file, because no id of theirs is known.
-    pub left_out: Vec<String>,
+    pub without_id: Vec<String>,
     /// The students whose entry in the gradebook stays as it is, each with the reason.
     pub untouched: Vec<String>,
     pub warnings: Vec<String>,
@@ -34,13 +34,16 @@ struct Column<'a> {
 impl<'a> Column<'a> {
     fn find(course: &'a Course, title: &'a str) -> Column<'a> {
         let exported = course.roster.iter().flat_map(|it| &it.assignments);
-        let filled = course.identities.values().flat_map(|who| who.grades.keys());
+        let filled = course
+            .identities
+            .values()
+            .flat_map(|identity| identity.grades.keys());
         let limited = course.roster.iter().flat_map(|it| it.maxima.keys());
         let all: BTreeSet<&String> = exported.clone().chain(filled).chain(limited).collect();
         let mut cells = course
             .identities
             .values()
-            .flat_map(|who| who.grades.values());
+            .flat_map(|identity| identity.grades.values());
         let has_assignments = exported.count() > 0 || cells.any(|cell| roster::is_excuse(cell));
         let bare = |key: &'a String| roster::without_assignment_id(key).unwrap_or(key);
         let mut keys = Vec::from_iter(all);
@@ -48,7 +51,7 @@ impl<'a> Column<'a> {
         let has_exact = keys.iter().any(is_exact);
         match has_exact {
             true => keys.retain(is_exact),
-            false => keys.retain(|key| is_respelt(bare(key), title) || has_same_id(key, title)),
+            false => keys.retain(|key| is_same_title(bare(key), title) || has_same_id(key, title)),
         }
         Column {
             title: match keys[..] {
@@ -61,26 +64,28 @@ impl<'a> Column<'a> {
         }
     }
 
-    fn cells(&self, who: &'a Identity) -> impl Iterator<Item = &'a String> {
-        self.keys.iter().filter_map(|key| who.grades.get(*key))
+    fn cells(&self, identity: &'a Identity) -> impl Iterator<Item = &'a String> {
+        self.keys.iter().filter_map(|key| identity.grades.get(*key))
     }
 
     /// The student's entry, unless it is empty or 0.
-    fn entry(&self, who: &'a Identity) -> Option<&'a String> {
-        self.cells(who)
-            .find(|cell| !cell.chars().all(|letter| "0.,-".contains(letter)))
+    fn entry(&self, identity: &'a Identity) -> Option<&'a String> {
+        self.cells(identity)
+            .find(|cell| !cell.chars().all(|c| "0.,-".contains(c)))
     }
 
     /// Why the student's entry must stay as it is.
-    fn reason_to_leave(&self, record: &Record, who: &'a Identity) -> Option<&'static str> {
+    fn reason_to_skip(&self, record: &Record, identity: &'a Identity) -> Option<&'static str> {
         let is_excuse = |cell: &String| roster::is_excuse(cell);
         match record.status {
-            _ if self.cells(who).any(is_excuse) => Some("excused"),
+            _ if self.cells(identity).any(is_excuse) => Some("excused"),
             Status::NeedsALook => Some("needs a look"),
-            Status::NothingHandedIn if self.entry(who).is_some() => {
+            Status::NothingHandedIn if self.entry(identity).is_some() => {
                 Some("nothing handed in, but the gradebook has an entry")
             }
-            Status::NothingHandedIn if self.is_missing && who.grades.values().any(is_excuse) => {
+            Status::NothingHandedIn
+                if self.is_missing && identity.grades.values().any(is_excuse) =>
+            {
                 Some("nothing handed in, and excused in a column that may be this assignment's")
             }
             _ => None,
@@ -95,8 +100,8 @@ pub fn maximum(course: &Course) -> Option<f64> {
         [only] => roster.maxima.get(only),
         _ => None,
     };
-    let in_moodle = roster.maxima.get(&roster.words().grade);
-    roster::number(in_moodle.or(in_canvas)?)
+    let in_moodle = roster.maxima.get(&roster.moodle_labels().grade);
+    roster::parse_number(in_moodle.or(in_canvas)?)
 }
 
 /// What the instructor must know if the assignment has `max` points. Fails if there is nothing to scale to.
@@ -136,10 +141,10 @@ fn scaled(points: Points, max: Points, target: Option<f64>) -> f64 {
 }
 
 /// Whether two titles differ only in letter case and punctuation. `Lab 1.1` is not `Lab 11`.
-fn is_respelt(one: &str, other: &str) -> bool {
+fn is_same_title(one: &str, other: &str) -> bool {
     fn numbers(title: &str) -> impl Iterator<Item = &str> {
         title
-            .split(|letter: char| !letter.is_numeric())
+            .split(|c: char| !c.is_numeric())
             .filter(|digits| !digits.is_empty())
     }
     folded(one) == folded(other) && numbers(one).eq(numbers(other))
@@ -180,14 +185,21 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             max.as_deref().unwrap_or_default(),
         ],
     ];
-    let mut book = write(course, records, &head, &column, |who, grade| {
-        let login = if who.login.is_empty() {
-            &who.email
+    let mut book = build(course, records, &head, &column, |identity, grade| {
+        let login = if identity.login.is_empty() {
+            &identity.email
         } else {
-            &who.login
+            &identity.login
         };
-        let ids = [&who.canvas_id, &who.number, login];
-        let cells = [&who.name, ids[0], ids[1], ids[2], &who.section, &grade];
+        let ids = [&identity.canvas_id, &identity.number, login];
+        let cells = [
+            &identity.name,
+            ids[0],
+            ids[1],
+            ids[2],
+            &identity.section,
+            &grade,
+        ];
         ids.iter()
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
@@ -207,7 +219,7 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
     let words = course
         .roster
         .as_ref()
-        .map(Roster::words)
+        .map(Roster::moodle_labels)
         .unwrap_or_default();
     let column = Column::find(course, &words.grade);
     // A download has either groups or students, and a group's id would be read as some student's number.
@@ -222,21 +234,26 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         &words.grade,
         &words.graded_at,
     ]];
-    let mut book = write(course, records, &head, &column, |who, grade| {
-        let participant = match who.moodle_id.as_str() {
+    let mut book = build(course, records, &head, &column, |identity, grade| {
+        let participant = match identity.moodle_id.as_str() {
             "" => String::new(),
-            _ if has_groups && unchecked.contains(&who.name) => String::new(),
+            _ if has_groups && unchecked.contains(&identity.name) => String::new(),
             number => format!("{}{number}", words.participant),
         };
-        let ids = [&participant, &who.number, &who.login, &who.email];
+        let ids = [
+            &participant,
+            &identity.number,
+            &identity.login,
+            &identity.email,
+        ];
         let cells = [
             ids[0],
-            &who.name,
+            &identity.name,
             ids[1],
             ids[2],
             ids[3],
             &grade,
-            &who.graded_at,
+            &identity.graded_at,
         ];
         ids.iter()
             .any(|id| !id.is_empty())
@@ -257,20 +274,20 @@ fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
     let students = course.roster.iter().flat_map(|it| &it.students);
     // With blind marking, the roster has only numbers.
     let known: BTreeSet<&String> = students
-        .map(|who| {
-            if who.name.is_empty() {
-                &who.moodle_id
+        .map(|identity| {
+            if identity.name.is_empty() {
+                &identity.moodle_id
             } else {
-                &who.name
+                &identity.name
             }
         })
         .collect();
     course
         .identities
         .values()
-        .filter(|who| !who.moodle_id.is_empty() && !who.is_unmatched)
-        .filter(|who| !known.contains(&who.name) && !known.contains(&who.moodle_id))
-        .map(|who| &who.name)
+        .filter(|identity| !identity.moodle_id.is_empty() && !identity.is_unmatched)
+        .filter(|identity| !known.contains(&identity.name) && !known.contains(&identity.moodle_id))
+        .map(|identity| &identity.name)
         .collect()
 }
 
@@ -290,18 +307,19 @@ fn may_be_group(name: &str) -> bool {
 
 /// Whether a gradebook's cell has this grade. The gradebooks show two decimals.
 fn has_grade(cell: &str, grade: f64) -> bool {
-    roster::number(cell).is_some_and(|entry| (entry - grade).abs() < 0.01)
+    roster::parse_number(cell).is_some_and(|entry| (entry - grade).abs() < 0.01)
 }
 
 /// `row` returns the cells of a student with this grade, or `None` if the system could not find the student.
-fn write(
+fn build(
     course: &Course,
     records: &[Record],
     head: &[Vec<&str>],
     column: &Column,
     row: impl Fn(&Identity, String) -> Option<Vec<String>>,
 ) -> Result<Gradebook, Error> {
-    let failed = |why: String| Error::Environment(format!("cannot write the gradebook: {why}"));
+    let failed =
+        |reason: String| Error::Environment(format!("cannot write the gradebook: {reason}"));
     let owned = |cells: &Vec<&str>| cells.iter().map(ToString::to_string).collect();
     let mut rows: Vec<Vec<String>> = head.iter().map(owned).collect();
     let mut left_out = Vec::new();
@@ -311,16 +329,17 @@ fn write(
     for record in records {
         let grade = scaled(record.points, record.max, target);
         let identity = course.identities.get(&record.student);
-        if let Some(why) = identity.and_then(|who| column.reason_to_leave(record, who)) {
-            untouched.push(format!("{} ({why})", record.student));
+        if let Some(reason) = identity.and_then(|identity| column.reason_to_skip(record, identity))
+        {
+            untouched.push(format!("{} ({reason})", record.student));
             continue;
         }
-        if let Some(entry) = identity.and_then(|who| column.entry(who))
+        if let Some(entry) = identity.and_then(|identity| column.entry(identity))
             && !has_grade(entry, grade)
         {
             replaced.push(format!("{} ({entry} -> {grade})", record.student));
         }
-        match identity.and_then(|who| row(who, grade.to_string())) {
+        match identity.and_then(|identity| row(identity, grade.to_string())) {
             Some(cells) => rows.push(cells),
             None => left_out.push(record.student.clone()),
         }
@@ -332,7 +351,7 @@ fn write(
             if cell == "-" {
                 cell.clone()
             } else {
-                without_formula(cell)
+                escape_formulas(cell)
             }
         };
         let written = writer.write_record(cells.iter().map(safe));
@@ -353,7 +372,7 @@ fn write(
     }
     Ok(Gradebook {
         csv,
-        left_out,
+        without_id: left_out,
         untouched,
         warnings,
     })

@@ -1,7 +1,7 @@
 //! `cargo lab course merge`: puts the results of several shards together.
 
 use super::record::{self, Record, Status};
-use super::store::{Arrival, Store, copy, is_same_folder};
+use super::store::{Arrival, Store, copy_files, is_same_dir};
 use super::{Course, gradebook, rows, siblings, sources};
 use crate::options::{Merge, Output, Shard};
 use lab::error::Error;
@@ -12,18 +12,18 @@ use std::path::Path;
 /// Returns true if every student of every shard has a result, and none needs a look.
 pub fn command(mut options: Merge) -> Result<bool, Error> {
     let (courses, earlier) = read_courses(&mut options)?;
-    let (parts, out) = (&options.parts, &options.output.folder);
+    let (parts, out) = (&options.parts, &options.output.dir);
     let shards = parts.iter().zip(&courses);
     let shards: Vec<Part> = shards
-        .map(|(folder, course)| Part::read(folder, course))
+        .map(|(dir, course)| Part::read(dir, course))
         .collect();
-    let mut whole = joined(&shards, &options.output)?;
+    let mut whole = combine(&shards, &options.output)?;
     match &earlier {
-        Some(earlier) => continue_from(earlier, &mut whole, &shards, &options)?,
+        Some(earlier) => check_can_extend(earlier, &mut whole, &shards, &options)?,
         None => siblings::find(out, &whole.lab, whole.stages.as_ref())
             .iter()
-            .filter(|(folder, _)| !parts.iter().any(|part| is_same_folder(part, folder)))
-            .for_each(|(folder, _)| siblings::note(folder)),
+            .filter(|(dir, _)| !parts.iter().any(|part| is_same_dir(part, dir)))
+            .for_each(|(dir, _)| siblings::print_note(dir)),
     }
     whole.announce(earlier.as_ref(), out);
     let records = shards
@@ -32,8 +32,8 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     let uploads = records.flat_map(|record| record.uploads.clone()).collect();
     let mut store = Store::open(out, earlier.as_ref(), uploads)?;
     copy_sources(
-        &sources::skeleton_folder(&parts[0]),
-        &sources::skeleton_folder(out),
+        &sources::skeleton_dir(&parts[0]),
+        &sources::skeleton_dir(out),
     )?;
     let mut missing = missing_parts(&courses);
     let mut class = whole.rows();
@@ -48,21 +48,21 @@ pub fn command(mut options: Merge) -> Result<bool, Error> {
     }
     for (name, row) in names_in_parts.iter().zip(&class) {
         if let Some(part) = shards.iter().find(|part| part.record(name).is_some()) {
-            let is_taken = take(&mut store, part.folder, name, &row.name, &options.output)?;
+            let is_taken = import_result(&mut store, part.dir, name, &row.name, &options.output)?;
             if !is_taken || part.course.kept.contains(name) {
                 whole.kept.insert(row.name.clone());
             }
             continue;
         }
         for part in &shards {
-            if let Some(Err(why)) = part.records.get(name.as_str()) {
-                missing.push(format!("{name} in {} ({why})", part.folder.display()));
+            if let Some(Err(reason)) = part.records.get(name.as_str()) {
+                missing.push(format!("{name} in {} ({reason})", part.dir.display()));
             }
         }
         match Record::read(out, &row.name) {
             // The missing result may have points, so an earlier 0 must not reach the gradebook.
             Ok(stored) if stored.status == Status::NothingHandedIn => {
-                record::remove(&record::folder(out, &row.name).join(record::RESULT))?
+                record::remove_if_exists(&record::dir(out, &row.name).join(record::RESULT))?
             }
             _ => drop(whole.kept.insert(row.name.clone())),
         }
@@ -86,18 +86,18 @@ fn read_courses(options: &mut Merge) -> Result<(Vec<Course>, Option<Course>), Er
     let courses = options.parts.iter().map(|part| Course::read(part));
     let mut courses: Vec<Course> = courses.collect::<Result<_, _>>()?;
     let assignment = courses.iter().find_map(|it| it.assignment.as_deref());
-    siblings::choose(&mut options.output, assignment, &courses[0].lab)?;
-    let earlier = Course::earlier(&options.output.folder)?;
+    siblings::choose_dir(&mut options.output, assignment, &courses[0].lab)?;
+    let earlier = Course::read_if_exists(&options.output.dir)?;
     if let Some(earlier) = &earlier {
-        for (folder, course) in options.parts.iter().zip(&mut courses) {
-            refresh_roster(course, folder, earlier);
+        for (dir, course) in options.parts.iter().zip(&mut courses) {
+            refresh_roster(course, dir, earlier);
         }
     }
     Ok((courses, earlier))
 }
 
 /// A part that is merged again must not bring back a roster that a later run has replaced.
-fn refresh_roster(part: &mut Course, folder: &Path, stored: &Course) {
+fn refresh_roster(part: &mut Course, dir: &Path, stored: &Course) {
     let (Some(roster), Some(newer)) = (&mut part.roster, &stored.roster) else {
         return;
     };
@@ -109,30 +109,30 @@ fn refresh_roster(part: &mut Course, folder: &Path, stored: &Course) {
     if roster.students != before {
         style::put(&format!(
             "note: a later run replaced the roster of {}, so the later roster counts. To change it, use `course grade --roster`\n",
-            folder.display()
+            dir.display()
         ));
     }
-    for (name, who) in &mut part.identities {
+    for (name, identity) in &mut part.identities {
         let now = stored.identities.get(name);
-        if let Some(now) = now.filter(|it| rows::may_be_same(who, it)) {
-            who.clone_from(now);
+        if let Some(now) = now.filter(|it| rows::may_be_same(identity, it)) {
+            identity.clone_from(now);
         }
     }
 }
 
 /// Adds to `whole` what only the stored results know. Fails if the parts cannot be added to them.
-fn continue_from(
+fn check_can_extend(
     earlier: &Course,
     whole: &mut Course,
     shards: &[Part],
     options: &Merge,
 ) -> Result<(), Error> {
-    let out = &options.output.folder;
+    let out = &options.output.dir;
     // An instructor who renames an assignment renames its folder too.
-    let has_own_folder = out.ends_with(Output::usual_folder(whole.assignment.as_deref()));
-    earlier.refuse_another(
+    let has_own_dir = out.ends_with(Output::default_dir(whole.assignment.as_deref()));
+    earlier.check_same_assignment(
         out,
-        whole.assignment.as_ref().filter(|_| !has_own_folder),
+        whole.assignment.as_ref().filter(|_| !has_own_dir),
         &whole.lab,
         whole.stages.as_ref(),
     )?;
@@ -151,7 +151,7 @@ fn continue_from(
         (whole.conditions.option(name) != Some(value)).then(|| format!("{name} {value}"))
     });
     // Without `--stages`, the hand-ins of a part decide which stages it counts.
-    let mut counted = (shards.iter()).filter_map(|it| it.course.counted_stages(it.folder));
+    let mut counted = (shards.iter()).filter_map(|it| it.course.counted_stages(it.dir));
     let stages = earlier.counted_stages(out);
     let stages = stages.filter(|old| counted.any(|new| new != *old));
     if earlier.keeps_work(out, is_graded_again) {
@@ -167,11 +167,11 @@ fn continue_from(
             )));
         }
     }
-    add(whole, earlier)
+    absorb(whole, earlier)
 }
 
 /// Unlike `--roster` in a later run, a part takes no student off the roster, because it may be only one section.
-fn add(whole: &mut Course, other: &Course) -> Result<(), Error> {
+fn absorb(whole: &mut Course, other: &Course) -> Result<(), Error> {
     whole.inherit(other);
     let rosters = whole.roster.as_mut().zip(other.roster.as_ref());
     rosters.map_or(Ok(()), |(roster, other)| roster.add(other))
@@ -186,10 +186,10 @@ fn missing_parts(courses: &[Course]) -> Vec<String> {
 }
 
 /// The class of which these are the shards. Fails if they do not fit together.
-fn joined(shards: &[Part], output: &Output) -> Result<Course, Error> {
-    for (at, part) in shards.iter().enumerate() {
-        for earlier in &shards[..at] {
-            earlier.refuse_if_unlike(part)?;
+fn combine(shards: &[Part], output: &Output) -> Result<Course, Error> {
+    for (i, part) in shards.iter().enumerate() {
+        for earlier in &shards[..i] {
+            earlier.check_compatible(part)?;
         }
     }
     let parts: Vec<&Course> = shards.iter().map(|part| part.course).collect();
@@ -202,9 +202,9 @@ fn joined(shards: &[Part], output: &Output) -> Result<Course, Error> {
         ..parts[0].clone()
     };
     for part in &parts[1..] {
-        add(&mut whole, part)?;
+        absorb(&mut whole, part)?;
     }
-    if let Some(title) = &output.assignment {
+    if let Some(title) = &output.title {
         whole.title = Some(title.clone());
         whole.named_title = Some(title.clone());
     }
@@ -216,19 +216,19 @@ fn joined(shards: &[Part], output: &Output) -> Result<Course, Error> {
 
 /// The results of one shard.
 struct Part<'a> {
-    folder: &'a Path,
+    dir: &'a Path,
     course: &'a Course,
     records: BTreeMap<&'a str, Result<Record, String>>,
 }
 
 impl<'a> Part<'a> {
-    fn read(folder: &'a Path, course: &'a Course) -> Part<'a> {
+    fn read(dir: &'a Path, course: &'a Course) -> Part<'a> {
         let records = course
             .students
             .iter()
-            .map(|name| (name.as_str(), course.record(folder, name)));
+            .map(|name| (name.as_str(), course.record(dir, name)));
         Part {
-            folder,
+            dir,
             course,
             records: records.collect(),
         }
@@ -258,7 +258,7 @@ impl<'a> Part<'a> {
     }
 
     /// Fails if the two parts were graded in different ways, or have different results for one student.
-    fn refuse_if_unlike(&self, other: &Part) -> Result<(), Error> {
+    fn check_compatible(&self, other: &Part) -> Result<(), Error> {
         let (one, two) = (self.course, other.course);
         let values = |it: &Course| {
             let stages = it.stages.as_ref().map_or("all".into(), ToString::to_string);
@@ -279,11 +279,11 @@ impl<'a> Part<'a> {
         }
         let rosters = one.roster.as_ref().zip(two.roster.as_ref());
         let rosters = rosters.filter(|(a, b)| a.students != b.students);
-        if let Some(who) = rosters.and_then(|(a, b)| a.disputed(b)) {
-            differences.push(format!("the group or the excuses of {}", who.name));
+        if let Some(identity) = rosters.and_then(|(a, b)| a.find_conflict(b)) {
+            differences.push(format!("the group or the excuses of {}", identity.name));
         }
-        for (name, who) in &one.identities {
-            if (two.identities.get(name)).is_some_and(|it| !rows::may_be_same(who, it)) {
+        for (name, identity) in &one.identities {
+            if (two.identities.get(name)).is_some_and(|it| !rows::may_be_same(identity, it)) {
                 differences.push(format!(
                     "the IDs, because two students have the name {name}"
                 ));
@@ -311,8 +311,8 @@ impl<'a> Part<'a> {
             true => Ok(()),
             false => Err(Error::Usage(style::visible(&format!(
                 "{} and {} aren't parts of the same class. They differ in {}. Grade all parts with the same workbook, roster and options",
-                self.folder.display(),
-                other.folder.display(),
+                self.dir.display(),
+                other.dir.display(),
                 differences.join(", ")
             )))),
         }
@@ -320,16 +320,16 @@ impl<'a> Part<'a> {
 }
 
 /// Copies the result of `student` in `part` to the `row` of the merged results. Returns false if the row keeps its result.
-fn take(
+fn import_result(
     store: &mut Store,
     part: &Path,
     student: &str,
     row: &str,
     output: &Output,
 ) -> Result<bool, Error> {
-    let out = &output.folder;
+    let out = &output.dir;
     let mut new = Record::read(part, student).map_err(Error::Environment)?;
-    if is_same_folder(part, out) {
+    if is_same_dir(part, out) {
         new.write_reports(output)?;
         return Ok(true);
     }
@@ -347,9 +347,9 @@ fn take(
             new.status = Status::NeedsALook;
             new.note = super::store::REASSIGNED.into();
             is_edited = true;
-        } else if let Some(why) = store.reason_to_keep(stored, &arrival).or(replaced) {
+        } else if let Some(reason) = store.reason_to_keep(stored, &arrival).or(replaced) {
             style::put(&style::visible(&format!(
-                "{row}  {} (kept: {why})\n",
+                "{row}  {} (kept: {reason})\n",
                 stored.outcome()
             )));
             stored.write_reports(output)?;
@@ -357,13 +357,13 @@ fn take(
         }
     }
     new.student = row.to_string();
-    store.make_room(stored.as_ref(), &mut new)?;
+    store.prepare_to_replace(stored.as_ref(), &mut new)?;
     store.note_counted(&new);
-    record::remove_reports(&record::folder(out, row))?;
-    for folder in [record::folder, record::private_folder] {
-        copy(&folder(part, student), &folder(out, row))?;
+    record::remove_reports(&record::dir(out, row))?;
+    for dir in [record::dir, record::private_dir] {
+        copy_files(&dir(part, student), &dir(out, row))?;
     }
-    copy_sources(&sources::folder(part, student), &sources::folder(out, row))?;
+    copy_sources(&sources::dir(part, student), &sources::dir(out, row))?;
     if is_edited {
         new.write_files(output)?;
     } else {
@@ -375,8 +375,8 @@ fn take(
 
 /// The sources of an earlier merge go, because the student may have renamed a file.
 fn copy_sources(from: &Path, to: &Path) -> Result<(), Error> {
-    if !is_same_folder(from, to) {
+    if !is_same_dir(from, to) {
         sources::remove(to)?;
     }
-    copy(from, to)
+    copy_files(from, to)
 }

@@ -31,7 +31,7 @@ pub enum Status {
 }
 
 impl Status {
-    pub fn words(self) -> &'static str {
+    pub fn label(self) -> &'static str {
         match self {
             Status::Graded => "graded",
             Status::DoesNotCompile => "does not compile",
@@ -136,7 +136,7 @@ impl Record {
     }
 
     /// Takes the points of a report.
-    pub fn take(&mut self, report: Report) {
+    pub fn set_report(&mut self, report: Report) {
         for result in report.labs.iter().flat_map(|lab| &lab.stages) {
             let stages = &mut self.stages;
             if let Some(stage) = stages.iter_mut().find(|one| one.stage == result.stage) {
@@ -170,7 +170,7 @@ impl Record {
             None => self
                 .uploads
                 .iter()
-                .map(|label| Sequence::of_label(label))
+                .map(|label| Sequence::from_label(label))
                 .max()
                 .unwrap_or_default(),
         }
@@ -179,9 +179,9 @@ impl Record {
     /// The points, or else the status.
     pub fn outcome(&self) -> String {
         match self.status {
-            _ if self.has_open_doubt() => Status::NeedsALook.words().to_string(),
+            _ if self.has_open_doubt() => Status::NeedsALook.label().to_string(),
             Status::Graded => format!("{} of {} points", self.points, self.max),
-            status => status.words().to_string(),
+            status => status.label().to_string(),
         }
     }
 
@@ -189,10 +189,7 @@ impl Record {
     pub fn write(&self, results: &Path) -> Result<(), Error> {
         let text = serde_json::to_string(self)
             .map_err(|error| Error::Environment(format!("cannot write the result: {error}")))?;
-        durable::replace(
-            &folder(results, &self.student).join(RESULT),
-            text.as_bytes(),
-        )
+        durable::replace(&dir(results, &self.student).join(RESULT), text.as_bytes())
     }
 
     pub fn add_note(&mut self, more: &str) {
@@ -202,11 +199,11 @@ impl Record {
 
     /// The student's record in `results`, or why there is none. It comes without the roster's doubt, which each run decides again.
     pub fn read(results: &Path, student: &str) -> Result<Record, String> {
-        Record::read_in(&folder(results, student))
+        Record::read_in(&dir(results, student))
     }
 
-    pub fn read_in(folder: &Path) -> Result<Record, String> {
-        let bytes = fs::read(folder.join(RESULT)).map_err(|error| match error.kind() {
+    pub fn read_in(dir: &Path) -> Result<Record, String> {
+        let bytes = fs::read(dir.join(RESULT)).map_err(|error| match error.kind() {
             ErrorKind::NotFound => "not graded yet".to_string(),
             _ => format!("{RESULT} cannot be read: {error}"),
         })?;
@@ -224,32 +221,32 @@ impl Record {
     }
 
     /// Says why the roster puts this result in doubt, or that it does not. Returns true if the student's files must be written again.
-    pub fn set_doubt(&mut self, why: Option<&str>) -> bool {
+    pub fn set_doubt(&mut self, reason: Option<&str>) -> bool {
         let had_doubt = self.before_doubt.take().is_some();
-        if let Some(why) = why {
+        if let Some(reason) = reason {
             self.before_doubt = Some((self.status, self.note.clone()));
             self.status = Status::NeedsALook;
-            self.add_note(why);
+            self.add_note(reason);
         }
-        had_doubt || why.is_some()
+        had_doubt || reason.is_some()
     }
 
     /// Writes the student's files but the log. `result.json` comes last, because it marks the student as done.
     pub fn write_files(&self, output: &Output) -> Result<(), Error> {
-        let folder = folder(&output.folder, &self.student);
-        put(&folder, "feedback.html", &feedback::page(self))?;
+        let dir = dir(&output.dir, &self.student);
+        write_in(&dir, "feedback.html", &feedback::page(self))?;
         let tests = match &self.report {
             Some(report) if self.has_points() => junit::of_student(report, &self.student),
             _ => {
                 let is_error = self.status == Status::NeedsALook;
-                let why = format!("{}: {}", self.status.words(), self.note);
-                junit::without_tests(&self.lab, &self.student, is_error, &why)
+                let reason = format!("{}: {}", self.status.label(), self.note);
+                junit::without_tests(&self.lab, &self.student, is_error, &reason)
             }
         };
-        put(&folder, "junit.xml", &tests)?;
-        remove_reports(&folder)?;
+        write_in(&dir, "junit.xml", &tests)?;
+        remove_reports(&dir)?;
         self.write_reports(output)?;
-        self.write(&output.folder)
+        self.write(&output.dir)
     }
 
     /// Writes the result for the autograders that `output` asks for.
@@ -257,14 +254,18 @@ impl Record {
         if self.has_open_doubt() {
             return Ok(());
         }
-        let folder = folder(&output.folder, &self.student);
+        let dir = dir(&output.dir, &self.student);
         for kind in &output.reports {
             match kind {
-                ReportKind::Gradescope => put(&folder, GRADESCOPE, &autograders::gradescope(self))?,
+                ReportKind::Gradescope => {
+                    write_in(&dir, GRADESCOPE, &autograders::gradescope(self))?
+                }
                 // Its format has no result without a score.
-                ReportKind::Classroom50 if !self.has_points() => remove(&folder.join(CLASSROOM50))?,
+                ReportKind::Classroom50 if !self.has_points() => {
+                    remove_if_exists(&dir.join(CLASSROOM50))?
+                }
                 ReportKind::Classroom50 => {
-                    put(&folder, CLASSROOM50, &autograders::classroom50(self))?
+                    write_in(&dir, CLASSROOM50, &autograders::classroom50(self))?
                 }
                 ReportKind::Canvas | ReportKind::Moodle => {}
             }
@@ -293,47 +294,47 @@ impl From<Record> for Graded {
 
 impl Graded {
     pub fn read(results: &Path, student: &str) -> Option<Graded> {
-        let log = |folder: PathBuf| fs::read_to_string(folder.join(LOG)).ok();
-        let private = log(private_folder(results, student));
+        let log = |dir: PathBuf| fs::read_to_string(dir.join(LOG)).ok();
+        let private = log(private_dir(results, student));
         Some(Graded {
             record: Record::read(results, student).ok()?,
             is_log_private: private.is_some(),
-            log: private.or_else(|| log(folder(results, student)))?,
+            log: private.or_else(|| log(dir(results, student)))?,
         })
     }
 
     /// Writes all files of the student.
     pub fn write(&self, output: &Output) -> Result<(), Error> {
         let (record, student) = (&self.record, &self.record.student);
-        let folder = folder(&output.folder, student);
-        let private = private_folder(&output.folder, student);
+        let dir = dir(&output.dir, student);
+        let private = private_dir(&output.dir, student);
         if self.is_log_private {
-            put(&private, LOG, &self.log)?;
+            write_in(&private, LOG, &self.log)?;
             let text = "This lab has hidden tests, and the log might quote them. Your instructor has the log in the `private` directory.\n";
-            put(&folder, LOG, text)?;
+            write_in(&dir, LOG, text)?;
         } else {
             // An earlier run may have left one.
-            remove(&private.join(LOG))?;
-            put(&folder, LOG, &self.log)?;
+            remove_if_exists(&private.join(LOG))?;
+            write_in(&dir, LOG, &self.log)?;
         }
         record.write_files(output)
     }
 }
 
-fn put(folder: &Path, name: &str, text: &str) -> Result<(), Error> {
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-    let path = folder.join(name);
+fn write_in(dir: &Path, name: &str, text: &str) -> Result<(), Error> {
+    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+    let path = dir.join(name);
     fs::write(&path, text).map_err(Error::file("write", &path))
 }
 
 /// Removes the autograders' files of an earlier run from a student's folder, because their points may no longer hold.
-pub fn remove_reports(folder: &Path) -> Result<(), Error> {
-    remove(&folder.join(GRADESCOPE))?;
-    remove(&folder.join(CLASSROOM50))
+pub fn remove_reports(dir: &Path) -> Result<(), Error> {
+    remove_if_exists(&dir.join(GRADESCOPE))?;
+    remove_if_exists(&dir.join(CLASSROOM50))
 }
 
 /// Removes a file of an earlier run, if there is one.
-pub fn remove(path: &Path) -> Result<(), Error> {
+pub fn remove_if_exists(path: &Path) -> Result<(), Error> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(Error::file("remove", path)(error))
@@ -372,20 +373,20 @@ pub fn shortened(text: &str, characters: usize) -> String {
 }
 
 /// The folder for files about a student that only the instructor may read.
-pub fn private_folder(results: &Path, student: &str) -> PathBuf {
-    folder_in(&results.join("private"), student)
+pub fn private_dir(results: &Path, student: &str) -> PathBuf {
+    dir_in(&results.join("private"), student)
 }
 
 /// The folder of the files that a student may read.
-pub fn folder(results: &Path, student: &str) -> PathBuf {
-    folder_in(&results.join("students"), student)
+pub fn dir(results: &Path, student: &str) -> PathBuf {
+    dir_in(&results.join("students"), student)
 }
 
 /// A student's folder in `place`. Characters that are special to a file system or a shell are replaced, and a hash then keeps the
 /// name unique.
-pub fn folder_in(place: &Path, student: &str) -> PathBuf {
-    let is_plain = |letter: char| letter.is_alphanumeric() || "-_.@+ ".contains(letter);
-    let changed = |letter| if is_plain(letter) { letter } else { '_' };
+pub fn dir_in(place: &Path, student: &str) -> PathBuf {
+    let is_plain = |c: char| c.is_alphanumeric() || "-_.@+ ".contains(c);
+    let changed = |c| if is_plain(c) { c } else { '_' };
     let mut name: String = student.chars().map(changed).take(60).collect();
     if name.starts_with(['.', '-', ' ']) || name.ends_with(['.', ' ']) || name.is_empty() {
         name = format!("_{}_", name.trim());
@@ -441,7 +442,7 @@ mod tests {
     #[test]
     fn each_student_has_a_folder_of_their_own() {
         let name = |student: &str| {
-            let path = folder(Path::new("r"), student);
+            let path = dir(Path::new("r"), student);
             assert_eq!(path.parent(), Some(Path::new("r/students")), "{student}");
             path.file_name().unwrap().to_string_lossy().into_owned()
         };

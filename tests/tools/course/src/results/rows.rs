@@ -15,14 +15,14 @@ const KEYS: [Key; 6] = [
         ids if ids.is_empty() => it.name.clone(),
         ids => format!("{} {ids:?}", it.identity.name),
     },
-    |it| trusted(it, &it.identity.canvas_id),
-    |it| trusted(it, &it.identity.email),
-    |it| trusted(it, &it.identity.login),
-    |it| trusted(it, &it.identity.number),
-    |it| trusted(it, &it.identity.alias),
+    |it| id_key(it, &it.identity.canvas_id),
+    |it| id_key(it, &it.identity.email),
+    |it| id_key(it, &it.identity.login),
+    |it| id_key(it, &it.identity.number),
+    |it| id_key(it, &it.identity.alias),
 ];
 
-fn trusted(student: &Student, id: &str) -> String {
+fn id_key(student: &Student, id: &str) -> String {
     match student.identity.is_unmatched {
         true => String::new(),
         false => id.trim_start_matches('0').to_lowercase(),
@@ -32,11 +32,11 @@ fn trusted(student: &Student, id: &str) -> String {
 /// Gives each student of `class` the name of the earlier row, or else a free name. Returns the earlier rows that no student has.
 pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) -> Vec<Student> {
     let mut pairs = Pairs {
-        open: earlier.rows(),
-        found: BTreeMap::new(),
+        unpaired: earlier.rows(),
+        paired: BTreeMap::new(),
     };
     for key in KEYS {
-        pairs.by_key(class, key);
+        pairs.pair_by_key(class, key);
     }
     if roster.is_some() {
         let known = |it: &Student| {
@@ -48,31 +48,31 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
         };
         let roster: Vec<Identity> = class.iter().map(known).collect();
         let index = Index::new(&roster, &earlier.lab, "Participant");
-        pairs.by(|old| {
+        pairs.pair_by(|old| {
             index
                 .find(&old.identity)
                 .student()
                 .filter(|_| !old.identity.is_unmatched)
         });
     }
-    pairs.by_key(class, |it| it.name.clone());
+    pairs.pair_by_key(class, |it| it.name.clone());
     let mut taken: BTreeSet<String> = earlier
         .students
         .iter()
         .map(|name| name.to_lowercase())
         .collect();
-    for (at, student) in class.iter_mut().enumerate() {
-        if let Some(old) = pairs.found.remove(&at) {
+    for (i, student) in class.iter_mut().enumerate() {
+        if let Some(old) = pairs.paired.remove(&i) {
             student.name = old.name;
             if roster.is_none() {
                 // Results of release 0.2.0 have the roster's ids only in their rows.
                 let sender = std::mem::replace(&mut student.identity, old.identity);
-                student.identity.complete(&sender);
+                student.identity.fill_in_from(&sender);
                 if !sender.email.is_empty() {
                     student.identity.email = sender.email;
                 }
             } else if !old.identity.is_unmatched {
-                student.identity.complete(&old.identity);
+                student.identity.fill_in_from(&old.identity);
                 // A list without Canvas's columns does not take back the excuses that an earlier export had.
                 if roster.is_none_or(|it| it.assignments.is_empty()) {
                     let grades = old.identity.grades.into_iter();
@@ -88,34 +88,34 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
             student.name += &format!(" ({})", student.identity.ids().next().unwrap_or("2"));
         }
     }
-    pairs.open
+    pairs.unpaired
 }
 
 struct Pairs {
     /// The earlier rows that have no student yet.
-    open: Vec<Student>,
+    unpaired: Vec<Student>,
     /// The others, by the student's position in the class.
-    found: BTreeMap<usize, Student>,
+    paired: BTreeMap<usize, Student>,
 }
 
 impl Pairs {
-    fn by(&mut self, find: impl Fn(&Student) -> Option<usize>) {
-        for old in std::mem::take(&mut self.open) {
-            match find(&old).filter(|at| !self.found.contains_key(at)) {
-                Some(at) => drop(self.found.insert(at, old)),
-                None => self.open.push(old),
+    fn pair_by(&mut self, find: impl Fn(&Student) -> Option<usize>) {
+        for old in std::mem::take(&mut self.unpaired) {
+            match find(&old).filter(|i| !self.paired.contains_key(i)) {
+                Some(i) => drop(self.paired.insert(i, old)),
+                None => self.unpaired.push(old),
             }
         }
     }
 
-    fn by_key(&mut self, class: &[Student], key: Key) {
+    fn pair_by_key(&mut self, class: &[Student], key: Key) {
         let mut positions: BTreeMap<String, Vec<usize>> = BTreeMap::new();
-        for (at, student) in class.iter().enumerate() {
-            positions.entry(key(student)).or_default().push(at);
+        for (i, student) in class.iter().enumerate() {
+            positions.entry(key(student)).or_default().push(i);
         }
         positions.remove("");
-        self.by(|old| match positions.get(&key(old))?[..] {
-            [at] if may_be_same(&old.identity, &class[at].identity) => Some(at),
+        self.pair_by(|old| match positions.get(&key(old))?[..] {
+            [i] if may_be_same(&old.identity, &class[i].identity) => Some(i),
             _ => None,
         });
     }

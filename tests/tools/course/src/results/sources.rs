@@ -14,24 +14,24 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 /// The folder of a student's counted sources.
-pub fn folder(results: &Path, student: &str) -> PathBuf {
-    record::folder_in(&results.join("sources"), student)
+pub fn dir(results: &Path, student: &str) -> PathBuf {
+    record::dir_in(&results.join("sources"), student)
 }
 
 /// The folder of the code that all students were given.
-pub fn skeleton_folder(results: &Path) -> PathBuf {
+pub fn skeleton_dir(results: &Path) -> PathBuf {
     results.join("skeleton")
 }
 
 /// The files that [`write`] has put into the folder, by name.
-fn written(folder: &Path) -> Result<Vec<PathBuf>, Error> {
-    let entries = match fs::read_dir(folder) {
+fn list_files(dir: &Path) -> Result<Vec<PathBuf>, Error> {
+    let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-        entries => entries.map_err(Error::file("read", folder))?,
+        entries => entries.map_err(Error::file("read", dir))?,
     };
     let mut paths = Vec::new();
     for entry in entries {
-        let entry = entry.map_err(Error::file("read", folder))?;
+        let entry = entry.map_err(Error::file("read", dir))?;
         let name = entry.file_name().to_string_lossy().into_owned();
         if name.contains('+') && name.ends_with(".rs") && entry.path().is_file() {
             paths.push(entry.path());
@@ -42,27 +42,27 @@ fn written(folder: &Path) -> Result<Vec<PathBuf>, Error> {
 }
 
 /// Removes the files of an earlier run, and the folder unless it holds other files.
-pub fn remove(folder: &Path) -> Result<(), Error> {
-    for path in written(folder)? {
+pub fn remove(dir: &Path) -> Result<(), Error> {
+    for path in list_files(dir)? {
         fs::remove_file(&path).map_err(Error::file("remove", &path))?;
     }
-    match fs::remove_dir(folder) {
+    match fs::remove_dir(dir) {
         Err(error)
             if ![ErrorKind::NotFound, ErrorKind::DirectoryNotEmpty].contains(&error.kind()) =>
         {
-            Err(Error::file("remove", folder)(error))
+            Err(Error::file("remove", dir)(error))
         }
         _ => Ok(()),
     }
 }
 
 /// Replaces the folder's content with the Rust files among `files`.
-pub fn write(folder: &Path, files: &Files) -> Result<(), Error> {
-    remove(folder)?;
-    let is_rust = |path: &Path| path.extension().is_some_and(|ending| ending == "rs");
+pub fn write(dir: &Path, files: &Files) -> Result<(), Error> {
+    remove(dir)?;
+    let is_rust = |path: &Path| path.extension().is_some_and(|extension| extension == "rs");
     for (path, bytes) in files.iter().filter(|(path, _)| is_rust(path)) {
-        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-        let to = folder.join(flat_name(path));
+        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+        let to = dir.join(flat_name(path));
         fs::write(&to, bytes).map_err(Error::file("write", &to))?;
     }
     Ok(())
@@ -72,7 +72,7 @@ pub fn write(folder: &Path, files: &Files) -> Result<(), Error> {
 fn flat_name(path: &Path) -> String {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     let name = parts.join("+");
-    let is_refused = |letter: char| letter.is_control() || "\"*:<>?|\\".contains(letter);
+    let is_refused = |c: char| c.is_control() || "\"*:<>?|\\".contains(c);
     match name.len() > 200 || name.contains(is_refused) {
         true => format!("src+{}.rs", &checksums::hash_of(name.as_bytes())[..12]),
         false => name,
@@ -81,7 +81,7 @@ fn flat_name(path: &Path) -> String {
 
 /// The groups of students whose `src` is equal, apart from comments and white space. The members of a team, who share their upload,
 /// are no such group.
-pub fn equal(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
+pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
     let mut by_code: BTreeMap<String, Vec<&Record>> = BTreeMap::new();
     for record in records {
         if let Some(hash) = code_of(results, record)? {
@@ -101,14 +101,14 @@ pub fn equal(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Err
 pub fn code_of(results: &Path, record: &Record) -> Result<Option<String>, Error> {
     match &record.code {
         Some(hash) => Ok(Some(hash.clone())),
-        None => hash_of_code(&folder(results, &record.student)),
+        None => hash_of_code(&dir(results, &record.student)),
     }
 }
 
 /// A hash of the tokens of the files from `src`. `None` if the student has no counted sources.
-pub fn hash_of_code(folder: &Path) -> Result<Option<String>, Error> {
+pub fn hash_of_code(dir: &Path) -> Result<Option<String>, Error> {
     let is_source = |name: &OsStr| name.to_string_lossy().starts_with("src+");
-    let mut paths = written(folder)?;
+    let mut paths = list_files(dir)?;
     paths.retain(|path| path.file_name().is_some_and(is_source));
     let mut code = Vec::new();
     for path in paths {

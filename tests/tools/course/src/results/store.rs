@@ -28,7 +28,7 @@ pub struct Arrival {
 }
 
 pub struct Store<'a> {
-    folder: &'a Path,
+    dir: &'a Path,
     /// The labels of the uploads whose owners this run decides.
     uploads: BTreeSet<String>,
     /// [`Record::code`] of the results that this run has written for known students.
@@ -40,23 +40,23 @@ pub struct Store<'a> {
 impl<'a> Store<'a> {
     /// Locks the folder. `earlier` is what the caller has read from it.
     pub fn open(
-        folder: &'a Path,
+        dir: &'a Path,
         earlier: Option<&Course>,
         uploads: BTreeSet<String>,
     ) -> Result<Store<'a>, Error> {
-        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
+        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         let busy = || {
             Error::Usage(format!(
                 "another command is writing to {}: try again when it's done, or choose another directory with --out",
-                folder.display()
+                dir.display()
             ))
         };
-        let claim = match durable::claim(&folder.join(".lock")) {
+        let claim = match durable::claim(&dir.join(".lock")) {
             Claim::Mine(file) => Some(file),
             Claim::Unknown => None,
             Claim::Taken => return Err(busy()),
         };
-        if Course::earlier(folder)?.as_ref().map(|it| &it.students)
+        if Course::read_if_exists(dir)?.as_ref().map(|it| &it.students)
             != earlier.map(|it| &it.students)
         {
             return Err(busy());
@@ -64,14 +64,14 @@ impl<'a> Store<'a> {
         Ok(Store {
             is_first_run: earlier.is_none(),
             _claim: claim,
-            ..Store::unlocked(folder, uploads)
+            ..Store::unlocked(dir, uploads)
         })
     }
 
     /// For a dry run, which writes nothing.
-    pub fn unlocked(folder: &'a Path, uploads: BTreeSet<String>) -> Store<'a> {
+    pub fn unlocked(dir: &'a Path, uploads: BTreeSet<String>) -> Store<'a> {
         Store {
-            folder,
+            dir,
             uploads,
             new_code: BTreeSet::new(),
             is_first_run: false,
@@ -124,12 +124,16 @@ impl<'a> Store<'a> {
     }
 
     /// Keeps the stored result in the history, and notes the change. The caller then writes `new`.
-    pub fn make_room(&mut self, stored: Option<&Record>, new: &mut Record) -> Result<(), Error> {
+    pub fn prepare_to_replace(
+        &mut self,
+        stored: Option<&Record>,
+        new: &mut Record,
+    ) -> Result<(), Error> {
         new.had_work |= !new.has_points() && stored.is_some_and(Record::has_work);
         let before = stored.map_or("no result".into(), Record::outcome);
         let has_changed = before != new.outcome();
         if has_changed {
-            self.note(&new.student, &before, &new.outcome())?;
+            self.log_change(&new.student, &before, &new.outcome())?;
         }
         if has_changed
             || stored.is_some_and(|old| old.inputs != new.inputs && !old.uploads.is_empty())
@@ -159,20 +163,20 @@ impl<'a> Store<'a> {
     pub fn remove(&mut self, course: &mut Course, stored: &Record) -> Result<(), Error> {
         let student = &stored.student;
         self.archive(student)?;
-        self.note(student, &stored.outcome(), "no row")?;
+        self.log_change(student, &stored.outcome(), "no row")?;
         self.uploads.extend(stored.uploads.iter().cloned());
         course.identities.remove(student);
         course.students.retain(|name| name != student);
-        sources::remove(&sources::folder(self.folder, student))?;
-        let folder = record::folder(self.folder, student);
-        fs::remove_dir_all(&folder).map_err(Error::file("remove", &folder))
+        sources::remove(&sources::dir(self.dir, student))?;
+        let dir = record::dir(self.dir, student);
+        fs::remove_dir_all(&dir).map_err(Error::file("remove", &dir))
     }
 
-    pub(super) fn note(&self, student: &str, before: &str, after: &str) -> Result<(), Error> {
+    pub(super) fn log_change(&self, student: &str, before: &str, after: &str) -> Result<(), Error> {
         if self.is_first_run {
             return Ok(());
         }
-        let path = self.folder.join(CHANGES);
+        let path = self.dir.join(CHANGES);
         let line = format!("changed: {student}: {before} -> {after}\n");
         let file = File::options().create(true).append(true).open(&path);
         file.and_then(|mut file| file.write_all(line.as_bytes()))
@@ -182,47 +186,44 @@ impl<'a> Store<'a> {
     /// Whether a later run has replaced this very result by the stored one. The times in a result tell it from a new one for the same files.
     pub fn has_replaced(&self, stored: &Record, result: &Record) -> bool {
         let mark = |it: &Record| serde_json::json!([it.inputs, it.seconds, it.report]);
-        let history = record::folder_in(&self.folder.join("history"), &stored.student);
-        let folders = fs::read_dir(history).into_iter().flatten().flatten();
-        let mut old = folders.flat_map(|it| Record::read_in(&it.path()));
+        let history = record::dir_in(&self.dir.join("history"), &stored.student);
+        let dirs = fs::read_dir(history).into_iter().flatten().flatten();
+        let mut old = dirs.flat_map(|it| Record::read_in(&it.path()));
         result.has_work() && mark(stored) != mark(result) && old.any(|it| mark(&it) == mark(result))
     }
 
     fn archive(&self, student: &str) -> Result<(), Error> {
-        let history = record::folder_in(&self.folder.join("history"), student);
+        let history = record::dir_in(&self.dir.join("history"), student);
         let mut number = 1;
         while history.join(number.to_string()).exists() {
             number += 1;
         }
         let to = history.join(number.to_string());
-        copy(&record::folder(self.folder, student), &to)?;
-        copy(
-            &record::private_folder(self.folder, student),
-            &to.join("private"),
-        )?;
-        copy(&sources::folder(self.folder, student), &to.join("sources"))
+        copy_files(&record::dir(self.dir, student), &to)?;
+        copy_files(&record::private_dir(self.dir, student), &to.join("private"))?;
+        copy_files(&sources::dir(self.dir, student), &to.join("sources"))
     }
 
     /// Lists whose points have changed since the last summary.
     pub fn print_changes(&self) -> Result<(), Error> {
-        let path = self.folder.join(CHANGES);
+        let path = self.dir.join(CHANGES);
         if path.exists() {
             let changes = fs::read(&path).map_err(Error::file("read", &path))?;
             style::put(&style::visible(&String::from_utf8_lossy(&changes)));
         } else if !self.is_first_run {
             style::put("no points have changed\n");
         }
-        record::remove(&path)
+        record::remove_if_exists(&path)
     }
 }
 
-pub fn is_same_folder(one: &Path, other: &Path) -> bool {
+pub fn is_same_dir(one: &Path, other: &Path) -> bool {
     matches!((fs::canonicalize(one), fs::canonicalize(other)), (Ok(one), Ok(other)) if one == other)
 }
 
 /// Copies the files of a folder, if it exists.
-pub fn copy(from: &Path, to: &Path) -> Result<(), Error> {
-    if is_same_folder(from, to) || !from.try_exists().map_err(Error::file("read", from))? {
+pub fn copy_files(from: &Path, to: &Path) -> Result<(), Error> {
+    if is_same_dir(from, to) || !from.try_exists().map_err(Error::file("read", from))? {
         return Ok(());
     }
     fs::create_dir_all(to).map_err(Error::file("create", to))?;

@@ -9,16 +9,16 @@ use std::fmt::Write;
 type Field = fn(&Identity) -> &String;
 
 /// The last columns. The table has those that are known for some student.
-const IDS: [(&str, Field); 6] = [
-    ("id", |who| &who.number),
-    ("canvas id", |who| &who.canvas_id),
-    ("moodle participant", |who| &who.moodle_id),
-    ("username", |who| match who.login.is_empty() {
-        true => &who.alias,
-        false => &who.login,
+const ID_COLUMNS: [(&str, Field); 6] = [
+    ("id", |identity| &identity.number),
+    ("canvas id", |identity| &identity.canvas_id),
+    ("moodle participant", |identity| &identity.moodle_id),
+    ("username", |identity| match identity.login.is_empty() {
+        true => &identity.alias,
+        false => &identity.login,
     }),
-    ("email", |who| &who.email),
-    ("group", |who| &who.group),
+    ("email", |identity| &identity.email),
+    ("group", |identity| &identity.group),
 ];
 
 /// The table of these students. It begins with a byte order mark, so that spreadsheets read it as UTF-8.
@@ -34,8 +34,12 @@ pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> Strin
         let _ = write!(text, ",stage {stage}");
     }
     text.push_str(",tries,counted,note");
-    let mut ids = IDS.to_vec();
-    ids.retain(|(_, field)| identities.values().any(|who| !field(who).is_empty()));
+    let mut ids = ID_COLUMNS.to_vec();
+    ids.retain(|(_, field)| {
+        identities
+            .values()
+            .any(|identity| !field(identity).is_empty())
+    });
     for (title, _) in &ids {
         let _ = write!(text, ",{title}");
     }
@@ -48,8 +52,8 @@ pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> Strin
         let _ = write!(
             text,
             "{},{},{},{}",
-            cell(&record.student),
-            record.status.words(),
+            quote(&record.student),
+            record.status.label(),
             shown(record.points),
             record.max
         );
@@ -71,12 +75,16 @@ pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> Strin
                 record.points
             );
         }
-        let _ = write!(text, "{},{}", cell(counted), cell(&note));
-        let who = identities
+        let _ = write!(text, "{},{}", quote(counted), quote(&note));
+        let identity = identities
             .get(&record.student)
-            .filter(|who| !who.is_unmatched);
+            .filter(|identity| !identity.is_unmatched);
         for (_, field) in &ids {
-            let _ = write!(text, ",{}", cell(who.map_or("", |who| field(who))));
+            let _ = write!(
+                text,
+                ",{}",
+                quote(identity.map_or("", |identity| field(identity)))
+            );
         }
         text.push_str("\r\n");
     }
@@ -84,30 +92,30 @@ pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> Strin
 }
 
 /// A text cell. It is always quoted, and numbers never are.
-fn cell(text: &str) -> String {
-    format!("\"{}\"", without_formula(text).replace('"', "\"\""))
+fn quote(text: &str) -> String {
+    format!("\"{}\"", escape_formulas(text).replace('"', "\"\""))
 }
 
 /// Puts an apostrophe before each sign that could begin a formula. This includes signs behind other separators than the comma,
 /// because a spreadsheet may split the line there.
-pub fn without_formula(text: &str) -> String {
+pub fn escape_formulas(text: &str) -> String {
     let mut safe = String::with_capacity(text.len() + 2);
     let mut is_start = true;
-    for letter in text.chars() {
-        let letter = if letter.is_control() { ' ' } else { letter };
-        if is_start && "=+-@＝＋－＠".contains(letter) {
+    for c in text.chars() {
+        let c = if c.is_control() { ' ' } else { c };
+        if is_start && "=+-@＝＋－＠".contains(c) {
             safe.push('\'');
         }
-        let splits = [',', ';', '|', '"', '\''].contains(&letter);
-        is_start = splits || (is_start && letter.is_whitespace());
-        safe.push(letter);
+        let splits = [',', ';', '|', '"', '\''].contains(&c);
+        is_start = splits || (is_start && c.is_whitespace());
+        safe.push(c);
     }
     safe
 }
 
 #[cfg(test)]
 mod tests {
-    use super::cell;
+    use super::quote;
 
     #[test]
     fn no_cell_begins_like_a_formula() {
@@ -122,7 +130,7 @@ mod tests {
             ("mary-ann", "\"mary-ann\""),
         ];
         for (text, wanted) in cases {
-            assert_eq!(cell(text), wanted, "{text:?}");
+            assert_eq!(quote(text), wanted, "{text:?}");
         }
     }
 }

@@ -11,13 +11,13 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
     let Some(roster) = &course.roster else {
         return BTreeMap::new();
     };
-    let participant = &roster.words().participant;
+    let participant = &roster.moodle_labels().participant;
     let on_roster = Index::new(&roster.students, &course.lab, participant);
     // A run without a roster has marked no sender as unmatched.
     let is_unknown = |it: &Identity| it.is_unmatched || on_roster.find(it).student().is_none();
     let mut stored_work = Vec::new();
     let mut enrolled = vec![Identity::default(); records.len()];
-    for (at, record) in records.iter().enumerate() {
+    for (i, record) in records.iter().enumerate() {
         let Some(identity) = course.identities.get(&record.student) else {
             continue;
         };
@@ -26,15 +26,15 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
             .first()
             .filter(|_| course.kept.contains(&record.student) || identity.is_unmatched);
         let unknown_sender = label.and(Some(identity)).filter(|it| is_unknown(it));
-        stored_work.extend(label.map(|label| (at, unknown_sender, label)));
+        stored_work.extend(label.map(|label| (i, unknown_sender, label)));
         if unknown_sender.is_none() && !identity.is_unmatched {
-            enrolled[at] = identity.clone();
+            enrolled[i] = identity.clone();
         }
     }
     let index = Index::new(&enrolled, &course.lab, participant);
     let mut by_group = BTreeMap::new();
-    for (at, unknown_sender, label) in stored_work {
-        let owners = unknown_sender.map_or([at].into(), |sender| index.find(sender).rows);
+    for (i, unknown_sender, label) in stored_work {
+        let owners = unknown_sender.map_or([i].into(), |sender| index.find(sender).rows);
         by_group.extend(
             owners
                 .into_iter()
@@ -42,8 +42,8 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
         );
     }
     (0..records.len())
-        .filter(|at| records[*at].uploads.is_empty())
-        .filter(|at| records[*at].status == Status::NothingHandedIn)
-        .filter_map(|at| Some((at, by_group.get(&index.group_of(at))?.to_string())))
+        .filter(|i| records[*i].uploads.is_empty())
+        .filter(|i| records[*i].status == Status::NothingHandedIn)
+        .filter_map(|i| Some((i, by_group.get(&index.group_of(i))?.to_string())))
         .collect()
 }

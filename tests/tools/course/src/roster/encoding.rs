@@ -3,7 +3,7 @@
 use unicode_normalization::UnicodeNormalization;
 
 /// Windows-1252 from 0x80 to 0x9f. Its other bytes are those of Latin-1.
-const WINDOWS: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
+const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
 /// The text in Unicode's composed form, with `\n` as its line end and without invisible marks.
 pub fn decode(bytes: &[u8]) -> Result<String, String> {
@@ -28,7 +28,7 @@ fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
 fn utf8_or_windows(bytes: &[u8]) -> String {
     let windows = |byte: &u8| {
         let special = byte.checked_sub(0x80).map(usize::from);
-        let special = special.and_then(|at| WINDOWS.chars().nth(at));
+        let special = special.and_then(|i| WINDOWS_1252.chars().nth(i));
         special.unwrap_or(char::from(*byte))
     };
     let chunks = bytes.utf8_chunks();

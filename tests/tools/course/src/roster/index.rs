@@ -17,7 +17,7 @@ pub struct Index<'a> {
     /// See [`Index::group_of`].
     groups: Vec<usize>,
     /// The words of the lab's name, which a student may have added to a file's name.
-    lab: Vec<String>,
+    lab_words: Vec<String>,
     /// What Moodle writes in place of a name with blind marking.
     participant: String,
 }
@@ -54,7 +54,7 @@ pub enum Evidence {
 }
 
 impl Match {
-    fn by(evidence: Evidence, rows: Rows) -> Match {
+    fn new(evidence: Evidence, rows: Rows) -> Match {
         Match { rows, evidence }
     }
 
@@ -73,16 +73,16 @@ impl<'a> Index<'a> {
             by_name: Lookup::default(),
             by_group: Lookup::default(),
             groups: Vec::new(),
-            lab: words(lab),
+            lab_words: words(lab),
             participant: folded(participant),
         };
         let mut first_members = BTreeMap::new();
         for (row, student) in students.iter().enumerate() {
             let mailbox = student.email.split_once('@').map(|(mailbox, _)| mailbox);
             for id in student.ids().chain(mailbox) {
-                index.by_id.add(comparable(id), row);
+                index.by_id.add(normalize_id(id), row);
             }
-            for spelling in spellings(&student.name) {
+            for spelling in rotations(&student.name) {
                 index.by_name.add(folded(&spelling), row);
             }
             index.by_group.add(folded(&student.group), row);
@@ -114,19 +114,19 @@ impl<'a> Index<'a> {
     }
 
     fn with_id(&self, id: &str) -> Rows {
-        self.by_id.get(&comparable(id))
+        self.by_id.get(&normalize_id(id))
     }
 
     /// The students who have the sender's value in this field.
     fn with_same(&self, sender: &Identity, field: fn(&Identity) -> &String) -> Rows {
         let mut rows = self.with_id(field(sender));
-        rows.retain(|row| comparable(field(&self.students[*row])) == comparable(field(sender)));
+        rows.retain(|row| normalize_id(field(&self.students[*row])) == normalize_id(field(sender)));
         rows
     }
 
     /// Canvas names a group's file by the group and one member's id, and Moodle by the group and the group's id.
     fn find_group(&self, sender: &Identity) -> Option<Match> {
-        let names = [sender.name.clone(), self.own_words(sender).concat()];
+        let names = [sender.name.clone(), self.name_words(sender).concat()];
         let mut groups = names.iter().map(|name| self.by_group.get(&folded(name)));
         let named = groups.find(|rows| !rows.is_empty())?;
         let owner = match sender.ids().next() {
@@ -136,8 +136,8 @@ impl<'a> Index<'a> {
         };
         Some(
             match self.members(*named.first()?) == named && owner.is_subset(&named) {
-                true => Match::by(Evidence::Group, named),
-                false => Match::by(Evidence::Conflict, &named | &owner),
+                true => Match::new(Evidence::Group, named),
+                false => Match::new(Evidence::Conflict, &named | &owner),
             },
         )
     }
@@ -158,17 +158,17 @@ impl<'a> Index<'a> {
         let fitting: Rows = rows
             .union(&by_number)
             .copied()
-            .filter(|row| self.fits(*row, &sender.name))
+            .filter(|row| self.may_have_name(*row, &sender.name))
             .collect();
         if !fitting.is_empty() {
-            return Some(Match::by(Evidence::Id, fitting));
+            return Some(Match::new(Evidence::Id, fitting));
         }
         let named = self.by_name.get(&folded(&sender.name));
-        (!rows.is_empty()).then(|| Match::by(Evidence::Conflict, &rows | &named))
+        (!rows.is_empty()).then(|| Match::new(Evidence::Conflict, &rows | &named))
     }
 
     /// Whether `name` can be this student's. A name that is exactly another student's cannot.
-    fn fits(&self, row: usize, name: &str) -> bool {
+    fn may_have_name(&self, row: usize, name: &str) -> bool {
         let own = &self.students[row].name;
         let letters = folded(name);
         if own.is_empty() || letters == self.participant || self.with_id(name).contains(&row) {
@@ -184,10 +184,10 @@ impl<'a> Index<'a> {
     }
 
     /// The words of the sender's name. A file that a student has named may hold the lab's name too: `ann_lee_4711_lock`.
-    fn own_words(&self, sender: &Identity) -> Vec<String> {
+    fn name_words(&self, sender: &Identity) -> Vec<String> {
         let mut parts = words(&sender.name);
         if sender.ids().next().is_none() && parts.len() > 1 {
-            parts.retain(|word| !self.lab.contains(word));
+            parts.retain(|word| !self.lab_words.contains(word));
         }
         parts
     }
@@ -197,12 +197,12 @@ impl<'a> Index<'a> {
         let is_id = |word: &String| {
             is_plain
                 && word.len() >= 3
-                && word.contains(|letter: char| letter.is_ascii_digit())
+                && word.contains(|c: char| c.is_ascii_digit())
                 && !self.with_id(word).is_empty()
         };
         let (ids, name): (Vec<String>, Vec<String>) =
-            self.own_words(sender).into_iter().partition(is_id);
-        let named = self.named(&name.concat(), sender);
+            self.name_words(sender).into_iter().partition(is_id);
+        let named = self.with_name(&name.concat(), sender);
         let mut rows: Rows = ids.iter().flat_map(|id| self.with_id(id)).collect();
         // User names, as in `alee` or `alee+bkim`.
         if rows.is_empty()
@@ -213,20 +213,20 @@ impl<'a> Index<'a> {
             rows = name.iter().flat_map(|word| self.with_id(word)).collect();
         }
         if rows.is_empty() {
-            Match::by(Evidence::Name, named)
+            Match::new(Evidence::Name, named)
         } else if !named.is_empty() && rows.is_disjoint(&named) {
-            Match::by(Evidence::Conflict, &rows | &named)
+            Match::new(Evidence::Conflict, &rows | &named)
         } else {
-            Match::by(Evidence::Id, rows)
+            Match::new(Evidence::Id, rows)
         }
     }
 
     /// The students of this name. Accents tell two students apart only if the sender's name has some.
-    fn named(&self, name: &str, sender: &Identity) -> Rows {
+    fn with_name(&self, name: &str, sender: &Identity) -> Rows {
         let mut rows = self.by_name.get(&folded(name));
         rows.retain(|row| !have_different_ids(&self.students[*row], sender));
         let is_exact = |row: &usize| {
-            spellings(&self.students[*row].name)
+            rotations(&self.students[*row].name)
                 .iter()
                 .any(|it| it == name)
         };
@@ -253,10 +253,10 @@ fn is_made_of(letters: &str, name: &str) -> bool {
 }
 
 /// The name with each of its words in front, since systems differ in whether the family name comes first.
-fn spellings(name: &str) -> Vec<String> {
+fn rotations(name: &str) -> Vec<String> {
     let words = words(name);
     (0..words.len())
-        .map(|at| words[at..].concat() + &words[..at].concat())
+        .map(|i| words[i..].concat() + &words[..i].concat())
         .collect()
 }
 
@@ -268,19 +268,19 @@ pub fn have_different_ids(one: &Identity, other: &Identity) -> bool {
         (&one.login, &other.login),
     ];
     let differ = |(a, b): &(&String, &String)| {
-        !a.is_empty() && !b.is_empty() && comparable(a) != comparable(b)
+        !a.is_empty() && !b.is_empty() && normalize_id(a) != normalize_id(b)
     };
     pairs.iter().any(differ)
 }
 
 /// An id in lower case and without leading zeros, which spreadsheets drop.
-fn comparable(id: &str) -> String {
+fn normalize_id(id: &str) -> String {
     id.trim_start_matches('0').to_lowercase()
 }
 
 fn words(name: &str) -> Vec<String> {
     let name = name.to_lowercase().replace(['\'', '’'], "");
-    let words = name.split(|letter: char| !letter.is_alphanumeric());
+    let words = name.split(|c: char| !c.is_alphanumeric());
     words
         .filter(|word| !word.is_empty())
         .map(str::to_string)

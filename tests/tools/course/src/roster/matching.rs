@@ -8,15 +8,15 @@ use unicode_normalization::UnicodeNormalization;
 
 /// One row for each student of the roster, and one for each sender who is not clearly one of them. With `is_group_work`, an upload
 /// under a member's own name counts for the whole group.
-pub fn merge(
+pub fn assign_uploads(
     roster: &Roster,
     senders: Vec<Student>,
     lab: &str,
     is_group_work: bool,
 ) -> Vec<Student> {
-    let index = Index::new(&roster.students, lab, &roster.words().participant);
+    let index = Index::new(&roster.students, lab, &roster.moodle_labels().participant);
     let matches: Vec<Match> = senders.iter().map(|it| index.find(&it.identity)).collect();
-    let rivals = rivals(&senders, &matches);
+    let rivals = find_namesakes(&senders, &matches);
     let row = |identity| Student {
         identity,
         ..Student::default()
@@ -35,21 +35,21 @@ pub fn merge(
         let mut advice = "";
         match found.student() {
             Some(row) if !has_rival => {
-                class[row].identity.complete(&sender.identity);
+                class[row].identity.fill_in_from(&sender.identity);
                 match is_group_work {
-                    true => add(&mut class, &index.members(row), &sender),
-                    false => add(&mut class, &found.rows, &sender),
+                    true => add_uploads(&mut class, &index.members(row), &sender),
+                    false => add_uploads(&mut class, &found.rows, &sender),
                 }
                 advice = ", because they are in the same group. If it is, add --groups. Otherwise, remove the roster's group column";
             }
             None if !has_rival && found.evidence == Evidence::Group => {
-                add(&mut class, &found.rows, &sender)
+                add_uploads(&mut class, &found.rows, &sender)
             }
             _ => {
                 if may_be_group(&sender.identity, &found, has_canvas_ids) {
                     of_unknown_group.get_or_insert(label.clone());
                 }
-                sender.doubt = Some(doubt(roster, &found));
+                sender.doubt = Some(explain_mismatch(roster, &found));
                 sender.identity.is_unmatched = true;
                 class.push(sender);
             }
@@ -77,7 +77,7 @@ pub fn merge(
 }
 
 /// For each sender, whether another one has the same name and another id. They are two, even if the roster has only one of that name.
-fn rivals(senders: &[Student], matches: &[Match]) -> Vec<bool> {
+fn find_namesakes(senders: &[Student], matches: &[Match]) -> Vec<bool> {
     let mut by_rows: BTreeMap<&Rows, Vec<&Identity>> = BTreeMap::new();
     for (sender, found) in senders.iter().zip(matches) {
         by_rows
@@ -108,7 +108,7 @@ fn may_be_group(sender: &Identity, found: &Match, has_canvas_ids: bool) -> bool 
     is_from_system && (is_unknown || found.evidence == Evidence::Conflict)
 }
 
-fn add(class: &mut [Student], rows: &Rows, sender: &Student) {
+fn add_uploads(class: &mut [Student], rows: &Rows, sender: &Student) {
     for row in rows {
         let student = &mut class[*row];
         student.uploads.extend_from_slice(&sender.uploads);
@@ -116,7 +116,7 @@ fn add(class: &mut [Student], rows: &Rows, sender: &Student) {
     }
 }
 
-fn doubt(roster: &Roster, found: &Match) -> String {
+fn explain_mismatch(roster: &Roster, found: &Match) -> String {
     let described = found
         .rows
         .iter()
@@ -140,6 +140,6 @@ fn describe(student: &Identity) -> String {
 
 /// The letters and digits of a text, in lower case and without accents.
 pub fn folded(text: &str) -> String {
-    let letters = text.nfkd().filter(|letter| letter.is_alphanumeric());
+    let letters = text.nfkd().filter(|c| c.is_alphanumeric());
     letters.flat_map(char::to_lowercase).collect()
 }

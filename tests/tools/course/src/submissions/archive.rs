@@ -1,7 +1,7 @@
 //! Reads the files of a zip, tar or gzip archive as streams. Checksums are verified. A link, or a path that leads out of the
 //! archive, becomes an empty file whose name ends with the reason, so that it is accounted for.
 
-use super::text_of;
+use super::decode_name;
 use flate2::read::MultiGzDecoder;
 use std::cell::Cell;
 use std::io::{self, Read, Seek};
@@ -9,21 +9,21 @@ use zip::ZipArchive;
 use zip::result::ZipError;
 
 /// The folders and the name of a file.
-pub type Parts = Vec<String>;
+pub type PathParts = Vec<String>;
 
 /// Receives the regular files of an archive.
 pub trait Visitor {
     /// Whether [`Visitor::file`] should be called for this file.
     fn wants(&mut self, path: &[String]) -> bool;
     /// Receives one file. `size` is the size that the archive declares. An error ends the visit.
-    fn file(&mut self, path: Parts, size: u64, content: &mut dyn Read) -> Result<(), String>;
+    fn file(&mut self, path: PathParts, size: u64, content: &mut dyn Read) -> Result<(), String>;
 }
 
 /// A tar archive has no index, so skipped files are decompressed too. These limits include them.
 const MAX_TAR_BYTES: u64 = 4 << 30;
 const MAX_TAR_ENTRIES: usize = 1_000_000;
 /// The most bytes of headers and padding between two files of a tar archive.
-const MAX_TAR_HEADERS: u64 = 1 << 20;
+const MAX_TAR_HEADER_BYTES: u64 = 1 << 20;
 
 /// The number of bytes that [`has_signature`] needs.
 pub const SIGNATURE_BYTES: u64 = 262;
@@ -35,7 +35,7 @@ pub const OUTSIDE: &str = " (its path leads out of the archive)";
 const DAMAGED: &str = "the archive is damaged";
 
 /// The endings of archives, including the formats that cannot be read.
-const ENDINGS: [&str; 14] = [
+const EXTENSIONS: [&str; 14] = [
     ".tar.gz", ".tgz", ".tar", ".zip", ".tar.xz", ".txz", ".tar.bz2", ".tbz2", ".tbz", ".tar.zst",
     ".tzst", ".7z", ".rar", ".gz",
 ];
@@ -43,8 +43,10 @@ const ENDINGS: [&str; 14] = [
 /// The name without its ending, if the ending is that of an archive.
 pub fn stem(name: &str) -> Option<&str> {
     let lower = name.to_ascii_lowercase();
-    let ending = ENDINGS.iter().find(|ending| lower.ends_with(**ending))?;
-    name.get(..name.len() - ending.len())
+    let extension = EXTENSIONS
+        .iter()
+        .find(|extension| lower.ends_with(**extension))?;
+    name.get(..name.len() - extension.len())
 }
 
 enum Format {
@@ -81,7 +83,7 @@ pub fn visit(
     visitor: &mut dyn Visitor,
 ) -> Result<(), String> {
     let head = head(&mut archive);
-    archive.rewind().map_err(failed)?;
+    archive.rewind().map_err(describe_io_error)?;
     match format_of(&head) {
         Some(Format::Zip) => visit_zip(archive, visitor),
         Some(Format::Gzip) => visit_gzip(archive, name, visitor),
@@ -92,13 +94,13 @@ pub fn visit(
 }
 
 /// The paths in a zip archive, from its index. Other files have none.
-pub fn zip_index(archive: impl Read + Seek) -> Vec<Parts> {
+pub fn zip_index(archive: impl Read + Seek) -> Vec<PathParts> {
     let Ok(archive) = ZipArchive::new(archive) else {
         return Vec::new();
     };
     let names = archive.file_names_raw();
     names
-        .filter_map(|name| parts(&text_of(name), false))
+        .filter_map(|name| split_path(&decode_name(name), false))
         .collect()
 }
 
@@ -107,12 +109,12 @@ pub fn copy(content: &mut dyn Read, size: u64, to: &mut dyn io::Write) -> Result
     match io::copy(&mut content.take(size + 1), to) {
         Ok(copied) if copied == size => Ok(()),
         Ok(_) => Err(DAMAGED.into()),
-        Err(error) => Err(failed(error)),
+        Err(error) => Err(describe_io_error(error)),
     }
 }
 
 /// The message for a failed read or write. An error of the operating system, such as a full disk, does not blame the archive.
-fn failed(error: io::Error) -> String {
+fn describe_io_error(error: io::Error) -> String {
     match error.raw_os_error() {
         Some(_) => error.to_string(),
         None => DAMAGED.into(),
@@ -129,11 +131,11 @@ fn visit_zip(archive: impl Read + Seek, visitor: &mut dyn Visitor) -> Result<(),
         let entry = archive.by_index_data(index).map_err(damaged)?;
         // Old archivers write code page 437, which `name` decodes.
         let name = match str::from_utf8(entry.name_raw()) {
-            Ok(name) => text_of(name.as_bytes()),
-            Err(_) => text_of(entry.name().map_err(damaged)?.as_bytes()),
+            Ok(name) => decode_name(name.as_bytes()),
+            Err(_) => decode_name(entry.name().map_err(damaged)?.as_bytes()),
         };
-        let path = parts(&name, entry.is_symlink()).filter(|_| !name.ends_with(['/', '\\']));
-        let Some(path) = to_read(path, visitor)? else {
+        let path = split_path(&name, entry.is_symlink()).filter(|_| !name.ends_with(['/', '\\']));
+        let Some(path) = offer(path, visitor)? else {
             continue;
         };
         if entry.encrypted() {
@@ -177,26 +179,31 @@ fn visit_gzip(
         .is_ok();
     let declared = header.cksum().ok();
     header.set_cksum();
-    archive.rewind().map_err(failed)?;
+    archive.rewind().map_err(describe_io_error)?;
     if is_whole && declared == header.cksum().ok() {
         return visit_tar(MultiGzDecoder::new(archive), visitor);
     }
     let mut content = MultiGzDecoder::new(&mut archive).take(MAX_TAR_BYTES);
-    let size = io::copy(&mut content, &mut io::sink()).map_err(failed)?;
+    let size = io::copy(&mut content, &mut io::sink()).map_err(describe_io_error)?;
     if size == MAX_TAR_BYTES {
         return Err("the archive holds more than 4 GiB".into());
     }
-    archive.rewind().map_err(failed)?;
-    match to_read(parts(stem(name).unwrap_or(name), false), visitor)? {
+    archive.rewind().map_err(describe_io_error)?;
+    match offer(split_path(stem(name).unwrap_or(name), false), visitor)? {
         Some(path) => visitor.file(path, size, &mut MultiGzDecoder::new(archive)),
         None => Ok(()),
     }
 }
 
 /// The path, if the visitor wants the entry's content. An entry that is not read is shown to the visitor as an empty file.
-fn to_read(path: Option<Parts>, visitor: &mut dyn Visitor) -> Result<Option<Parts>, String> {
+fn offer(path: Option<PathParts>, visitor: &mut dyn Visitor) -> Result<Option<PathParts>, String> {
     match path.filter(|path| visitor.wants(path)) {
-        Some(path) if path.last().and_then(|name| unread(name)).is_some() => {
+        Some(path)
+            if path
+                .last()
+                .and_then(|name| parse_placeholder(name))
+                .is_some() =>
+        {
             visitor.file(path, 0, &mut io::empty()).map(|()| None)
         }
         path => Ok(path),
@@ -204,14 +211,14 @@ fn to_read(path: Option<Parts>, visitor: &mut dyn Visitor) -> Result<Option<Part
 }
 
 /// The name of an entry that is not read, and the reason.
-pub fn unread(name: &str) -> Option<(&str, &str)> {
+pub fn parse_placeholder(name: &str) -> Option<(&str, &str)> {
     let split =
         |end: &'static str| Some((name.strip_suffix(end)?, end.trim_matches([' ', '(', ')'])));
     split(LINK).or(split(OUTSIDE))
 }
 
 fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> {
-    let allowance = &Cell::new(MAX_TAR_HEADERS);
+    let allowance = &Cell::new(MAX_TAR_HEADER_BYTES);
     let mut archive = tar::Archive::new(Limited { inner, allowance });
     let mut total = 0_u64;
     for (count, entry) in archive.entries().map_err(damaged)?.enumerate() {
@@ -221,12 +228,13 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
         if total > MAX_TAR_BYTES || count >= MAX_TAR_ENTRIES {
             return Err("the archive holds more than 4 GiB or a million files".into());
         }
-        allowance.set(size + MAX_TAR_HEADERS);
+        allowance.set(size + MAX_TAR_HEADER_BYTES);
         let kind = entry.header().entry_type();
         let is_link = kind.is_symlink() || kind.is_hard_link();
         let is_file = kind.is_file() || kind.is_contiguous() || kind.is_gnu_sparse();
-        let path = parts(&text_of(&entry.path_bytes()), is_link).filter(|_| is_file || is_link);
-        if let Some(path) = to_read(path, visitor)? {
+        let path =
+            split_path(&decode_name(&entry.path_bytes()), is_link).filter(|_| is_file || is_link);
+        if let Some(path) = offer(path, visitor)? {
             visitor.file(path, size, &mut entry)?;
         }
     }
@@ -236,10 +244,10 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
 }
 
 /// The parts of a path, none of which leads out of its folder. A colon is replaced, because it would name a drive on Windows.
-fn parts(name: &str, is_link: bool) -> Option<Parts> {
+fn split_path(name: &str, is_link: bool) -> Option<PathParts> {
     let all = || name.split(['/', '\\']);
     let parts = all().filter(|part| !["", ".", ".."].contains(part));
-    let mut parts: Parts = parts.map(|part| part.replace([':', '\0'], "_")).collect();
+    let mut parts: PathParts = parts.map(|part| part.replace([':', '\0'], "_")).collect();
     let last = parts.last_mut()?;
     if is_link {
         last.push_str(LINK);
@@ -262,7 +270,7 @@ mod tests {
             true
         }
 
-        fn file(&mut self, _: Parts, size: u64, content: &mut dyn Read) -> Result<(), String> {
+        fn file(&mut self, _: PathParts, size: u64, content: &mut dyn Read) -> Result<(), String> {
             copy(content, size, &mut io::sink())
         }
     }
@@ -283,13 +291,13 @@ mod tests {
 
     #[test]
     fn paths_stay_in_their_folder() {
-        let joined = |name| parts(name, false).unwrap().join("/");
+        let joined = |name| split_path(name, false).unwrap().join("/");
         assert_eq!(joined("./lock//src\\lib.rs"), "lock/src/lib.rs");
         assert_eq!(joined("/etc/passwd"), "etc/passwd");
         assert_eq!(joined("C:\\x"), "C_/x");
         assert_eq!(joined("a/../../x"), format!("a/x{OUTSIDE}"));
         for empty in ["..", "", "/"] {
-            assert_eq!(parts(empty, false), None, "{empty}");
+            assert_eq!(split_path(empty, false), None, "{empty}");
         }
     }
 
@@ -300,8 +308,8 @@ mod tests {
             .unwrap();
         let mut bytes = gzip.finish().unwrap();
         assert_eq!(read(&bytes), Ok(()));
-        let at = bytes.windows(5).position(|five| five == b"a < b").unwrap();
-        bytes[at + 2] = b'>';
+        let i = bytes.windows(5).position(|five| five == b"a < b").unwrap();
+        bytes[i + 2] = b'>';
         assert_eq!(read(&bytes), Err(DAMAGED.into()));
     }
 

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// A place that holds the lab, or that may hold it and cannot be read.
-pub struct Copy {
+pub struct LabCopy {
     /// Its path below the folder of the class.
     pub name: String,
     pub position: Position,
@@ -22,7 +22,7 @@ pub struct Copy {
 
 #[derive(Default)]
 pub struct Found {
-    pub copies: Vec<Copy>,
+    pub copies: Vec<LabCopy>,
     pub left_out: Vec<LeftOut>,
     /// Archives and packages that hold something else than the lab.
     pub unrelated: Vec<String>,
@@ -71,7 +71,7 @@ impl Found {
                 .concat()
                 .join("/")
         };
-        let copy = |path: &[String], work, is_inner_archive| Copy {
+        let copy = |path: &[String], work, is_inner_archive| LabCopy {
             name: name(path),
             position: position(upload, path),
             work,
@@ -81,7 +81,7 @@ impl Found {
         let (packages, rest) = by_package(&tree.sources);
         let packages = packages.into_iter();
         let packages =
-            packages.map(|(root, files)| (root.to_vec(), in_package(root, &files, skeleton)));
+            packages.map(|(root, files)| (root.to_vec(), package_work(root, &files, skeleton)));
         let (flat, stray) = loose::copies(&rest, skeleton);
         let places = packages.chain(flat).map(|(root, work)| {
             let likeness = likeness(&root, &work, skeleton);
@@ -93,9 +93,9 @@ impl Found {
         for (root, mut work, likeness) in places {
             if likeness >= Likeness::Likely || (likeness >= Likeness::FileName && !has_lab) {
                 if let Ok(work) = &mut work {
-                    let why = format!("{} may not be the lab `{}`", name(&root), skeleton.lab);
+                    let reason = format!("{} may not be the lab `{}`", name(&root), skeleton.lab);
                     work.doubts
-                        .extend((likeness != Likeness::Certain).then_some(why));
+                        .extend((likeness != Likeness::Certain).then_some(reason));
                     work.doubts.extend(left_out::undeclared(work, skeleton));
                 }
                 self.copies.push(copy(&root, work, false));
@@ -106,8 +106,8 @@ impl Found {
                 self.others.push(name(&root));
             }
         }
-        for (path, why) in tree.unreadable {
-            self.copies.push(copy(&path, Err(why), !path.is_empty()));
+        for (path, reason) in tree.unreadable {
+            self.copies.push(copy(&path, Err(reason), !path.is_empty()));
         }
         for file in stray {
             match &file.content {
@@ -136,10 +136,7 @@ impl Found {
 }
 
 fn position(upload: &Upload, path: &[String]) -> Position {
-    let download = upload
-        .label
-        .rsplit_once('/')
-        .map_or("", |(folder, _)| folder);
+    let download = upload.label.rsplit_once('/').map_or("", |(dir, _)| dir);
     let outer = [download.to_string(), upload.file_name.clone()];
     Position {
         sequence: upload.sequence,
@@ -166,10 +163,10 @@ fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -
     let Ok(work) = work else {
         return Likeness::Certain;
     };
-    let folder = root.last().map_or("", String::as_str);
+    let dir = root.last().map_or("", String::as_str);
     let (is_named, is_other) = (
-        folder.eq_ignore_ascii_case(&skeleton.lab),
-        skeleton.is_other_lab(folder),
+        dir.eq_ignore_ascii_case(&skeleton.lab),
+        skeleton.is_other_lab(dir),
     );
     let sources = work
         .handed_in
@@ -206,9 +203,9 @@ fn by_package(sources: &[SourceFile]) -> (Packages<'_>, Vec<&SourceFile>) {
     let mut packages = Packages::new();
     let mut outside = Vec::new();
     for file in sources {
-        let folders = &file.path[..file.path.len() - 1];
-        match folders.iter().rposition(|folder| folder == "src") {
-            Some(at) => packages.entry(&folders[..at]).or_default().push(file),
+        let dirs = &file.path[..file.path.len() - 1];
+        match dirs.iter().rposition(|dir| dir == "src") {
+            Some(i) => packages.entry(&dirs[..i]).or_default().push(file),
             None => outside.push(file),
         }
     }
@@ -216,15 +213,15 @@ fn by_package(sources: &[SourceFile]) -> (Packages<'_>, Vec<&SourceFile>) {
     packages.retain(|_, files| files.iter().any(is_rust));
     outside.retain(|file| {
         let is_target = |part: &String| ["tests", "benches", "examples"].contains(&part.as_str());
-        let at = file.path.iter().rposition(is_target);
-        let package = at.and_then(|at| packages.get_mut(&file.path[..at]));
+        let i = file.path.iter().rposition(is_target);
+        let package = i.and_then(|i| packages.get_mut(&file.path[..i]));
         package.map(|files| files.push(file)).is_none()
     });
     (packages, outside)
 }
 
 /// The files of a package that are graded: `src` and the student's own tests.
-fn in_package(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Result<Work, String> {
+fn package_work(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Result<Work, String> {
     let (mut files, mut tests) = (Files::new(), Vec::new());
     for file in all {
         let mut path: PathBuf = file.path[root.len()..].iter().collect();
@@ -267,11 +264,11 @@ fn in_package(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Resu
     if skeleton.files.contains_key(own) {
         let is_written = skeleton.is_changed(&work, own);
         tests.retain(|name| !is_written || name.to_lowercase().contains("mine"));
-        let why = format!(
+        let reason = format!(
             "left out, because only {OWN_TESTS} counts: {}",
             listed(&tests)
         );
-        work.doubts.extend((!tests.is_empty()).then_some(why));
+        work.doubts.extend((!tests.is_empty()).then_some(reason));
     }
     Ok(work)
 }

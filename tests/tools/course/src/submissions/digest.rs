@@ -11,9 +11,9 @@ use std::path::Path;
 use xxhash_rust::xxh3::Xxh3;
 
 /// The digest of the file or folder at `path`. `None` if a part cannot be read; the student's row then says why.
-pub fn of(path: &Path, label: &str, skeleton: &Skeleton) -> Option<String> {
+pub fn compute(path: &Path, label: &str, skeleton: &Skeleton) -> Option<String> {
     let mut hash = Xxh3::new();
-    hash.update(format!("{label:?} {:?}", skeleton.kit).as_bytes());
+    hash.update(format!("{label:?} {:?}", skeleton.provided_dirs).as_bytes());
     if path.is_file() {
         add_file(&mut hash, path).ok()?;
     } else {

@@ -55,17 +55,17 @@ fn moodle(name: &str) -> Option<Name> {
 /// Parses Blackboard's names: `Lab 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
 fn blackboard(name: &str) -> Option<Name> {
     let is_time = |text: &str| text.split('-').map(str::len).eq([4, 2, 2, 2, 2, 2]);
-    let (at, time) = name.match_indices('_').find_map(|(at, _)| {
-        let time = name.get(at + 1..at + 20).filter(|time| is_time(time))?;
-        Some((at, time.replace('-', "").parse().ok()?))
+    let (i, time) = name.match_indices('_').find_map(|(i, _)| {
+        let time = name.get(i + 1..i + 20).filter(|time| is_time(time))?;
+        Some((i, time.replace('-', "").parse().ok()?))
     })?;
     // The word for "attempt" depends on the language.
-    let (before, word) = name[..at].rsplit_once('_')?;
+    let (before, word) = name[..i].rsplit_once('_')?;
     if word.is_empty() || !word.chars().all(char::is_alphabetic) {
         return None;
     }
     let (_, login) = before.rsplit_once('_')?;
-    let file_name = match &name[at + 20..] {
+    let file_name = match &name[i + 20..] {
         ".txt" => "",
         rest => rest.strip_prefix('_')?,
     };
@@ -96,23 +96,23 @@ pub fn receipt(text: &str) -> Option<(&str, &str)> {
 fn canvas(name: &str) -> Option<Name> {
     let words: Vec<&str> = name.split('_').collect();
     let is_anonymous = matches!(words[..], ["anon", ..] | ["LATE", "anon", ..]);
-    let (at, sequence, file_name) = (1..words.len()).find_map(|at| {
-        let is_id = is_number(words[at]) || (is_anonymous && words[at - 1] == "anon");
-        match &words[at + 1..] {
+    let (i, sequence, file_name) = (1..words.len()).find_map(|i| {
+        let is_id = is_number(words[i]) || (is_anonymous && words[i - 1] == "anon");
+        match &words[i + 1..] {
             [page @ ("text.html" | "link.html")] if is_id => {
-                Some((at, Sequence::Unknown, page.to_string()))
+                Some((i, Sequence::Unknown, page.to_string()))
             }
             [file, rest @ ..] if is_id && is_number(file) && !rest.is_empty() => {
-                Some((at, Sequence::FileId(file.parse().ok()?), rest.join("_")))
+                Some((i, Sequence::FileId(file.parse().ok()?), rest.join("_")))
             }
             _ => None,
         }
     })?;
-    let (id, mut student) = (words[at], words[..at].to_vec());
+    let (id, mut student) = (words[i], words[..i].to_vec());
     let is_mark = |word: &&str| word.eq_ignore_ascii_case("late");
     let mark = student.iter().rposition(is_mark);
     let mark = mark.filter(|_| student.len() > 1);
-    student.drain(mark.map_or(0..0, |at| at..at + 1));
+    student.drain(mark.map_or(0..0, |i| i..i + 1));
     let student = student.join("_");
     let (name, canvas_id) = match is_anonymous {
         true => (format!("anon_{id}"), String::new()),
@@ -152,10 +152,10 @@ mod tests {
             ("L_al_Versuch_2026-03-01-22-29-43_a.rs", "al|al|a.rs|false"),
         ] {
             let found = parse(name).unwrap();
-            let who = &found.sender.identity;
-            let id = who.ids().next().unwrap_or_default();
+            let identity = &found.sender.identity;
+            let id = identity.ids().next().unwrap_or_default();
             let (file, is_late) = (found.file_name, found.is_late);
-            assert_eq!(format!("{}|{id}|{file}|{is_late}", who.name), wanted);
+            assert_eq!(format!("{}|{id}|{file}|{is_late}", identity.name), wanted);
         }
         for plain in ["ann", "ann_4711_table.rs", "ann_1_2", "lock_v2_final.zip"] {
             assert!(parse(plain).is_none(), "{plain}");

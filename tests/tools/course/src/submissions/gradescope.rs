@@ -1,6 +1,6 @@
 //! Gradescope's export: a folder `submission_N` for each submission, and one YAML file that names the submitters.
 
-use super::{Identity, text_of};
+use super::{Identity, decode_name};
 use std::collections::BTreeMap;
 use yaml_rust2::parser::{MarkedEventReceiver, Parser};
 use yaml_rust2::scanner::TScalarStyle;
@@ -16,7 +16,7 @@ pub fn number(name: &str) -> Option<u64> {
 /// The submitters of each folder, or what is wrong with the file.
 pub fn submitters(metadata: &str) -> Result<BTreeMap<String, Vec<Identity>>, String> {
     let mut all = BTreeMap::new();
-    for (folder, submission) in load(metadata)?.into_hash().unwrap_or_default() {
+    for (dir, submission) in load(metadata)?.into_hash().unwrap_or_default() {
         if let Some(people) = field(&submission, ":submitters").as_vec() {
             let people = people.iter().map(|person| Identity {
                 name: text(field(person, ":name")),
@@ -24,7 +24,7 @@ pub fn submitters(metadata: &str) -> Result<BTreeMap<String, Vec<Identity>>, Str
                 email: text(field(person, ":email")),
                 ..Identity::default()
             });
-            all.insert(text(&folder), people.collect());
+            all.insert(text(&dir), people.collect());
         }
     }
     Ok(all)
@@ -35,7 +35,7 @@ fn load(yaml: &str) -> Result<Yaml, String> {
     let mut parser = Parser::new_from_str(yaml.trim_start_matches('\u{feff}'));
     let mut loader = YamlLoader::default();
     while loader.documents().is_empty() {
-        let (mut event, place) = parser.next_token().map_err(|why| why.to_string())?;
+        let (mut event, place) = parser.next_token().map_err(|reason| reason.to_string())?;
         match &mut event {
             Event::Scalar(text, style, ..) if !Yaml::from_str(text).is_null() => {
                 *style = TScalarStyle::DoubleQuoted;
@@ -54,7 +54,7 @@ fn field<'y>(map: &'y Yaml, key: &'y str) -> &'y Yaml {
 }
 
 fn text(value: &Yaml) -> String {
-    text_of(value.as_str().unwrap_or_default().as_bytes())
+    decode_name(value.as_str().unwrap_or_default().as_bytes())
 }
 
 #[cfg(test)]

@@ -1,10 +1,10 @@
 //! Accounts for every entry in the folder of a class: the entry belongs to a student, or it is skipped for a stated reason.
 
-use super::archive::{self, Parts, Visitor};
+use super::archive::{self, PathParts, Visitor};
 use super::pattern::Pattern;
 use super::skeleton::Skeleton;
 use super::{
-    Identity, Sender, Sequence, Student, Upload, digest, download, gradescope, text_of, tree,
+    Identity, Sender, Sequence, Student, Upload, decode_name, digest, download, gradescope, tree,
 };
 use lab::error::Error;
 use lab_core::run::process::PrivateFolder;
@@ -55,19 +55,19 @@ pub fn take(
         skipped: Vec::new(),
         unpacked: Vec::new(),
     };
-    let folder = match source.is_file() {
+    let dir = match source.is_file() {
         true => without_wrapper(scan.unpack(source)?)?,
         false => source.to_path_buf(),
     };
     let is_lab = |lab: &Path| lab.join("src/lib.rs").is_file() && !lab.join("src/src").exists();
-    if is_lab(&folder) || folder.join("tests/graded").is_dir() {
+    if is_lab(&dir) || dir.join("tests/graded").is_dir() {
         return Err(Error::Usage(format!(
             "{} is one student's work, not a whole class's: put it in a directory, and pass that directory",
             source.display()
         )));
     }
-    scan.folder(&folder, "", 0)?;
-    let mut students = super::group(scan.uploads);
+    scan.scan_dir(&dir, "", 0)?;
+    let mut students = super::group_by_sender(scan.uploads);
     students.iter_mut().for_each(read_receipt);
     Ok(Inventory {
         students,
@@ -87,15 +87,17 @@ struct Scan<'a> {
 }
 
 impl Scan<'_> {
-    fn folder(&mut self, folder: &Path, prefix: &str, depth: usize) -> Result<(), Error> {
-        let entries = entries(folder)?;
-        let list = folder.join(gradescope::METADATA);
+    fn scan_dir(&mut self, dir: &Path, prefix: &str, depth: usize) -> Result<(), Error> {
+        let entries = entries(dir)?;
+        let list = dir.join(gradescope::METADATA);
         let mut submitters = BTreeMap::new();
         if list.exists() {
             let metadata = fs::read(&list).map_err(Error::file("read", &list))?;
             let name = format!("{prefix}{}", gradescope::METADATA);
-            submitters = gradescope::submitters(&String::from_utf8_lossy(&metadata))
-                .map_err(|why| Error::Usage(format!("fix {name}, or export it again: {why}")))?;
+            submitters =
+                gradescope::submitters(&String::from_utf8_lossy(&metadata)).map_err(|reason| {
+                    Error::Usage(format!("fix {name}, or export it again: {reason}"))
+                })?;
         }
         let false_ids = false_canvas_ids(&entries);
         for (name, path) in entries {
@@ -105,7 +107,7 @@ impl Scan<'_> {
                 self.skipped.push(Skipped { entry, reason });
                 continue;
             }
-            let digest = digest::of(&path, &label, self.skeleton);
+            let digest = digest::compute(&path, &label, self.skeleton);
             let is_known = digest.as_ref().is_some_and(|it| self.known.contains(it));
             let upload = Upload {
                 digest,
@@ -128,7 +130,7 @@ impl Scan<'_> {
                     true => upload.path,
                     false => self.unpack(&upload.path)?,
                 };
-                self.folder(&inner, &format!("{}/", upload.label), depth + 1)?;
+                self.scan_dir(&inner, &format!("{}/", upload.label), depth + 1)?;
             } else {
                 self.add(parsed, upload);
             }
@@ -178,11 +180,11 @@ impl Scan<'_> {
     /// A course system's id tells students apart. A pattern that fits gives the name and the number of the try.
     fn add(&mut self, parsed: Option<download::Name>, mut upload: Upload) {
         let stem = stem(&upload).to_string();
-        let fitting = self.pattern.and_then(|pattern| pattern.read(&stem));
+        let fitting = self.pattern.and_then(|pattern| pattern.captures(&stem));
         // In `hw_1_4711_ann.zip`, the pattern can show that `hw` is no student of Canvas.
         let contradicts = |parsed: &download::Name| {
-            let who = &parsed.sender.identity;
-            let is_other = |name: &String| !stem.starts_with(name) && *name != who.canvas_id;
+            let identity = &parsed.sender.identity;
+            let is_other = |name: &String| !stem.starts_with(name) && *name != identity.canvas_id;
             parsed.is_canvas() && fitting.as_ref().is_some_and(|(name, _)| is_other(name))
         };
         let mut sender = match parsed.filter(|parsed| !contradicts(parsed)) {
@@ -220,9 +222,9 @@ impl Scan<'_> {
         fs::create_dir(&unpacker.to).map_err(Error::file("create", &unpacker.to))?;
         let file = File::open(path).map_err(Error::file("read", path))?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
-        archive::visit(BufReader::new(file), &name, &mut unpacker).map_err(|why| {
+        archive::visit(BufReader::new(file), &name, &mut unpacker).map_err(|reason| {
             Error::Usage(format!(
-                "cannot unpack {}: {why}. Download it again, or unpack it yourself and pass the directory",
+                "cannot unpack {}: {reason}. Download it again, or unpack it yourself and pass the directory",
                 path.display()
             ))
         })?;
@@ -240,7 +242,7 @@ fn stem(upload: &Upload) -> &str {
     // `ann.lee`, a zip file without an ending, keeps its dot.
     let is_archive =
         File::open(&upload.path).is_ok_and(|file| archive::has_signature(&archive::head(file)));
-    let is_office = [".docx", ".odt", ".xlsx", ".pptx"].map(|ending| name.ends_with(ending));
+    let is_office = [".docx", ".odt", ".xlsx", ".pptx"].map(|extension| name.ends_with(extension));
     let other = name.rsplit_once('.').map(|(stem, _)| stem);
     let other = other.filter(|_| !is_archive || is_office.contains(&true));
     let known = archive::stem(name).or(name.strip_suffix(".rs.txt"));
@@ -254,7 +256,7 @@ fn read_receipt(student: &mut Student) {
         return;
     };
     let text = match fs::read(&receipt.path) {
-        Ok(bytes) => text_of(&bytes),
+        Ok(bytes) => decode_name(&bytes),
         Err(error) => {
             student.doubt = Some(format!("{} cannot be read ({error})", receipt.label));
             return;
@@ -272,23 +274,26 @@ fn is_system_file(name: &str) -> bool {
 }
 
 /// The names and paths in a folder, sorted by name.
-fn entries(folder: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
+fn entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
     let mut entries = Vec::new();
-    for entry in fs::read_dir(folder).map_err(Error::file("read", folder))? {
-        let entry = entry.map_err(Error::file("read", folder))?;
-        entries.push((text_of(entry.file_name().as_encoded_bytes()), entry.path()));
+    for entry in fs::read_dir(dir).map_err(Error::file("read", dir))? {
+        let entry = entry.map_err(Error::file("read", dir))?;
+        entries.push((
+            decode_name(entry.file_name().as_encoded_bytes()),
+            entry.path(),
+        ));
     }
     entries.sort();
     Ok(entries)
 }
 
 /// The content of an archive that was made of one folder: that folder, unless it is a student's.
-fn without_wrapper(folder: PathBuf) -> Result<PathBuf, Error> {
-    let mut entries = entries(&folder)?;
+fn without_wrapper(dir: PathBuf) -> Result<PathBuf, Error> {
+    let mut entries = entries(&dir)?;
     entries.retain(|(name, _)| !is_system_file(name));
     Ok(match entries.as_slice() {
         [(name, only)] if only.is_dir() && download::parse(name).is_none() => only.clone(),
-        _ => folder,
+        _ => dir,
     })
 }
 
@@ -346,8 +351,8 @@ fn is_download(name: &str, path: &Path) -> bool {
 }
 
 /// The entries of a folder as paths. Where a folder is the only entry, its entries are listed instead.
-fn wrapped_entries(folder: &Path, depth: usize) -> Vec<Parts> {
-    let mut entries = entries(folder).unwrap_or_default();
+fn wrapped_entries(dir: &Path, depth: usize) -> Vec<PathParts> {
+    let mut entries = entries(dir).unwrap_or_default();
     entries.retain(|(name, path)| !is_system_file(name) && !path.is_symlink());
     match entries.as_slice() {
         [(name, only)] if only.is_dir() && depth < MAX_WRAPPERS => {
@@ -371,7 +376,7 @@ impl Visitor for Unpacker {
         path.len() <= 2 || !tree::is_generated(&path[1..])
     }
 
-    fn file(&mut self, path: Parts, size: u64, content: &mut dyn Read) -> Result<(), String> {
+    fn file(&mut self, path: PathParts, size: u64, content: &mut dyn Read) -> Result<(), String> {
         self.bytes = self.bytes.saturating_add(size);
         self.files += 1;
         if self.bytes > MAX_DOWNLOAD_BYTES || self.files > MAX_DOWNLOAD_FILES {
@@ -383,6 +388,6 @@ impl Visitor for Unpacker {
         let file = file.and_then(|()| File::create_new(&to));
         let copied = file.map_err(|error| error.to_string());
         let copied = copied.and_then(|mut file| archive::copy(content, size, &mut file));
-        copied.map_err(|why| format!("{}: {why}", lab::style::visible(&path.join("/"))))
+        copied.map_err(|reason| format!("{}: {reason}", lab::style::visible(&path.join("/"))))
     }
 }

@@ -1,6 +1,6 @@
 //! What was handed in and is not compiled. If it may hold a part of the student's work, the row needs a look.
 
-use super::copies::Copy;
+use super::copies::LabCopy;
 use super::listed;
 use super::order::Position;
 use super::skeleton::{Skeleton, Work, is_same_text};
@@ -27,7 +27,7 @@ pub enum Kind {
 
 impl LeftOut {
     /// Whether `copy` is a complete try that was handed in after this file.
-    pub fn is_replaced_by(&self, copy: &Copy) -> bool {
+    pub fn is_replaced_by(&self, copy: &LabCopy) -> bool {
         let is_whole = copy.work.as_ref().is_ok_and(|work| !work.is_partial());
         is_whole && copy.position.is_after(&self.position)
     }
@@ -45,12 +45,12 @@ impl LeftOut {
     }
 
     pub fn describe(&self) -> String {
-        let why = match &self.kind {
+        let reason = match &self.kind {
             Kind::Source(_) => "it is unclear where it belongs in the lab".to_string(),
             Kind::InPlaceOf(path) => format!("it may be meant to replace {}", path.display()),
-            Kind::Unread(why) => why.clone(),
+            Kind::Unread(reason) => reason.clone(),
         };
-        format!("{} ({why})", self.name)
+        format!("{} ({reason})", self.name)
     }
 }
 
@@ -82,8 +82,8 @@ pub fn undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
     };
     let files = work.files.iter().filter(is_left_out);
     let names = Vec::from_iter(files.map(|(path, _)| path.display().to_string()));
-    let why = "left out, because no parent module declares it with `mod`";
-    (!names.is_empty()).then(|| format!("{why}: {}", listed(&names)))
+    let reason = "left out, because no parent module declares it with `mod`";
+    (!names.is_empty()).then(|| format!("{reason}: {}", listed(&names)))
 }
 
 /// Whether a module above `path` has a `mod` for it, or a string names the file, as in `#[path]` and `include!`.

@@ -1,7 +1,7 @@
 //! Rust files outside of a folder `src`: the student has packed the content of `src`, or has uploaded the files one by one.
 
-use super::archive::Parts;
-use super::order::without_counter;
+use super::archive::PathParts;
+use super::order::split_counter;
 use super::skeleton::{Skeleton, Work, is_same_text};
 use super::tree::{self, SourceFile, Tree};
 use super::{Sequence, Upload};
@@ -9,12 +9,12 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 /// The copies that the files make, by their folder.
-type Copies = Vec<(Parts, Result<Work, String>)>;
+type Copies = Vec<(PathParts, Result<Work, String>)>;
 
 /// `("table.rs", Some(1))` for `table-1.rs`, and `("table.rs", None)` for `table.rs` and `table.rs.txt`.
 pub fn base_name(name: &str) -> (String, Option<u64>) {
     let name = name.strip_suffix(".txt").unwrap_or(name);
-    match name.strip_suffix(".rs").and_then(without_counter) {
+    match name.strip_suffix(".rs").and_then(split_counter) {
         Some((base, counter)) => (format!("{base}.rs"), Some(counter)),
         None => (name.to_string(), None),
     }
@@ -27,11 +27,11 @@ pub fn conflict(one: &str, other: &str) -> String {
 /// Reads files that were uploaded one by one, as if they were in one folder. They are sorted by their [`Sequence`].
 pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
     let mut all = Tree::default();
-    for (at, upload) in uploads.iter().enumerate() {
+    for (i, upload) in uploads.iter().enumerate() {
         // Canvas's later file replaces an earlier one of the same name.
         let is_same =
             |later: &&Upload| base_name(&later.file_name).0 == base_name(&upload.file_name).0;
-        if matches!(upload.sequence, Sequence::FileId(_)) && uploads[at + 1..].iter().any(is_same) {
+        if matches!(upload.sequence, Sequence::FileId(_)) && uploads[i + 1..].iter().any(is_same) {
             continue;
         }
         let name = without_prefix(&upload.file_name, skeleton);
@@ -44,8 +44,8 @@ pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
 
 /// `table.rs` for `ann_4711_table.rs`: the longest end of `name` that is the name of one of the lab's files.
 fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
-    let separators = name.match_indices(|letter: char| !letter.is_alphanumeric());
-    let ends = separators.map(|(at, separator)| &name[at + separator.len()..]);
+    let separators = name.match_indices(|c: char| !c.is_alphanumeric());
+    let ends = separators.map(|(i, separator)| &name[i + separator.len()..]);
     let mut ends = std::iter::once(name)
         .chain(ends)
         .filter(|end| !end.is_empty());
@@ -57,13 +57,13 @@ fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
 pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec<&'f SourceFile>) {
     let name = |file: &SourceFile| base_name(file.path.last().map_or("", String::as_str)).0;
     let libraries = files.iter().filter(|file| name(file) == "lib.rs");
-    let libraries: Vec<&[String]> = libraries.map(|file| folder(file)).collect();
+    let libraries: Vec<&[String]> = libraries.map(|file| parent(file)).collect();
     let mut placed: BTreeMap<&[String], Vec<(PathBuf, &SourceFile)>> = BTreeMap::new();
     let mut stray = Vec::new();
     for file in files {
         let around = libraries.iter().filter(|root| file.path.starts_with(root));
         let library = around.max_by_key(|root| root.len());
-        let known = known_place(folder(file), &name(file), skeleton);
+        let known = locate(parent(file), &name(file), skeleton);
         let (root, path) = match (library, known) {
             // A file of the lab goes back into its module's folder, unless another file is there.
             (Some(root), Some((known_root, path))) if known_root == *root => {
@@ -90,7 +90,7 @@ pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec
     (copies.collect(), stray)
 }
 
-fn folder(file: &SourceFile) -> &[String] {
+fn parent(file: &SourceFile) -> &[String] {
     &file.path[..file.path.len() - 1]
 }
 
@@ -101,13 +101,13 @@ fn in_src(path: &[String]) -> PathBuf {
 }
 
 /// The folder of the copy and the path in the lab, if the skeleton has exactly one best match for the file.
-fn known_place<'f>(
-    folder: &'f [String],
+fn locate<'f>(
+    dir: &'f [String],
     name: &str,
     skeleton: &Skeleton,
 ) -> Option<(&'f [String], PathBuf)> {
     let shared = |path: &Path| {
-        let pairs = path.iter().rev().skip(1).zip(folder.iter().rev());
+        let pairs = path.iter().rev().skip(1).zip(dir.iter().rev());
         pairs.take_while(|(a, b)| *a == b.as_str()).count()
     };
     let mut named = skeleton.files_named(name);
@@ -116,7 +116,7 @@ fn known_place<'f>(
     // Of `src/table.rs` and `src/a/table.rs`, a file without a folder is the first.
     let top = named.iter().find(|path| path.iter().count() == most + 2);
     let path = top.or(named.first().filter(|_| named.len() == 1))?;
-    Some((&folder[..folder.len() - most], (*path).clone()))
+    Some((&dir[..dir.len() - most], (*path).clone()))
 }
 
 /// Of two different files for one place, the one with the higher counter is the later one. A name without a counter says nothing,

@@ -22,7 +22,7 @@ impl Position {
     }
 
     fn compare(&self, other: &Position) -> Option<Ordering> {
-        let upload = |position: &Position| position.path.get(1).map(|name| words(name));
+        let upload = |position: &Position| position.path.get(1).map(|name| letters(name));
         match (self.sequence, other.sequence) {
             (Sequence::Attempt(a), Sequence::Attempt(b)) if a != b => Some(a.cmp(&b)),
             // These are two attempts. After an extension, the one with `LATE` is the earlier one.
@@ -53,7 +53,7 @@ impl Position {
         let base = |position: &Position| {
             let name = position.path.get(1).map_or("", String::as_str);
             let stem = archive::stem(name).unwrap_or(name);
-            without_counter(stem)
+            split_counter(stem)
                 .map_or(stem, |(base, _)| base)
                 .to_string()
         };
@@ -63,32 +63,30 @@ impl Position {
 
 /// `("table", 1)` for `table-1`, `table (1)` and `table 1`. Course systems and browsers add such a counter to a name that they have
 /// seen before.
-pub fn without_counter(stem: &str) -> Option<(&str, u64)> {
+pub fn split_counter(stem: &str) -> Option<(&str, u64)> {
     let numbered = stem.strip_suffix(')').unwrap_or(stem);
-    let before = numbered.trim_end_matches(|letter: char| letter.is_ascii_digit());
+    let before = numbered.trim_end_matches(|c: char| c.is_ascii_digit());
     let base = before.trim_end_matches([' ', '(', '-']);
     let counter = numbered[before.len()..].parse().ok()?;
     (base.len() < before.len() && !base.is_empty()).then_some((base, counter))
 }
 
 /// The letters of a name, without its ending.
-fn words(name: &str) -> String {
+fn letters(name: &str) -> String {
     let stem = archive::stem(name).unwrap_or(name).to_lowercase();
-    stem.chars()
-        .filter(|letter| letter.is_alphabetic())
-        .collect()
+    stem.chars().filter(|c| c.is_alphabetic()).collect()
 }
 
 fn numbers(name: &str) -> Vec<&str> {
     let stem = archive::stem(name).unwrap_or(name);
-    let numbers = stem.split(|letter: char| !letter.is_ascii_digit());
+    let numbers = stem.split(|c: char| !c.is_ascii_digit());
     numbers.filter(|digits| !digits.is_empty()).collect()
 }
 
 /// On such a clock, 12:45 comes before 1:30.
 fn has_twelve_hour_time(name: &str) -> bool {
     let name = name.to_lowercase().replace(".m", "m");
-    name.split(|letter: char| !letter.is_alphabetic())
+    name.split(|c: char| !c.is_alphabetic())
         .any(|word| word == "am" || word == "pm")
 }
 
@@ -108,7 +106,7 @@ fn begins_with_date(numbers: &[&str]) -> bool {
 
 /// Orders two names if they differ only in a version number, or in a date that begins with the year.
 fn compare_names(a: &str, b: &str) -> Option<Ordering> {
-    if words(a) != words(b) || PEOPLE.iter().any(|word| words(a).ends_with(word)) {
+    if letters(a) != letters(b) || PEOPLE.iter().any(|word| letters(a).ends_with(word)) {
         return None;
     }
     if has_twelve_hour_time(a) {
@@ -124,10 +122,10 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     if a.len() != b.len() {
         return None;
     }
-    let mut different = (0..a.len()).filter(|at| a[*at] != b[*at]);
+    let mut different = (0..a.len()).filter(|i| a[*i] != b[*i]);
     let first = different.next()?;
-    let is_date = (0..=first).any(|at| {
-        begins_with_date(&a[at..]) && begins_with_date(&b[at..]) && a[at].len() == b[at].len()
+    let is_date = (0..=first).any(|i| {
+        begins_with_date(&a[i..]) && begins_with_date(&b[i..]) && a[i].len() == b[i].len()
     });
     let is_version = a[first].len().max(b[first].len()) <= 3;
     // In `28-12` and `03-01`, the first number is not the most significant one.
@@ -177,10 +175,10 @@ mod tests {
     #[test]
     fn a_counter_is_no_part_of_a_name() {
         for stem in ["table-1", "table (1)", "table(1)", "table 1"] {
-            assert_eq!(without_counter(stem), Some(("table", 1)));
+            assert_eq!(split_counter(stem), Some(("table", 1)));
         }
         for stem in ["table2", "table-", "-1", "table_1"] {
-            assert_eq!(without_counter(stem), None);
+            assert_eq!(split_counter(stem), None);
         }
     }
 }

@@ -53,32 +53,30 @@ impl Pattern {
     }
 
     /// The student and the number of the try, if the name fits the pattern.
-    pub(super) fn read(&self, name: &str) -> Option<(String, Option<u64>)> {
+    pub(super) fn captures(&self, name: &str) -> Option<(String, Option<u64>)> {
         let mut found = (String::new(), None);
-        fits(&self.parts, name, &mut found).then_some(found)
+        match_parts(&self.parts, name, &mut found).then_some(found)
     }
 }
 
 /// Matches `name` against `parts`. Each placeholder takes the shortest text that lets the rest match.
-fn fits(parts: &[Part], name: &str, found: &mut (String, Option<u64>)) -> bool {
+fn match_parts(parts: &[Part], name: &str, found: &mut (String, Option<u64>)) -> bool {
     let Some((part, others)) = parts.split_first() else {
         return name.is_empty();
     };
     if let Part::Text(text) = part {
         return name
             .strip_prefix(text.as_str())
-            .is_some_and(|rest| fits(others, rest, found));
+            .is_some_and(|rest| match_parts(others, rest, found));
     }
-    let ends = name
-        .char_indices()
-        .map(|(at, letter)| at + letter.len_utf8());
+    let ends = name.char_indices().map(|(i, c)| i + c.len_utf8());
     for end in ends {
         let (taken, rest) = name.split_at(end);
         let number = taken.parse().ok();
         if matches!(part, Part::Try) && number.is_none() {
             return false;
         }
-        if fits(others, rest, found) {
+        if match_parts(others, rest, found) {
             match part {
                 Part::Student => found.0 = taken.to_string(),
                 Part::Try => found.1 = number,
@@ -95,7 +93,7 @@ mod tests {
     use super::*;
 
     fn read(pattern: &str, name: &str) -> Option<(String, Option<u64>)> {
-        Pattern::parse(pattern).unwrap().read(name)
+        Pattern::parse(pattern).unwrap().captures(name)
     }
 
     #[test]

@@ -1,6 +1,6 @@
 //! Decides which of a student's copies counts. Where the names do not decide it, the row needs a look.
 
-use super::copies::{self, Copy, Found};
+use super::copies::{self, Found, LabCopy};
 use super::left_out::{Kind, LeftOut};
 use super::skeleton::{OWN_TESTS, Skeleton, Work};
 use super::{Student, listed};
@@ -37,7 +37,7 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
     let mut found = copies::find(&student.uploads, skeleton);
     let mut notes = Vec::new();
     attach_own_tests(&mut found.copies, skeleton);
-    let is_unchanged = |copy: &Copy| {
+    let is_unchanged = |copy: &LabCopy| {
         copy.work
             .as_ref()
             .is_ok_and(|it| skeleton.is_unchanged(it) && it.doubts.is_empty())
@@ -52,7 +52,7 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
     sort(&mut found.copies);
     let names = found.copies.iter().map(|copy| copy.name.clone()).collect();
     let all = std::mem::take(&mut found.copies).into_iter();
-    let (unchanged, changed): (Vec<Copy>, Vec<Copy>) = all.partition(is_unchanged);
+    let (unchanged, changed): (Vec<LabCopy>, Vec<LabCopy>) = all.partition(is_unchanged);
     let mut doubts = Vec::from_iter(student.doubt.clone());
     let outcome = if changed.is_empty() {
         let (outcome, doubt) = without_work(&found, unchanged, skeleton);
@@ -72,15 +72,15 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
                 listed(&found.unrelated)
             ));
         }
-        let written = written_files(&changed, skeleton);
+        let written = changed_files(&changed, skeleton);
         let (outcome, doubt) = match tries {
             Tries::Last => {
                 found
                     .left_out
                     .retain(|file| !changed.iter().any(|copy| file.is_replaced_by(copy)));
-                last(changed, &mut notes)
+                choose_last(changed, &mut notes)
             }
-            Tries::Best => all_of(changed, &mut notes),
+            Tries::Best => choose_all(changed, &mut notes),
         };
         doubts.extend(doubt);
         if let Outcome::Grade(copies) = &outcome {
@@ -105,7 +105,7 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
 }
 
 /// The files of the lab that the student has changed in any copy.
-fn written_files<'s>(copies: &[Copy], skeleton: &'s Skeleton) -> Vec<&'s PathBuf> {
+fn changed_files<'s>(copies: &[LabCopy], skeleton: &'s Skeleton) -> Vec<&'s PathBuf> {
     let works = || copies.iter().filter_map(|copy| copy.work.as_ref().ok());
     let is_written = |path: &&PathBuf| {
         works().any(|work| work.handed_in.contains(*path) && skeleton.is_changed(work, path))
@@ -153,21 +153,21 @@ fn doubts_about(
 type Decided = (Outcome, Option<String>);
 
 /// A `mine.rs` that was handed in alone belongs to each try, if no try has own tests.
-fn attach_own_tests(copies: &mut Vec<Copy>, skeleton: &Skeleton) {
+fn attach_own_tests(copies: &mut Vec<LabCopy>, skeleton: &Skeleton) {
     let own = PathBuf::from(OWN_TESTS);
     let works = copies.iter().enumerate();
-    let works = works.filter_map(|(at, copy)| Some((at, copy.work.as_ref().ok()?)));
+    let works = works.filter_map(|(i, copy)| Some((i, copy.work.as_ref().ok()?)));
     let (tests, tries): (Vec<_>, Vec<_>) =
         works.partition(|(_, work)| work.handed_in.iter().eq([&own]));
     let has_none = |(_, work): &(usize, &Work)| work.files.get(&own) == skeleton.files.get(&own);
-    let [(at, tests)] = tests[..] else {
+    let [(i, tests)] = tests[..] else {
         return;
     };
     if tries.is_empty() || !tries.iter().all(has_none) {
         return;
     }
     let bytes = tests.files.get(&own).cloned();
-    copies.remove(at);
+    copies.remove(i);
     for work in copies.iter_mut().filter_map(|copy| copy.work.as_mut().ok()) {
         work.files
             .extend(bytes.clone().map(|bytes| (own.clone(), bytes)));
@@ -177,16 +177,16 @@ fn attach_own_tests(copies: &mut Vec<Copy>, skeleton: &Skeleton) {
 /// Moves unreadable inner archives to `left_out`, so that the work beside them is still graded.
 fn leave_out_inner_archives(found: &mut Found) {
     for copy in found.copies.extract_if(.., |copy| copy.is_inner_archive) {
-        found.left_out.extend(copy.work.err().map(|why| LeftOut {
+        found.left_out.extend(copy.work.err().map(|reason| LeftOut {
             name: copy.name,
             position: copy.position,
-            kind: Kind::Unread(why),
+            kind: Kind::Unread(reason),
         }));
     }
 }
 
 /// Sorts by the number of copies that come before each. The order is partial, so it cannot be the sort key itself.
-fn sort(copies: &mut [Copy]) {
+fn sort(copies: &mut [LabCopy]) {
     let positions: Vec<_> = copies.iter().map(|copy| copy.position.clone()).collect();
     copies.sort_by_cached_key(|copy| {
         let earlier = positions
@@ -196,7 +196,7 @@ fn sort(copies: &mut [Copy]) {
     });
 }
 
-fn without_work(found: &Found, mut unchanged: Vec<Copy>, skeleton: &Skeleton) -> Decided {
+fn without_work(found: &Found, mut unchanged: Vec<LabCopy>, skeleton: &Skeleton) -> Decided {
     let given = skeleton.complete(Files::new());
     let left_out = found.left_out.iter();
     let left_out =
@@ -208,8 +208,8 @@ fn without_work(found: &Found, mut unchanged: Vec<Copy>, skeleton: &Skeleton) ->
     }
     if !unplaced.is_empty() {
         let (lab, names) = (&skeleton.lab, listed(&unplaced));
-        let why = format!("no work on the lab `{lab}` was found in the submission: {names}");
-        return (Outcome::Undecided, Some(why));
+        let reason = format!("no work on the lab `{lab}` was found in the submission: {names}");
+        return (Outcome::Undecided, Some(reason));
     }
     let last = unchanged.pop();
     let outcome = last.map_or(Outcome::NoFiles, |copy| Outcome::Unchanged(copy.name));
@@ -217,7 +217,7 @@ fn without_work(found: &Found, mut unchanged: Vec<Copy>, skeleton: &Skeleton) ->
 }
 
 /// Whether `other` needs no grading beside `copy`.
-fn supersedes(copy: &Copy, other: &Copy) -> bool {
+fn supersedes(copy: &LabCopy, other: &LabCopy) -> bool {
     let covers = match (&copy.work, &other.work) {
         (Ok(work), Ok(other)) => work.covers(other),
         _ => std::ptr::eq(copy, other),
@@ -225,28 +225,28 @@ fn supersedes(copy: &Copy, other: &Copy) -> bool {
     covers || copy.position.is_after(&other.position)
 }
 
-fn is_last(copy: &Copy, all: &[Copy]) -> bool {
+fn is_last(copy: &LabCopy, all: &[LabCopy]) -> bool {
     all.iter().all(|other| supersedes(copy, other))
 }
 
-fn last(mut copies: Vec<Copy>, notes: &mut Vec<String>) -> Decided {
-    let Some(at) = copies.iter().rposition(|copy| is_last(copy, &copies)) else {
-        let describe = |copy: &Copy| match &copy.work {
+fn choose_last(mut copies: Vec<LabCopy>, notes: &mut Vec<String>) -> Decided {
+    let Some(i) = copies.iter().rposition(|copy| is_last(copy, &copies)) else {
+        let describe = |copy: &LabCopy| match &copy.work {
             Ok(_) => copy.name.clone(),
-            Err(why) => format!("{} ({why})", copy.name),
+            Err(reason) => format!("{} ({reason})", copy.name),
         };
         let names = listed(&copies.iter().map(describe).collect::<Vec<_>>());
-        let why = format!(
+        let reason = format!(
             "{} copies differ, and it is unclear which is newer: {names}",
             copies.len()
         );
-        return (Outcome::Undecided, Some(why));
+        return (Outcome::Undecided, Some(reason));
     };
-    let copy = copies.swap_remove(at);
-    all_of(vec![copy], notes)
+    let copy = copies.swap_remove(i);
+    choose_all(vec![copy], notes)
 }
 
-fn all_of(copies: Vec<Copy>, notes: &mut Vec<String>) -> Decided {
+fn choose_all(copies: Vec<LabCopy>, notes: &mut Vec<String>) -> Decided {
     if !copies.iter().any(|copy| is_last(copy, &copies)) {
         let names: Vec<&str> = copies.iter().map(|copy| copy.name.as_str()).collect();
         notes.push(format!(
@@ -261,7 +261,7 @@ fn all_of(copies: Vec<Copy>, notes: &mut Vec<String>) -> Decided {
                 readable.retain(|(_, old)| !(work.covers(old) && old.covers(&work)));
                 readable.push((copy.name, work));
             }
-            Err(why) => doubts.push(format!("{}: {why}", copy.name)),
+            Err(reason) => doubts.push(format!("{}: {reason}", copy.name)),
         }
     }
     let outcome = match readable.is_empty() {
@@ -272,7 +272,7 @@ fn all_of(copies: Vec<Copy>, notes: &mut Vec<String>) -> Decided {
 }
 
 /// The remark on a copy that is graded.
-pub fn note_on(work: &Work) -> Option<String> {
+pub fn partial_note(work: &Work) -> Option<String> {
     let names = work.handed_in.iter().map(|path| path.display().to_string());
     let names = listed(&names.collect::<Vec<_>>());
     work.is_partial()

@@ -14,11 +14,11 @@ use std::path::{Path, PathBuf};
 pub const OWN_TESTS: &str = "tests/mine.rs";
 
 /// Each folder in one of these belongs to the workbook, except the lab's own folder in `labs`.
-const KIT_PLACES: [&str; 4] = ["tests", "labs", "solutions", "book"];
+const TOP_DIRS: [&str; 4] = ["tests", "labs", "solutions", "book"];
 
 /// Folders that a hand-in can have although the grader's workbook lacks them: those of release 0.1.0, those that no handout has, and
 /// the built book.
-const OTHER_KIT: [&str; 6] = [
+const EXTRA_PROVIDED_DIRS: [&str; 6] = [
     "tests/real",
     "tests/bench",
     "tests/scripts",
@@ -33,10 +33,10 @@ pub struct Skeleton {
     pub files: Files,
     other_labs: Vec<String>,
     /// The workbook's folders that hold no work on this lab, such as `tests/sim`.
-    pub kit: BTreeSet<String>,
+    pub provided_dirs: BTreeSet<String>,
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
-    earlier: Earlier,
+    earlier_releases: Earlier,
 }
 
 /// One copy of the lab, completed with the skeleton's files that the student has not handed in.
@@ -49,7 +49,7 @@ pub struct Work {
 }
 
 impl Skeleton {
-    pub fn of(workbook: &Workbook, lab: &str) -> Result<Skeleton, Error> {
+    pub fn new(workbook: &Workbook, lab: &str) -> Result<Skeleton, Error> {
         let sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
         let mut files = learner_sources::files(&sources);
         let first = workbook.graded_folder(lab).join("mine.rs");
@@ -64,9 +64,9 @@ impl Skeleton {
             lab: lab.to_string(),
             files,
             other_labs: names.filter(|other| other != lab).collect(),
-            kit: kit_folders(&workbook.root, lab)?,
+            provided_dirs: provided_dirs(&workbook.root, lab)?,
             functions: functions.collect(),
-            earlier: Earlier::read_file(&workbook.root.join(earlier::SKELETONS))?,
+            earlier_releases: Earlier::read_file(&workbook.root.join(earlier::SKELETONS))?,
         })
     }
 
@@ -75,9 +75,9 @@ impl Skeleton {
     }
 
     /// Whether a path leads into a part of a workbook that is not this lab: the tools, the references, or another lab.
-    pub fn is_kit(&self, path: &[String]) -> bool {
+    pub fn is_provided(&self, path: &[String]) -> bool {
         path.windows(2).any(|pair| {
-            KIT_PLACES.contains(&pair[0].as_str()) && self.kit.contains(&pair.join("/"))
+            TOP_DIRS.contains(&pair[0].as_str()) && self.provided_dirs.contains(&pair.join("/"))
         })
     }
 
@@ -105,11 +105,11 @@ impl Skeleton {
     }
 
     /// The file with tasks that a text file may be meant as: `src/table.rs` for `Table.txt` and `table.rs.bak`.
-    pub fn meant_by(&self, name: &str) -> Option<&PathBuf> {
+    pub fn intended_file(&self, name: &str) -> Option<&PathBuf> {
         let name = name.to_lowercase();
-        let (stem, ending) = name.split_once('.').unwrap_or((&name, ""));
+        let (stem, extension) = name.split_once('.').unwrap_or((&name, ""));
         let texts = ["", "txt", "rust", "rtf", "doc", "docx", "odt", "pdf"];
-        if !ending.starts_with("rs") && !texts.contains(&ending) {
+        if !extension.starts_with("rs") && !texts.contains(&extension) {
             return None;
         }
         let is_meant = |(path, bytes): &(&PathBuf, &Vec<u8>)| {
@@ -124,7 +124,8 @@ impl Skeleton {
     pub fn is_changed(&self, work: &Work, path: &Path) -> bool {
         let is_earlier = |bytes: &Vec<u8>| {
             let listed = format!("labs/{}/{}", self.lab, path.display()).replace('\\', "/");
-            self.earlier.has(&listed, &checksums::hash_of(bytes))
+            self.earlier_releases
+                .has(&listed, &checksums::hash_of(bytes))
         };
         !is_same_file(&work.files, &self.files, path)
             && !work.files.get(path).is_some_and(is_earlier)
@@ -180,15 +181,15 @@ impl Work {
     }
 }
 
-fn kit_folders(root: &Path, lab: &str) -> Result<BTreeSet<String>, Error> {
-    let mut kit = BTreeSet::from(OTHER_KIT.map(String::from));
-    for place in KIT_PLACES {
-        let folder = root.join(place);
-        if !folder.is_dir() {
+fn provided_dirs(root: &Path, lab: &str) -> Result<BTreeSet<String>, Error> {
+    let mut kit = BTreeSet::from(EXTRA_PROVIDED_DIRS.map(String::from));
+    for place in TOP_DIRS {
+        let dir = root.join(place);
+        if !dir.is_dir() {
             continue;
         }
-        for entry in fs::read_dir(&folder).map_err(Error::file("read", &folder))? {
-            let entry = entry.map_err(Error::file("read", &folder))?;
+        for entry in fs::read_dir(&dir).map_err(Error::file("read", &dir))? {
+            let entry = entry.map_err(Error::file("read", &dir))?;
             if entry.path().is_dir() {
                 kit.insert(format!("{place}/{}", entry.file_name().to_string_lossy()));
             }
@@ -199,7 +200,7 @@ fn kit_folders(root: &Path, lab: &str) -> Result<BTreeSet<String>, Error> {
 }
 
 fn is_compiled(path: &Path) -> bool {
-    path.extension().is_some_and(|ending| ending == "rs")
+    path.extension().is_some_and(|extension| extension == "rs")
 }
 
 fn is_same_file(one: &Files, other: &Files, path: &Path) -> bool {

@@ -2,10 +2,10 @@
 //!
 //! Build folders, the workbook's own code and unrelated files are not read, so they count for no limit.
 
-use super::archive::{self, Parts, Visitor};
+use super::archive::{self, PathParts, Visitor};
+use super::decode_name;
 use super::left_out::Kind;
 use super::skeleton::Skeleton;
-use super::text_of;
 use std::fs::{self, File};
 use std::io::{BufReader, Cursor, Read, Seek};
 use std::path::{Path, PathBuf};
@@ -15,7 +15,7 @@ const MAX_SOURCE_BYTES: u64 = 64 << 20;
 const MAX_SOURCE_FILES: usize = 50_000;
 /// An archive inside an archive is held in memory. These limits apply to one such archive, and to all of them in an upload.
 const MAX_INNER_BYTES: u64 = 256 << 20;
-const MAX_INNER_TOTAL: u64 = 1 << 30;
+const MAX_INNER_TOTAL_BYTES: u64 = 1 << 30;
 const MAX_INNER_COUNT: usize = 1_000;
 const MAX_NESTING: usize = 8;
 const MAX_OTHERS: usize = 100;
@@ -26,7 +26,7 @@ const GENERATED: [&str; 4] = ["target", "node_modules", "vendor", "__MACOSX"];
 /// A source file. An archive counts as a folder in its path.
 #[derive(Clone)]
 pub struct SourceFile {
-    pub path: Parts,
+    pub path: PathParts,
     /// The content, or why it was not read.
     pub content: Result<Vec<u8>, String>,
 }
@@ -35,13 +35,13 @@ pub struct SourceFile {
 pub struct Tree {
     pub sources: Vec<SourceFile>,
     /// Archives and folders that cannot be read, with the reason. The path of the upload itself is empty.
-    pub unreadable: Vec<(Parts, String)>,
+    pub unreadable: Vec<(PathParts, String)>,
     /// Files that are not read, although they may be a part of the lab.
-    pub left_out: Vec<(Parts, Kind)>,
+    pub left_out: Vec<(PathParts, Kind)>,
     /// Archives without source code.
-    pub without_code: Vec<Parts>,
+    pub without_code: Vec<PathParts>,
     /// Some of the other files, for a message.
-    pub others: Vec<Parts>,
+    pub others: Vec<PathParts>,
 }
 
 /// Whether the file is hidden, or lies in a folder that a tool has created.
@@ -60,7 +60,7 @@ pub fn is_rust(name: &str) -> bool {
 /// Something in a folder that was handed in.
 pub struct Entry {
     pub on_disk: PathBuf,
-    pub path: Parts,
+    pub path: PathParts,
     pub kind: EntryKind,
 }
 
@@ -76,22 +76,22 @@ pub enum EntryKind {
 /// The entries at any depth below `root`, sorted, and without the generated ones.
 pub fn entries(root: &Path, skeleton: &Skeleton) -> Result<Vec<Entry>, String> {
     let mut entries = Vec::new();
-    let mut open = vec![(root.to_path_buf(), Parts::new())];
-    while let Some((folder, parts)) = open.pop() {
+    let mut open = vec![(root.to_path_buf(), PathParts::new())];
+    while let Some((dir, parts)) = open.pop() {
         let refused = |error| {
             format!(
                 "the directory {}/ cannot be read ({error})",
                 parts.join("/")
             )
         };
-        for entry in fs::read_dir(&folder).map_err(refused)? {
+        for entry in fs::read_dir(&dir).map_err(refused)? {
             let entry = entry.map_err(refused)?;
             let file_type = entry.file_type().map_err(refused)?;
-            let name = text_of(entry.file_name().as_encoded_bytes());
+            let name = decode_name(entry.file_name().as_encoded_bytes());
             let (on_disk, path) = (entry.path(), [&parts[..], &[name]].concat());
             let kind = if is_generated(&path) {
                 continue;
-            } else if skeleton.is_kit(&path) {
+            } else if skeleton.is_provided(&path) {
                 EntryKind::Kit
             } else if file_type.is_dir() {
                 open.push((on_disk, path));
@@ -124,18 +124,18 @@ pub fn read(path: &Path, file_name: &str, skeleton: &Skeleton) -> Tree {
         inner_count: 0,
     };
     let read = if path.is_dir() {
-        reader.folder(path)
+        reader.read_dir(path)
     } else if !path.is_file() {
         Err("it is neither a file nor a directory".to_string())
     } else if is_rust(file_name) {
-        reader.disk_file(path, vec![file_name.to_string()])
+        reader.read_file(path, vec![file_name.to_string()])
     } else {
         let file = File::open(path).map_err(|error| format!("it cannot be read ({error})"));
-        file.and_then(|file| reader.disk_archive(file, file_name, Vec::new()))
+        file.and_then(|file| reader.read_if_archive(file, file_name, Vec::new()))
     };
-    if let Err(why) = read {
+    if let Err(reason) = read {
         reader.tree.sources.clear();
-        reader.tree.unreadable.push((Vec::new(), why));
+        reader.tree.unreadable.push((Vec::new(), reason));
     }
     reader.tree
 }
@@ -144,7 +144,7 @@ struct Reader<'a> {
     skeleton: &'a Skeleton,
     tree: Tree,
     /// The path of the archive that is being read.
-    prefix: Parts,
+    prefix: PathParts,
     nesting: usize,
     source_bytes: u64,
     inner_bytes: u64,
@@ -152,7 +152,7 @@ struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    fn folder(&mut self, root: &Path) -> Result<(), String> {
+    fn read_dir(&mut self, root: &Path) -> Result<(), String> {
         for Entry {
             on_disk,
             mut path,
@@ -160,32 +160,37 @@ impl Reader<'_> {
         } in entries(root, self.skeleton)?
         {
             match kind {
-                EntryKind::Kit => self.other("", path),
+                EntryKind::Kit => self.note_unread("", path),
                 EntryKind::Link => {
                     let name = path.pop().unwrap_or_default() + archive::LINK;
                     path.push(name.clone());
-                    self.other(&name, path);
+                    self.note_unread(&name, path);
                 }
-                EntryKind::File if self.wants(&path) => self.disk_file(&on_disk, path)?,
+                EntryKind::File if self.wants(&path) => self.read_file(&on_disk, path)?,
                 EntryKind::File => {}
             }
         }
         Ok(())
     }
 
-    fn disk_file(&mut self, file: &Path, path: Parts) -> Result<(), String> {
+    fn read_file(&mut self, file: &Path, path: PathParts) -> Result<(), String> {
         let opened = File::open(file).and_then(|file| Ok((file.metadata()?.len(), file)));
         let refused = |error| format!("{} cannot be read ({error})", path.join("/"));
         let (size, mut file) = opened.map_err(refused)?;
         if is_source(&path) {
-            return self.source(path, size, &mut file);
+            return self.read_source(path, size, &mut file);
         }
         let name = path.last().cloned().unwrap_or_default();
-        self.disk_archive(file, &name, path)
+        self.read_if_archive(file, &name, path)
     }
 
     /// Reads a file as an archive if its name or its first bytes say that it is one.
-    fn disk_archive(&mut self, mut file: File, name: &str, path: Parts) -> Result<(), String> {
+    fn read_if_archive(
+        &mut self,
+        mut file: File,
+        name: &str,
+        path: PathParts,
+    ) -> Result<(), String> {
         let mut head = Vec::new();
         let read = (&mut file)
             .take(archive::SIGNATURE_BYTES)
@@ -193,14 +198,14 @@ impl Reader<'_> {
         read.and_then(|_| file.rewind())
             .map_err(|error| format!("{name} cannot be read ({error})"))?;
         match archive::stem(name).is_some() || archive::has_signature(&head) {
-            true => self.archive(BufReader::new(file), name, path),
-            false => self.other(name, path),
+            true => self.read_archive(BufReader::new(file), name, path),
+            false => self.note_unread(name, path),
         }
         Ok(())
     }
 
     /// Reads the files of an archive. If the archive is damaged, none of its sources is kept.
-    fn archive(&mut self, content: impl Read + Seek, name: &str, path: Parts) {
+    fn read_archive(&mut self, content: impl Read + Seek, name: &str, path: PathParts) {
         let (unreadable, left_out) = (self.tree.unreadable.len(), self.tree.left_out.len());
         let (sources, bytes) = (self.tree.sources.len(), self.source_bytes);
         let outer = std::mem::replace(&mut self.prefix, path);
@@ -208,25 +213,30 @@ impl Reader<'_> {
         let visited = archive::visit(content, name, self);
         self.nesting -= 1;
         let path = std::mem::replace(&mut self.prefix, outer);
-        if let Err(why) = visited {
+        if let Err(reason) = visited {
             self.tree.sources.truncate(sources);
             self.source_bytes = bytes;
-            self.tree.unreadable.push((path, why));
+            self.tree.unreadable.push((path, reason));
         } else if self.tree.sources.len() == sources {
             let is_read =
                 (self.tree.unreadable.len(), self.tree.left_out.len()) == (unreadable, left_out);
             if is_read && archive::stem(name).is_some() {
                 self.tree.without_code.push(path.clone());
             }
-            if self.tree.others.is_empty() || self.skeleton.meant_by(name).is_some() {
-                self.other(name, path);
+            if self.tree.others.is_empty() || self.skeleton.intended_file(name).is_some() {
+                self.note_unread(name, path);
             }
         }
     }
 
-    fn source(&mut self, path: Parts, size: u64, content: &mut dyn Read) -> Result<(), String> {
+    fn read_source(
+        &mut self,
+        path: PathParts,
+        size: u64,
+        content: &mut dyn Read,
+    ) -> Result<(), String> {
         let name = path.last().map_or("", String::as_str);
-        if let Some(meant) = self.skeleton.meant_by(name).filter(|_| !is_rust(name)) {
+        if let Some(meant) = self.skeleton.intended_file(name).filter(|_| !is_rust(name)) {
             self.tree
                 .left_out
                 .push((path.clone(), Kind::InPlaceOf(meant.clone())));
@@ -250,16 +260,16 @@ impl Reader<'_> {
     }
 
     /// Records a file that is not read. The path of the upload itself is empty, so the name is given too.
-    fn other(&mut self, name: &str, path: Parts) {
-        if !self.skeleton.is_kit(&path) && self.tree.left_out.len() < MAX_OTHERS {
-            if let Some((name, why)) = archive::unread(name) {
+    fn note_unread(&mut self, name: &str, path: PathParts) {
+        if !self.skeleton.is_provided(&path) && self.tree.left_out.len() < MAX_OTHERS {
+            if let Some((name, reason)) = archive::parse_placeholder(name) {
                 let mut path = path.clone();
                 path.splice(path.len().saturating_sub(1).., [name.to_string()]);
-                let folders = ["src", "tests", "labs", self.skeleton.lab.as_str()];
-                if is_source(&path) || folders.contains(&name) || archive::stem(name).is_some() {
-                    self.tree.left_out.push((path, Kind::Unread(why.into())));
+                let dirs = ["src", "tests", "labs", self.skeleton.lab.as_str()];
+                if is_source(&path) || dirs.contains(&name) || archive::stem(name).is_some() {
+                    self.tree.left_out.push((path, Kind::Unread(reason.into())));
                 }
-            } else if let Some(meant) = self.skeleton.meant_by(name) {
+            } else if let Some(meant) = self.skeleton.intended_file(name) {
                 self.tree
                     .left_out
                     .push((path.clone(), Kind::InPlaceOf(meant.clone())));
@@ -273,8 +283,8 @@ impl Reader<'_> {
 
 /// Rust files, and the files beside them in `src`, which they may include.
 fn is_source(path: &[String]) -> bool {
-    path.split_last().is_some_and(|(name, folders)| {
-        let is_in_src = folders.iter().any(|folder| folder == "src");
+    path.split_last().is_some_and(|(name, dirs)| {
+        let is_in_src = dirs.iter().any(|dir| dir == "src");
         is_rust(name) || (is_in_src && archive::stem(name).is_none())
     })
 }
@@ -286,26 +296,27 @@ impl Visitor for Reader<'_> {
         }
         let name = path.last().map_or("", String::as_str);
         let may_be_archive = || archive::stem(name).is_some() || !name.contains('.');
-        let is_read = !self.skeleton.is_kit(path) && archive::unread(name).is_none();
+        let is_read =
+            !self.skeleton.is_provided(path) && archive::parse_placeholder(name).is_none();
         let is_wanted = is_read && (is_source(path) || may_be_archive());
         if !is_wanted {
-            self.other(name, [&self.prefix, path].concat());
+            self.note_unread(name, [&self.prefix, path].concat());
         }
         is_wanted
     }
 
-    fn file(&mut self, path: Parts, size: u64, content: &mut dyn Read) -> Result<(), String> {
+    fn file(&mut self, path: PathParts, size: u64, content: &mut dyn Read) -> Result<(), String> {
         let whole = [&self.prefix[..], &path].concat();
         if is_source(&path) {
-            return self.source(whole, size, content);
+            return self.read_source(whole, size, content);
         }
         let head = archive::head(&mut *content);
         let name = path.last().map_or("", String::as_str);
         if archive::stem(name).is_none() && !archive::has_signature(&head) {
-            self.other(name, whole);
-        } else if size > MAX_INNER_BYTES || self.inner_bytes + size > MAX_INNER_TOTAL {
-            let why = "nested archives are limited to 256 MiB each and 1 GiB in total";
-            self.tree.unreadable.push((whole, why.into()));
+            self.note_unread(name, whole);
+        } else if size > MAX_INNER_BYTES || self.inner_bytes + size > MAX_INNER_TOTAL_BYTES {
+            let reason = "nested archives are limited to 256 MiB each and 1 GiB in total";
+            self.tree.unreadable.push((whole, reason.into()));
         } else if self.nesting >= MAX_NESTING || self.inner_count >= MAX_INNER_COUNT {
             return Err(
                 "it holds more than 1,000 archives, or archives nested more than 8 deep".into(),
@@ -315,7 +326,7 @@ impl Visitor for Reader<'_> {
             self.inner_count += 1;
             let mut bytes = Vec::new();
             archive::copy(&mut head.as_slice().chain(content), size, &mut bytes)?;
-            self.archive(Cursor::new(bytes), name, whole);
+            self.read_archive(Cursor::new(bytes), name, whole);
         }
         Ok(())
     }

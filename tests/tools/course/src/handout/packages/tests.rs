@@ -19,7 +19,7 @@ fn what_needs_a_removed_package_goes_with_it() {
         "#;
     let mut table: Table = manifest.parse().unwrap();
     let removed = BTreeSet::from([PathBuf::from("tests/gone")]);
-    assert!(without(Path::new("tests/real"), &mut table, &removed));
+    assert!(prune(Path::new("tests/real"), &mut table, &removed));
     assert_eq!(
         table["features"].to_string(),
         "{ client = [\"plain\"], default = [\"plain\"], plain = [] }"
@@ -28,7 +28,7 @@ fn what_needs_a_removed_package_goes_with_it() {
     let mut needs: Table = "[dependencies]\na = { path = \"../gone\" }"
         .parse()
         .unwrap();
-    assert!(!without(Path::new("tests/real"), &mut needs, &removed));
+    assert!(!prune(Path::new("tests/real"), &mut needs, &removed));
 }
 
 fn with_members(text: &str, left: &dyn Fn(&str) -> Vec<String>) -> String {
@@ -97,11 +97,11 @@ fn a_server_runs_the_students_lab_where_the_reference_is_gone() {
         ("labs/server", server),
         ("tests/real", both),
     ];
-    let all = manifests.map(|(folder, text)| (PathBuf::from(folder), text.parse().unwrap()));
+    let all = manifests.map(|(dir, text)| (PathBuf::from(dir), text.parse().unwrap()));
     let mut packages = Packages(BTreeMap::from(all));
-    packages.use_own_labs(&|folder| folder.starts_with("solutions"));
-    let of = |folder: &str, name: &str| {
-        let one = &packages.0[Path::new(folder)]["dependencies"][name];
+    packages.use_student_labs(&|dir| dir.starts_with("solutions"));
+    let of = |dir: &str, name: &str| {
+        let one = &packages.0[Path::new(dir)]["dependencies"][name];
         (
             one["package"].as_str().unwrap().to_string(),
             one["path"].as_str().unwrap().to_string(),
