@@ -22,10 +22,10 @@ use std::path::Path;
 const HOW_TO_RECORD: &str = "`cargo lab course rust VERSION`";
 
 /// Runs `cargo lab course rust VERSION`.
-pub fn command(root: &Path, word: &str) -> Result<(), Error> {
-    let version = exact_version(word).ok_or_else(|| {
+pub fn command(root: &Path, text: &str) -> Result<(), Error> {
+    let version = exact_version(text).ok_or_else(|| {
         Error::Usage(format!(
-            "`{word}` isn't the full version of a stable Rust: name one such as {MINIMUM_RUST}.0"
+            "`{text}` isn't the full version of a stable Rust: name one such as {MINIMUM_RUST}.0"
         ))
     })?;
     if pin::is_too_old(&version) {
@@ -52,6 +52,7 @@ pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
                  Choose one with {HOW_TO_RECORD}, then write the handout again"
             ))
         })?;
+
     write_pin(root, &version, &format!(", which {reason}"))?;
     style::put(&format!(
         "If your class already has a different version, or you'd prefer one, run {HOW_TO_RECORD} \
@@ -65,6 +66,7 @@ pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
 pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(), Error> {
     let running = grade::toolchain();
     let pin = Pin::read(root)?;
+
     let (wanted, reason, fix) = if let Some(pin) = &pin {
         note_if_unversioned(pin);
         let Some(version) = pin.version() else {
@@ -166,9 +168,10 @@ fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, St
     }
 
     // If the results disagree, we assume that the course moved to the newer version.
-    let stored = siblings::find_under(root);
-    let courses = stored.iter().map(|(_, course)| course).chain(earlier);
-    let version = courses
+    let version = siblings::find_under(root)
+        .iter()
+        .map(|(_, course)| course)
+        .chain(earlier)
         .filter(|course| !course.students.is_empty())
         .filter_map(|course| stable_version(course.conditions.compiler()?))
         .max()?;
@@ -181,7 +184,7 @@ fn stable_version(compiler: &str) -> Option<Version> {
 }
 
 /// Accepts `1.95.0`, but neither `1.95` nor `1.95.0-nightly`.
-fn exact_version(word: &str) -> Option<Version> {
-    Version::parse(word)
-        .filter(|version| version.to_string() == word && word.split('.').count() == 3)
+fn exact_version(text: &str) -> Option<Version> {
+    Version::parse(text)
+        .filter(|version| version.to_string() == text && text.split('.').count() == 3)
 }

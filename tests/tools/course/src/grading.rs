@@ -12,7 +12,7 @@ mod copied_tests;
 mod dry_run;
 mod earlier;
 mod grader;
-pub mod hidden;
+mod hidden;
 mod log;
 mod plan;
 mod program;
@@ -28,7 +28,9 @@ use crate::roster::matching;
 use crate::submissions::selection::{self, Outcome};
 use crate::submissions::skeleton::Skeleton;
 use crate::submissions::{self, Identity, Student, inventory};
+use crate::text::print_escaped;
 use grader::Grader;
+use hidden::HiddenTests;
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::Workbook;
@@ -41,22 +43,29 @@ use std::path::Path;
 
 /// Returns true if no row needs a look.
 pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
-    let name = options.assignment.as_ref().map(|it| it.name.as_str());
+    // Pick up where the earlier runs left off.
+    let name = options
+        .assignment
+        .as_ref()
+        .map(|assignment| assignment.name.as_str());
     siblings::choose_dir(&mut options.output, name, &options.lab)?;
     let earlier = Course::read_if_exists(&options.output.dir)?;
-    let remembered = earlier::restore_options(earlier.as_ref(), &mut options)?;
+    let restored_options = earlier::restore_options(earlier.as_ref(), &mut options)?;
+
     let options = &options;
     let lab = workbook.lab(&options.lab)?;
     let out = &options.output.dir;
     reference::check_workbook(workbook, options)?;
-    let stages = options
+
+    let mut stages = options
         .stages
         .clone()
-        .unwrap_or_else(|| workbook.assigned(lab));
-    let mut stages = stages.within(lab)?;
-    let some_stages = (stages != StageSet::all(lab)).then(|| stages.clone());
-    let mut course = earlier::build_course(workbook, earlier.as_ref(), some_stages, options)?;
+        .unwrap_or_else(|| workbook.assigned(lab))
+        .within(lab)?;
+    let stage_subset = (stages != StageSet::all(lab)).then(|| stages.clone());
+    let mut course = earlier::build_course(workbook, earlier.as_ref(), stage_subset, options)?;
     compiler::check(&workbook.root, earlier.as_ref(), options)?;
+
     let skeleton = Skeleton::new(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
@@ -64,36 +73,41 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         class = matching::assign_uploads(roster, class, &lab.name, course.is_group_work);
     }
     submissions::name_rows(&mut class);
-    if options.stages.is_none()
-        && !workbook
-            .catalogue
-            .assignments
-            .current
-            .contains_key(&lab.name)
-    {
-        let counted = earlier.as_ref().and_then(|it| it.counted_stages(out));
-        stages = counted
+
+    // If nobody chose the stages, count the ones that the class was given.
+    let is_assigned = workbook
+        .catalogue
+        .assignments
+        .current
+        .contains_key(&lab.name);
+    if options.stages.is_none() && !is_assigned {
+        stages = earlier
+            .as_ref()
+            .and_then(|earlier| earlier.counted_stages(out))
             .unwrap_or_else(|| infer_stages(lab, &class, &skeleton, options))
             .within(lab)?;
     }
+
     let mut uploads = BTreeSet::new();
-    for upload in class.iter().flat_map(|it| &it.uploads) {
+    for upload in class.iter().flat_map(|student| &student.uploads) {
         uploads.insert(upload.label.clone());
         course.digests.extend(upload.digest.clone());
     }
     let absent = assign_rows(&mut course, earlier.as_ref(), &mut class, options)?;
     earlier::check_seed_key(earlier.as_ref(), &mut course, &class, options)?;
-    course.announce(earlier.as_ref(), out);
-    for option in remembered {
-        style::put(&format!("  as in the last run: {option}\n"));
-    }
+
     course.skipped.clone_from(&inventory.skipped);
-    print_skipped(&course.skipped);
-    let hidden = hidden::HiddenTests::read(workbook, lab)?.for_stages(&stages);
-    let points = grader::stage_points(lab, &stages, &hidden, options.in_handout);
-    if let Some(note) = gradebook::compare_maxima(&course, points.iter().map(|it| it.max).sum())? {
+    print_intro(&course, earlier.as_ref(), &restored_options, out);
+
+    let hidden = HiddenTests::read(workbook, lab)?.for_stages(&stages);
+    let max_points = grader::stage_points(lab, &stages, &hidden, options.in_handout)
+        .iter()
+        .map(|stage| stage.max)
+        .sum();
+    if let Some(note) = gradebook::compare_maxima(&course, max_points)? {
         style::put(&format!("note: {note}\n"));
     }
+
     let plan = Plan {
         options,
         skeleton: &skeleton,
@@ -103,6 +117,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
         let store = Store::unlocked(out, uploads);
         return Ok(dry_run::print(&plan, course, &store, &class, &absent));
     }
+
     let grader = Grader::new(workbook, lab, stages, &skeleton, hidden, options)?;
     let store = Store::open(out, earlier.as_ref(), uploads)?;
     sources::write(&sources::skeleton_dir(out), &skeleton.files)?;
@@ -122,17 +137,20 @@ fn assign_rows(
     class: &mut Vec<Student>,
     options: &Grade,
 ) -> Result<Vec<Student>, Error> {
-    let mut absent = earlier.map_or(Vec::new(), |it| {
-        rows::join(it, class, course.roster.as_ref())
+    let mut absent = earlier.map_or(Vec::new(), |earlier| {
+        rows::join(earlier, class, course.roster.as_ref())
     });
-    let with_uploads = class.iter().filter(|it| !it.uploads.is_empty());
-    let names = with_uploads.map(|it| it.name.clone());
-    course.handed_in.extend(names);
-    class.retain(|it| options.shard.contains(&it.name) || course.kept.contains(&it.name));
+    let submitters = class.iter().filter(|student| student.has_uploads());
+    course
+        .handed_in
+        .extend(submitters.map(|student| student.name.clone()));
+
+    class.retain(|row| options.shard.contains(&row.name) || course.kept.contains(&row.name));
     course.set_rows(class.iter().chain(&absent));
-    let chosen = select_rows(course, class, options)?;
-    class.retain(|it| chosen.contains(&it.name));
-    absent.retain(|it| chosen.contains(&it.name));
+
+    let selected = select_rows(course, class, options)?;
+    class.retain(|row| selected.contains(&row.name));
+    absent.retain(|row| selected.contains(&row.name));
     Ok(absent)
 }
 
@@ -150,37 +168,49 @@ fn select_rows(
             .cloned()
             .collect());
     }
+
     let mut identities: Vec<Identity> = course.identities.values().cloned().collect();
     // `--student 2` never means group 2.
-    identities.iter_mut().for_each(|it| it.group.clear());
+    for identity in &mut identities {
+        identity.group.clear();
+    }
     let index = Index::new(&identities, &course.lab, "");
+
     let mut names = BTreeSet::new();
-    for word in &options.students {
+    for query in &options.students {
         let wanted = Identity {
-            name: word.clone(),
+            name: query.clone(),
             ..Identity::default()
         };
         let row = course
             .students
             .iter()
-            .position(|name| name == word)
-            .or_else(|| index.find(&wanted).student());
-        let row = row.ok_or_else(|| Error::Usage(format!(
-            "`{word}` doesn't match the name or ID of exactly one student: to list them, use --dry-run without --student"
-        )))?;
+            .position(|name| name == query)
+            .or_else(|| index.find(&wanted).student())
+            .ok_or_else(|| {
+                Error::Usage(format!(
+                    "`{query}` doesn't match the name or ID of exactly one student: to list them, \
+                     use --dry-run without --student"
+                ))
+            })?;
         names.insert(course.students[row].clone());
     }
-    let named = class.iter().filter(|it| names.contains(&it.name));
-    let labels: BTreeSet<&String> = named
-        .flat_map(|it| &it.uploads)
-        .map(|it| &it.label)
+
+    let labels: BTreeSet<&String> = class
+        .iter()
+        .filter(|student| names.contains(&student.name))
+        .flat_map(|student| &student.uploads)
+        .map(|upload| &upload.label)
         .collect();
-    let members = class.iter().filter(|it| {
-        it.uploads
+    for student in class {
+        if student
+            .uploads
             .iter()
             .any(|upload| labels.contains(&upload.label))
-    });
-    names.extend(members.map(|it| it.name.clone()));
+        {
+            names.insert(student.name.clone());
+        }
+    }
     Ok(names)
 }
 
@@ -190,35 +220,39 @@ fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Gra
     if !lab.stages.iter().any(|stage| stage.added_later) {
         return all;
     }
+
     let mut found = StageSet::handed_out(lab, "", |_| false);
-    // Single files do not show what else a student has received.
-    let mut has_whole_copy = false;
+    // A submission of a few files doesn't show what else the student was given.
+    let mut has_complete_copy = false;
     for student in class {
         let Outcome::Grade(copies) = selection::select(student, skeleton, options.tries).outcome
         else {
             continue;
         };
         for (_, work) in copies {
-            has_whole_copy |= !work.is_partial();
-            let library = work.handed_in.get(Path::new("src/lib.rs"));
-            let library = String::from_utf8_lossy(library.map_or(&[], |path| &work.files[path]));
-            found = found.union(StageSet::handed_out(lab, &library, |it| {
-                work.handed_in.contains(it)
+            has_complete_copy |= !work.is_partial();
+            let lib_rs = work.handed_in.get(Path::new("src/lib.rs"));
+            let lib_rs = String::from_utf8_lossy(lib_rs.map_or(&[], |path| &work.files[path]));
+            found = found.union(StageSet::handed_out(lab, &lib_rs, |path| {
+                work.handed_in.contains(path)
             }));
         }
     }
+
     if found == all {
         return all;
     }
-    if !has_whole_copy {
+    if !has_complete_copy {
         style::put(
-            "the submissions don't show which release they're from, so all stages count; use `--stages` to count only the ones the class had\n",
+            "the submissions don't show which release they're from, so all stages count; use \
+             `--stages` to count only the ones the class had\n",
         );
         return all;
     }
-    let had = found.in_words();
+    let stages = found.in_words();
     style::put(&format!(
-        "the submissions are from an earlier release, so they're graded on its {had}; use `--stages {all}` to count every stage\n"
+        "the submissions are from an earlier release, so they're graded on its {stages}; use \
+         `--stages {all}` to count every stage\n"
     ));
     found
 }
@@ -227,29 +261,32 @@ fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Gra
 fn take_inventory(
     options: &Grade,
     skeleton: &Skeleton,
-    known: &BTreeSet<String>,
+    known_digests: &BTreeSet<String>,
 ) -> Result<inventory::Inventory, Error> {
-    let own_files = [
+    let instructor_files: Vec<(&Path, &str)> = [
         (Some(&options.output.dir), "it is the results directory"),
         (options.roster.as_ref(), "it is the roster"),
         (options.seed_key.as_ref(), "it is the seed key"),
-    ];
-    let own_files = own_files
-        .into_iter()
-        .filter_map(|(path, reason)| Some((path?.as_path(), reason)));
-    let own_files: Vec<(&Path, &str)> = own_files.collect();
+    ]
+    .into_iter()
+    .filter_map(|(path, reason)| Some((path?.as_path(), reason)))
+    .collect();
+
     inventory::take(
         &options.submissions,
         options.names.as_ref(),
-        &own_files,
+        &instructor_files,
         skeleton,
-        known,
+        known_digests,
     )
 }
 
-fn print_skipped(entries: &[inventory::Skipped]) {
-    for skipped in entries {
-        let line = format!("skipped {}: {}\n", skipped.entry, skipped.reason);
-        style::put(&style::visible(&line));
+fn print_intro(course: &Course, earlier: Option<&Course>, restored_options: &[String], out: &Path) {
+    course.announce(earlier, out);
+    for option in restored_options {
+        style::put(&format!("  as in the last run: {option}\n"));
+    }
+    for skipped in &course.skipped {
+        print_escaped(&format!("skipped {}: {}\n", skipped.entry, skipped.reason));
     }
 }

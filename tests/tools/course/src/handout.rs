@@ -15,6 +15,7 @@ mod withheld;
 
 use crate::compiler;
 use crate::options::Handout as Options;
+use crate::text::print_escaped;
 use lab::archive;
 use lab::command_line::resolved;
 use lab::error::Error;
@@ -36,6 +37,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use toml::{Table, Value};
 
+const HINTS_PER_STAGE: u8 = 3;
+
 struct Handout<'w> {
     workbook: &'w Workbook,
     dest: PathBuf,
@@ -51,48 +54,55 @@ struct Handout<'w> {
 }
 
 pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
-    let to = resolved(&options.dir)?;
-    if to.exists() {
+    let dest = resolved(&options.dir)?;
+    if dest.exists() {
         return Err(Error::Usage(format!(
-            "{0} already exists: choose a new directory. To update an earlier handout, write a new one and run `cargo lab update {0}` in it",
-            to.display()
+            "{0} already exists: choose a new directory. To update an earlier handout, write a \
+             new one and run `cargo lab update {0}` in it",
+            dest.display()
         )));
     }
-    if to.starts_with(resolved(&workbook.root)?) {
+    if dest.starts_with(resolved(&workbook.root)?) {
         return Err(Error::Usage(format!(
             "{} is inside the workbook: choose a directory outside it",
-            to.display()
+            dest.display()
         )));
     }
+
     let assignments = assigned::assignments(workbook, options)?;
-    let chosen: BTreeSet<String> = assignments.current.keys().cloned().collect();
+    let labs: BTreeSet<String> = assignments.current.keys().cloned().collect();
     let packages = Packages::read(&workbook.root)?;
-    let served = packages.references_of_worlds(&chosen);
-    let hunted = assigned::released_hunts(workbook, options, &chosen)?;
-    let kept = &(&packages.references_of(&chosen) | &served) | &hunted;
-    style::put(&style::visible(&assigned::reveal_notes(
-        workbook, options, &kept,
-    )));
+    let with_server = packages.references_of_worlds(&labs);
+    let with_hunts = assigned::released_hunts(workbook, options, &labs)?;
+    let mut with_reference = packages.references_of(&labs);
+    with_reference.extend(with_server.union(&with_hunts).cloned());
+
+    print_escaped(&assigned::reveal_notes(workbook, options, &with_reference));
     if !options.yes {
-        let mut early = hunted.clone();
-        early.retain(|lab| assigned::may_be_due(workbook, options, lab));
-        let labs = workbook.labs.iter().filter(|it| chosen.contains(&it.name));
-        let foundations = BTreeSet::from_iter(labs.flat_map(|it| it.built_on.clone()));
+        let mut early_hunts = with_hunts.clone();
+        early_hunts.retain(|lab| assigned::may_be_due(workbook, options, lab));
+        let foundations = workbook
+            .labs
+            .iter()
+            .filter(|lab| labs.contains(&lab.name))
+            .flat_map(|lab| lab.built_on.clone())
+            .collect();
         confirm_reveals(&[
-            ("the simulated services", &served),
+            ("the simulated services", &with_server),
             ("the labs that are built on another lab", &foundations),
-            ("the hunts", &early),
+            ("the hunts", &early_hunts),
         ])?;
     }
+
     let handout = Handout {
         workbook,
-        dest: to,
-        labs: chosen,
+        dest,
+        labs,
         assignments,
         pin: compiler::ensure_pin(&workbook.root)?,
-        with_reference: kept,
-        with_server: served,
-        with_hunts: hunted,
+        with_reference,
+        with_server,
+        with_hunts,
     };
     handout.write(options, packages)
 }
@@ -108,58 +118,87 @@ pub fn references_of(workbook: &Workbook, lab: &str) -> Result<BTreeSet<String>,
 fn confirm_reveals(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
     let mut warnings = Vec::new();
     for (part, labs) in parts.iter().filter(|(_, labs)| !labs.is_empty()) {
-        let names = Vec::from_iter(labs.iter().map(String::as_str)).join(", ");
+        let names = labs.iter().cloned().collect::<Vec<_>>().join(", ");
         warnings.push(format!(
-            "{part} are compiled from reference solutions, so students can read the solutions to these labs: {names}"
+            "{part} are compiled from reference solutions, so students can read the solutions to \
+             these labs: {names}"
         ));
     }
     if warnings.is_empty() {
         return Ok(());
     }
+
     let warning = warnings.join("; ");
-    let is_asked = style::interactive();
-    if is_asked && style::confirm(&format!("note: {warning}.\nWrite the handout?")) {
-        return Ok(());
+    if !style::interactive() {
+        return Err(Error::Usage(format!(
+            "{warning}. Add --yes to write the handout anyway"
+        )));
     }
-    Err(Error::Usage(match is_asked {
-        true => "no handout was written".into(),
-        false => format!("{warning}. Add --yes to write the handout anyway"),
-    }))
+    if !style::confirm(&format!("note: {warning}.\nWrite the handout?")) {
+        return Err(Error::Usage("no handout was written".into()));
+    }
+    Ok(())
 }
 
 impl Handout<'_> {
     fn write(&self, options: &Options, mut packages: Packages) -> Result<(), Error> {
-        for file in release_files(&self.workbook.root)? {
-            let inside = file.strip_prefix(&self.workbook.root).unwrap_or(&file);
-            if self.includes(inside) && !is_for_authors(&file)? {
-                copy(&file, &self.dest.join(inside))?;
-            }
-        }
+        let dest = &self.dest;
+        self.copy_files()?;
         for lab in &self.labs {
             self.write_lab(lab, options.hints)?;
         }
-        let about = "This is the starter code for the labs, which `cargo lab reset` restores. Your instructor has the reference solutions.\n";
-        write_text(&self.dest.join(checksums::HANDED_OUT), about)?;
+        write_text(
+            &dest.join(checksums::HANDED_OUT),
+            "This is the starter code for the labs, which `cargo lab reset` restores. Your \
+             instructor has the reference solutions.\n",
+        )?;
         self.write_pin()?;
         self.write_catalogue(options)?;
-        self.write_summary()?;
-        let is_chosen = |name: &str| self.labs.contains(name);
-        let chosen = self.workbook.labs.iter().filter(|lab| is_chosen(&lab.name));
-        let chosen: Vec<&Lab> = chosen.collect();
-        pages::adapt(&self.workbook.root, &self.dest)?;
-        assigned::adapt_schedule(self.workbook, options, &self.dest.join("book/src/term.md"))?;
-        let gone = |dir: &Path| !self.includes(&dir.join("Cargo.toml"));
-        packages.write(&self.dest, &gone)?;
-        let absent: Vec<&str> = self.all_labs().filter(|lab| !is_chosen(lab)).collect();
-        withheld::remove(&self.dest, options.designs, &absent)?;
-        spoilers::remove(
-            self.workbook,
-            &self.dest,
-            &self.with_reference,
-            options.hints,
-        )?;
-        let readme = readme::text(&self.dest, &chosen, &self.assignments);
-        write_text(&self.dest.join("README.md"), &readme)?;
+
+        // Fix the pages and manifests that refer to something we left out.
+        self.write_table_of_contents()?;
+        pages::adapt(&self.workbook.root, dest)?;
+        assigned::adapt_schedule(self.workbook, options, &dest.join("book/src/term.md"))?;
+        packages.write(dest, &|dir| !self.includes(&dir.join("Cargo.toml")))?;
+
+        // Remove the text that gives solutions away.
+        let absent: Vec<&str> = self
+            .all_labs()
+            .filter(|lab| !self.labs.contains(*lab))
+            .collect();
+        withheld::remove(dest, options.designs, &absent)?;
+        spoilers::remove(self.workbook, dest, &self.with_reference, options.hints)?;
+
+        self.write_readme()?;
+        self.write_generated_files()?;
+        self.print_summary(options);
+        Ok(())
+    }
+
+    fn copy_files(&self) -> Result<(), Error> {
+        for file in release_files(&self.workbook.root)? {
+            let relative = file.strip_prefix(&self.workbook.root).unwrap_or(&file);
+            if self.includes(relative) && !is_for_authors(&file)? {
+                copy(&file, &self.dest.join(relative))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn write_readme(&self) -> Result<(), Error> {
+        let labs: Vec<&Lab> = self
+            .workbook
+            .labs
+            .iter()
+            .filter(|lab| self.labs.contains(&lab.name))
+            .collect();
+        let readme = readme::text(&self.dest, &labs, &self.assignments);
+        write_text(&self.dest.join("README.md"), &readme)
+    }
+
+    /// Regenerates each lab's generated files, since the instructor may have worked in its
+    /// directory, and writes the checksums.
+    fn write_generated_files(&self) -> Result<(), Error> {
         let handout = Workbook::at(self.dest.clone())?;
         // The instructor may have worked in a lab's folder.
         for lab in &handout.labs {
@@ -168,6 +207,10 @@ impl Handout<'_> {
             }
         }
         checksums::write(&handout)?;
+        Ok(())
+    }
+
+    fn print_summary(&self, options: &Options) {
         let labs: Vec<&str> = self.labs.iter().map(String::as_str).collect();
         style::put(&format!(
             "{} has {}\n",
@@ -178,17 +221,16 @@ impl Handout<'_> {
             style::put("note: its pages describe the designs of the reference solutions\n");
         }
         for lab in &self.with_reference {
-            let reason = match self.with_hunts.contains(lab) {
-                true => {
-                    "its hunts are released. It solves every stage, including the ones you haven't assigned"
-                }
-                false => "another lab is compiled with it",
+            let reason = if self.with_hunts.contains(lab) {
+                "its hunts are released. It solves every stage, including the ones you haven't \
+                 assigned"
+            } else {
+                "another lab is compiled with it"
             };
             style::put(&format!(
                 "note: it includes the reference solution for `{lab}`, because {reason}\n"
             ));
         }
-        Ok(())
     }
 
     fn all_labs(&self) -> impl Iterator<Item = &str> {
@@ -205,20 +247,21 @@ impl Handout<'_> {
         {
             return false;
         }
-        if let Some(has) = bench::includes(&self.workbook.root, &self.labs, path) {
-            return has;
+        if let Some(is_included) = bench::includes(&self.workbook.root, &self.labs, path) {
+            return is_included;
         }
-        let of_lab = |place: &str, lab: &str| path.starts_with(Path::new(place).join(lab));
+
+        let is_in = |parent: &str, lab: &str| path.starts_with(Path::new(parent).join(lab));
         for lab in self.all_labs() {
-            if of_lab("solutions", lab) {
+            if is_in("solutions", lab) {
                 // Its tests are built with the graded ones.
                 let tests = Path::new("solutions").join(lab).join("tests");
                 return self.with_reference.contains(lab) && !path.starts_with(tests);
             }
-            if of_lab("labs/servers", lab) && self.with_server.contains(lab) {
+            if is_in("labs/servers", lab) && self.with_server.contains(lab) {
                 return true;
             }
-            if !self.labs.contains(lab) && LAB_PLACES.iter().any(|place| of_lab(place, lab)) {
+            if !self.labs.contains(lab) && LAB_PLACES.iter().any(|parent| is_in(parent, lab)) {
                 return false;
             }
             let graded = Path::new("tests/graded").join(lab);
@@ -237,15 +280,17 @@ impl Handout<'_> {
         let skeletons = skeleton::derive(&self.workbook.solution_folder(lab))?;
         skeleton::lay(&self.dest.join("labs").join(lab), &skeletons)?;
         if !self.with_reference.contains(lab) {
-            let in_place = skeleton::in_place_of_reference(&self.workbook.solution_folder(lab))?;
-            skeleton::lay(&self.dest.join("solutions").join(lab), &in_place)?;
+            let substitute = skeleton::in_place_of_reference(&self.workbook.solution_folder(lab))?;
+            skeleton::lay(&self.dest.join("solutions").join(lab), &substitute)?;
         }
+
         let graded = self.dest.join("tests/graded").join(lab);
-        let own = self.dest.join("labs").join(lab).join("tests/mine.rs");
+        let own_tests = self.dest.join("labs").join(lab).join("tests/mine.rs");
         if graded.join("mine.rs").is_file() {
-            let copied = fs::copy(graded.join("mine.rs"), &own);
-            copied.map_err(Error::file("write", &own))?;
+            fs::copy(graded.join("mine.rs"), &own_tests)
+                .map_err(Error::file("write", &own_tests))?;
         }
+
         if !self.with_hunts.contains(lab) {
             for page in fs::read_dir(graded.join("bugs"))
                 .into_iter()
@@ -256,7 +301,8 @@ impl Handout<'_> {
                 write_text(&page.path(), &without_diff(&text))?;
             }
         }
-        if hints < 3 {
+
+        if hints < HINTS_PER_STAGE {
             let path = graded.join("lab.toml");
             write_text(&path, &with_hints(&path, hints)?)?;
         }
@@ -269,11 +315,8 @@ impl Handout<'_> {
             return Ok(());
         }
         let mut text = read_text(&self.workbook.root.join(self.pin.file))?;
-        if let Some(channel) = self
-            .pin
-            .channel
-            .as_ref()
-            .filter(|_| !text.contains("[toolchain]"))
+        if let Some(channel) = &self.pin.channel
+            && !text.contains("[toolchain]")
         {
             text = format!("[toolchain]\nchannel = \"{channel}\"\n");
         }
@@ -283,30 +326,33 @@ impl Handout<'_> {
     /// The course's own rules for hints, and the stages of its assignment.
     fn write_catalogue(&self, options: &Options) -> Result<(), Error> {
         let path = self.dest.join("tests/graded/catalogue.toml");
-        let mut kept = String::from("# This file marks the workbook's directory.\n\n");
-        if options.hints < 3 || options.free_hints {
+        let mut text = String::from("# This file marks the workbook's directory.\n\n");
+        if options.hints < HINTS_PER_STAGE || options.free_hints {
             let rules = format!(
                 "[hints]\nmost = {}\nfree = {}\n\n",
                 options.hints, options.free_hints
             );
-            kept.push_str(&rules);
+            text.push_str(&rules);
         }
-        kept.push_str(&self.assignments.to_table()?.to_string());
-        write_text(&path, &kept)
+
+        text.push_str(&self.assignments.to_table()?.to_string());
+        write_text(&path, &text)
     }
 
-    /// The book's table of contents, without the pages that are not there.
-    fn write_summary(&self) -> Result<(), Error> {
+    /// Removes the missing pages from the book's table of contents.
+    fn write_table_of_contents(&self) -> Result<(), Error> {
         let path = self.dest.join("book/src/SUMMARY.md");
         if !path.is_file() {
             return Ok(());
         }
-        let is_there = |line: &&str| {
-            let mut links = markdown::links(line.trim_start()).into_iter();
-            links.all(|link| self.dest.join("book/src").join(link.target).is_file())
+
+        let has_valid_links = |line: &&str| {
+            markdown::links(line.trim_start())
+                .into_iter()
+                .all(|link| self.dest.join("book/src").join(link.target).is_file())
         };
         let text = read_text(&path)?;
-        let lines: Vec<&str> = text.lines().filter(is_there).collect();
+        let lines: Vec<&str> = text.lines().filter(has_valid_links).collect();
         let text = lines.join("\n") + "\n";
         write_text(&path, &contents::without_empty_warm_up(&text))
     }
@@ -314,19 +360,20 @@ impl Handout<'_> {
 
 /// The files of the release. Other files in the workbook, such as seed keys, results and submissions, are the instructor's.
 fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
-    let mut places = vec![
+    let mut paths = vec![
         root.join(".cargo/config.toml"),
         root.join(".gitignore"),
         root.join(archive::LABS_CONFIG),
     ];
-    let shown = archive::TOP.iter().filter(|name| !name.starts_with('.'));
-    places.extend(
-        shown
+    let visible = archive::TOP.iter().filter(|name| !name.starts_with('.'));
+    paths.extend(
+        visible
             .chain(&archive::EDITOR_SETTINGS)
             .map(|name| root.join(name)),
     );
-    places.retain(|place| place.exists());
-    let mut files = checksums::files_below(&places)?;
+    paths.retain(|path| path.exists());
+
+    let mut files = checksums::files_below(&paths)?;
     // What mdBook has made of the book.
     files.retain(|file| !file.starts_with(root.join("book/book")));
     Ok(files)
@@ -362,19 +409,25 @@ fn without_diff(page: &str) -> String {
     let Some(diff) = lab::fences::diffs(&page).next() else {
         return page;
     };
-    let mut folds = markdown::folds(&page).into_iter();
-    let fold = folds.find(|fold| fold.contains(&diff.place.start));
-    let gone = fold.unwrap_or(diff.place);
-    format!("{}{}", &page[..gone.start], page[gone.end..].trim_start())
+    let removed = markdown::folds(&page)
+        .into_iter()
+        .find(|fold| fold.contains(&diff.place.start))
+        .unwrap_or(diff.place);
+    format!(
+        "{}{}",
+        &page[..removed.start],
+        page[removed.end..].trim_start()
+    )
 }
 
-/// The manifest of a lab with the text of the first hints only.
-fn with_hints(path: &Path, most: u8) -> Result<String, Error> {
+/// Returns the `lab.toml` at `path`, with all but the first `max_hints` hints of each stage blanked
+/// out.
+fn with_hints(path: &Path, max_hints: u8) -> Result<String, Error> {
     let mut table: Table = read_table(path)?;
     let stages = table.get_mut("stage").and_then(Value::as_array_mut);
     for stage in stages.into_iter().flatten() {
         let hints = stage.get_mut("hints").and_then(Value::as_array_mut);
-        for hint in hints.into_iter().flatten().skip(usize::from(most)) {
+        for hint in hints.into_iter().flatten().skip(usize::from(max_hints)) {
             *hint = Value::String(String::new());
         }
     }
@@ -387,7 +440,8 @@ mod tests {
 
     #[test]
     fn a_page_keeps_its_story_and_loses_its_diff() {
-        let page = "---\nid: D2\n---\n\nStory.\n\n<details><summary>Lines</summary>\n\n```diff\n- a\n```\n\n</details>\n\nEnd.\n";
+        let page = "---\nid: D2\n---\n\nStory.\n\n<details><summary>Lines</summary>\n\n```diff\n- \
+                    a\n```\n\n</details>\n\nEnd.\n";
         assert_eq!(without_diff(page), "---\nid: D2\n---\n\nStory.\n\nEnd.\n");
         assert_eq!(
             without_diff("Story.\n\n```diff\n- a\n```\nEnd.\n"),

@@ -17,6 +17,7 @@ mod results;
 mod roster;
 mod submissions;
 mod syllabus;
+mod text;
 
 use lab::command_line::CommandLine;
 use lab::error::Error;
@@ -31,7 +32,8 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     if line.command.name == "grade" {
         return grade::command(&Workbook::open()?, line).map(lab::error::code);
     }
-    let is_good = match Command::parse(&line.rest)? {
+
+    let succeeded = match Command::parse(&line.rest)? {
         Command::Help(text) => {
             style::put(text);
             true
@@ -51,5 +53,5 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             true
         }
     };
-    Ok(lab::error::code(is_good))
+    Ok(lab::error::code(succeeded))
 }

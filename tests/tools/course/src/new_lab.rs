@@ -46,9 +46,12 @@ pub fn command(workbook: &Workbook, name: &str) -> Result<(), Error> {
     validate_name(workbook, name)?;
     if checksums::is_handed_out(&workbook.root) {
         return Err(Error::Usage(
-            "this workbook is a handout: add the lab to the workbook that has the reference solutions".into(),
+            "this workbook is a handout: add the lab to the workbook that has the reference \
+             solutions"
+                .into(),
         ));
     }
+
     if let Err(error) = write(workbook, name) {
         // Cargo cannot load a workspace with half a lab in it.
         for dir in lab_dirs(workbook, name) {
@@ -56,6 +59,7 @@ pub fn command(workbook: &Workbook, name: &str) -> Result<(), Error> {
         }
         return Err(error);
     }
+
     style::put(&format!(
         "wrote the lab `{name}`. You edit:
   solutions/{name}/src      the reference solution, which labs/{name} is generated from
@@ -68,8 +72,8 @@ After each change, run `cargo lab check {name} --write`. The guide is book/src/w
 }
 
 fn lab_dirs(workbook: &Workbook, name: &str) -> [PathBuf; 4] {
-    let places = ["solutions", "tests/graded", "labs", "book/src"];
-    places.map(|place| workbook.root.join(place).join(name))
+    let parents = ["solutions", "tests/graded", "labs", "book/src"];
+    parents.map(|parent| workbook.root.join(parent).join(name))
 }
 
 fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
@@ -80,10 +84,12 @@ fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let begins_with_letter = name.starts_with(|first: char| first.is_ascii_lowercase());
     if !(begins_with_letter && name.split('-').all(is_word) && name.len() <= 32) {
         return Err(Error::Usage(format!(
-            "`{}` isn't a valid lab name: use at most 32 lowercase letters, digits and single hyphens, and start with a letter, as in `vector-clocks`",
+            "`{}` isn't a valid lab name: use at most 32 lowercase letters, digits and single \
+             hyphens, and start with a letter, as in `vector-clocks`",
             style::visible(name)
         )));
     }
+
     let is_reserved = CHECKS.contains(&name) || name == "target";
     let reason = match lab_dirs(workbook, name)
         .into_iter()
@@ -101,13 +107,18 @@ fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     // With the prefix, no name is a keyword or the name of another crate.
     let library = format!("dist_{}", name.replace('-', "_"));
     let title = name[..1].to_uppercase() + &name[1..].replace('-', " ");
-    for (place, path, text) in FILES {
-        let text = text.replace("{{lab}}", name).replace("{{title}}", &title);
-        let text = text.replace("{{library}}", &library).replace("\r\n", "\n");
-        generated::write(root, &(format!("{place}/{name}/{path}"), text))?;
+    for (parent, path, template) in FILES {
+        let text = template
+            .replace("{{lab}}", name)
+            .replace("{{title}}", &title)
+            .replace("{{library}}", &library)
+            .replace("\r\n", "\n");
+        generated::write(root, &(format!("{parent}/{name}/{path}"), text))?;
     }
+
     let skeleton = skeleton::derive(&workbook.solution_folder(name))?;
     skeleton::lay(&workbook.lab_folder(name), &skeleton)?;
+
     let workbook = Workbook::at(root.clone())?;
     let contents = contents::of(&workbook)?;
     for file in generated::of_lab(&workbook, workbook.lab(name)?)? {

@@ -239,9 +239,9 @@ pub struct Shard {
 
 impl Command {
     pub fn parse(arguments: &[OsString]) -> Result<Command, Error> {
-        let mut line = Line::default();
-        let read = line.read(arguments);
-        let name = line.subcommand.clone();
+        let mut args = Args::default();
+        let result = args.read(arguments);
+        let name = args.subcommand.clone();
         if !name.is_empty() && !COMMANDS.contains(&name.as_str()) {
             return Err(Error::Usage(format!(
                 "`course` has no command `{name}`: `cargo lab course` lists them{}",
@@ -249,27 +249,30 @@ impl Command {
             )));
         }
         let usage = |error| usage_error(&name, error);
-        read.map_err(usage)?;
-        if matches!(name.as_str(), "grade" | "handout") && !line.wants_help {
+        result.map_err(usage)?;
+
+        if matches!(name.as_str(), "grade" | "handout") && !args.wants_help {
             let workbook = Workbook::open()?;
-            line.expand_assignment(&workbook)?;
-            line.resolve_lab_names(&workbook)?;
+            args.expand_assignment(&workbook)?;
+            args.resolve_lab_names(&workbook)?;
         }
-        let command = match (name.as_str(), line.wants_help) {
+
+        let command = match (name.as_str(), args.wants_help) {
             ("grade", true) => return Ok(Command::Help(GRADE_HELP)),
             ("merge", true) => return Ok(Command::Help(MERGE_HELP)),
             ("handout", true) => return Ok(Command::Help(HANDOUT_HELP)),
             ("new-lab", true) => return Ok(Command::Help(NEW_LAB_HELP)),
             ("rust", true) => return Ok(Command::Help(RUST_HELP)),
-            ("rust", _) => line.rust().map(Command::Rust),
-            ("new-lab", _) => line.new_lab().map(Command::NewLab),
-            ("grade", _) => line.grade().map(Box::new).map(Command::Grade),
-            ("merge", _) => line.merge().map(Command::Merge),
-            ("handout", _) => line.handout().map(Box::new).map(Command::Handout),
+            ("rust", _) => args.rust().map(Command::Rust),
+            ("new-lab", _) => args.new_lab().map(Command::NewLab),
+            ("grade", _) => args.grade().map(Box::new).map(Command::Grade),
+            ("merge", _) => args.merge().map(Command::Merge),
+            ("handout", _) => args.handout().map(Box::new).map(Command::Handout),
             _ => return Ok(Command::Help(HELP)),
-        };
-        let command = command.map_err(usage)?;
-        for (option, _) in &line.options {
+        }
+        .map_err(usage)?;
+
+        for (option, _) in &args.options {
             notes::say(&format!("`cargo lab course {name}` ignores --{option}"));
         }
         Ok(command)
@@ -278,19 +281,19 @@ impl Command {
 
 fn usage_error(command: &str, error: lexopt::Error) -> Error {
     let help = format!("cargo lab course {command} --help").replace("  ", " ");
-    let meant = match &error {
+    let hint = match &error {
         lexopt::Error::UnexpectedOption(typed) => {
             let options = WITH_VALUE.iter().chain(&FLAGS).chain(&["help", "plain"]);
             suggestion(typed, options.map(|name| format!("--{name}")))
         }
         _ => String::new(),
     };
-    Error::Usage(format!("{error}; `{help}` lists the options{meant}"))
+    Error::Usage(format!("{error}; `{help}` lists the options{hint}"))
 }
 
 /// A command line. A subcommand takes its options out, and the ignored ones remain.
 #[derive(Default)]
-struct Line {
+struct Args {
     subcommand: String,
     positional: Vec<OsString>,
     options: Vec<(String, OsString)>,
@@ -301,7 +304,7 @@ struct Line {
 
 type Parsed<T> = Result<T, lexopt::Error>;
 
-impl Line {
+impl Args {
     fn read(&mut self, arguments: &[OsString]) -> Parsed<()> {
         let mut parser = lexopt::Parser::from_args(arguments.iter().cloned());
         while let Some(argument) = parser.next()? {
@@ -317,8 +320,8 @@ impl Line {
                 }
                 Long("plain") => style::set_plain(),
                 Short('h') | Long("help") => self.wants_help = true,
-                Value(word) if self.subcommand.is_empty() => self.subcommand = word.string()?,
-                Value(word) => self.positional.push(word),
+                Value(arg) if self.subcommand.is_empty() => self.subcommand = arg.string()?,
+                Value(arg) => self.positional.push(arg),
                 other => return Err(other.unexpected()),
             }
         }
@@ -328,19 +331,22 @@ impl Line {
     /// If the word behind the folder names an assignment, puts its lab and its stages there.
     fn expand_assignment(&mut self, workbook: &Workbook) -> Result<(), Error> {
         self.syllabus = Syllabus::find(workbook, self.take("course").map(PathBuf::from))?;
-        let Some(word) = self.positional.get(1) else {
+        let Some(arg) = self.positional.get(1) else {
             return Ok(());
         };
-        self.assignment = self.syllabus.get(workbook, &word.to_string_lossy())?;
+        self.assignment = self.syllabus.get(workbook, &arg.to_string_lossy())?;
         let Some(assignment) = self.assignment.clone() else {
             return Ok(());
         };
+
         if self.positional.len() > 2 || self.take("stages").is_some() {
             return Err(Error::Usage(format!(
-                "the course file gives the lab and the stages of `{}`: name one assignment, without --stages",
+                "the course file gives the lab and the stages of `{}`: name one assignment, \
+                 without --stages",
                 assignment.name
             )));
         }
+
         self.positional[1] = assignment.lab.into();
         self.options
             .push(("stages".into(), assignment.stages.to_string().into()));
@@ -349,14 +355,14 @@ impl Line {
 
     /// Rewrites the labs behind the folder, and `--stages`. For example, `Vouchers` becomes `challenges --stages 3`.
     fn resolve_lab_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
-        let option = self.take("stages");
-        let option = option.as_ref().map(|text| text.to_string_lossy());
-        for word in self.positional.iter_mut().skip(1) {
-            let typed = word.to_string_lossy().into_owned();
+        let typed_stages = self.take("stages");
+        let typed_stages = typed_stages.as_ref().map(|text| text.to_string_lossy());
+        for arg in self.positional.iter_mut().skip(1) {
+            let typed = arg.to_string_lossy().into_owned();
             let named = names::find(workbook, &typed)
                 .map_err(|error| self.syllabus.suggest_assignments(&typed, error))?;
-            *word = named.lab.name.clone().into();
-            if let Some(stages) = named.stages(option.as_deref())? {
+            *arg = named.lab.name.clone().into();
+            if let Some(stages) = named.stages(typed_stages.as_deref())? {
                 self.options
                     .push(("stages".into(), stages.to_string().into()));
             }
@@ -365,8 +371,10 @@ impl Line {
     }
 
     fn take_all(&mut self, option: &str) -> Vec<OsString> {
-        let taken = self.options.extract_if(.., |(name, _)| name == option);
-        taken.map(|(_, value)| value).collect()
+        self.options
+            .extract_if(.., |(name, _)| name == option)
+            .map(|(_, value)| value)
+            .collect()
     }
 
     fn take(&mut self, option: &str) -> Option<OsString> {
@@ -384,38 +392,47 @@ impl Line {
     }
 
     fn output(&mut self) -> Parsed<Output> {
-        let reports = self.take_all("report").into_iter().map(|kind| {
-            kind.parse_with(|word| match word {
-                "canvas" => Ok(ReportKind::Canvas),
-                "moodle" => Ok(ReportKind::Moodle),
-                "gradescope" => Ok(ReportKind::Gradescope),
-                "classroom50" => Ok(ReportKind::Classroom50),
-                _ => Err("choose canvas, moodle, gradescope or classroom50"),
+        let reports = self
+            .take_all("report")
+            .into_iter()
+            .map(|kind| {
+                kind.parse_with(|value| match value {
+                    "canvas" => Ok(ReportKind::Canvas),
+                    "moodle" => Ok(ReportKind::Moodle),
+                    "gradescope" => Ok(ReportKind::Gradescope),
+                    "classroom50" => Ok(ReportKind::Classroom50),
+                    _ => Err("choose canvas, moodle, gradescope or classroom50"),
+                })
             })
-        });
-        let reports: Vec<ReportKind> = reports.collect::<Parsed<_>>()?;
-        let assignment = self.take("assignment");
+            .collect::<Parsed<_>>()?;
+        let dir = self.take("out");
         Ok(Output {
-            is_dir_explicit: self.options.iter().any(|(name, _)| name == "out"),
+            is_dir_explicit: dir.is_some(),
+            dir: dir.unwrap_or_default().into(),
             scale: self.take("scale").is_some(),
-            dir: self.take("out").unwrap_or_default().into(),
-            title: assignment.map(ValueExt::string).transpose()?,
+            title: self.take("assignment").map(ValueExt::string).transpose()?,
             reports,
         })
     }
 
     fn grade(&mut self) -> Parsed<Grade> {
         let Ok([submissions, lab]) = <[OsString; 2]>::try_from(self.positional.clone()) else {
-            return Err("`grade` needs the directory of submissions, and an assignment or a lab: `cargo lab course grade handed-in week-2`".into());
+            return Err(
+                "`grade` needs the directory of submissions, and an assignment or a lab: `cargo \
+                 lab course grade handed-in week-2`"
+                    .into(),
+            );
         };
-        let tries = self.take_parsed("tries", |word| match word {
+
+        let tries = self.take_parsed("tries", |value| match value {
             "last" => Ok(Tries::Last),
             "best" => Ok(Tries::Best),
             _ => Err("choose last or best".into()),
         })?;
-        let minutes = self.take_parsed("minutes", |word| {
-            word.parse::<u64>().map_err(|it| it.to_string())
+        let minutes = self.take_parsed("minutes", |value| {
+            value.parse::<u64>().map_err(|error| error.to_string())
         })?;
+
         Ok(Grade {
             submissions: submissions.into(),
             syllabus: std::mem::take(&mut self.syllabus),
@@ -435,7 +452,7 @@ impl Line {
             roster: self.take("roster").map(PathBuf::from),
             seed_key: self.take("seed-key").map(PathBuf::from),
             names: self.take_parsed("names", |text| {
-                Pattern::parse(text).map_err(|it| it.to_string())
+                Pattern::parse(text).map_err(|error| error.to_string())
             })?,
             tries: tries.unwrap_or(Tries::Last),
             shard: self
@@ -478,22 +495,35 @@ impl Line {
 
     fn handout(&mut self) -> Parsed<Handout> {
         if self.positional.len() < 2 {
-            return Err("`handout` needs a new directory, and an assignment or labs: `cargo lab course handout ../for-students week-2`".into());
+            return Err(
+                "`handout` needs a new directory, and an assignment or labs: `cargo lab course \
+                 handout ../for-students week-2`"
+                    .into(),
+            );
         }
-        let hints = self.take_parsed("hints", |word| match word.parse() {
+
+        let hints = self.take_parsed("hints", |value| match value.parse() {
             Ok(hints @ 1..=3) => Ok(hints),
             _ => Err("a stage has three hints, and the book shows the first: choose 1 to 3".into()),
         })?;
         let stages = self.take_parsed("stages", str::parse)?;
         if stages.is_some() && self.positional.len() > 2 {
             return Err(
-                "a stage or --stages needs one lab: for several labs, name an assignment from the course file".into(),
+                "a stage or --stages needs one lab: for several labs, name an assignment from the \
+                 course file"
+                    .into(),
             );
         }
+
         let hunts = self.take_all("hunts");
         if self.assignment.is_some() && !hunts.is_empty() {
-            return Err("instead of --hunts, add `hunts = \"LAB\"` to this assignment in the course file, so that every later handout has them too".into());
+            return Err(
+                "instead of --hunts, add `hunts = \"LAB\"` to this assignment in the course file, \
+                 so that every later handout has them too"
+                    .into(),
+            );
         }
+
         let hunts = hunts.into_iter().map(ValueExt::string);
         let labs = self.positional.drain(1..).map(ValueExt::string);
         Ok(Handout {
@@ -515,14 +545,13 @@ impl Shard {
     pub const WHOLE: Shard = Shard { number: 1, of: 1 };
 
     fn parse(text: &str) -> Result<Shard, String> {
-        let numbers = text.split_once('/').and_then(|(number, of)| {
-            let number = number.parse().ok()?;
+        let shard = text.split_once('/').and_then(|(number, of)| {
             Some(Shard {
-                number,
+                number: number.parse().ok()?,
                 of: of.parse().ok()?,
             })
         });
-        match numbers {
+        match shard {
             Some(shard) if (1..=shard.of).contains(&shard.number) => Ok(shard),
             _ => {
                 Err("give the part and the number of parts, as in 3/20 (from 1/20 to 20/20)".into())
@@ -550,13 +579,13 @@ mod tests {
         let mut sizes = [0; 3];
         for student in 0..300 {
             let name = format!("student {student}");
-            let having: Vec<usize> = (0..3).filter(|i| shards[*i].contains(&name)).collect();
-            assert_eq!(having.len(), 1);
-            sizes[having[0]] += 1;
+            let matching: Vec<usize> = (0..3).filter(|i| shards[*i].contains(&name)).collect();
+            assert_eq!(matching.len(), 1);
+            sizes[matching[0]] += 1;
         }
         assert!(sizes.iter().all(|size| *size > 70), "{sizes:?}");
-        for wrong in ["0/3", "4/3", "3", "/", "1/0", "a/b", "-1/3"] {
-            assert!(Shard::parse(wrong).is_err(), "{wrong}");
+        for invalid in ["0/3", "4/3", "3", "/", "1/0", "a/b", "-1/3"] {
+            assert!(Shard::parse(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -19,13 +19,15 @@ pub mod rows;
 pub mod siblings;
 pub mod sources;
 pub mod store;
+mod summary;
 mod table;
 mod unclaimed;
 
-use crate::options::{Output, ReportKind, Shard};
+use crate::options::Shard;
 use crate::roster::Roster;
 use crate::submissions::inventory::Skipped;
-use crate::submissions::{Identity, Student, listed};
+use crate::submissions::{Identity, Student};
+use crate::text::print_escaped;
 use conditions::Conditions;
 use lab::error::Error;
 use lab::style;
@@ -36,7 +38,6 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
-use store::Store;
 
 /// The content of `course.json`.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -108,11 +109,13 @@ impl Course {
         self.named_title = self.named_title.take().or(other.named_title.clone());
         let title = self.title.take().or(other.title.clone());
         self.title = self.named_title.clone().or(title);
+
         self.is_group_work |= other.is_group_work;
         self.is_scaled |= other.is_scaled;
         self.digests.extend(other.digests.iter().cloned());
         self.handed_in.extend(other.handed_in.iter().cloned());
         self.earlier_rosters.extend(other.known_rosters());
+
         match (&mut self.roster, &other.roster) {
             (Some(roster), Some(old)) => roster.fill_in_from(old, self.is_group_work),
             (None, old) => self.roster.clone_from(old),
@@ -128,13 +131,13 @@ impl Course {
     /// The rows, without uploads. Results of release 0.1.0 know only their names.
     pub fn rows(&self) -> Vec<Student> {
         let row = |name: &String| {
-            let named = Identity {
+            let name_only = Identity {
                 name: name.clone(),
                 ..Identity::default()
             };
             Student {
                 name: name.clone(),
-                identity: self.identities.get(name).cloned().unwrap_or(named),
+                identity: self.identities.get(name).cloned().unwrap_or(name_only),
                 ..Student::default()
             }
         };
@@ -143,7 +146,7 @@ impl Course {
 
     pub fn set_rows<'s>(&mut self, rows: impl Iterator<Item = &'s Student>) {
         self.identities = rows
-            .map(|it| (it.name.clone(), it.identity.clone()))
+            .map(|row| (row.name.clone(), row.identity.clone()))
             .collect();
         self.students = self.identities.keys().cloned().collect();
     }
@@ -154,8 +157,10 @@ impl Course {
 
     /// The title of the assignment's column in Canvas.
     fn column_title(&self) -> &str {
-        let title = self.title.as_ref().or(self.assignment.as_ref());
-        title.unwrap_or(&self.lab)
+        self.title
+            .as_ref()
+            .or(self.assignment.as_ref())
+            .unwrap_or(&self.lab)
     }
 
     /// Says which results this run continues, and what differs from them.
@@ -164,22 +169,28 @@ impl Course {
         let Some(earlier) = earlier else {
             return style::put(&format!("this run starts new results in {dir}\n"));
         };
+
         let students = style::count(earlier.students.len(), "student");
         let mut text = format!("this run adds to the results of {students} in {dir}\n");
         let mut differences = earlier.conditions.differences(&self.conditions);
-        for ((what, before), (_, now)) in earlier.settings().into_iter().zip(self.settings()) {
-            differences.extend((before != now).then(|| format!("{what} ({before} and {now})")));
+        for ((setting, before), (_, now)) in earlier.settings().into_iter().zip(self.settings()) {
+            if before != now {
+                differences.push(format!("{setting} ({before} and {now})"));
+            }
         }
         for difference in differences {
             text += &format!("  the last run and this one differ in {difference}\n");
         }
-        style::put(&style::visible(&text));
+        print_escaped(&text);
     }
 
     /// What can differ between two runs, beside their [`Conditions`].
     fn settings(&self) -> [(&str, String); 6] {
         let name = self.assignment.as_deref().unwrap_or("none");
-        let enrolled = self.roster.as_ref().map_or(0, |it| it.students.len());
+        let enrolled = self
+            .roster
+            .as_ref()
+            .map_or(0, |roster| roster.students.len());
         let switch = |is_on| if is_on { "on" } else { "off" }.to_string();
         [
             ("the assignment's name", name.into()),
@@ -200,7 +211,7 @@ impl Course {
         let numbers: Vec<String> = record
             .stages
             .iter()
-            .map(|it| it.stage.to_string())
+            .map(|stage| stage.stage.to_string())
             .collect();
         numbers.join(",").parse().ok()
     }
@@ -213,47 +224,22 @@ impl Course {
         lab: &str,
         stages: Option<&StageSet>,
     ) -> Result<(), Error> {
-        // What were all stages of a lab are only some of them in a later release.
-        let has_stages = self.stages.as_ref() == stages
+        // A later release may add stages, so what was stored as "all stages" can now be a subset.
+        let has_same_stages = self.stages.as_ref() == stages
             || (stages.is_some() && self.counted_stages(results).as_ref() == stages);
-        let what = match (&self.assignment, &self.stages) {
-            (Some(own), _) if name.is_some_and(|name| name != own) => {
-                format!("the assignment `{own}`")
+
+        let contents = match (&self.assignment, &self.stages) {
+            (Some(stored_name), _) if name.is_some_and(|name| name != stored_name) => {
+                format!("the assignment `{stored_name}`")
             }
-            _ if self.lab == lab && has_stages => return Ok(()),
+            _ if self.lab == lab && has_same_stages => return Ok(()),
             (_, Some(stages)) => format!("{} of the lab `{}`", stages.in_words(), self.lab),
             (_, None) => format!("the lab `{}`", self.lab),
         };
         Err(Error::Usage(format!(
-            "{} has the results of {what}: choose another directory with --out",
+            "{} has the results of {contents}: choose another directory with --out",
             results.display()
         )))
-    }
-
-    /// Writes `course.csv`.
-    pub fn write_table(&self, results: &Path, records: &[Record]) -> Result<(), Error> {
-        durable::replace(
-            &results.join("course.csv"),
-            table::csv(records, &self.identities).as_bytes(),
-        )
-    }
-
-    /// Names the students whose kept results come from other tests than this run's.
-    fn note_outdated(&self, records: &mut [Record]) {
-        let tests = self.conditions.id_of_tests(&self.seed_key_id);
-        let mut names = Vec::new();
-        for record in records {
-            if self.kept.contains(&record.student) && record.has_work() && record.tests != tests {
-                record.add_note("graded with earlier tests or options");
-                names.push(record.student.clone());
-            }
-        }
-        if !names.is_empty() {
-            style::put(&style::visible(&format!(
-                "graded with earlier tests or options: {}. Regrade their submissions so that everyone is graded the same way\n",
-                listed(&names)
-            )));
-        }
     }
 
     /// Why records do not fit today's roster, by their positions.
@@ -262,50 +248,37 @@ impl Course {
         for (i, record) in records.iter().enumerate() {
             let identity = self.identities.get(&record.student);
             let is_missing = record.status == Status::NothingHandedIn && record.counted.is_none();
-            if is_missing && identity.is_some_and(|it| it.has_submitted == Some(true)) {
-                let reason = "the roster says that this student has submitted, but no files were found: download the submissions again";
-                doubts.insert(i, reason.to_string());
+            if is_missing && identity.is_some_and(|identity| identity.has_submitted == Some(true)) {
+                doubts.insert(
+                    i,
+                    "the roster says that this student has submitted, but no files were found: \
+                     download the submissions again"
+                        .to_string(),
+                );
             }
             if is_missing && record.uploads.is_empty() && self.handed_in.contains(&record.student) {
-                let reason = "an earlier run had a submission from this student: grade it again, or confirm the 0 with --replace --student NAME";
-                doubts.insert(i, reason.to_string());
+                doubts.insert(
+                    i,
+                    "an earlier run had a submission from this student: grade it again, or \
+                     confirm the 0 with --replace --student NAME"
+                        .to_string(),
+                );
             }
         }
+
         for i in groups::in_doubt(self, records) {
             doubts.insert(i, groups::DOUBT.to_string());
         }
         for (i, label) in unclaimed::possible_owners(self, records) {
-            let advice = "An earlier run had it: grade it again with this roster";
-            doubts.insert(i, format!("{label} may be this student's work. {advice}"));
+            doubts.insert(
+                i,
+                format!(
+                    "{label} may be this student's work. An earlier run had it: grade it again \
+                     with this roster"
+                ),
+            );
         }
         doubts
-    }
-
-    /// Makes the rows need a look whose stored results do not fit today's roster, and releases those that fit again.
-    fn update_doubts(
-        &self,
-        store: &Store,
-        output: &Output,
-        records: &mut [Record],
-    ) -> Result<(), Error> {
-        let mut doubts = self.doubts(records);
-        for (i, record) in records.iter_mut().enumerate() {
-            let doubt = doubts.remove(&i);
-            let before = record.outcome();
-            if record.set_doubt(doubt.as_deref()) {
-                if record.outcome() != before {
-                    store.log_change(&record.student, &before, &record.outcome())?;
-                }
-                record.write_files(output)?;
-            }
-            if let Some(reason) = doubt {
-                style::put(&style::visible(&format!(
-                    "{}  needs a look: {reason}\n",
-                    record.student
-                )));
-            }
-        }
-        Ok(())
     }
 
     pub fn write(&self, results: &Path) -> Result<(), Error> {
@@ -320,7 +293,8 @@ impl Course {
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         serde_json::from_slice(&bytes).map_err(|error| {
             Error::Usage(format!(
-                "{} isn't a result from `cargo lab course grade` ({error}). If it's damaged, delete it and regrade the whole class",
+                "{} isn't a result from `cargo lab course grade` ({error}). If it's damaged, \
+                 delete it and regrade the whole class",
                 path.display()
             ))
         })
@@ -328,8 +302,8 @@ impl Course {
 
     /// The records of the students who have a result so far. Those in `loaded` are not read again.
     pub fn records(&self, results: &Path, mut loaded: BTreeMap<String, Record>) -> Vec<Record> {
-        let students = self.students.iter();
-        students
+        self.students
+            .iter()
             .filter_map(|name| {
                 loaded
                     .remove(name)
@@ -338,120 +312,20 @@ impl Course {
             .collect()
     }
 
-    /// Whether a student's stored work stays as it was graded, in a run that grades only some students again.
-    pub fn keeps_work(&self, results: &Path, is_graded_again: impl Fn(&str) -> bool) -> bool {
+    /// Returns true if some student has graded work that this run won't regrade.
+    pub fn keeps_work(&self, results: &Path, is_regraded: impl Fn(&str) -> bool) -> bool {
         self.records(results, BTreeMap::new())
             .iter()
-            .any(|record| record.has_work() && !is_graded_again(&record.student))
+            .any(|record| record.has_work() && !is_regraded(&record.student))
     }
 
     /// A student's record, or why there is none. A run that was stopped leaves records of the run before, which may not count.
     fn record(&self, results: &Path, student: &str) -> Result<Record, String> {
         let record = Record::read(results, student)?;
-        match self.kept.contains(student)
-            || record.conditions == self.conditions.id(&self.seed_key_id)
-        {
-            true => Ok(record),
-            false => Err("graded in an earlier run, with different tests or options".into()),
+        let is_current = record.conditions == self.conditions.id(&self.seed_key_id);
+        if !is_current && !self.kept.contains(student) {
+            return Err("graded in an earlier run, with different tests or options".into());
         }
+        Ok(record)
     }
-
-    /// Writes the table and the gradebooks, and prints the changes and the totals. Returns true if no row needs a look, and if each gradebook has
-    /// all students.
-    pub fn finish(
-        &self,
-        store: &Store,
-        output: &Output,
-        mut records: Vec<Record>,
-    ) -> Result<bool, Error> {
-        let groups = sources::find_identical(&output.dir, &records)?;
-        self.update_doubts(store, output, &mut records)?;
-        store.print_changes()?;
-        for group in &groups {
-            style::put(&style::visible(&format!(
-                "identical submissions: {}\n",
-                group.join(", ")
-            )));
-        }
-        note_identical(&mut records, &groups);
-        self.note_outdated(&mut records);
-        self.write_table(&output.dir, &records)?;
-        style::put(&style::visible(&failures::summary(self, &records)));
-        let table = output.dir.join("course.csv");
-        style::put(&format!(
-            "{}\nthe table: {}\n",
-            totals(&records),
-            table.display()
-        ));
-        for (kind, name) in [
-            (ReportKind::Canvas, "canvas"),
-            (ReportKind::Moodle, "moodle"),
-        ] {
-            if !output.reports.contains(&kind) && output.dir.join(format!("{name}.csv")).exists() {
-                style::put(&format!(
-                    "{name}.csv is from an earlier run: use `--report {name}` to update it\n"
-                ));
-            }
-        }
-        let mut is_complete = true;
-        for kind in &output.reports {
-            let (name, book) = match kind {
-                ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, &records)?),
-                ReportKind::Moodle => ("moodle.csv", gradebook::moodle(self, &records)?),
-                ReportKind::Gradescope | ReportKind::Classroom50 => continue,
-            };
-            let path = output.dir.join(name);
-            durable::replace(&path, &book.csv)?;
-            style::put(&format!("to import: {}\n", path.display()));
-            for student in &book.untouched {
-                style::put(&style::visible(&format!("  without {student}\n")));
-            }
-            for warning in &book.warnings {
-                style::put(&style::visible(&format!("note: {warning}\n")));
-            }
-            if !book.without_id.is_empty() {
-                is_complete = false;
-                let names = style::visible(&listed(&book.without_id));
-                style::put(&format!(
-                    "{name} leaves out the students whose ID is unknown: {names}. Grade with a --roster that has their IDs\n"
-                ));
-            }
-            feedback_zip::write(self, &records, *kind, &output.dir)?;
-        }
-        Ok(is_complete && records.iter().all(|one| one.status != Status::NeedsALook))
-    }
-}
-
-/// Names the others in the note of each student of a group. The note is only for the table: no student's own file gets it.
-fn note_identical(records: &mut [Record], groups: &[Vec<String>]) {
-    let mut notes = BTreeMap::new();
-    for group in groups {
-        let mut others: Vec<&String> = group.iter().skip(1).collect();
-        for (i, student) in group.iter().enumerate() {
-            notes.insert(student, format!("the same code as {}", listed(&others)));
-            // This student takes the place of the next one.
-            if let Some(next) = others.get_mut(i) {
-                *next = student;
-            }
-        }
-    }
-    for record in records {
-        if let Some(note) = notes.get(&record.student) {
-            record.add_note(note);
-        }
-    }
-}
-
-/// How many students have each status.
-fn totals(records: &[Record]) -> String {
-    let all = [
-        Status::Graded,
-        Status::DoesNotCompile,
-        Status::NothingHandedIn,
-        Status::NeedsALook,
-    ];
-    let count = |status| records.iter().filter(|one| one.status == status).count();
-    let parts = all.map(|status| format!("{} {}", count(status), status.label()));
-    let students = style::count(records.len(), "student");
-    format!("{students}: {}", parts.join(", "))
 }

@@ -20,7 +20,7 @@ pub mod skeleton;
 mod tree;
 
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use unicode_normalization::UnicodeNormalization;
 
@@ -75,16 +75,21 @@ impl Identity {
 
     /// The ids that are known.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
-        let all = [
+        [
             &self.canvas_id,
             &self.moodle_id,
             &self.number,
             &self.login,
             &self.email,
             &self.alias,
-        ];
-        let all = all.into_iter().map(String::as_str);
-        all.filter(|id| !id.is_empty())
+        ]
+        .into_iter()
+        .map(String::as_str)
+        .filter(|id| !id.is_empty())
+    }
+
+    pub fn has_id(&self) -> bool {
+        self.ids().next().is_some()
     }
 }
 
@@ -102,6 +107,10 @@ pub struct Student {
 }
 
 impl Student {
+    pub fn has_uploads(&self) -> bool {
+        !self.uploads.is_empty()
+    }
+
     /// Makes the row need a look, because the upload with this label may be the student's work. `advice` ends that sentence.
     pub fn wait_for(&mut self, label: &str, advice: &str) {
         self.doubt = Some(format!("{label} may be this student's work{advice}"));
@@ -187,6 +196,7 @@ pub fn name_rows(students: &mut [Student]) {
         };
         *counts.entry(student.name.to_lowercase()).or_default() += 1;
     }
+
     for student in students.iter_mut() {
         let upload = student.uploads.first().map(|upload| upload.label.as_str());
         if counts[&student.name.to_lowercase()] > 1
@@ -195,7 +205,9 @@ pub fn name_rows(students: &mut [Student]) {
             student.name = format!("{} ({id})", student.name);
         }
     }
-    let mut taken = std::collections::BTreeSet::new();
+
+    // Number the names that still collide.
+    let mut taken = BTreeSet::new();
     for student in students.iter_mut() {
         let name = student.name.clone();
         for number in 2.. {
@@ -205,6 +217,7 @@ pub fn name_rows(students: &mut [Student]) {
             student.name = format!("{name} ({number})");
         }
     }
+
     students.sort_by(|a, b| a.name.cmp(&b.name));
 }
 
@@ -214,19 +227,9 @@ fn decode_name(name: &[u8]) -> String {
     if name.is_ascii() {
         return String::from_utf8_lossy(name).into_owned();
     }
-    let letters = name.utf8_chunks().flat_map(|chunk| {
-        let others = chunk.invalid().iter().copied().map(char::from);
-        chunk.valid().chars().chain(others)
+    let chars = name.utf8_chunks().flat_map(|chunk| {
+        let latin1 = chunk.invalid().iter().copied().map(char::from);
+        chunk.valid().chars().chain(latin1)
     });
-    letters.nfc().collect()
-}
-
-/// The first few names as a list in a sentence.
-pub fn listed<S: AsRef<str>>(names: &[S]) -> String {
-    const SHOWN: usize = 6;
-    let shown: Vec<&str> = names.iter().take(SHOWN).map(AsRef::as_ref).collect();
-    match names.len().saturating_sub(SHOWN) {
-        0 => shown.join(", "),
-        more => format!("{} and {more} more", shown.join(", ")),
-    }
+    chars.nfc().collect()
 }

@@ -12,8 +12,9 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use toml::Value;
 
-/// The instructor's own file, and else the book's twelve weeks.
-const PLACES: [&str; 2] = ["course.toml", "tests/course/course.toml"];
+const INSTRUCTOR_FILE: &str = "course.toml";
+/// The book's twelve weeks, which apply if the instructor doesn't have a course file.
+const DEFAULT_FILE: &str = "tests/course/course.toml";
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -54,17 +55,17 @@ pub struct Assignment {
     pub hunts: String,
 }
 
-/// A string, or a date, number or list that was typed without quotes.
-fn lenient_string<'de, D: Deserializer<'de>>(from: D) -> Result<String, D::Error> {
+/// Deserializes any value as a string, so that dates, numbers and lists work without quotes.
+fn lenient_string<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {
     fn as_text(value: Value) -> String {
         match value {
             Value::String(text) => text,
             Value::Datetime(date) => date.to_string(),
-            Value::Array(items) => Vec::from_iter(items.into_iter().map(as_text)).join(","),
+            Value::Array(items) => items.into_iter().map(as_text).collect::<Vec<_>>().join(","),
             other => other.to_string(),
         }
     }
-    Value::deserialize(from).map(as_text)
+    Value::deserialize(deserializer).map(as_text)
 }
 
 impl Entry {
@@ -74,10 +75,12 @@ impl Entry {
         let typed = Some(self.stages.as_str()).filter(|text| !text.is_empty());
         let stages = named.stages(typed)?.ok_or_else(|| {
             Error::Usage(format!(
-                "add `stages = \"{}\"`, so that a release with more stages doesn't change the maximum",
+                "add `stages = \"{}\"`, so that a release with more stages doesn't change the \
+                 maximum",
                 StageSet::all(named.lab)
             ))
         })?;
+
         Ok(Assignment {
             position,
             name: self.name.clone(),
@@ -91,33 +94,37 @@ impl Entry {
 }
 
 impl Syllabus {
-    /// Reads the file of `--course`, or else the workbook's. Without any file, there are no assignments.
-    pub fn find(workbook: &Workbook, named: Option<PathBuf>) -> Result<Syllabus, Error> {
-        let own = PLACES
+    /// Reads `explicit`, which is the value of `--course`, or else the workbook's course file. If
+    /// there's no file, the syllabus is empty.
+    pub fn find(workbook: &Workbook, explicit: Option<PathBuf>) -> Result<Syllabus, Error> {
+        let in_workbook = [INSTRUCTOR_FILE, DEFAULT_FILE]
             .iter()
-            .map(|place| workbook.root.join(place))
+            .map(|path| workbook.root.join(path))
             .find(|file| file.exists());
-        named.or(own).map_or(Ok(Syllabus::default()), |file| {
-            Syllabus::read(workbook, &file)
-        })
+        match explicit.or(in_workbook) {
+            Some(file) => Syllabus::read(workbook, &file),
+            None => Ok(Syllabus::default()),
+        }
     }
 
     fn read(workbook: &Workbook, file: &Path) -> Result<Syllabus, Error> {
-        let refused = |reason: String| {
+        let invalid = |reason: String| {
             Error::Usage(format!(
                 "cannot use the course file {}: {reason}",
                 file.display()
             ))
         };
+
         let bytes = fs::read(file).map_err(Error::file("read", file))?;
-        let text = encoding::decode(&bytes).map_err(|_| refused("it is not a text file".into()))?;
+        let text = encoding::decode(&bytes).map_err(|_| invalid("it is not a text file".into()))?;
         let mut syllabus: Syllabus = toml::from_str(&text.replace('\u{a0}', " "))
-            .map_err(|error| refused(format!("{error}{} is an example", PLACES[1])))?;
+            .map_err(|error| invalid(format!("{error}{DEFAULT_FILE} is an example")))?;
         syllabus.file = file.to_path_buf();
+
         let mut names = BTreeSet::new();
         for Entry { name, .. } in &syllabus.entries {
             if normalized(name).is_empty() || name.contains(['/', '\\', ':']) {
-                return Err(refused(format!(
+                return Err(invalid(format!(
                     "`{name}` can't be used as a directory name: choose something like `week-1`"
                 )));
             }
@@ -126,12 +133,12 @@ impl Syllabus {
                 .iter()
                 .any(|lab| normalized(&lab.name) == normalized(name))
             {
-                return Err(refused(format!(
+                return Err(invalid(format!(
                     "`{name}` is the name of a lab: give the assignment a different name"
                 )));
             }
             if !names.insert(normalized(name)) {
-                return Err(refused(format!("two assignments have the name `{name}`")));
+                return Err(invalid(format!("two assignments have the name `{name}`")));
             }
         }
         Ok(syllabus)
@@ -146,8 +153,8 @@ impl Syllabus {
             .iter()
             .enumerate()
             .map(move |(position, entry)| {
-                entry.resolve(workbook, position).map_err(|reason| {
-                    let reason = reason.to_string().replace("--stages", "`stages`");
+                entry.resolve(workbook, position).map_err(|error| {
+                    let reason = error.to_string().replace("--stages", "`stages`");
                     Error::Usage(format!(
                         "{}, assignment `{}`: {reason}",
                         self.file.display(),
@@ -158,32 +165,34 @@ impl Syllabus {
     }
 
     pub fn contains(&self, name: &str) -> bool {
-        self.entries.iter().any(|it| it.name == name)
+        self.entries.iter().any(|entry| entry.name == name)
     }
 
     /// The assignment of this name, if there is one.
     pub fn get(&self, workbook: &Workbook, name: &str) -> Result<Option<Assignment>, Error> {
-        let position = self
-            .entries
+        self.entries
             .iter()
-            .position(|it| normalized(&it.name) == normalized(name));
-        position
+            .position(|entry| normalized(&entry.name) == normalized(name))
             .and_then(|i| self.assignments(workbook).nth(i))
             .transpose()
     }
 
     /// Adds the names of the assignments to an error about an unknown lab.
     pub fn suggest_assignments(&self, typed: &str, error: Error) -> Error {
-        let names: Vec<&str> = self.entries.iter().map(|it| it.name.as_str()).collect();
-        match names.is_empty() {
-            true => error,
-            false => Error::Usage(format!(
-                "{error}\nThe assignments in {} are: {}{}",
-                self.file.display(),
-                names.join(", "),
-                suggestion(typed, &names)
-            )),
+        let names: Vec<&str> = self
+            .entries
+            .iter()
+            .map(|entry| entry.name.as_str())
+            .collect();
+        if names.is_empty() {
+            return error;
         }
+        Error::Usage(format!(
+            "{error}\nThe assignments in {} are: {}{}",
+            self.file.display(),
+            names.join(", "),
+            suggestion(typed, &names)
+        ))
     }
 }
 
@@ -200,15 +209,17 @@ mod tests {
         if lab::root::is_handed_out(&workbook.root) {
             return;
         }
-        let syllabus = Syllabus::read(&workbook, &workbook.root.join(PLACES[1])).unwrap();
+
+        let syllabus = Syllabus::read(&workbook, &workbook.root.join(DEFAULT_FILE)).unwrap();
         let weeks: Vec<Assignment> = syllabus
             .assignments(&workbook)
             .map(Result::unwrap)
             .collect();
         let references: Vec<_> = weeks
             .iter()
-            .map(|it| references_of(&workbook, &it.lab).unwrap())
+            .map(|week| references_of(&workbook, &week.lab).unwrap())
             .collect();
+
         let plan = fs::read_to_string(workbook.root.join("book/src/teaching.md")).unwrap();
         let rows: Vec<&str> = plan
             .lines()

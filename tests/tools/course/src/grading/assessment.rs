@@ -1,7 +1,7 @@
 //! Derives a student's status and note from the report of `cargo lab grade`.
 
-use super::hidden;
-use crate::results::record::{Record, Status, shortened};
+use crate::results::record::{Record, Status, is_hidden};
+use crate::text::shortened;
 use lab::style;
 use lab_core::report::grade::Report;
 use lab_core::source::real_clocks;
@@ -30,6 +30,7 @@ pub fn assess(record: &mut Record, mut report: Report) {
     record.note = notes.join("; ");
     // The machine may be the cause, so the next run grades this student again.
     record.is_final = record.status != Status::NeedsALook;
+
     let stages = report.labs.iter_mut().flat_map(|lab| &mut lab.stages);
     for test in stages.flat_map(|stage| &mut stage.tests) {
         if test.is_own() {
@@ -40,59 +41,76 @@ pub fn assess(record: &mut Record, mut report: Report) {
 }
 
 fn status(report: &Report, notes: &mut Vec<String>) -> Status {
-    let stages = || report.labs.iter().flat_map(|lab| &lab.stages);
-    let tests = || {
-        stages()
-            .flat_map(|stage| &stage.tests)
-            .filter(|test| !test.is_own())
-    };
-    let is_hidden = |test: &TestResult| test.name.starts_with(hidden::PREFIX);
-    let is_built = |stage: &&StageResult| {
-        let mut public = stage
-            .tests
-            .iter()
-            .filter(|test| !test.is_own() && !is_hidden(test));
-        public.any(|test| test.verdict != Verdict::NotBuilt)
-    };
-    let mut all = stages().flat_map(|stage| &stage.tests);
-    let undecided = all.find(|test| test.verdict == Verdict::Unknown || test.may_be_the_machine());
-    if undecided.is_none() && tests().all(|test| test.verdict == Verdict::NotBuilt) {
-        notes.extend(tests().next().map(|test| test.message.clone()));
+    let stages: Vec<&StageResult> = report.labs.iter().flat_map(|lab| &lab.stages).collect();
+    let all_tests = || stages.iter().flat_map(|stage| &stage.tests);
+    let graded_tests: Vec<&TestResult> = all_tests().filter(|test| !test.is_own()).collect();
+    let undecided =
+        all_tests().find(|test| test.verdict == Verdict::Unknown || test.may_be_the_machine());
+
+    if undecided.is_none() && graded_tests.iter().all(|test| !is_built(test)) {
+        notes.extend(graded_tests.first().map(|test| test.message.clone()));
         return Status::DoesNotCompile;
     }
-    for stage in stages().filter(|stage| !is_built(stage)) {
-        notes.push(format!("stage {} does not compile", stage.stage));
+
+    let mut hidden_failed_to_build = false;
+    for stage in &stages {
+        if compiles(stage) {
+            hidden_failed_to_build |= stage
+                .tests
+                .iter()
+                .any(|test| is_hidden(test) && !is_built(test));
+        } else {
+            notes.push(format!("stage {} does not compile", stage.stage));
+        }
     }
-    // The hidden tests are one program. One that does not compile keeps the others from running, which might pass.
-    let mut of_built = stages().filter(is_built).flat_map(|stage| &stage.tests);
-    let lacks_hidden = of_built.any(|test| is_hidden(test) && test.verdict == Verdict::NotBuilt);
-    if lacks_hidden {
+    if hidden_failed_to_build {
         notes.push("the hidden tests do not compile with this code".into());
     }
-    for (verdict, what) in STOPPED {
-        let count = tests().filter(|test| test.verdict == verdict).count();
-        let has = |stage: &&StageResult| stage.count(verdict) > 0;
-        let numbers: Vec<String> = stages()
-            .filter(has)
-            .map(|it| it.stage.to_string())
-            .collect();
+
+    for (verdict, description) in STOPPED {
+        let count = graded_tests
+            .iter()
+            .filter(|test| test.verdict == verdict)
+            .count();
         if count > 0 {
-            let (count, numbers) = (style::count(count, "test"), numbers.join(", "));
-            notes.push(format!("{count} {what} (stage {numbers})"));
-        }
-    }
-    match undecided {
-        Some(test) => {
+            let tests = style::count(count, "test");
+            let numbers: Vec<String> = stages
+                .iter()
+                .filter(|stage| stage.count(verdict) > 0)
+                .map(|stage| stage.stage.to_string())
+                .collect();
             notes.push(format!(
-                "the test {} ended without a result: {}",
-                test.name,
-                shortened(&test.message, MAX_OWN_MESSAGE_CHARS)
+                "{tests} {description} (stage {})",
+                numbers.join(", ")
             ));
-            Status::NeedsALook
         }
-        None if lacks_hidden => Status::NeedsALook,
-        None => Status::Graded,
     }
+
+    if let Some(test) = undecided {
+        notes.push(format!(
+            "the test {} ended without a result: {}",
+            test.name,
+            shortened(&test.message, MAX_OWN_MESSAGE_CHARS)
+        ));
+        Status::NeedsALook
+    } else if hidden_failed_to_build {
+        // The hidden tests are compiled together, so one error blocks tests that might pass.
+        Status::NeedsALook
+    } else {
+        Status::Graded
+    }
+}
+
+/// Returns true if any of the stage's public graded tests compiled.
+fn compiles(stage: &StageResult) -> bool {
+    stage
+        .tests
+        .iter()
+        .any(|test| !test.is_own() && !is_hidden(test) && is_built(test))
+}
+
+fn is_built(test: &TestResult) -> bool {
+    test.verdict != Verdict::NotBuilt
 }
 
 #[cfg(test)]
@@ -103,12 +121,13 @@ mod tests {
     use serde_json::json;
     use std::time::Duration;
 
-    /// The record of a student whose two tests ended with this verdict.
-    fn after(verdict: Verdict, message: &str) -> Record {
+    /// Returns the record of a student whose two tests both ended with `verdict`.
+    fn assessed(verdict: Verdict, message: &str) -> Record {
         let test = TestResult::blank("a", "T-I1", Points::default(), verdict, message.into());
         let stage = json!({
-            "stage": 1, "title": "Sums", "points": 0, "max": 10, "hints_used": 0, "tests": [test, test]
-        });
+        "stage": 1, "title": "Sums", "points": 0, "max": 10, "hints_used": 0,
+                "tests": [test, test]
+            });
         let report = json!({
             "version": 1, "workbook": { "version": "0.1.0", "commit": null }, "toolchain": "",
             "seed_key_id": "", "points": 0, "max": 30, "changed": [], "limits": Enforced::here(),
@@ -144,7 +163,7 @@ mod tests {
             (Verdict::Timeout, late, Status::Graded),
             (Verdict::NotBuilt, "", Status::DoesNotCompile),
         ] {
-            let record = after(verdict, message);
+            let record = assessed(verdict, message);
             assert_eq!(record.status, status);
             let is_settled = record.is_settled(Duration::from_secs(60));
             assert_eq!(is_settled, status != Status::NeedsALook, "{status:?}");
@@ -154,13 +173,13 @@ mod tests {
     #[test]
     fn the_note_counts_tests_that_were_stopped() {
         assert_eq!(
-            after(Verdict::Timeout, "").note,
+            assessed(Verdict::Timeout, "").note,
             "2 tests timed out (stage 1)"
         );
         assert_eq!(
-            after(Verdict::Crashed, "").note,
+            assessed(Verdict::Crashed, "").note,
             "2 tests crashed (stage 1)"
         );
-        assert_eq!(after(Verdict::Failed, "").note, "");
+        assert_eq!(assessed(Verdict::Failed, "").note, "");
     }
 }

@@ -26,7 +26,7 @@ pub struct CleanCopy {
     pub is_writable: bool,
     lab: String,
     stages: StageSet,
-    _claim: Option<File>,
+    _lock: Option<File>,
 }
 
 /// The parts of the workbook that grading needs.
@@ -45,28 +45,30 @@ const RELEASE_PATHS: [&str; 9] = [
 impl CleanCopy {
     /// Claims the first pair of folders that no other grader uses.
     pub fn claim(workbook: &Workbook, lab: &str, stages: &StageSet) -> Result<CleanCopy, Error> {
-        let all = build_folder::of(&workbook.root).join("course");
-        let copy = |name: String, claim| CleanCopy {
-            dir: all.join(name),
+        let parent = build_folder::of(&workbook.root).join("course");
+        let new_copy = |name: String, claim| CleanCopy {
+            dir: parent.join(name),
             is_writable: true,
             lab: lab.to_string(),
             stages: stages.clone(),
-            _claim: claim,
+            _lock: claim,
         };
+
         for number in 1.. {
             let name = format!("{lab}-{number}");
-            let dir = all.join(&name);
+            let dir = parent.join(&name);
             fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
             match durable::claim(&dir.join("taken")) {
-                Claim::Mine(file) => return Ok(copy(name, Some(file))),
+                Claim::Mine(file) => return Ok(new_copy(name, Some(file))),
                 Claim::Taken => {}
                 // This file system has no locks, so the folder may be in use.
                 Claim::Unknown => break,
             }
         }
-        let own = copy(format!("{lab}-process-{}", std::process::id()), None);
-        fs::create_dir_all(&own.dir).map_err(Error::file("create", &own.dir))?;
-        Ok(own)
+
+        let unlocked = new_copy(format!("{lab}-process-{}", std::process::id()), None);
+        fs::create_dir_all(&unlocked.dir).map_err(Error::file("create", &unlocked.dir))?;
+        Ok(unlocked)
     }
 
     /// The folder of the student who is being graded.
@@ -103,84 +105,79 @@ impl CleanCopy {
 
     /// Removes the template, and copies the release into `now`.
     pub fn create(&self, workbook: &Workbook, hidden: &HiddenTests) -> Result<(), Error> {
-        let shared = self.cache_dir();
-        fs::create_dir_all(&shared).map_err(Error::file("create", &shared))?;
-        for path in [
-            shared.join("ready"),
-            shared.join("clean"),
-            self.student_dir(),
-        ] {
+        let cache = self.cache_dir();
+        fs::create_dir_all(&cache).map_err(Error::file("create", &cache))?;
+        for path in [cache.join("ready"), cache.join("clean"), self.student_dir()] {
             remove(&path)?;
         }
+
         let root = self.workbook_dir();
-        let never = |_: &Path| false;
         for file in release_files(workbook)? {
             let relative = file.strip_prefix(&workbook.root).unwrap_or(&file);
             // Hidden tests that do not run stay out, because the log is then not private.
             if !(hidden.is_empty() && archive::is_hidden_test(relative)) {
-                copy(&file, &root.join(relative), &never)?;
+                copy(&file, &root.join(relative), &|_| false)?;
             }
         }
+
         Baseline::of(&workbook.root)?.write_into(&root)?;
         program::add(workbook.lab(&self.lab)?, &self.stages, hidden, &root)?;
-        let temporary = self.temp_dir();
-        fs::create_dir_all(&temporary).map_err(Error::file("create", &temporary))
+        let temp = self.temp_dir();
+        fs::create_dir_all(&temp).map_err(Error::file("create", &temp))
     }
 
     /// Makes `now` the template for all students.
     pub fn save_as_template(&self, release: &str) -> Result<(), Error> {
         self.remove_unneeded_output()?;
-        for own in [self.workbook_dir().join(".lab"), self.temp_dir()] {
-            remove(&own)?;
+        for scratch in [self.workbook_dir().join(".lab"), self.temp_dir()] {
+            remove(&scratch)?;
         }
-        let (now, clean) = (self.dir.join("now"), self.cache_dir().join("clean"));
+
+        let now = self.student_dir();
+        let clean = self.cache_dir().join("clean");
         lab::portable::rename(&now, &clean).map_err(Error::file("keep", &now))?;
         durable::replace(&self.cache_dir().join("ready"), release.as_bytes())
     }
 
     /// Removes the compiled reference, which a student's code could include, and the incremental caches of the crates that no student changes.
     fn remove_unneeded_output(&self) -> Result<(), Error> {
-        let entries = |dir: &Path| {
-            let found = fs::read_dir(dir).into_iter().flatten().flatten();
-            found.map(|entry| entry.path()).collect::<Vec<_>>()
-        };
-        let manifest = read_table(
-            &self
-                .workbook_dir()
-                .join("tests/graded")
-                .join(&self.lab)
-                .join("Cargo.toml"),
-        )?;
-        let library = manifest
-            .get("lib")
-            .and_then(|lib| lib.get("name")?.as_str());
-        let library = library.map_or_else(
-            || format!("{}_lab", self.lab.replace('-', "_")),
-            str::to_string,
-        );
-        let dirs = entries(&self.target_dir().join("lab"));
-        let of_platforms = dirs.iter().flat_map(|it| build_folder::platforms(it));
-        for built in of_platforms.chain(dirs.clone()) {
-            let built = built.join(build_folder::PROFILE);
-            for kept in entries(&built.join("incremental")) {
-                let name = kept.file_name().unwrap_or_default().to_string_lossy();
-                if ["sim-", "node-"]
-                    .iter()
-                    .any(|start| name.starts_with(start))
-                {
-                    remove(&kept)?;
+        let library_prefix = format!("lib{}-", self.library_name()?);
+
+        let targets = entries(&self.target_dir().join("lab"));
+        let platform_targets = targets
+            .iter()
+            .flat_map(|target| build_folder::platforms(target));
+        for target in platform_targets.chain(targets.clone()) {
+            let output = target.join(build_folder::PROFILE);
+            for cache in entries(&output.join("incremental")) {
+                let name = cache.file_name().unwrap_or_default().to_string_lossy();
+                if name.starts_with("sim-") || name.starts_with("node-") {
+                    remove(&cache)?;
                 }
             }
-            let library = format!("lib{library}-");
-            // Older versions of cargo compile into `deps`, and newer ones into `build/PACKAGE/HASH/out`.
-            for file in checksums::files_below(&[built.join("deps"), built.join("build")])? {
+
+            // Older versions of cargo compile into `deps`, and newer ones into
+            // `build/PACKAGE/HASH/out`.
+            for file in checksums::files_below(&[output.join("deps"), output.join("build")])? {
                 let name = file.file_name().unwrap_or_default().to_string_lossy();
-                if name.starts_with(&library) || is_executable(&file) {
+                if name.starts_with(&library_prefix) || is_executable(&file) {
                     remove(&file)?;
                 }
             }
         }
         Ok(())
+    }
+
+    fn library_name(&self) -> Result<String, Error> {
+        let package = self.workbook_dir().join("tests/graded").join(&self.lab);
+        let manifest = read_table(&package.join("Cargo.toml"))?;
+        let name = manifest
+            .get("lib")
+            .and_then(|lib| lib.get("name")?.as_str());
+        Ok(match name {
+            Some(name) => name.to_string(),
+            None => format!("{}_lab", self.lab.replace('-', "_")),
+        })
     }
 
     fn lab_dir(&self) -> PathBuf {
@@ -190,35 +187,34 @@ impl CleanCopy {
     /// Copies the template to `now`, for the next student.
     pub fn reset(&self) -> Result<(), Error> {
         self.clear()?;
-        let is_linked = |file: &Path| !self.is_writable && is_safe_to_link(file);
+        let should_link = |file: &Path| !self.is_writable && is_safe_to_link(file);
         copy(
             &self.cache_dir().join("clean"),
-            &self.dir.join("now"),
-            &is_linked,
+            &self.student_dir(),
+            &should_link,
         )?;
-        let temporary = self.temp_dir();
-        fs::create_dir_all(&temporary).map_err(Error::file("create", &temporary))
+        let temp = self.temp_dir();
+        fs::create_dir_all(&temp).map_err(Error::file("create", &temp))
     }
 
-    /// Replaces the lab's folder with a student's files. A file that equals the template's keeps its modification time, so that
-    /// cargo does not compile it again.
-    pub fn write_submission(&self, student: &Files) -> Result<(), Error> {
+    /// Replaces the lab's directory with a student's files. A file that's identical to the
+    /// template's keeps its modification time, so that cargo doesn't recompile it.
+    pub fn write_submission(&self, submission: &Files) -> Result<(), Error> {
         let dir = self.lab_dir();
-        let time_of_same = |path: &Path, bytes: &[u8]| {
-            let is_same = fs::read(path).is_ok_and(|old| old == bytes);
-            is_same.then(|| fs::metadata(path).ok()?.modified().ok())?
-        };
-        let files = student.iter().map(|(path, bytes)| (dir.join(path), bytes));
-        let files: Vec<_> = files
-            .map(|(path, bytes)| (time_of_same(&path, bytes), path, bytes))
-            .collect();
+        let mut files = Vec::new();
+        for (relative, bytes) in submission {
+            let path = dir.join(relative);
+            let mtime = mtime_if_same(&path, bytes);
+            files.push((path, bytes, mtime));
+        }
+
         remove(&dir)?;
-        for (time, path, bytes) in files {
+        for (path, bytes, mtime) in files {
             let parent = path.parent().unwrap_or(&dir);
             fs::create_dir_all(parent).map_err(Error::file("create", parent))?;
             fs::write(&path, bytes).map_err(Error::file("write", &path))?;
-            if let Some(time) = time {
-                set_mtime(&path, time).map_err(Error::file("write", &path))?;
+            if let Some(mtime) = mtime {
+                set_mtime(&path, mtime).map_err(Error::file("write", &path))?;
             }
         }
         Ok(())
@@ -226,31 +222,47 @@ impl CleanCopy {
 
     /// Removes all that the last student has left.
     pub fn clear(&self) -> Result<(), Error> {
-        remove(&self.dir.join("now"))
+        remove(&self.student_dir())
     }
 }
 
-/// The files of the release.
-fn release_files(workbook: &Workbook) -> Result<Vec<PathBuf>, Error> {
-    let places = RELEASE_PATHS.map(|name| workbook.root.join(name));
-    let there: Vec<PathBuf> = places.into_iter().filter(|place| place.exists()).collect();
-    checksums::files_below(&there)
+/// Lists a directory, ignoring errors.
+fn entries(dir: &Path) -> Vec<PathBuf> {
+    fs::read_dir(dir)
+        .into_iter()
+        .flatten()
+        .flatten()
+        .map(|entry| entry.path())
+        .collect()
 }
 
-/// A hash of the release's files and of `more`.
-pub fn release_hash(workbook: &Workbook, more: &[&str]) -> Result<String, Error> {
-    let mut all = String::new();
+fn mtime_if_same(path: &Path, bytes: &[u8]) -> Option<SystemTime> {
+    if fs::read(path).ok()? != bytes {
+        return None;
+    }
+    fs::metadata(path).ok()?.modified().ok()
+}
+
+fn release_files(workbook: &Workbook) -> Result<Vec<PathBuf>, Error> {
+    let paths = RELEASE_PATHS.map(|name| workbook.root.join(name));
+    let existing: Vec<PathBuf> = paths.into_iter().filter(|path| path.exists()).collect();
+    checksums::files_below(&existing)
+}
+
+/// Hashes the names and contents of the release's files, together with `extra`.
+pub fn release_hash(workbook: &Workbook, extra: &[&str]) -> Result<String, Error> {
+    let mut listing = String::new();
     for file in release_files(workbook)? {
         let bytes = fs::read(&file).map_err(Error::file("read", &file))?;
         let name = file.strip_prefix(&workbook.root).unwrap_or(&file);
-        all.push_str(&format!(
+        listing.push_str(&format!(
             "{}  {}\n",
             checksums::hash_of(&bytes),
             lab::portable::slashed(name)
         ));
     }
-    all.push_str(&more.join("\n"));
-    Ok(checksums::hash_of(all.as_bytes()))
+    listing.push_str(&extra.join("\n"));
+    Ok(checksums::hash_of(listing.as_bytes()))
 }
 
 /// Whether this is a compiled program other than a build script.
@@ -264,59 +276,60 @@ fn is_executable(file: &Path) -> bool {
 
 /// Whether the compiler only ever replaces this file, and never writes into it. This is true of libraries and incremental caches.
 fn is_safe_to_link(file: &Path) -> bool {
-    let end = file.extension().unwrap_or_default().to_string_lossy();
-    let is_library = ["rlib", "rmeta", "so"].contains(&&*end);
+    let extension = file.extension().unwrap_or_default().to_string_lossy();
+    let is_library = ["rlib", "rmeta", "so"].contains(&&*extension);
     is_library || file.iter().any(|part| part == "incremental")
 }
 
-/// Copies a file or a folder; where `is_linked` is true, it makes a hard link. Modification times are kept, because cargo
-/// compiles every file that is newer than its last build.
-fn copy(from: &Path, to: &Path, is_linked: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
-    let kind = fs::symlink_metadata(from).map_err(Error::file("read", from))?;
-    if kind.is_dir() {
+/// Copies a file or a directory tree, hard-linking the files that `should_link` accepts. Preserves
+/// modification times, because cargo recompiles anything that's newer than its last build.
+fn copy(from: &Path, to: &Path, should_link: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
+    let metadata = fs::symlink_metadata(from).map_err(Error::file("read", from))?;
+    if metadata.is_dir() {
         fs::create_dir_all(to).map_err(Error::file("create", to))?;
         for entry in fs::read_dir(from).map_err(Error::file("read", from))? {
             let entry = entry.map_err(Error::file("read", from))?;
-            copy(&entry.path(), &to.join(entry.file_name()), is_linked)?;
+            copy(&entry.path(), &to.join(entry.file_name()), should_link)?;
         }
         return Ok(());
     }
+
     if !from.is_file() {
         return Ok(());
     }
-    if is_linked(from) && fs::hard_link(from, to).is_ok() {
+    if should_link(from) && fs::hard_link(from, to).is_ok() {
         return Ok(());
     }
+
     let parent = to.parent().unwrap_or(to);
-    let copied = fs::create_dir_all(parent).and_then(|()| fs::copy(from, to));
-    copied.map_err(Error::file("copy", from))?;
-    let time = fs::metadata(from).and_then(|file| file.modified());
-    time.and_then(|time| set_mtime(to, time))
+    fs::create_dir_all(parent)
+        .and_then(|()| fs::copy(from, to))
+        .and_then(|_| fs::metadata(from)?.modified())
+        .and_then(|mtime| set_mtime(to, mtime))
         .map_err(Error::file("copy", from))
 }
 
 fn set_mtime(file: &Path, time: SystemTime) -> io::Result<()> {
     // Windows needs write access to set the time.
-    let mut options = File::options();
-    let file = options.read(true).write(cfg!(windows)).open(file)?;
+    let file = File::options().read(true).write(cfg!(windows)).open(file)?;
     file.set_modified(time)
 }
 
 /// Removes a file or a folder, even if a student's code has made it read-only.
 fn remove(path: &Path) -> Result<(), Error> {
-    let removed = || match fs::symlink_metadata(path) {
-        Ok(kind) if kind.is_dir() => fs::remove_dir_all(path),
+    let try_remove = || match fs::symlink_metadata(path) {
+        Ok(metadata) if metadata.is_dir() => fs::remove_dir_all(path),
         Ok(_) => fs::remove_file(path),
         Err(error) => Err(error),
     };
-    let again = match removed() {
+    let result = match try_remove() {
         Err(error) if error.kind() == ErrorKind::PermissionDenied => {
             make_writable(path);
-            removed()
+            try_remove()
         }
-        done => done,
+        result => result,
     };
-    match again {
+    match result {
         Err(error) if error.kind() != ErrorKind::NotFound => {
             Err(Error::file("remove", path)(error))
         }
@@ -337,4 +350,4 @@ fn make_writable(dir: &Path) {
 }
 
 #[cfg(not(unix))]
-fn make_writable(_folder: &Path) {}
+fn make_writable(_dir: &Path) {}

@@ -22,10 +22,10 @@ const IMAGE: &str = "localhost/workbook-sandbox";
 impl Engine {
     /// The first engine that can run a program of this machine, or what is wrong with each engine.
     pub fn find(root: &Path) -> Result<Result<Engine, String>, Error> {
-        let mut wrong = Vec::new();
+        let mut problems = Vec::new();
         for name in ["podman", "docker"] {
-            let dirs = env::var_os("PATH").unwrap_or_default();
-            let mut programs = env::split_paths(&dirs).map(|dir| dir.join(name));
+            let search_path = env::var_os("PATH").unwrap_or_default();
+            let mut programs = env::split_paths(&search_path).map(|dir| dir.join(name));
             let Some(program) = programs.find(|program| program.is_file()) else {
                 continue;
             };
@@ -35,13 +35,14 @@ impl Engine {
             };
             match engine.probe() {
                 Ok(()) => return Ok(Ok(engine)),
-                Err(reason) => wrong.push(format!("{name}: {reason}")),
+                Err(reason) => problems.push(format!("{name}: {reason}")),
             }
         }
-        Ok(Err(match wrong.is_empty() {
-            true => "there is no container engine".to_string(),
-            false => wrong.join("; "),
-        }))
+
+        if problems.is_empty() {
+            return Ok(Err("there is no container engine".to_string()));
+        }
+        Ok(Err(problems.join("; ")))
     }
 
     /// Makes the empty image and runs a program in it.
@@ -50,6 +51,7 @@ impl Engine {
         import.args(["import", "-", IMAGE]);
         // An empty tar archive.
         run(import, &[0; 1024])?;
+
         let mut probe = self.base_command();
         probe.args([IMAGE, "/bin/sh", "-c", "exit 0"]);
         run(probe, &[])
@@ -64,8 +66,8 @@ impl Engine {
         command.args(["--pids-limit", "4096", "--tmpfs", "/tmp"]);
         #[cfg(unix)]
         self.inherit_limits_and_user(&mut command);
-        for place in SYSTEM.iter().filter(|place| Path::new(place).exists()) {
-            mount(&mut command, Path::new(place), "ro");
+        for path in SYSTEM.iter().filter(|path| Path::new(path).exists()) {
+            mount(&mut command, Path::new(path), "ro");
         }
         command
     }
@@ -78,12 +80,15 @@ impl Engine {
             ("nofile", Resource::Nofile, 4096),
             ("nproc", Resource::Nproc, 16384),
         ];
-        for (name, resource, enough) in limits {
-            let most = getrlimit(resource)
+        for (name, resource, cap) in limits {
+            let limit = getrlimit(resource)
                 .maximum
-                .map_or(enough, |most| most.min(enough));
-            command.arg("--ulimit").arg(format!("{name}={most}:{most}"));
+                .map_or(cap, |limit| limit.min(cap));
+            command
+                .arg("--ulimit")
+                .arg(format!("{name}={limit}:{limit}"));
         }
+
         if self.program.ends_with("docker") {
             let user = format!("{}:{}", getuid().as_raw(), getgid().as_raw());
             command.args(["--user", &user]);
@@ -92,53 +97,56 @@ impl Engine {
 
     /// The same command in a container that may write to `dir` only, and reads `files` beside what every program needs.
     pub fn wrap(&self, inner: &Command, dir: &Path, files: &[&Path]) -> Result<Command, Error> {
-        let own = env::current_exe().map_err(Error::file("find", Path::new("cargo lab")))?;
-        let home = env::var_os("HOME").map(|home| Path::new(&home).join(".cargo"));
-        let cargo = env::var_os("CARGO_HOME").map(PathBuf::from).or(home);
-        let cargo = cargo.unwrap_or_default();
+        let exe = env::current_exe().map_err(Error::file("find", Path::new("cargo lab")))?;
+        let cargo_home = env::var_os("CARGO_HOME")
+            .map(PathBuf::from)
+            .or_else(|| env::var_os("HOME").map(|home| Path::new(&home).join(".cargo")))
+            .unwrap_or_default();
+
         let mut command = self.base_command();
         mount(&mut command, dir, "rw");
-        for path in [&own, &self.sysroot].map(PathBuf::as_path) {
-            mount(&mut command, path, "ro");
-        }
+        mount(&mut command, &exe, "ro");
+        mount(&mut command, &self.sysroot, "ro");
         for path in files {
             mount(&mut command, path, "ro");
         }
         // Cargo's home also holds credentials, so only these two parts are mounted.
         for name in ["registry", "config.toml"] {
-            let path = cargo.join(name);
+            let path = cargo_home.join(name);
             if path.exists() {
                 mount(&mut command, &path, "ro");
             }
         }
-        let programs = self.sysroot.join("bin");
-        let path = format!("{}:/usr/bin:/bin", programs.display());
+
+        let toolchain_bin = self.sysroot.join("bin");
+        let path = format!("{}:/usr/bin:/bin", toolchain_bin.display());
         set_env(&mut command, "PATH", &path);
         set_env(&mut command, "HOME", "/tmp");
-        set_env(&mut command, "CARGO_HOME", cargo);
-        set_env(&mut command, "CARGO", programs.join("cargo"));
+        set_env(&mut command, "CARGO_HOME", cargo_home);
+        set_env(&mut command, "CARGO", toolchain_bin.join("cargo"));
         set_env(&mut command, "CARGO_NET_OFFLINE", "true");
         for (name, value) in inner.get_envs() {
             if let Some(value) = value {
                 set_env(&mut command, &name.to_string_lossy(), value);
             }
         }
+
         command.arg("--workdir").arg(dir.join("workbook"));
-        command.arg(IMAGE).arg(own).args(inner.get_args());
+        command.arg(IMAGE).arg(exe).args(inner.get_args());
         Ok(command)
     }
 }
 
-/// Mounts a file or folder at the same path in the container.
-fn mount(command: &mut Command, path: &Path, how: &str) {
+/// Mounts a file or directory at the same path in the container. `mode` is `ro` or `rw`.
+fn mount(command: &mut Command, path: &Path, mode: &str) {
     let path = path.display();
-    command.arg("--volume").arg(format!("{path}:{path}:{how}"));
+    command.arg("--volume").arg(format!("{path}:{path}:{mode}"));
 }
 
 fn set_env(command: &mut Command, name: &str, value: impl Into<OsString>) {
-    let mut text = OsString::from(format!("{name}="));
-    text.push(value.into());
-    command.arg("--env").arg(text);
+    let mut assignment = OsString::from(format!("{name}="));
+    assignment.push(value.into());
+    command.arg("--env").arg(assignment);
 }
 
 /// Runs a command with this input. The error is its standard error output.
@@ -152,11 +160,13 @@ fn run(mut command: Command, input: &[u8]) -> Result<(), String> {
         // If the command closes its input early, its exit status reports the failure.
         let _ = pipe.write_all(input);
     }
+
     let output = child
         .wait_with_output()
         .map_err(|error| error.to_string())?;
-    match output.status.success() {
-        true => Ok(()),
-        false => Err(String::from_utf8_lossy(&output.stderr).trim().to_string()),
+    if output.status.success() {
+        Ok(())
+    } else {
+        Err(String::from_utf8_lossy(&output.stderr).trim().to_string())
     }
 }

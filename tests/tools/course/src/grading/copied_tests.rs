@@ -4,8 +4,8 @@
 //! Tests are compared by their shingles, which are short runs of tokens. Comments, layout, strings, numbers and the names of
 //! variables are ignored. The book's examples may be copied.
 
-use crate::submissions::listed;
 use crate::submissions::skeleton::{OWN_TESTS, Work};
+use crate::text::listed;
 use lab::error::Error;
 use lab::rust_text;
 use lab_core::workbook::checksums;
@@ -33,86 +33,96 @@ pub struct Function {
 
 /// The functions with the attribute `#[test]`.
 pub fn tests_in(source: &str) -> Vec<Function> {
-    let mut all = functions(source);
-    all.retain(|function| function.is_test);
-    all
+    let mut tests = functions(source);
+    tests.retain(|function| function.is_test);
+    tests
 }
 
 fn functions(source: &str) -> Vec<Function> {
     let code = rust_text::code_only(source);
-    let (mut all, mut previous_end) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut previous_end = 0;
     for function in rust_text::functions(source) {
-        let before = code.get(previous_end..function.start).unwrap_or_default();
+        let preamble = code.get(previous_end..function.start).unwrap_or_default();
         previous_end = function.end;
-        let head = source[function.start + "fn".len()..]
-            .split(['(', '<'])
-            .next();
-        all.extend(function.body.map(|(from, to)| Function {
-            name: head.unwrap_or_default().trim().to_string(),
-            body: from..to,
-            is_test: before.contains("#[test]"),
-        }));
+
+        let signature = &source[function.start + "fn".len()..];
+        let name = signature.split(['(', '<']).next().unwrap_or_default();
+        if let Some((start, end)) = function.body {
+            found.push(Function {
+                name: name.trim().to_string(),
+                body: start..end,
+                is_test: preamble.contains("#[test]"),
+            });
+        }
     }
-    all
+    found
 }
 
 fn shingles(body: &str) -> BTreeSet<u64> {
     let mut tokens = rust_text::words(body);
     // A formatter adds and removes a comma before a closing bracket, and braces around the body of a closure.
     tokens.retain(|token| ![",", "{", "}", ";"].contains(token));
-    let normal = |i: usize| {
+
+    let normalize = |i: usize| {
         let token = tokens[i];
-        let is_named = matches!(tokens.get(i + 1), Some(&("(" | "!")));
+        let is_call = matches!(tokens.get(i + 1), Some(&("(" | "!")));
         match token.chars().next() {
             Some('"') => "\"",
             Some('0'..='9') => "0",
-            Some('a'..='z' | '_') if !is_named => "_",
+            Some('a'..='z' | '_') if !is_call => "_",
             _ => token,
         }
     };
-    let normal: Vec<&str> = (0..tokens.len()).map(normal).collect();
+    let normalized: Vec<&str> = (0..tokens.len()).map(normalize).collect();
+
     let hash = |shingle: &[&str]| {
         let mut hasher = DefaultHasher::new();
         shingle.hash(&mut hasher);
         hasher.finish()
     };
-    normal.windows(SHINGLE_TOKENS).map(hash).collect()
+    normalized.windows(SHINGLE_TOKENS).map(hash).collect()
 }
 
-struct Original {
+struct Fingerprint {
     tokens: String,
     /// Without the shingles of the book's examples.
     shingles: BTreeSet<u64>,
 }
 
 /// The graded tests of one lab.
-pub struct GradedTests(Vec<Original>);
+pub struct GradedTests(Vec<Fingerprint>);
 
 impl GradedTests {
     /// Reads the Rust files below `dir`, which is `tests/graded/LAB`.
     pub fn read(dir: &Path) -> Result<GradedTests, Error> {
-        let (mut examples, mut graded) = (Vec::new(), Vec::new());
+        let mut examples = Vec::new();
+        let mut graded = Vec::new();
         let hidden = dir.join("hidden");
         for path in checksums::files_below(&[dir.to_path_buf()])? {
-            if path.extension().is_none_or(|it| it != "rs") || path.starts_with(&hidden) {
+            if path.extension().is_none_or(|extension| extension != "rs")
+                || path.starts_with(&hidden)
+            {
                 continue;
             }
             let text = fs::read_to_string(&path).map_err(Error::file("read", &path))?;
             let bodies = tests_in(&text)
                 .into_iter()
                 .map(|test| text[test.body].to_string());
-            match EXAMPLES.iter().any(|name| path.ends_with(name)) {
-                true => examples.extend(bodies),
-                false => graded.extend(bodies),
+            if EXAMPLES.iter().any(|name| path.ends_with(name)) {
+                examples.extend(bodies);
+            } else {
+                graded.extend(bodies);
             }
         }
-        let shown: BTreeSet<u64> = examples.iter().flat_map(|body| shingles(body)).collect();
+
+        let allowed: BTreeSet<u64> = examples.iter().flat_map(|body| shingles(body)).collect();
         graded.retain(|body| !examples.contains(body));
-        let original = |body: &String| Original {
+        let fingerprint = |body: &String| Fingerprint {
             tokens: rust_text::words(body).concat(),
-            shingles: &shingles(body) - &shown,
+            shingles: &shingles(body) - &allowed,
         };
-        Ok(GradedTests(graded.iter().map(original).collect()))
+        Ok(GradedTests(graded.iter().map(fingerprint).collect()))
     }
 
     /// Empties the functions in the student's own tests that are copies, so that the other tests still count. Returns a note if
@@ -122,19 +132,29 @@ impl GradedTests {
         let mut text = String::from_utf8_lossy(bytes).into_owned();
         if includes_other_code(&text) {
             *bytes = Vec::new();
-            return Some("tests/mine.rs includes a file other than the lab's `support`, so its tests earn no points".into());
+            return Some(
+                "tests/mine.rs includes a file other than the lab's `support`, so its tests earn \
+                 no points"
+                    .into(),
+            );
         }
+
         let mut copied = functions(&text);
         copied.retain(|function| self.is_copy(&text[function.body.clone()]));
         if copied.is_empty() {
             return None;
         }
+
         for function in copied.iter().rev() {
-            let lines = "\n".repeat(text[function.body.clone()].matches('\n').count());
-            text.replace_range(function.body.clone(), &format!("{{{lines}}}"));
+            let newlines = "\n".repeat(text[function.body.clone()].matches('\n').count());
+            text.replace_range(function.body.clone(), &format!("{{{newlines}}}"));
         }
         *bytes = text.into_bytes();
-        let names: Vec<&str> = copied.iter().map(|it| it.name.as_str()).collect();
+
+        let names: Vec<&str> = copied
+            .iter()
+            .map(|function| function.name.as_str())
+            .collect();
         let names = listed(&names);
         Some(format!(
             "copies of graded tests in tests/mine.rs earn no points: {names}"
@@ -142,12 +162,13 @@ impl GradedTests {
     }
 
     fn is_copy(&self, body: &str) -> bool {
-        let (tokens, shingles) = (rust_text::words(body).concat(), shingles(body));
+        let tokens = rust_text::words(body).concat();
+        let shingles = shingles(body);
         self.0.iter().any(|original| {
-            let all = original.shingles.len();
+            let total = original.shingles.len();
             let shared = original.shingles.intersection(&shingles).count();
             tokens == original.tokens
-                || (all >= MIN_SHINGLES && 100 * shared >= COPIED_PERCENT * all)
+                || (total >= MIN_SHINGLES && 100 * shared >= COPIED_PERCENT * total)
         })
     }
 }
@@ -164,12 +185,16 @@ fn includes_other_code(source: &str) -> bool {
         });
         from_helper.next().is_some() && from_helper.all(|part| part != "..")
     };
-    rust_text::words(source).windows(4).any(|four| match four {
-        ["include", "!", _, path] | ["[", "path", "=", path] => !is_allowed(path),
-        // Inside `cfg_attr`, and not a named argument of `format!`.
-        [",", "path", "=", path] => path.ends_with(".rs\"") && !is_allowed(path),
-        _ => false,
-    })
+
+    rust_text::words(source)
+        .windows(4)
+        .any(|window| match window {
+            ["include", "!", _, path] | ["[", "path", "=", path] => !is_allowed(path),
+            // This form occurs in `cfg_attr`. The extension rules out a named argument of
+            // `format!`.
+            [",", "path", "=", path] => path.ends_with(".rs\"") && !is_allowed(path),
+            _ => false,
+        })
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use crate::results::record::{Record, Status};
 use crate::results::store::Store;
 use crate::submissions::Student;
 use crate::submissions::selection::{self, Outcome, Selection};
+use crate::text::print_escaped;
 use lab::style;
 use std::collections::BTreeMap;
 
@@ -18,62 +19,75 @@ pub fn print(
     absent: &[Student],
 ) -> bool {
     let out = &plan.options.output.dir;
-    let mut rows = Vec::from_iter(class);
+    let mut rows: Vec<&Student> = class.iter().collect();
     for row in absent {
         match Record::read(out, &row.name) {
             Ok(stored) if plan.options.replace || store.is_superseded(row, &stored) => {
-                let line = format!(
+                print_escaped(&format!(
                     "{}: would remove the row ({})\n",
                     row.name,
                     stored.outcome()
-                );
-                style::put(&style::visible(&line));
+                ));
                 course.students.retain(|name| *name != row.name);
             }
             _ => rows.push(row),
         }
     }
-    let mut texts = BTreeMap::new();
-    let mut expected = BTreeMap::new();
+
+    let mut descriptions = BTreeMap::new();
+    let mut predicted = BTreeMap::new();
     for student in rows {
         let (record, mut lines) = predict(plan, &mut course, store, student);
-        lines.extend(
-            student
-                .uploads
-                .iter()
-                .map(|it| format!("from {}", it.label)),
-        );
-        texts.insert(&student.name, lines);
-        expected.insert(student.name.clone(), record);
+        for upload in &student.uploads {
+            lines.push(format!("from {}", upload.label));
+        }
+        descriptions.insert(&student.name, lines);
+        predicted.insert(student.name.clone(), record);
     }
-    let records = course.records(out, expected);
-    let mut doubts = course.doubts(&records);
-    let (mut to_grade, mut nothing, mut unclear, mut kept) = (0, 0, 0, 0);
+
+    let records = course.records(out, predicted);
+    print_rows(&course, &records, descriptions)
+}
+
+/// Prints each row that has a description or a doubt, and then the totals. Returns true if there
+/// are no doubts.
+fn print_rows(
+    course: &Course,
+    records: &[Record],
+    mut descriptions: BTreeMap<&String, Vec<String>>,
+) -> bool {
+    let mut doubts = course.doubts(records);
+    let mut to_grade = 0;
+    let mut not_submitted = 0;
+    let mut in_doubt = 0;
+    let mut kept = 0;
     for (i, record) in records.iter().enumerate() {
-        let mut lines = texts.remove(&record.student).unwrap_or_default();
+        let mut lines = descriptions.remove(&record.student).unwrap_or_default();
         let own_doubt = (!record.has_points()).then(|| record.note.clone());
         match doubts.remove(&i).or(own_doubt) {
             Some(reason) => {
                 lines.insert(0, format!("needs a look: {reason}"));
-                unclear += 1;
+                in_doubt += 1;
             }
             None if lines.is_empty() => continue,
-            None if record.status == Status::NothingHandedIn => nothing += 1,
+            None if record.status == Status::NothingHandedIn => not_submitted += 1,
             None if record.stages.is_empty() => to_grade += 1,
             None => kept += 1,
         }
+
         let name = match course.identities[&record.student].ids().next() {
             Some(id) if !record.student.contains(id) => format!("{} [{id}]", record.student),
             _ => record.student.clone(),
         };
-        let text = format!("{name}: {}\n", lines.join("\n    "));
-        style::put(&style::visible(&text));
+        print_escaped(&format!("{name}: {}\n", lines.join("\n    ")));
     }
-    let students = style::count(to_grade + nothing + unclear + kept, "student");
+
+    let students = style::count(to_grade + not_submitted + in_doubt + kept, "student");
     style::put(&format!(
-        "{students}: {to_grade} to grade, {nothing} nothing handed in, {unclear} needs a look, {kept} already graded\n"
+        "{students}: {to_grade} to grade, {not_submitted} nothing handed in, {in_doubt} needs a \
+         look, {kept} already graded\n"
     ));
-    unclear == 0
+    in_doubt == 0
 }
 
 /// The record that the run would leave, and the lines that say so. A new record has no stages, because its points are not known.
@@ -96,10 +110,11 @@ fn predict(
             let (mut record, mut lines) = predict_new(&course.lab, selection);
             record.student.clone_from(&student.name);
             record.uploads = arrival.uploads;
-            lines.extend(stored.map(|it| format!("would replace: {}", it.outcome())));
+            lines.extend(stored.map(|stored| format!("would replace: {}", stored.outcome())));
             return (record, lines);
         }
     };
+
     let line = format!("would keep \"{}\" ({reason})", stored.outcome());
     (stored, vec![line])
 }
@@ -126,6 +141,7 @@ fn predict_new(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
         Outcome::NoFiles => lines.push("nothing handed in".into()),
         Outcome::Undecided => {}
     }
+
     if let Some(reason) = selection.doubt {
         record.status = Status::NeedsALook;
         record.note = reason;

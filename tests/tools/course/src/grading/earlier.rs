@@ -1,5 +1,6 @@
 //! What a run takes from the stored results, and when it refuses to continue them or to begin new ones.
 
+use crate::handout;
 use crate::options::Grade;
 use crate::results::conditions::Conditions;
 use crate::results::{Course, siblings};
@@ -18,35 +19,40 @@ pub fn restore_options(
     earlier: Option<&Course>,
     options: &mut Grade,
 ) -> Result<Vec<String>, Error> {
-    let mut words = Vec::new();
+    let mut restored = Vec::new();
     let Some(earlier) = earlier else {
-        return Ok(words);
+        return Ok(restored);
     };
+
     if let (None, Some(roster)) = (&options.roster, &earlier.roster) {
-        words.push(match roster.maxima.is_empty() {
-            true => "the roster, stored without the gradebook's maximum".into(),
-            false => "the roster".into(),
+        restored.push(if roster.maxima.is_empty() {
+            "the roster, stored without the gradebook's maximum".into()
+        } else {
+            "the roster".into()
         });
     }
-    // Releases up to 0.3.1 did not store the file's name, but their manual calls it `seed.key`.
-    let file = earlier.seed_key_file.clone().unwrap_or("seed.key".into());
+
+    // Releases up to 0.3.1 didn't store the file's name, but their manual calls it `seed.key`.
+    let key_file = earlier.seed_key_file.clone().unwrap_or("seed.key".into());
     if options.seed_key.is_none()
         && !options.new_key
-        && SeedKey::read(&file).is_ok_and(|key| key.id() == earlier.seed_key_id)
+        && SeedKey::read(&key_file).is_ok_and(|key| key.id() == earlier.seed_key_id)
     {
-        options.seed_key = Some(file.clone());
-        words.push(format!("--seed-key {}", file.display()));
+        options.seed_key = Some(key_file.clone());
+        restored.push(format!("--seed-key {}", key_file.display()));
     }
+
     if let (None, Some(text)) = (&options.names, earlier.conditions.option("--names")) {
         options.names = Some(Pattern::parse(text)?);
-        words.push(format!("--names {text}"));
+        restored.push(format!("--names {text}"));
     }
+
     let tries = earlier.conditions.option("--tries");
-    if !options.is_tries_explicit && tries.is_some_and(|it| it == "best") {
+    if !options.is_tries_explicit && tries.is_some_and(|tries| tries == "best") {
         options.tries = Tries::Best;
-        words.push("--tries best".into());
+        restored.push("--tries best".into());
     }
-    Ok(words)
+    Ok(restored)
 }
 
 /// The course of this run, without its rows. What the options do not say comes from the earlier run.
@@ -56,22 +62,33 @@ pub fn build_course(
     stages: Option<StageSet>,
     options: &Grade,
 ) -> Result<Course, Error> {
-    let name = options.assignment.as_ref().map(|it| &it.name);
+    let name = options
+        .assignment
+        .as_ref()
+        .map(|assignment| &assignment.name);
     if let Some(earlier) = earlier {
         let name = name.filter(|_| !may_be_renamed(earlier, options));
         earlier.check_same_assignment(&options.output.dir, name, &options.lab, stages.as_ref())?;
     } else {
         check_siblings(stages.as_ref(), options)?;
     }
+
     let roster = options.roster.as_deref().map(roster::read).transpose()?;
-    let has_roster = roster.is_some() || earlier.is_some_and(|it| it.roster.is_some());
+    let has_roster = roster.is_some() || earlier.is_some_and(|earlier| earlier.roster.is_some());
     let key = options.seed_key.as_deref().map(SeedKey::read).transpose()?;
     let named_title = options.output.title.clone();
-    let planned_title = options.assignment.as_ref().and_then(|it| it.title.clone());
+    let planned_title = options
+        .assignment
+        .as_ref()
+        .and_then(|assignment| assignment.title.clone());
     let key_file = options.seed_key.as_ref();
     let lab = workbook.lab(&options.lab)?;
-    let all_stages = lab.stages.iter();
-    let chapters = all_stages.map(|it| (it.number(), standing::page(lab, it)));
+    let chapters = lab
+        .stages
+        .iter()
+        .map(|stage| (stage.number(), standing::page(lab, stage)));
+    let dependencies = handout::references_of(workbook, &options.lab)?;
+
     let mut course = Course {
         version: 1,
         lab: options.lab.clone(),
@@ -79,7 +96,7 @@ pub fn build_course(
         seed_key_id: key.as_ref().map_or("public", SeedKey::id).to_string(),
         seed_key_file: key_file.and_then(|file| path::absolute(file).ok()),
         chapters: chapters.collect(),
-        conditions: Conditions::new(workbook, options, has_roster)?,
+        conditions: Conditions::new(workbook, options, dependencies, has_roster)?,
         shard: options.shard,
         assignment: name.cloned(),
         title: named_title.clone().or(planned_title),
@@ -89,14 +106,18 @@ pub fn build_course(
         is_scaled: options.output.scale,
         ..Course::default()
     };
+
     if let Some(mut earlier) = earlier.cloned() {
-        earlier.is_group_work &= !options.replaces_all();
-        earlier.is_scaled &= !options.replaces_all();
+        if options.replaces_all() {
+            earlier.is_group_work = false;
+            earlier.is_scaled = false;
+        }
         course.inherit(&earlier);
         course.kept.extend(earlier.students);
     }
-    let mut enrolled = course.roster.iter().flat_map(|it| &it.students);
-    if options.groups && enrolled.all(|it| it.group.is_empty()) {
+
+    let mut enrolled = course.roster.iter().flat_map(|roster| &roster.students);
+    if options.groups && enrolled.all(|student| student.group.is_empty()) {
         return Err(Error::Usage(
             "--groups needs a --roster with a column `Group`".into(),
         ));
@@ -107,17 +128,20 @@ pub fn build_course(
 /// Whether the course file has lost the name of the stored assignment, so that this run's name may have replaced it.
 fn may_be_renamed(stored: &Course, options: &Grade) -> bool {
     let name = stored.assignment.as_ref();
-    options.assignment.is_some() && name.is_some_and(|it| !options.syllabus.contains(it))
+    options.assignment.is_some() && name.is_some_and(|name| !options.syllabus.contains(name))
 }
 
 /// Names the [`siblings`] of a new folder. Fails if one seems to be this assignment under an old name.
 fn check_siblings(stages: Option<&StageSet>, options: &Grade) -> Result<(), Error> {
     let out = &options.output.dir;
     for (dir, other) in siblings::find(out, &options.lab, stages) {
-        let (old, new) = (dir.display(), out.display());
         if may_be_renamed(&other, options) && !options.output.is_dir_explicit {
+            let old = dir.display();
+            let new = out.display();
             return Err(Error::Usage(format!(
-                "{old} has results for the same stages, under a name that isn't in the course file. If you renamed the assignment, rename that directory to {new}. To start new results, add `--out {new}`"
+                "{old} has results for the same stages, under a name that isn't in the course \
+                 file. If you renamed the assignment, rename that directory to {new}. To start new \
+                 results, add `--out {new}`"
             )));
         }
         siblings::print_note(&dir);
@@ -134,25 +158,28 @@ pub fn check_seed_key(
     options: &Grade,
 ) -> Result<(), Error> {
     let out = &options.output.dir;
-    let Some(earlier) = earlier.filter(|it| it.seed_key_id != course.seed_key_id) else {
+    let Some(earlier) = earlier.filter(|earlier| earlier.seed_key_id != course.seed_key_id) else {
         return Ok(());
     };
     if options.new_key {
         return Ok(());
     }
-    if options.seed_key.is_none() && class.iter().all(|it| it.uploads.is_empty()) {
+
+    // A run without submissions only rewrites the tables, so it doesn't need the key.
+    if options.seed_key.is_none() && !class.iter().any(Student::has_uploads) {
         course.seed_key_id.clone_from(&earlier.seed_key_id);
         course.seed_key_file.clone_from(&earlier.seed_key_file);
         return Ok(());
     }
+
     let is_graded_with_key = |name: &str| {
-        let mut with_work = class.iter().filter(|it| !it.uploads.is_empty());
-        options.seed_key.is_some()
-            && (options.replaces_all() || with_work.any(|it| it.name == name))
+        let has_submitted = |student: &Student| student.name == name && student.has_uploads();
+        options.seed_key.is_some() && (options.replaces_all() || class.iter().any(has_submitted))
     };
     if !earlier.keeps_work(out, is_graded_with_key) {
         return Ok(());
     }
+
     let advice = match &earlier.seed_key_file {
         _ if earlier.seed_key_id == "public" => "no seed key. Leave out --seed-key".into(),
         Some(file) => format!(
@@ -162,7 +189,8 @@ pub fn check_seed_key(
         None => "a different seed key. Pass that key with --seed-key".into(),
     };
     Err(Error::Usage(format!(
-        "the students in {} were graded with {advice}, so that everyone gets the same tests. Or add --new-key and regrade all submissions",
+        "the students in {} were graded with {advice}, so that everyone gets the same tests. Or \
+         add --new-key and regrade all submissions",
         out.display()
     )))
 }

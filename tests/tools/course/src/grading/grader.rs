@@ -22,7 +22,7 @@ use lab_core::workbook::{Workbook, checksums};
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::thread;
@@ -50,7 +50,7 @@ pub struct Grader<'a> {
 
 /// What separates a student's code from the rest of the machine.
 enum Isolation {
-    Nothing,
+    None,
     Sandbox(Sandbox),
     Container(Engine),
 }
@@ -65,14 +65,16 @@ impl Isolation {
         match Engine::find(root)? {
             Ok(engine) => Ok(Isolation::Container(engine)),
             Err(no_engine) => Err(Error::Environment(format!(
-                "students' code has to run in a sandbox, but none is available: {no_sandbox}; {no_engine}. Install bubblewrap (`apt install bubblewrap`), or use --no-sandbox on a machine that has nothing else on it"
+                "students' code has to run in a sandbox, but none is available: {no_sandbox}; \
+                 {no_engine}. Install bubblewrap (`apt install bubblewrap`), or use --no-sandbox \
+                 on a machine that has nothing else on it"
             ))),
         }
     }
 }
 
-/// The end of one `cargo lab grade`.
-struct Run {
+/// The result of one `cargo lab grade` process.
+struct ChildOutput {
     /// `None` if the process failed or was stopped.
     report: Option<Report>,
     log: String,
@@ -89,27 +91,34 @@ impl<'a> Grader<'a> {
         hidden: HiddenTests,
         options: &Grade,
     ) -> Result<Grader<'a>, Error> {
-        let key = options.seed_key.as_ref().map(|path| {
-            let absolute = fs::canonicalize(path).unwrap_or_else(|_| path.clone());
-            SeedKey::read(path).map(|key| (absolute, key))
-        });
-        let key = key.transpose()?;
-        let isolation = match options.no_sandbox {
-            true => Isolation::Nothing,
-            false => Isolation::find(&workbook.root, &lab.name)?,
+        let key = options
+            .seed_key
+            .as_ref()
+            .map(|path| {
+                let absolute = fs::canonicalize(path).unwrap_or_else(|_| path.clone());
+                SeedKey::read(path).map(|key| (absolute, key))
+            })
+            .transpose()?;
+        let isolation = if options.no_sandbox {
+            Isolation::None
+        } else {
+            Isolation::find(&workbook.root, &lab.name)?
         };
+
         let mut copy = CleanCopy::claim(workbook, &lab.name, &stages)?;
         copy.is_writable = !matches!(isolation, Isolation::Sandbox(_));
-        let place = copy.workbook_dir().display().to_string();
-        let (toolchain, assigned) = (grade::toolchain(), stages.to_string());
+        let copy_path = copy.workbook_dir().display().to_string();
+        let toolchain = grade::toolchain();
+
         let changed = checksums::changed(workbook)?;
-        let mut added = program::patched_files(&lab.name).to_vec();
-        added.retain(|file| !changed.contains(file));
+        let mut patched_files = program::patched_files(&lab.name).to_vec();
+        patched_files.retain(|file| !changed.contains(file));
+
         Ok(Grader {
             graded_tests: GradedTests::read(&workbook.graded_folder(&lab.name))?,
             release_hash: clean_copy::release_hash(
                 workbook,
-                &[&toolchain, &lab.name, &assigned, &place],
+                &[&toolchain, &lab.name, &stages.to_string(), &copy_path],
             )?,
             in_handout: options.in_handout,
             time_limit: options.time_limit,
@@ -121,7 +130,7 @@ impl<'a> Grader<'a> {
             copy,
             key,
             isolation,
-            patched_files: added,
+            patched_files,
         })
     }
 
@@ -141,24 +150,28 @@ impl<'a> Grader<'a> {
         if self.in_handout {
             return self.copy.save_as_template(&self.release_hash);
         }
+
         eprintln!(
-            "compiling the shared code and grading the reference solution, once for the whole class …"
+            "compiling the shared code and grading the reference solution, once for the whole \
+             class …"
         );
         let reference =
             lab::skeleton::read_sources(&self.workbook.solution_folder(&self.lab.name))?;
         let mut files = learner_sources::files(&reference);
-        let own = self.skeleton.files.get_key_value(Path::new(OWN_TESTS));
-        files.extend(own.map(|(path, bytes)| (path.clone(), bytes.clone())));
+        if let Some(own_tests) = self.skeleton.files.get(Path::new(OWN_TESTS)) {
+            files.insert(OWN_TESTS.into(), own_tests.clone());
+        }
         self.copy.write_submission(&files)?;
-        let run = self.run()?;
-        let failure = match &run.report {
-            None if run.timed_out => Some(format!(
+
+        let output = self.run()?;
+        let failure = match &output.report {
+            None if output.timed_out => Some(format!(
                 "the reference was stopped after {:.0} s; use --minutes to allow more time",
-                run.seconds
+                output.seconds
             )),
             None => Some(format!(
                 "the reference could not be graded: {}",
-                log::last_line(&run.log)
+                log::last_line(&output.log)
             )),
             Some(report) => reference::failure(report, self.lab),
         };
@@ -168,20 +181,25 @@ impl<'a> Grader<'a> {
                 self.copy.log_path().display()
             )));
         }
-        eprintln!("the reference earned full points in {:.0} s", run.seconds);
+
+        eprintln!(
+            "the reference earned full points in {:.0} s",
+            output.seconds
+        );
         self.copy.save_as_template(&self.release_hash)
     }
 
     /// Grades the copy of the lab that was found at `name`.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
         self.prepare()?;
-        let mut notes = Vec::from_iter(selection::partial_note(&work));
+        let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));
+
         self.copy.reset()?;
-        let run = self.copy.write_submission(&work.files).map(|()| self.run());
+        let output = self.copy.write_submission(&work.files).map(|()| self.run());
         self.copy.clear()?;
-        let mut graded = match run {
-            Ok(run) => self.interpret(run?),
+        let mut graded = match output {
+            Ok(output) => self.interpret(output?),
             Err(error) => {
                 let reason = format!("{name}: {}", describe_write_error(error));
                 let mut record = self.blank_record(Status::NeedsALook, reason);
@@ -189,6 +207,7 @@ impl<'a> Grader<'a> {
                 Graded::from(record)
             }
         };
+
         notes.push(std::mem::take(&mut graded.record.note));
         notes.retain(|note| !note.is_empty());
         graded.record.note = notes.join("; ");
@@ -196,11 +215,11 @@ impl<'a> Grader<'a> {
         Ok(graded)
     }
 
-    fn interpret(&self, run: Run) -> Graded {
+    fn interpret(&self, output: ChildOutput) -> Graded {
         let mut record = self.blank_record(Status::NeedsALook, String::new());
-        record.seconds = run.seconds;
+        record.seconds = output.seconds;
         let mut details = String::new();
-        match run.report {
+        match output.report {
             Some(mut report) => {
                 if self.in_handout {
                     reference::remove_own_tests(&mut report);
@@ -208,16 +227,16 @@ impl<'a> Grader<'a> {
                 details = self.hidden.conceal(&mut report, self.lab.independent);
                 assessment::assess(&mut record, report);
             }
-            None if run.timed_out => {
+            None if output.timed_out => {
                 record.note = format!(
                     "stopped after {:.0} s; use --minutes to allow more time",
-                    run.seconds
+                    output.seconds
                 );
                 record.stopped_after = Some(self.time_limit.as_secs());
             }
             None => {
                 let reason = if self.hidden.is_empty() {
-                    log::last_line(&run.log)
+                    log::last_line(&output.log)
                 } else {
                     "see the log"
                 };
@@ -226,22 +245,22 @@ impl<'a> Grader<'a> {
                 record.is_final = false;
             }
         }
+
         Graded {
             record,
-            log: details + &run.log,
+            log: details + &output.log,
             is_log_private: !self.hidden.is_empty(),
         }
     }
 
     /// Runs `cargo lab grade` on the files that are in the clean copy.
-    fn run(&self) -> Result<Run, Error> {
+    fn run(&self) -> Result<ChildOutput, Error> {
         let start = Instant::now();
-        let path = self.copy.log_path();
-        let log = File::create(&path).map_err(Error::file("write", &path))?;
+        let log_path = self.copy.log_path();
+        let log = File::create(&log_path).map_err(Error::file("write", &log_path))?;
         let mut command = launcher::child(&self.command()?)?;
         if let Isolation::Container(engine) = &self.isolation {
-            let key = self.key.iter().map(|(path, _)| path.as_path());
-            let files: Vec<&Path> = key.collect();
+            let files: Vec<&Path> = self.key.iter().map(|(path, _)| path.as_path()).collect();
             command = engine.wrap(&command, &self.copy.student_dir(), &files)?;
         }
         command
@@ -250,38 +269,22 @@ impl<'a> Grader<'a> {
             .stdout(Stdio::piped())
             .stderr(log);
         process::own_group(&mut command);
+
         let mut child = command
             .spawn()
             .map_err(Error::file("start", Path::new("cargo lab grade")))?;
-        let mut output = child.stdout.take();
-        let too_late = AtomicBool::new(false);
-        let (running, has_ended) = mpsc::channel::<()>();
-        let text = thread::scope(|scope| {
-            let (limit, too_late) = (self.time_limit, &too_late);
-            scope.spawn(move || {
-                if has_ended.recv_timeout(limit) == Err(RecvTimeoutError::Timeout) {
-                    too_late.store(true, Ordering::Relaxed);
-                }
-            });
-            let text = launcher::while_wanted(&mut child, too_late, || {
-                let mut text = String::new();
-                // A report that is cut off fails to parse below.
-                let _ = output.as_mut().map(|pipe| pipe.read_to_string(&mut text));
-                text
-            });
-            drop(running);
-            text
-        });
-        child.wait().map_err(Error::file("wait for", &path))?;
-        let mut report: Option<Report> = serde_json::from_str(&self.redact_key(&text)).ok();
+        let (stdout, timed_out) = read_stdout(&mut child, self.time_limit);
+        child.wait().map_err(Error::file("wait for", &log_path))?;
+
+        let mut report: Option<Report> = serde_json::from_str(&self.redact_key(&stdout)).ok();
         if let Some(report) = &mut report {
             report.overlook(&self.patched_files);
         }
-        Ok(Run {
+        Ok(ChildOutput {
             report,
-            log: self.redact_key(&log::read(&path)?),
+            log: self.redact_key(&log::read(&log_path)?),
             seconds: (start.elapsed().as_secs_f64() * 10.0).round() / 10.0,
-            timed_out: too_late.load(Ordering::Relaxed),
+            timed_out,
         })
     }
 
@@ -293,6 +296,7 @@ impl<'a> Grader<'a> {
         if let Some((path, _)) = &self.key {
             command.arg("--seed-key").arg(path);
         }
+
         command.env(grade::TOGETHER, program::TARGET);
         // A backtrace takes longer than most tests, and has no line numbers without debug information.
         command.env("RUST_BACKTRACE", "0");
@@ -300,6 +304,7 @@ impl<'a> Grader<'a> {
         for name in ["TMPDIR", "TMP", "TEMP"] {
             command.env(name, self.copy.temp_dir());
         }
+
         match &self.isolation {
             Isolation::Sandbox(sandbox) => {
                 let mut sandbox = sandbox.clone();
@@ -322,6 +327,34 @@ impl<'a> Grader<'a> {
     }
 }
 
+/// Reads the child's stdout to the end, stopping the child after `time_limit`. Returns the output,
+/// and whether the limit was reached.
+fn read_stdout(child: &mut Child, time_limit: Duration) -> (String, bool) {
+    let mut stdout = child.stdout.take();
+    let timed_out = &AtomicBool::new(false);
+    // Nothing is ever sent. Dropping the sender cancels the timer.
+    let (cancel_timer, timer) = mpsc::channel::<()>();
+
+    let text = thread::scope(|scope| {
+        scope.spawn(move || {
+            if timer.recv_timeout(time_limit) == Err(RecvTimeoutError::Timeout) {
+                timed_out.store(true, Ordering::Relaxed);
+            }
+        });
+        let text = launcher::while_wanted(child, timed_out, || {
+            let mut text = String::new();
+            if let Some(pipe) = &mut stdout {
+                // The caller notices a truncated report when it fails to parse.
+                let _ = pipe.read_to_string(&mut text);
+            }
+            text
+        });
+        drop(cancel_timer);
+        text
+    });
+    (text, timed_out.load(Ordering::Relaxed))
+}
+
 /// The assigned stages with their maxima, and without points.
 pub fn stage_points(
     lab: &Lab,
@@ -329,17 +362,21 @@ pub fn stage_points(
     hidden: &HiddenTests,
     in_handout: bool,
 ) -> Vec<StagePoints> {
-    let stages = lab.stages.iter();
-    stages
+    lab.stages
+        .iter()
         .filter(|stage| assigned.has(stage.number()))
-        .map(|stage| StagePoints {
-            stage: stage.number(),
-            title: stage.title.clone(),
-            points: Points::default(),
-            max: match in_handout {
-                true => stage.points() - stage.own_points(),
-                false => stage.points(),
-            } + hidden.points_of(stage.number()),
+        .map(|stage| {
+            let public_points = if in_handout {
+                stage.points() - stage.own_points()
+            } else {
+                stage.points()
+            };
+            StagePoints {
+                stage: stage.number(),
+                title: stage.title.clone(),
+                points: Points::default(),
+                max: public_points + hidden.points_of(stage.number()),
+            }
         })
         .collect()
 }

@@ -4,6 +4,7 @@
 //! everything but its verdict, and is added to the stage that its row names.
 
 use super::copied_tests;
+use crate::results::record::HIDDEN_PREFIX;
 use crate::roster::encoding;
 use lab::error::Error;
 use lab_core::report::grade::Report;
@@ -18,8 +19,6 @@ use std::fs;
 
 /// The file of the tests, below the folder of the graded tests.
 pub const SOURCE: &str = "hidden/tests.rs";
-/// Reports call the hidden tests `hidden::1`, `hidden::2` and so on.
-pub const PREFIX: &str = "hidden::";
 
 #[derive(Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -49,46 +48,53 @@ impl HiddenTests {
                 path.display()
             )));
         }
+
         let code = fs::read_to_string(&source).map_err(Error::file("read", &source))?;
-        let text = encoding::decode(&fs::read(&path).map_err(Error::file("read", &path))?);
-        let text =
-            text.map_err(|_| Error::Usage(format!("{} is not a text file", path.display())))?;
-        let complaint = |offset: usize, message: String| Error::Manifest {
+        let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
+        let text = encoding::decode(&bytes)
+            .map_err(|_| Error::Usage(format!("{} is not a text file", path.display())))?;
+        let error_at = |offset: usize, message: String| Error::Manifest {
             file: path.clone(),
             line: 1 + text[..offset].matches('\n').count(),
             message,
         };
         let hidden: HiddenTests = toml::from_str(&text).map_err(|error| {
-            let row =
-                "each row looks like `{ name = \"my_test\", stage = 1, points = 2 }` in the list `tests`";
-            let message = format!("{}; {row}", error.message().trim_end());
-            complaint(error.span().map_or(0, |span| span.start), message)
+            let message = format!(
+                "{}; each row looks like `{{ name = \"my_test\", stage = 1, points = 2 }}` in the \
+                 list `tests`",
+                error.message().trim_end()
+            );
+            error_at(error.span().map_or(0, |span| span.start), message)
         })?;
+
         for (index, row) in hidden.tests.iter().enumerate() {
-            let i = text.rfind(&format!("\"{}\"", row.name)).unwrap_or(0);
+            let offset = text.rfind(&format!("\"{}\"", row.name)).unwrap_or(0);
             if lab.stage(row.stage).is_none() {
-                return Err(complaint(i, format!("the lab has no stage {}", row.stage)));
+                return Err(error_at(
+                    offset,
+                    format!("the lab has no stage {}", row.stage),
+                ));
             }
             if hidden.tests[..index]
                 .iter()
                 .any(|other| other.name == row.name)
             {
-                return Err(complaint(
-                    i,
+                return Err(error_at(
+                    offset,
                     format!("the test `{}` has two rows", row.name),
                 ));
             }
         }
-        let mut names = copied_tests::tests_in(&code)
-            .into_iter()
-            .map(|test| test.name);
-        match names.find(|name| !hidden.tests.iter().any(|row| row.name == *name)) {
-            Some(name) => Err(complaint(
-                0,
-                format!("the test `{name}` in tests.rs has no row"),
-            )),
-            None => Ok(hidden),
+
+        for test in copied_tests::tests_in(&code) {
+            if !hidden.tests.iter().any(|row| row.name == test.name) {
+                return Err(error_at(
+                    0,
+                    format!("the test `{}` in tests.rs has no row", test.name),
+                ));
+            }
         }
+        Ok(hidden)
     }
 
     /// Only the tests whose points go to these stages.
@@ -99,9 +105,10 @@ impl HiddenTests {
 
     /// These stages, and the extra stage if there is one.
     pub fn with_hidden_stage(&self, lab: &Lab, stages: StageSet) -> StageSet {
-        match self.is_empty() {
-            true => stages,
-            false => stages.with(lab.stages.len() as u32 + 1),
+        if self.is_empty() {
+            stages
+        } else {
+            stages.with(lab.stages.len() as u32 + 1)
         }
     }
 
@@ -111,8 +118,11 @@ impl HiddenTests {
 
     /// The points that the hidden tests add to a stage.
     pub fn points_of(&self, stage: u32) -> Points {
-        let rows = self.tests.iter().filter(|row| row.stage == stage);
-        rows.map(|row| row.points).sum()
+        self.tests
+            .iter()
+            .filter(|row| row.stage == stage)
+            .map(|row| row.points)
+            .sum()
     }
 
     /// The name of the extra stage's test target. The sandbox shows the hidden files only to a crate whose name ends like this.
@@ -123,10 +133,20 @@ impl HiddenTests {
     /// The extra stage, as text to append to `lab.toml`.
     pub fn stage_toml(&self, lab: &Lab) -> String {
         let points: Points = self.tests.iter().map(|row| row.points).sum();
-        let features = lab.stages.iter().flat_map(|stage| &stage.features);
-        let features: Vec<&String> = features.collect();
+        let features: Vec<&String> = lab
+            .stages
+            .iter()
+            .flat_map(|stage| &stage.features)
+            .collect();
         let mut text = format!(
-            "\n[[stage]]\nnumber = {}\nslug = \"hidden\"\ntitle = \"Hidden tests\"\npoints = {points}\nfeatures = {features:?}\nhints = [\"\", \"\", \"\"]\ntests = [\n",
+            "\n[[stage]]\n\
+             number = {}\n\
+             slug = \"hidden\"\n\
+             title = \"Hidden tests\"\n\
+             points = {points}\n\
+             features = {features:?}\n\
+             hints = [\"\", \"\", \"\"]\n\
+             tests = [\n",
             lab.stages.len() + 1
         );
         for Row { name, points, .. } in &self.tests {
@@ -150,6 +170,7 @@ impl HiddenTests {
             .pop()
             .map(|stage| stage.tests)
             .unwrap_or_default();
+
         // A stage that does not compile may quote the compiler's first error, which can be in a hidden test.
         let visible = lab.stages.iter_mut().flat_map(|stage| &mut stage.tests);
         for test in visible.filter(|test| test.verdict == Verdict::NotBuilt) {
@@ -157,14 +178,23 @@ impl HiddenTests {
                 test.message = "the tests do not compile with this code".into();
             }
         }
+
         for (number, (row, mut result)) in (1..).zip(self.tests.iter().zip(results)) {
-            // In the place of an independent stage that does not compile, the test has run on the skeleton.
-            let stages = lab.stages.iter().filter(|it| it.stage == row.stage);
-            let first = stages.flat_map(|stage| &stage.tests).next();
-            if is_independent && first.is_some_and(|test| test.verdict == Verdict::NotBuilt) {
-                (result.verdict, result.points) = (Verdict::NotBuilt, Points::default());
+            // If an independent stage doesn't compile, the test ran against the skeleton's version
+            // of it, so its result doesn't count.
+            let first_test = lab
+                .stages
+                .iter()
+                .filter(|stage| stage.stage == row.stage)
+                .flat_map(|stage| &stage.tests)
+                .next();
+            if is_independent && first_test.is_some_and(|test| test.verdict == Verdict::NotBuilt) {
+                result.verdict = Verdict::NotBuilt;
+                result.points = Points::default();
             }
-            let (name, verdict) = (format!("{PREFIX}{number}"), result.verdict);
+
+            let name = format!("{HIDDEN_PREFIX}{number}");
+            let verdict = result.verdict;
             let _ = writeln!(
                 details,
                 "{name} {}: {} {}",
@@ -172,6 +202,7 @@ impl HiddenTests {
                 verdict.name(),
                 result.message
             );
+
             let message = if result.may_be_the_machine() {
                 machine::CONCEALED
             } else {
@@ -180,7 +211,7 @@ impl HiddenTests {
             let mut test = TestResult::blank(&name, "", result.max, verdict, message.into());
             test.points = result.points;
             test.title = Some(format!("hidden test {number}"));
-            if let Some(stage) = lab.stages.iter_mut().find(|it| it.stage == row.stage) {
+            if let Some(stage) = lab.stages.iter_mut().find(|stage| stage.stage == row.stage) {
                 stage.points = stage.points + test.points;
                 stage.max = stage.max + test.max;
                 stage.tests.push(test);

@@ -5,11 +5,12 @@ use lab::style;
 use std::fs;
 use std::path::Path;
 
-const MAX_BYTES: usize = 512 << 10;
+const MAX_LOG_BYTES: usize = 512 << 10;
 
 pub fn last_line(log: &str) -> &str {
-    let mut lines = log.lines().rev().map(str::trim);
-    lines
+    log.lines()
+        .rev()
+        .map(str::trim)
         .find(|line| !line.is_empty())
         .unwrap_or("the log is empty")
 }
@@ -18,20 +19,23 @@ pub fn last_line(log: &str) -> &str {
 pub fn read(path: &Path) -> Result<String, Error> {
     let bytes = fs::read(path).map_err(Error::file("read", path))?;
     let text = style::visible(&style::without_colors(&String::from_utf8_lossy(&bytes)));
-    if text.len() <= MAX_BYTES {
+    if text.len() <= MAX_LOG_BYTES {
         return Ok(text);
     }
-    let (mut head, mut tail) = (MAX_BYTES / 2, text.len() - MAX_BYTES / 2);
-    while !text.is_char_boundary(head) {
-        head -= 1;
+
+    let mut head_end = MAX_LOG_BYTES / 2;
+    while !text.is_char_boundary(head_end) {
+        head_end -= 1;
     }
-    while !text.is_char_boundary(tail) {
-        tail += 1;
+    let mut tail_start = text.len() - MAX_LOG_BYTES / 2;
+    while !text.is_char_boundary(tail_start) {
+        tail_start += 1;
     }
-    let left_out = tail - head;
+
+    let omitted = tail_start - head_end;
     Ok(format!(
-        "{}\n… ({left_out} bytes left out) …\n{}",
-        &text[..head],
-        &text[tail..]
+        "{}\n… ({omitted} bytes left out) …\n{}",
+        &text[..head_end],
+        &text[tail_start..]
     ))
 }

@@ -31,32 +31,40 @@ impl Plan<'_> {
         course.kept.remove(&student.name);
         let stored = match Record::read(&self.options.output.dir, &student.name) {
             Ok(old) if self.has_same_uploads(course, student, &old) => return Step::Reuse(old),
-            stored => stored,
+            stored => stored.ok(),
         };
+
         let mut selection = selection::select(student, self.skeleton, self.options.tries);
-        let latest = student.uploads.iter().map(|it| it.sequence).max();
+        let latest = student.uploads.iter().map(|upload| upload.sequence).max();
         let arrival = Arrival {
-            uploads: student.uploads.iter().map(|it| it.label.clone()).collect(),
+            uploads: student
+                .uploads
+                .iter()
+                .map(|upload| upload.label.clone())
+                .collect(),
             sequence: latest.unwrap_or_default(),
             is_nothing: matches!(selection.outcome, Outcome::NoFiles | Outcome::Unchanged(_)),
         };
+
         let stored = match stored {
-            Ok(old) if !self.options.replace => {
+            Some(old) if !self.options.replace => {
                 if store.is_reassigned(&old, &arrival) {
                     selection.doubt = Some(REASSIGNED.into());
                 } else if let Some(reason) = store.reason_to_keep(&old, &arrival) {
                     course.kept.insert(student.name.clone());
                     return Step::Keep(old, reason);
                 }
-                Ok(old)
+                Some(old)
             }
             other => other,
         };
-        let had_uploads = stored.as_ref().is_ok_and(|old| !old.uploads.is_empty());
-        if latest.is_none() && (self.options.replace || had_uploads) {
+
+        // Either the instructor confirmed that there's no submission, or it went to another row.
+        let had_uploads = stored.as_ref().is_some_and(|old| !old.uploads.is_empty());
+        if !student.has_uploads() && (self.options.replace || had_uploads) {
             course.handed_in.remove(&student.name);
         }
-        Step::Write(selection, arrival, stored.ok())
+        Step::Write(selection, arrival, stored)
     }
 
     /// Whether the stored result is complete, and was given for exactly these uploads under this run's conditions.
@@ -71,13 +79,17 @@ impl Plan<'_> {
     /// The [`Record::stamp`] of a student who has uploads, all of which can be read.
     pub fn stamp(&self, course: &Course, student: &Student) -> Option<String> {
         let conditions = course.conditions.id(&course.seed_key_id)?;
-        let (stages, in_handout) = (&self.stages, self.options.in_handout);
-        let mut all = format!("{conditions} {stages} {in_handout} {:?}", student.doubt);
+        let mut content = format!(
+            "{conditions} {} {} {:?}",
+            self.stages, self.options.in_handout, student.doubt
+        );
         for upload in &student.uploads {
-            let name = (&upload.file_name, upload.sequence, upload.is_late);
-            all += &format!("\n{name:?} {}", upload.digest.as_ref()?);
+            let metadata = (&upload.file_name, upload.sequence, upload.is_late);
+            content += &format!("\n{metadata:?} {}", upload.digest.as_ref()?);
         }
-        (!student.uploads.is_empty()).then(|| checksums::hash_of(all.as_bytes()))
+        student
+            .has_uploads()
+            .then(|| checksums::hash_of(content.as_bytes()))
     }
 
     pub fn may_reuse(&self, stored: &Record) -> bool {
@@ -87,26 +99,27 @@ impl Plan<'_> {
     /// A hash of everything that decides a student's result.
     pub fn inputs(&self, course: &Course, student: &Student, selection: &Selection) -> String {
         let tests = course.conditions.id_of_tests(&course.seed_key_id);
-        let grader = format!("{tests:?} {} {}", self.stages, self.options.in_handout);
-        let uploads: Vec<&String> = student.uploads.iter().map(|it| &it.label).collect();
-        let about = (
+        let settings = format!("{tests:?} {} {}", self.stages, self.options.in_handout);
+        let uploads: Vec<&String> = student.uploads.iter().map(|upload| &upload.label).collect();
+        let metadata = (
             uploads,
             &selection.copies,
             &selection.notes,
             &selection.doubt,
         );
-        let mut all = format!("{grader} {about:?}").into_bytes();
+
+        let mut content = format!("{settings} {metadata:?}").into_bytes();
         if let Outcome::Grade(copies) = &selection.outcome {
             for (name, work) in copies {
-                all.extend(format!("\n{name} {:?}", selection::partial_note(work)).bytes());
+                content.extend(format!("\n{name} {:?}", selection::partial_note(work)).bytes());
                 for (path, bytes) in &work.files {
-                    all.extend(
+                    content.extend(
                         format!("\n{} {}\n", lab::portable::slashed(path), bytes.len()).bytes(),
                     );
-                    all.extend(bytes);
+                    content.extend(bytes);
                 }
             }
         }
-        checksums::hash_of(&all)
+        checksums::hash_of(&content)
     }
 }

@@ -21,34 +21,42 @@ pub fn patched_files(lab: &str) -> [String; 3] {
 
 /// Adds the program and the hidden tests to the clean copy at `root`, and writes the compiler's settings beside the copy.
 pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) -> Result<(), Error> {
-    let [manifest, program, stages] = patched_files(&lab.name).map(|file| root.join(file));
-    let target =
+    let [cargo_toml, program, lab_toml] = patched_files(&lab.name).map(|file| root.join(file));
+    let test_target =
         |name: &str, path: &str| format!("\n[[test]]\nname = \"{name}\"\npath = \"{path}\"\n");
-    let assigned = lab.stages.iter().filter(|it| assigned.has(it.number()));
+
+    let assigned = lab
+        .stages
+        .iter()
+        .filter(|stage| assigned.has(stage.number()));
     let mut modules = programs::together(assigned.collect(), program.parent().unwrap_or(root), "");
-    append(&manifest, &target(TARGET, &format!("{TARGET}.rs")))?;
+    append(&cargo_toml, &test_target(TARGET, &format!("{TARGET}.rs")))?;
     if !hidden.is_empty() {
         let name = HiddenTests::target(lab);
         modules += &format!("#[path = \"{}\"]\nmod {name};\n", hidden::SOURCE);
-        append(&manifest, &target(&name, hidden::SOURCE))?;
-        append(&stages, &hidden.stage_toml(lab))?;
+        append(&cargo_toml, &test_target(&name, hidden::SOURCE))?;
+        append(&lab_toml, &hidden.stage_toml(lab))?;
     }
     fs::write(&program, modules).map_err(Error::file("write", &program))?;
-    let dir = root.with_file_name(".cargo");
-    fs::create_dir_all(&dir).map_err(Error::file("create", &dir))?;
-    let settings = dir.join("config.toml");
-    fs::write(&settings, profile(&lab.name)).map_err(Error::file("write", &settings))
+
+    let config_dir = root.with_file_name(".cargo");
+    fs::create_dir_all(&config_dir).map_err(Error::file("create", &config_dir))?;
+    let config = config_dir.join("config.toml");
+    fs::write(&config, profile(&lab.name)).map_err(Error::file("write", &config))
 }
 
-fn append(path: &Path, more: &str) -> Result<(), Error> {
+fn append(path: &Path, suffix: &str) -> Result<(), Error> {
     let text = fs::read_to_string(path).map_err(Error::file("read", path))?;
-    fs::write(path, text + more).map_err(Error::file("write", path))
+    fs::write(path, text + suffix).map_err(Error::file("write", path))
 }
 
 /// A submission needs no debug information. Below optimisation level 2, the tests reuse instances of generic functions from the
 /// student's library, and each change of that library would recompile most of them.
 fn profile(lab: &str) -> String {
     format!(
-        "[profile.{PROFILE}]\ndebug = false\n\n[profile.{PROFILE}.package.{lab}-lab]\nopt-level = 2\n"
+        "[profile.{PROFILE}]\n\
+         debug = false\n\n\
+         [profile.{PROFILE}.package.{lab}-lab]\n\
+         opt-level = 2\n"
     )
 }

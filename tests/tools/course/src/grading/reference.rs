@@ -10,37 +10,47 @@ use lab_core::workbook::{Workbook, checksums};
 /// Fails if the workbook lacks the reference, or has it although `--in-handout` says that students can read this workbook.
 pub fn check_workbook(workbook: &Workbook, options: &Grade) -> Result<(), Error> {
     let is_handout = checksums::is_handed_out(&workbook.root);
-    let reason = if options.in_handout && !is_handout {
-        "--in-handout needs a handout, but this workbook has the reference solutions. Give students the directory that `cargo lab course handout` writes".into()
-    } else if options.in_handout {
-        let mut changed = checksums::changed(workbook)?;
-        changed.retain(|file| file.starts_with("tests/"));
-        match changed.first() {
-            Some(file) => {
-                format!("{file} has changed since it was handed out: restore it, then grade again")
-            }
-            None => return Ok(()),
+    if options.in_handout {
+        if !is_handout {
+            return Err(Error::Usage(
+                "--in-handout needs a handout, but this workbook has the reference solutions. \
+                 Give students the directory that `cargo lab course handout` writes"
+                    .into(),
+            ));
+        }
+        let changed = checksums::changed(workbook)?;
+        if let Some(file) = changed.iter().find(|file| file.starts_with("tests/")) {
+            return Err(Error::Usage(format!(
+                "{file} has changed since it was handed out: restore it, then grade again"
+            )));
         }
     } else if is_handout && !workbook.has_reference(&options.lab) && !options.dry_run {
-        "this workbook is a handout, so it has no reference solutions. Grade in the full workbook that you made it from, or add --in-handout to leave out the points for students' own tests".into()
-    } else {
-        return Ok(());
-    };
-    Err(Error::Usage(reason))
+        return Err(Error::Usage(
+            "this workbook is a handout, so it has no reference solutions. Grade in the full \
+             workbook that you made it from, or add --in-handout to leave out the points for \
+             students' own tests"
+                .into(),
+        ));
+    }
+    Ok(())
 }
 
 /// What is wrong if the reference has failed a test.
 pub fn failure(report: &Report, lab: &Lab) -> Option<String> {
-    let stages = report.labs.iter().flat_map(|lab| &lab.stages);
-    let mut tests = stages.flat_map(|stage| stage.tests.iter().map(|test| (stage.stage, test)));
-    let (stage, test) =
-        tests.find(|(_, test)| !test.is_own() && test.verdict != Verdict::Passed)?;
-    let what = match lab.stage(stage) {
+    let (stage, test) = report
+        .labs
+        .iter()
+        .flat_map(|lab| &lab.stages)
+        .flat_map(|stage| stage.tests.iter().map(|test| (stage.stage, test)))
+        .find(|(_, test)| !test.is_own() && test.verdict != Verdict::Passed)?;
+
+    // The hidden tests run as an extra stage that the lab doesn't have.
+    let suite = match lab.stage(stage) {
         Some(_) => "its own tests on this machine",
         None => "your hidden tests",
     };
     Some(format!(
-        "the reference does not pass {what}: {}: {}",
+        "the reference does not pass {suite}: {}: {}",
         test.name, test.message
     ))
 }
@@ -49,9 +59,9 @@ pub fn failure(report: &Report, lab: &Lab) -> Option<String> {
 pub fn remove_own_tests(report: &mut Report) {
     for lab in &mut report.labs {
         for stage in &mut lab.stages {
-            for own in stage.tests.extract_if(.., |test| test.is_own()) {
-                stage.points = stage.points - own.points;
-                stage.max = stage.max - own.max;
+            for own_test in stage.tests.extract_if(.., |test| test.is_own()) {
+                stage.points = stage.points - own_test.points;
+                stage.max = stage.max - own_test.max;
             }
         }
         lab.points = lab.stages.iter().map(|stage| stage.points).sum();

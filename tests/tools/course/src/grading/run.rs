@@ -8,8 +8,8 @@ use crate::results::store::{Arrival, Store};
 use crate::results::{Course, sources};
 use crate::submissions::selection::{Outcome, Selection};
 use crate::submissions::{Student, Upload, digest};
+use crate::text::print_escaped;
 use lab::error::Error;
-use lab::style;
 use lab_core::source::learner_sources::Files;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -27,8 +27,8 @@ pub struct Run<'a> {
     by_inputs: BTreeMap<String, String>,
     /// The stored records that this run has read and left as they are, by student.
     unchanged: BTreeMap<String, Record>,
-    done: usize,
-    table_written: Instant,
+    rows_done: usize,
+    table_written_at: Instant,
 }
 
 impl<'a> Run<'a> {
@@ -41,25 +41,27 @@ impl<'a> Run<'a> {
             store,
             by_inputs: BTreeMap::new(),
             unchanged: BTreeMap::new(),
-            done: 0,
-            table_written: Instant::now(),
+            rows_done: 0,
+            table_written_at: Instant::now(),
         }
     }
 
     /// Grades `class`. `absent` are earlier rows that are not in it. Returns true if no row needs a look.
     pub fn grade(mut self, class: Vec<Student>, absent: &[Student]) -> Result<bool, Error> {
         let out = &self.options.output.dir;
-        let size = class.len();
-        let (without_uploads, with_uploads): (Vec<_>, Vec<_>) =
-            class.into_iter().partition(|it| it.uploads.is_empty());
+        let class_size = class.len();
+        let (with_uploads, without_uploads): (Vec<_>, Vec<_>) =
+            class.into_iter().partition(Student::has_uploads);
+
         // If this run is stopped, `merge` must name these rows as missing.
         for student in &with_uploads {
             self.course.kept.remove(&student.name);
         }
         self.course.write(out)?;
+
         // The uploads come first, because they can answer the questions about the other rows.
         for student in &with_uploads {
-            self.process(student, size)?;
+            self.process(student, class_size)?;
         }
         for row in absent {
             match Record::read(out, &row.name) {
@@ -67,31 +69,36 @@ impl<'a> Run<'a> {
                     self.store.remove(&mut self.course, &stored)?
                 }
                 Ok(stored) => self.keep(stored)?,
-                Err(_) => drop(self.update_row(row)?),
+                Err(_) => {
+                    self.update_row(row)?;
+                }
             }
         }
         for student in &without_uploads {
-            self.process(student, size)?;
+            self.process(student, class_size)?;
         }
+
         self.course.write(out)?;
         let records = self.course.records(out, self.unchanged);
         self.course
             .finish(&self.store, &self.options.output, records)
     }
 
-    fn process(&mut self, student: &Student, of: usize) -> Result<(), Error> {
+    /// Updates one row, prints its progress line, and rewrites the table if that's due.
+    fn process(&mut self, student: &Student, class_size: usize) -> Result<(), Error> {
         let line = self.update_row(student)?;
-        self.done += 1;
-        style::put(&style::visible(&format!(
-            "{} of {of}  {}  {line}\n",
-            self.done, student.name
-        )));
-        if self.table_written.elapsed() > TABLE_INTERVAL {
+        self.rows_done += 1;
+        print_escaped(&format!(
+            "{} of {class_size}  {}  {line}\n",
+            self.rows_done, student.name
+        ));
+
+        if self.table_written_at.elapsed() > TABLE_INTERVAL {
             let out = &self.options.output.dir;
             let mut records = self.course.records(out, BTreeMap::new());
-            records.retain(|it| !it.has_open_doubt());
+            records.retain(|record| !record.has_open_doubt());
             self.course.write_table(out, &records)?;
-            self.table_written = Instant::now();
+            self.table_written_at = Instant::now();
         }
         Ok(())
     }
@@ -135,35 +142,27 @@ impl<'a> Run<'a> {
         arrival: &Arrival,
         mut stored: Option<Record>,
     ) -> Result<String, Error> {
-        let (options, course) = (self.options, &self.course);
-        let out = &options.output.dir;
+        let output = &self.options.output;
+        let out = &output.dir;
+        let course = &self.course;
         let conditions = course.conditions.id(&course.seed_key_id);
         let tests = course.conditions.id_of_tests(&course.seed_key_id);
         let inputs = self.plan.inputs(course, student, &selection);
-        let copies: BTreeMap<String, Files> = match &selection.outcome {
-            Outcome::Grade(copies) => copies
-                .iter()
-                .map(|(name, work)| (name.clone(), work.files.clone()))
-                .collect(),
-            _ => BTreeMap::new(),
-        };
-        let dir = sources::dir(out, &student.name);
-        let keep_sources = |record: &Record| {
+        let stamp = self.verified_stamp(student);
+
+        // We only know which copy counts after grading, which consumes the selection.
+        let copies = files_by_copy(&selection);
+        let sources_dir = sources::dir(out, &student.name);
+        let save_sources = |record: &Record| {
             let counted = record.counted.as_ref().and_then(|name| copies.get(name));
-            sources::write(&dir, counted.unwrap_or(&Files::new()))
+            sources::write(&sources_dir, counted.unwrap_or(&Files::new()))
         };
-        // A run can take hours, so an upload may have changed since its digest was taken.
-        let is_current =
-            |it: &Upload| digest::compute(&it.path, &it.label, self.grader.skeleton) == it.digest;
-        let stamp = self
-            .plan
-            .stamp(course, student)
-            .filter(|_| student.uploads.iter().all(is_current));
+
         if let Some(mut old) =
             stored.take_if(|old| old.inputs == inputs && self.plan.may_reuse(old))
         {
-            if !dir.exists() {
-                keep_sources(&old)?;
+            if !sources_dir.exists() {
+                save_sources(&old)?;
             }
             if old.conditions != conditions || old.stamp != stamp {
                 old.conditions = conditions;
@@ -174,14 +173,16 @@ impl<'a> Run<'a> {
             }
             return self.reuse(old);
         }
-        let mut graded = match self
+
+        let group_result = self
             .by_inputs
             .get(&inputs)
-            .and_then(|member| Graded::read(out, member))
-        {
+            .and_then(|member| Graded::read(out, member));
+        let mut graded = match group_result {
             Some(graded) => graded,
             None => grade_selection(self.grader, selection)?,
         };
+
         let record = &mut graded.record;
         record.student.clone_from(&student.name);
         record.uploads.clone_from(&arrival.uploads);
@@ -193,17 +194,37 @@ impl<'a> Run<'a> {
         record.tests = tests;
         record.had_work = false;
         record.set_doubt(None);
+
         self.store.prepare_to_replace(stored.as_ref(), record)?;
-        keep_sources(record)?;
-        record.code = sources::hash_of_code(&dir)?;
-        if !stored.as_ref().is_some_and(Record::has_points)
-            || stored.is_some_and(|old| old.code != record.code)
-        {
+        save_sources(record)?;
+        record.code = sources::hash_of_code(&sources_dir)?;
+        let was_counted = stored.is_some_and(|old| old.has_points() && old.code == record.code);
+        if !was_counted {
             self.store.note_counted(record);
         }
-        graded.write(&options.output)?;
+        graded.write(output)?;
         self.by_inputs.insert(inputs, student.name.clone());
         Ok(progress_line(&graded.record))
+    }
+
+    /// Returns the student's stamp, unless an upload has changed since we took its digest. That can
+    /// happen because a run can take hours.
+    fn verified_stamp(&self, student: &Student) -> Option<String> {
+        let stamp = self.plan.stamp(&self.course, student)?;
+        let is_unchanged = |upload: &Upload| {
+            digest::compute(&upload.path, &upload.label, self.grader.skeleton) == upload.digest
+        };
+        student.uploads.iter().all(is_unchanged).then_some(stamp)
+    }
+}
+
+fn files_by_copy(selection: &Selection) -> BTreeMap<String, Files> {
+    match &selection.outcome {
+        Outcome::Grade(copies) => copies
+            .iter()
+            .map(|(name, work)| (name.clone(), work.files.clone()))
+            .collect(),
+        _ => BTreeMap::new(),
     }
 }
 
@@ -213,11 +234,12 @@ fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Erro
     let undecided = || Graded::from(grader.blank_record(Status::NeedsALook, String::new()));
     let mut graded = match selection.outcome {
         Outcome::Grade(copies) => {
-            let mut all = Vec::new();
+            let mut tries = Vec::new();
             for (name, work) in copies {
-                all.push(grader.grade(name, work)?);
+                tries.push(grader.grade(name, work)?);
             }
-            all.into_iter()
+            tries
+                .into_iter()
                 .reduce(record::better)
                 .unwrap_or_else(undecided)
         }
@@ -232,12 +254,15 @@ fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Erro
         )),
         Outcome::Undecided => undecided(),
     };
+
     let record = &mut graded.record;
     if selection.doubt.is_some() {
         record.status = Status::NeedsALook;
     }
     let mut notes: Vec<String> = selection.doubt.into_iter().chain(selection.notes).collect();
-    notes.extend((!record.note.is_empty()).then(|| record.note.clone()));
+    if !record.note.is_empty() {
+        notes.push(record.note.clone());
+    }
     record.note = notes.join("; ");
     record.tries = selection.copies;
     Ok(graded)

@@ -12,32 +12,34 @@ use std::path::Path;
 
 /// The handout's labs, each with its stages.
 pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
-    let mut all = Assignments::default();
+    let mut assignments = Assignments::default();
     let mut due = Due {
         lab: options.labs[0].clone(),
         ..Due::default()
     };
-    if let Some(last) = &options.assignment {
+
+    if let Some(current) = &options.assignment {
         for assignment in options
             .syllabus
             .assignments(workbook)
-            .take(last.position + 1)
+            .take(current.position + 1)
         {
             let assignment = assignment?;
-            all.assign(&assignment.lab, assignment.stages);
+            assignments.assign(&assignment.lab, assignment.stages);
         }
-        due.name.clone_from(&last.name);
-        due.date.clone_from(&last.due);
+        due.name.clone_from(&current.name);
+        due.date.clone_from(&current.due);
     } else {
         for name in &options.labs {
             let lab = workbook.lab(name)?;
             let stages = options.stages.clone().unwrap_or_else(|| StageSet::all(lab));
-            all.assign(&lab.name, stages.within(lab)?);
+            assignments.assign(&lab.name, stages.within(lab)?);
         }
     }
-    // A handout of several labs does not say which comes first.
-    all.due = (options.labs.len() == 1).then_some(due);
-    Ok(all)
+
+    // If the command names several labs, we don't know which is due first.
+    assignments.due = (options.labs.len() == 1).then_some(due);
+    Ok(assignments)
 }
 
 /// Takes the assignments out of the page "Twelve weeks", unless they are those of the course.
@@ -46,15 +48,24 @@ pub fn adapt_schedule(workbook: &Workbook, options: &Options, page: &Path) -> Re
     if !page.is_file() {
         return Ok(());
     }
+
     let text = read_text(page)?;
-    let planned = options.syllabus.assignments(workbook).flatten();
-    let planned = planned.map(|it| format!("{LABEL} `{}` {}", it.lab, it.stages));
-    if options.assignment.is_some() && planned.eq(text.lines().filter(|it| it.starts_with(LABEL))) {
+    let planned = options
+        .syllabus
+        .assignments(workbook)
+        .flatten()
+        .map(|assignment| format!("{LABEL} `{}` {}", assignment.lab, assignment.stages));
+    let on_page = text.lines().filter(|line| line.starts_with(LABEL));
+    if options.assignment.is_some() && planned.eq(on_page) {
         return Ok(());
     }
-    let lines = text.lines().map(|line| match line.starts_with(LABEL) {
-        true => format!("{LABEL} as announced by your instructor\n"),
-        false => format!("{line}\n"),
+
+    let lines = text.lines().map(|line| {
+        if line.starts_with(LABEL) {
+            format!("{LABEL} as announced by your instructor\n")
+        } else {
+            format!("{line}\n")
+        }
     });
     write_text(page, &lines.collect::<String>())
 }
@@ -66,19 +77,27 @@ pub fn released_hunts(
     labs: &BTreeSet<String>,
 ) -> Result<BTreeSet<String>, Error> {
     let mut lists = options.hunts.clone();
-    let count = options.assignment.as_ref().map_or(0, |it| it.position + 1);
+    let count = options
+        .assignment
+        .as_ref()
+        .map_or(0, |current| current.position + 1);
     for assignment in options.syllabus.assignments(workbook).take(count) {
         lists.push(assignment?.hunts);
     }
+
     let mut released = BTreeSet::new();
     // PowerShell may pass a list with spaces in the place of its commas.
     let words = lists.iter().flat_map(|list| list.split([',', ' ']));
     for word in words.filter(|word| !word.is_empty()) {
         let named = names::find(workbook, word)?;
-        let (lab, is_stage) = (named.lab, named.stage.is_some());
-        if is_stage || !labs.contains(&lab.name) || hunt::of_lab(workbook, lab)?.is_empty() {
+        let lab = named.lab;
+        if named.stage.is_some()
+            || !labs.contains(&lab.name)
+            || hunt::of_lab(workbook, lab)?.is_empty()
+        {
             return Err(Error::Usage(format!(
-                "cannot release the hunts of `{word}`: name a whole lab that is in the handout and has hunts; `cargo lab hunt` lists them"
+                "cannot release the hunts of `{word}`: name a whole lab that is in the handout \
+                 and has hunts; `cargo lab hunt` lists them"
             )));
         }
         released.insert(lab.name.clone());
@@ -88,10 +107,14 @@ pub fn released_hunts(
 
 /// Whether students may still have to hand in a stage of this lab of the handout. Only the course file can rule that out.
 pub fn may_be_due(workbook: &Workbook, options: &Options, lab: &str) -> bool {
-    options.assignment.as_ref().is_none_or(|due| {
-        let mut open = options.syllabus.assignments(workbook).skip(due.position);
-        !open.all(|assignment| assignment.is_ok_and(|it| it.lab != lab))
-    })
+    let Some(current) = &options.assignment else {
+        return true;
+    };
+    let mut remaining = options
+        .syllabus
+        .assignments(workbook)
+        .skip(current.position);
+    remaining.any(|assignment| assignment.map_or(true, |assignment| assignment.lab == lab))
 }
 
 /// One line for each assignment whose solution is among these references.
@@ -104,17 +127,19 @@ pub fn reveal_notes(
     if references.is_empty() {
         return lines;
     }
+
     for assignment in options.syllabus.assignments(workbook) {
         let assignment = match assignment {
             Ok(assignment) => assignment,
-            Err(reason) => {
-                lines += &format!("note: not checked for a revealed solution: {reason}\n");
+            Err(error) => {
+                lines += &format!("note: not checked for a revealed solution: {error}\n");
                 continue;
             }
         };
+
         let advice = match &options.assignment {
             None => "",
-            Some(due) if assignment.position < due.position => {
+            Some(current) if assignment.position < current.position => {
                 ": its extensions must end before you publish this handout"
             }
             _ => ", which students haven't handed in yet: move it earlier in the course file",

@@ -22,13 +22,14 @@ const TARGETS: [(&str, &str); 4] = [
 ];
 
 fn members(root: &Path) -> Result<Vec<String>, Error> {
-    let table = read_table(&root.join("Cargo.toml"))?;
-    let members = table
+    let manifest = read_table(&root.join("Cargo.toml"))?;
+    let members = manifest
         .get("workspace")
-        .and_then(|workspace| workspace.get("members"));
-    let members = members.and_then(Value::as_array).into_iter().flatten();
-    let members = members.filter_map(Value::as_str);
+        .and_then(|workspace| workspace.get("members")?.as_array());
     Ok(members
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
         .flat_map(|member| expand_member(root, member))
         .collect())
 }
@@ -38,12 +39,11 @@ fn expand_member(root: &Path, member: &str) -> Vec<String> {
     let Some(parent) = member.strip_suffix("/*") else {
         return vec![member.to_string()];
     };
-    let entries = fs::read_dir(root.join(parent))
+    let mut dirs: Vec<String> = fs::read_dir(root.join(parent))
         .into_iter()
         .flatten()
-        .flatten();
-    let packages = entries.filter(|entry| entry.path().join("Cargo.toml").is_file());
-    let mut dirs: Vec<String> = packages
+        .flatten()
+        .filter(|entry| entry.path().join("Cargo.toml").is_file())
         .map(|entry| format!("{parent}/{}", entry.file_name().to_string_lossy()))
         .collect();
     dirs.sort();
@@ -52,12 +52,12 @@ fn expand_member(root: &Path, member: &str) -> Vec<String> {
 
 impl Packages {
     pub fn read(root: &Path) -> Result<Packages, Error> {
-        let mut all = BTreeMap::new();
+        let mut manifests = BTreeMap::new();
         for member in members(root)? {
             let manifest = read_table(&root.join(&member).join("Cargo.toml"))?;
-            all.insert(PathBuf::from(member), manifest);
+            manifests.insert(PathBuf::from(member), manifest);
         }
-        Ok(Packages(all))
+        Ok(Packages(manifests))
     }
 
     /// The labs whose reference is compiled into one of these labs.
@@ -75,11 +75,10 @@ impl Packages {
         let mut found = BTreeSet::new();
         for lab in labs {
             let dir = join_normalized(&Path::new("tests/graded").join(lab), package);
-            let manifest = self.0.get(&dir);
-            for path in manifest
-                .into_iter()
-                .flat_map(|table| path_dependencies(&dir, table))
-            {
+            let Some(manifest) = self.0.get(&dir) else {
+                continue;
+            };
+            for path in path_dependencies(&dir, manifest) {
                 if let Ok(other) = path.strip_prefix("solutions") {
                     found.insert(other.display().to_string());
                 }
@@ -88,244 +87,282 @@ impl Packages {
         found
     }
 
-    /// Replaces each dependency on a removed reference with the student's lab, which has the same library name. A package that
-    /// already depends on the lab just loses the reference, because cargo refuses the same dependency twice.
-    fn use_student_labs(&mut self, gone: &dyn Fn(&Path) -> bool) {
-        let labs = self.0.iter().filter(|(dir, _)| !gone(dir));
-        let names: BTreeMap<PathBuf, Value> = labs
-            .filter_map(|(dir, table)| {
-                Some((dir.clone(), table.get("package")?.get("name")?.clone()))
+    /// Redirects each dependency on an excluded reference to the student's lab, which has the same
+    /// library name. Skips a package that already depends on that lab, because cargo rejects
+    /// duplicate dependencies.
+    fn use_student_labs(&mut self, is_excluded: &dyn Fn(&Path) -> bool) {
+        let names: BTreeMap<PathBuf, Value> = self
+            .0
+            .iter()
+            .filter(|(dir, _)| !is_excluded(dir))
+            .filter_map(|(dir, manifest)| {
+                Some((dir.clone(), manifest.get("package")?.get("name")?.clone()))
             })
             .collect();
-        for (dir, table) in &mut self.0 {
-            let others = path_dependencies(dir, table);
-            let own = |path: &str| {
-                let lab = join_normalized(dir, path)
-                    .strip_prefix("solutions")
-                    .ok()?
-                    .to_path_buf();
-                let own = Path::new("tests/graded").join(&lab);
-                let is_free = gone(&Path::new("solutions").join(lab))
-                    && own != *dir
-                    && !others.contains(&own);
-                names.get(&own).filter(|_| is_free).cloned()
+
+        for (dir, manifest) in &mut self.0 {
+            let existing = path_dependencies(dir, manifest);
+            let replacement_for = |path: &str| {
+                let reference = join_normalized(dir, path);
+                let lab = Path::new("tests/graded").join(reference.strip_prefix("solutions").ok()?);
+                let should_redirect =
+                    is_excluded(&reference) && lab != *dir && !existing.contains(&lab);
+                names.get(&lab).filter(|_| should_redirect).cloned()
             };
-            for name in DEPENDENCIES {
-                let dependencies = table.get_mut(name).and_then(Value::as_table_mut);
-                for (_, one) in dependencies.into_iter().flatten() {
-                    let Some(one) = one.as_table_mut().filter(|one| one.contains_key("package"))
-                    else {
-                        continue;
-                    };
-                    let path = one
+
+            for section in DEPENDENCIES {
+                let dependencies = manifest.get_mut(section).and_then(Value::as_table_mut);
+                for (_, dependency) in dependencies.into_iter().flatten() {
+                    let path = dependency
                         .get("path")
                         .and_then(Value::as_str)
                         .unwrap_or_default()
                         .to_string();
-                    if let Some(package) = own(&path) {
-                        one.insert("package".into(), package);
-                        one.insert(
-                            "path".into(),
-                            path.replacen("solutions/", "tests/graded/", 1).into(),
-                        );
+                    if let Some(dependency) = dependency.as_table_mut()
+                        && dependency.contains_key("package")
+                        && let Some(package) = replacement_for(&path)
+                    {
+                        let path = path.replacen("solutions/", "tests/graded/", 1);
+                        dependency.insert("package".into(), package);
+                        dependency.insert("path".into(), path.into());
                     }
                 }
             }
         }
     }
 
-    /// Writes the manifests into the copy at `root`, without the packages whose folder is `gone`.
-    pub fn write(&mut self, root: &Path, gone: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
+    /// Writes the manifests into the handout at `root`. `is_excluded` takes a package's directory.
+    pub fn write(&mut self, root: &Path, is_excluded: &dyn Fn(&Path) -> bool) -> Result<(), Error> {
         if let Some(manifest) = self.0.get_mut(Path::new(bench::TABLES_PACKAGE)) {
-            bench::measure_own_code(manifest, gone);
+            bench::measure_own_code(manifest, is_excluded);
         }
-        self.use_student_labs(gone);
-        let mut removed: BTreeSet<PathBuf> = BTreeSet::new();
-        loop {
-            let before = removed.len();
-            for (dir, table) in &mut self.0 {
-                if gone(dir) || !prune(dir, table, &removed) {
-                    removed.insert(dir.clone());
-                }
-            }
-            if removed.len() == before {
-                break;
-            }
-        }
-        for (dir, table) in &mut self.0 {
+        self.use_student_labs(is_excluded);
+        let removed = self.prune_all(is_excluded);
+
+        for (dir, manifest) in &mut self.0 {
             let path = root.join(dir).join("Cargo.toml");
             if removed.contains(dir) {
                 // Those that students do not get at all are not there.
                 let _ = fs::remove_file(&path);
                 continue;
             }
-            // The graded tests of a lab whose reference is there for another lab.
-            retain_targets(table, &|target| {
+            // Drop the targets whose files are missing, such as the tests of a reference that's
+            // only here for another lab.
+            retain_targets(manifest, &|target| {
                 let file = target.get("path").and_then(Value::as_str);
                 file.is_none_or(|file| root.join(dir).join(file).is_file())
             });
-            if read_table(&path)? != *table {
-                fs::write(&path, table.to_string()).map_err(Error::file("write", &path))?;
+            if read_table(&path)? != *manifest {
+                fs::write(&path, manifest.to_string()).map_err(Error::file("write", &path))?;
             }
         }
+
         self.0.retain(|dir, _| !removed.contains(dir));
-        // A handout has folders without a manifest, which cargo refuses behind a `*`.
-        let left = |member: &str| {
+        self.write_workspace(root, &removed)
+    }
+
+    /// Prunes the manifests until no more packages drop out. Returns the directories of all removed
+    /// packages.
+    fn prune_all(&mut self, is_excluded: &dyn Fn(&Path) -> bool) -> BTreeSet<PathBuf> {
+        let mut removed = BTreeSet::new();
+        loop {
+            let count_before = removed.len();
+            for (dir, manifest) in &mut self.0 {
+                if is_excluded(dir) || !prune(dir, manifest, &removed) {
+                    removed.insert(dir.clone());
+                }
+            }
+            if removed.len() == count_before {
+                return removed;
+            }
+        }
+    }
+
+    fn write_workspace(&self, root: &Path, removed: &BTreeSet<PathBuf>) -> Result<(), Error> {
+        // We expand the globs, because cargo rejects one that matches a directory without a
+        // manifest.
+        let remaining = |member: &str| {
             let mut dirs = expand_member(root, member);
             dirs.retain(|dir| !removed.contains(Path::new(dir)));
             dirs
         };
+
         let path = root.join("Cargo.toml");
         let mut manifest = read_text(&path)?
             .parse()
-            .map_err(|reason| Error::Environment(format!("{}: {reason}", path.display())))?;
-        set_members(&mut manifest, &left);
+            .map_err(|error| Error::Environment(format!("{}: {error}", path.display())))?;
+        set_members(&mut manifest, &remaining);
         let used = self.0.values().flat_map(inherited_dependencies).collect();
         retain_dependencies(&mut manifest, &used);
         profiles::write_without_unused(root, manifest)
     }
 }
 
-/// The folders of the packages that this one names.
-fn path_dependencies(dir: &Path, table: &Table) -> Vec<PathBuf> {
-    let tables = DEPENDENCIES
+/// Returns the directories of the packages that the package in `dir` depends on by path.
+fn path_dependencies(dir: &Path, manifest: &Table) -> Vec<PathBuf> {
+    DEPENDENCIES
         .iter()
-        .filter_map(|name| table.get(*name)?.as_table());
-    let all = tables.flat_map(|table| table.values());
-    all.filter_map(|one| Some(join_normalized(dir, one.get("path")?.as_str()?)))
+        .filter_map(|section| manifest.get(*section)?.as_table())
+        .flat_map(Table::values)
+        .filter_map(|dependency| Some(join_normalized(dir, dependency.get("path")?.as_str()?)))
         .collect()
 }
 
 /// `a/b` and `../c` are `a/c`.
 pub fn join_normalized(dir: &Path, path: &str) -> PathBuf {
-    let mut whole = dir.to_path_buf();
+    let mut joined = dir.to_path_buf();
     for part in Path::new(path).components() {
         match part {
-            Component::ParentDir => drop(whole.pop()),
+            Component::ParentDir => {
+                joined.pop();
+            }
             Component::CurDir => {}
-            part => whole.push(part),
+            part => joined.push(part),
         }
     }
-    whole
+    joined
 }
 
-/// Takes the removed packages out of a manifest; returns false if the package cannot be built without them.
-fn prune(dir: &Path, table: &mut Table, removed: &BTreeSet<PathBuf>) -> bool {
-    let mut lost = BTreeSet::new();
-    for name in DEPENDENCIES {
-        let Some(Value::Table(dependencies)) = table.get_mut(name) else {
+/// Drops the `removed` packages from the manifest of `dir`. Returns false if one of them isn't
+/// optional.
+fn prune(dir: &Path, manifest: &mut Table, removed: &BTreeSet<PathBuf>) -> bool {
+    let mut dropped_dependencies = BTreeSet::new();
+    for section in DEPENDENCIES {
+        let Some(Value::Table(dependencies)) = manifest.get_mut(section) else {
             continue;
         };
-        let is_gone = |one: &Value| {
-            let path = one.get("path").and_then(Value::as_str);
-            path.is_some_and(|path| removed.contains(&join_normalized(dir, path)))
-        };
-        let gone = dependencies.iter().filter(|(_, one)| is_gone(one));
-        let gone: Vec<(String, bool)> = gone
-            .map(|(name, one)| {
-                let optional = one.get("optional").and_then(Value::as_bool);
-                (name.clone(), optional == Some(true))
-            })
-            .collect();
-        if gone.iter().any(|(_, is_optional)| !is_optional) {
-            return false;
+        let mut to_drop = Vec::new();
+        for (name, dependency) in dependencies.iter() {
+            let path = dependency.get("path").and_then(Value::as_str);
+            if path.is_some_and(|path| removed.contains(&join_normalized(dir, path))) {
+                if dependency.get("optional").and_then(Value::as_bool) != Some(true) {
+                    return false;
+                }
+                to_drop.push(name.clone());
+            }
         }
-        for (name, _) in gone {
+        for name in to_drop {
             dependencies.remove(&name);
-            lost.insert(name);
+            dropped_dependencies.insert(name);
         }
     }
-    if !lost.is_empty() {
-        let features = remove_features(table, lost);
-        remove_targets(table, &features);
+
+    if !dropped_dependencies.is_empty() {
+        let features = remove_features(manifest, dropped_dependencies);
+        remove_targets(manifest, &features);
     }
     true
 }
 
-/// Removes the features that need a removed dependency, and returns their names. A removed default feature is replaced by its
-/// remaining parts, which also stand in for it where another feature asks for it.
-fn remove_features(table: &mut Table, lost: BTreeSet<String>) -> BTreeSet<String> {
+/// Removes the features that need a dropped dependency, directly or not, and returns their names.
+///
+/// A default feature is replaced by its remaining parts instead. For example, if `all = ["a", "b"]`
+/// loses `a`, then `default = ["all"]` becomes `["b"]`. Other features that enabled `all` survive,
+/// and rely on the default.
+fn remove_features(
+    manifest: &mut Table,
+    dropped_dependencies: BTreeSet<String>,
+) -> BTreeSet<String> {
     let mut removed = BTreeSet::new();
-    let Some(Value::Table(features)) = table.get_mut("features") else {
+    let Some(Value::Table(features)) = manifest.get_mut("features") else {
         return removed;
     };
-    let defaults = features.get("default").and_then(Value::as_array);
-    let defaults = defaults.cloned().unwrap_or_default();
+    let defaults = features
+        .get("default")
+        .and_then(Value::as_array)
+        .cloned()
+        .unwrap_or_default();
+
     loop {
-        let needs = |item: &Value| {
+        let is_missing = |item: &Value| {
             let item = item.as_str().unwrap_or_default();
             let name = item.strip_prefix("dep:").unwrap_or(item);
             let name = name.split(['/', '?']).next().unwrap_or_default();
-            removed.contains(item) || lost.contains(name)
+            removed.contains(item) || dropped_dependencies.contains(name)
         };
         let broken = features.iter().find(|(name, items)| {
             *name != "default"
                 && items
                     .as_array()
-                    .is_some_and(|items| items.iter().any(needs))
+                    .is_some_and(|items| items.iter().any(is_missing))
         });
         let Some(broken) = broken.map(|(name, _)| name.clone()) else {
             if let Some(Value::Array(items)) = features.get_mut("default") {
-                items.retain(|item| !needs(item));
+                items.retain(|item| !is_missing(item));
             }
             return removed;
         };
-        let parts = features.remove(&broken);
-        if let Some(Value::Array(items)) = features.get_mut("default")
-            && let Some(i) = items.iter().position(|item| item.as_str() == Some(&broken))
-        {
-            let parts = parts
-                .as_ref()
-                .and_then(Value::as_array)
-                .into_iter()
-                .flatten();
-            let is_feature =
-                |part: &&Value| part.as_str().is_some_and(|part| !part.contains([':', '/']));
-            let new: Vec<Value> = parts
-                .filter(is_feature)
-                .filter(|part| !items.contains(part))
-                .cloned()
-                .collect();
-            items.splice(i..=i, new);
+
+        if let Some(Value::Array(parts)) = features.remove(&broken) {
+            replace_in_default(features, &broken, &parts);
         }
         if defaults.contains(&broken.as_str().into()) {
-            let others = features.iter_mut().filter_map(|(_, it)| it.as_array_mut());
-            others.for_each(|items| items.retain(|item| item.as_str() != Some(&broken)));
+            for items in features
+                .iter_mut()
+                .filter_map(|(_, items)| items.as_array_mut())
+            {
+                items.retain(|item| item.as_str() != Some(&broken));
+            }
         }
         removed.insert(broken);
     }
 }
 
-/// Removes the targets that are built with one of these features only.
-fn remove_targets(table: &mut Table, features: &BTreeSet<String>) {
-    retain_targets(table, &|target| {
-        let needed = target.get("required-features").and_then(Value::as_array);
-        let mut needed = needed.into_iter().flatten().filter_map(Value::as_str);
-        !needed.any(|name| features.contains(name))
+/// If `default` lists `feature`, replaces it with those of its `parts` that are features of this
+/// package.
+fn replace_in_default(features: &mut Table, feature: &str, parts: &[Value]) {
+    if let Some(Value::Array(defaults)) = features.get_mut("default")
+        && let Some(i) = defaults
+            .iter()
+            .position(|item| item.as_str() == Some(feature))
+    {
+        let replacements: Vec<Value> = parts
+            .iter()
+            .filter(|part| part.as_str().is_some_and(|part| !part.contains([':', '/'])))
+            .filter(|part| !defaults.contains(part))
+            .cloned()
+            .collect();
+        defaults.splice(i..=i, replacements);
+    }
+}
+
+/// Removes the targets that require one of `features`.
+fn remove_targets(manifest: &mut Table, features: &BTreeSet<String>) {
+    retain_targets(manifest, &|target| {
+        let required = target.get("required-features").and_then(Value::as_array);
+        !required
+            .into_iter()
+            .flatten()
+            .filter_map(Value::as_str)
+            .any(|name| features.contains(name))
     });
 }
 
-fn retain_targets(table: &mut Table, is_kept: &dyn Fn(&Value) -> bool) {
-    for (kind, found) in TARGETS {
-        let Some(Value::Array(targets)) = table.get_mut(kind) else {
+fn retain_targets(manifest: &mut Table, is_kept: &dyn Fn(&Value) -> bool) {
+    for (kind, auto_key) in TARGETS {
+        let Some(Value::Array(targets)) = manifest.get_mut(kind) else {
             continue;
         };
-        let before = targets.len();
+        let count_before = targets.len();
         targets.retain(is_kept);
-        let is_less = targets.len() < before;
-        // Cargo would find their files again.
-        if is_less && let Some(Value::Table(package)) = table.get_mut("package") {
-            package.insert(found.into(), Value::Boolean(false));
+        let removed_any = targets.len() < count_before;
+        // Otherwise cargo would discover the removed targets from their files.
+        if removed_any && let Some(Value::Table(package)) = manifest.get_mut("package") {
+            package.insert(auto_key.into(), Value::Boolean(false));
         }
     }
 }
 
-/// Replaces each member of the workspace with what is `left` of it.
-fn set_members(manifest: &mut DocumentMut, left: &dyn Fn(&str) -> Vec<String>) {
+/// Replaces each member of the workspace with the directories that `remaining` returns for it.
+fn set_members(manifest: &mut DocumentMut, remaining: &dyn Fn(&str) -> Vec<String>) {
     let workspace = &mut manifest["workspace"];
     for name in ["members", "default-members"] {
-        if let Some(members) = workspace.get(name).and_then(|it| it.as_array()) {
-            let kept = Array::from_iter(members.iter().filter_map(|it| it.as_str()).flat_map(left));
+        if let Some(members) = workspace.get(name).and_then(Item::as_array) {
+            let kept: Array = members
+                .iter()
+                .filter_map(|member| member.as_str())
+                .flat_map(remaining)
+                .collect();
             workspace[name] = value(kept);
         }
     }

@@ -8,37 +8,49 @@ use lab_pages::markdown::{self, includes};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Adapts the pages of the copy at `to`, which come from the workbook at `from`.
-pub fn adapt(from: &Path, to: &Path) -> Result<(), Error> {
-    let pages = markdown::pages(to, &["book/src", "labs", "tests"])?;
-    // Included files are copied first, because another page may link to one of them.
-    let mut open = pages.clone();
-    while let Some(page) = open.pop() {
-        let inside = page.strip_prefix(to).unwrap_or(&page);
-        for shown in files_used_by(inside, &read_text(&page)?) {
-            let (source, target) = (from.join(&shown), to.join(&shown));
-            let is_hidden = shown.starts_with("solutions");
-            if is_hidden || target.exists() || !source.is_file() {
+/// Adapts the pages of the handout at `dest`, which was copied from the workbook at `root`.
+pub fn adapt(root: &Path, dest: &Path) -> Result<(), Error> {
+    let pages = markdown::pages(dest, &["book/src", "labs", "tests"])?;
+    // This comes first, because another page may link to one of the copied files.
+    copy_used_files(root, dest, pages.clone())?;
+    for page in pages {
+        remove_dead_references(&page, dest)?;
+    }
+    Ok(())
+}
+
+/// Copies the missing files that the `pending` pages use, and the files that those use in turn.
+fn copy_used_files(root: &Path, dest: &Path, mut pending: Vec<PathBuf>) -> Result<(), Error> {
+    while let Some(page) = pending.pop() {
+        let relative = page.strip_prefix(dest).unwrap_or(&page);
+        for file in files_used_by(relative, &read_text(&page)?) {
+            let source = root.join(&file);
+            let target = dest.join(&file);
+            if file.starts_with("solutions") || target.exists() || !source.is_file() {
                 continue;
             }
-            let dir = target.parent().unwrap_or(to);
+
+            let dir = target.parent().unwrap_or(dest);
             fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
             write_text(&target, &without_diff(&read_text(&source)?))?;
-            open.push(target);
+            pending.push(target);
         }
     }
-    for page in pages {
-        let text = read_text(&page)?;
-        let dir = page.parent().unwrap_or(to);
-        let has_line = |path: &str, line| {
-            let included = fs::read_to_string(dir.join(path));
-            included.is_ok_and(|text| text.lines().count() >= line)
-        };
-        let changed = without_empty_folds(&text, &has_line);
-        let changed = without_dead_links(&changed, &|target| dir.join(target).exists());
-        if changed != text {
-            write_text(&page, &changed)?;
-        }
+    Ok(())
+}
+
+fn remove_dead_references(page: &Path, dest: &Path) -> Result<(), Error> {
+    let text = read_text(page)?;
+    let dir = page.parent().unwrap_or(dest);
+    let has_line = |path: &str, line| {
+        let included = fs::read_to_string(dir.join(path));
+        included.is_ok_and(|text| text.lines().count() >= line)
+    };
+
+    let adapted = without_empty_folds(&text, &has_line);
+    let adapted = without_dead_links(&adapted, &|target| dir.join(target).exists());
+    if adapted != text {
+        write_text(page, &adapted)?;
     }
     Ok(())
 }
@@ -46,22 +58,25 @@ pub fn adapt(from: &Path, to: &Path) -> Result<(), Error> {
 /// The files of the workbook that a page includes, the traces that it plays, and the measurements that it runs.
 pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
     let dir = page.parent().unwrap_or(page);
-    let included = includes(text).into_iter().map(|one| {
-        let path = one.split(':').next().unwrap_or(one);
+    let mut files = Vec::new();
+    for include in includes(text) {
+        let path = include.split(':').next().unwrap_or(include);
         let file = join_normalized(dir, path);
-        trace_of(&file).unwrap_or(file)
-    });
-    let traces = Path::new("book/src/assets/traces");
-    let played = markdown::attributes(text, &["data-trace"]).into_iter();
-    let played = played.map(|(_, name)| traces.join(format!("{name}.json")));
-    let measured = [("--example ", "examples"), ("--bench ", "benches")].map(|(option, dir)| {
-        let is_end = |c: char| c == '`' || c.is_whitespace();
-        let names = text.split(option).skip(1);
-        let names = names.filter_map(move |rest| rest.split(is_end).next());
-        names.map(move |name| Path::new(bench::TABLES_PACKAGE).join(format!("{dir}/{name}.rs")))
-    });
-    let measured = measured.into_iter().flatten();
-    included.chain(played).chain(measured).collect()
+        files.push(trace_of(&file).unwrap_or(file));
+    }
+
+    for (_, name) in markdown::attributes(text, &["data-trace"]) {
+        files.push(Path::new("book/src/assets/traces").join(format!("{name}.json")));
+    }
+
+    let ends_name = |c: char| c == '`' || c.is_whitespace();
+    for (option, dir) in [("--example ", "examples"), ("--bench ", "benches")] {
+        for rest in text.split(option).skip(1) {
+            let name = rest.split(ends_name).next().unwrap_or(rest);
+            files.push(Path::new(bench::TABLES_PACKAGE).join(format!("{dir}/{name}.rs")));
+        }
+    }
+    files
 }
 
 /// Removes each `<details>` element that includes missing lines, such as a bug's diff.
@@ -72,6 +87,7 @@ fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> St
         let first = parts.next().and_then(|line| line.parse().ok());
         first.is_some_and(|line| !has_line(path, line))
     };
+
     let mut folds = markdown::folds(text);
     folds.retain(|fold| includes(&text[fold.clone()]).into_iter().any(shows_nothing));
     for fold in &mut folds {
@@ -80,19 +96,22 @@ fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> St
     markdown::replaced(text, folds.into_iter().map(|fold| (fold, "")))
 }
 
-/// Turns each link to a missing page into plain text, and each directive with a missing file into a note.
-fn without_dead_links(text: &str, is_there: &dyn Fn(&str) -> bool) -> String {
-    let leads_nowhere = |target: &str| {
+/// Turns each link to a missing page into plain text, and each directive with a missing file into a
+/// note.
+fn without_dead_links(text: &str, exists: &dyn Fn(&str) -> bool) -> String {
+    let is_dead = |target: &str| {
         let path = target.split('#').next().unwrap_or(target);
-        path.ends_with(".md") && !path.contains("://") && !is_there(path)
+        path.ends_with(".md") && !path.contains("://") && !exists(path)
     };
     let mut links = markdown::links(text);
-    links.retain(|link| leads_nowhere(&link.target));
-    let words = links.into_iter().map(|it| (it.place, &text[it.words]));
+    links.retain(|link| is_dead(&link.target));
+    let link_texts = links
+        .into_iter()
+        .map(|link| (link.place, &text[link.words]));
     let directives = lab::fences::lines(text)
-        .filter(|(_, line)| markdown::directive_file(line).is_some_and(|it| !is_there(it)))
+        .filter(|(_, line)| markdown::directive_file(line).is_some_and(|file| !exists(file)))
         .map(|(line, _)| (line, "*This copy of the workbook leaves out this part.*\n"));
-    markdown::replaced(text, words.chain(directives))
+    markdown::replaced(text, link_texts.chain(directives))
 }
 
 #[cfg(test)]
@@ -111,7 +130,8 @@ mod tests {
 
     #[test]
     fn a_fold_of_missing_lines_goes() {
-        let text = "{{#include a.md:1:7}}\n\n<details>Lines\n\n{{#include a.md:8:}}\n\n</details>\n\n<details>More</details>\n";
+        let text = "{{#include a.md:1:7}}\n\n<details>Lines\n\n{{#include a.md:8:}}\n\n\
+                    </details>\n\n<details>More</details>\n";
         assert_eq!(
             without_empty_folds(text, &|_, line| line <= 7),
             "{{#include a.md:1:7}}\n\n<details>More</details>\n"

@@ -12,13 +12,17 @@ pub fn write_without_unused(root: &Path, mut manifest: DocumentMut) -> Result<()
     if !root.join("Cargo.lock").is_file() {
         return Ok(());
     }
-    let advice = "Delete the handout, run `cargo fetch`, and write it again";
-    lock_file::resolve(root).map_err(|reason| Error::Environment(format!("{reason}\n{advice}")))?;
-    let needed = lock_file::names(root);
+    lock_file::resolve(root).map_err(|error| {
+        Error::Environment(format!(
+            "{error}\nDelete the handout, run `cargo fetch`, and write it again"
+        ))
+    })?;
+    let used = lock_file::names(root);
+
     let profiles = manifest.get_mut("profile").and_then(Item::as_table_mut);
-    for (_, profile) in profiles.into_iter().flat_map(|all| all.iter_mut()) {
+    for (_, profile) in profiles.into_iter().flat_map(|table| table.iter_mut()) {
         if let Some(packages) = profile.get_mut("package").and_then(Item::as_table_mut) {
-            packages.retain(|name, _| name == "*" || needed.contains(name));
+            packages.retain(|name, _| name == "*" || used.contains(name));
         }
     }
     write_text(&root.join("Cargo.toml"), &manifest.to_string())

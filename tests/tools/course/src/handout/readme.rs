@@ -6,31 +6,40 @@ use std::path::Path;
 
 /// The README of the handout at `root`.
 pub fn text(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
-    let first = labs.first().map_or("lock", |lab| lab.name.as_str());
     let due = assignments.due.as_ref();
-    let first = due.map_or(first, |due| &due.lab);
+    let lab_name = match due {
+        Some(due) => &due.lab,
+        None => labs.first().map_or("lock", |lab| lab.name.as_str()),
+    };
     let stages = due.and_then(|due| assignments.current.get(&due.lab));
+
     let headline = assignments
         .due_in_words()
-        .map_or(String::new(), |words| format!("**{words}**\n\n"));
+        .map_or(String::new(), |deadline| format!("**{deadline}**\n\n"));
     let rows: String = labs
         .iter()
         .map(|lab| format!("| `{}` | {} | {} |\n", lab.name, lab.title, lab.real))
         .collect();
     let assignment = stages.map_or(String::new(), |stages| {
-        let (words, start) = (stages.in_words(), stages.first());
+        let stage_list = stages.in_words();
+        let first_stage = stages.first();
         format!(
-            "Your assignment is {words} of the lab `{first}`. Run `cargo lab goto {first} {start}` to start it, and `cargo lab grade {first}`
-to see your points. The other stages don't earn points, but a stage may build on your code from earlier ones.\n\n"
+            "Your assignment is {stage_list} of the lab `{lab_name}`. Run `cargo lab goto \
+             {lab_name} {first_stage}` to start it, and `cargo lab grade {lab_name}`\nto see your \
+             points. The other stages don't earn points, but a stage may build on your code from \
+             earlier ones.\n\n"
         )
     });
-    let own_tests = format!("labs/{first}/tests/mine.rs");
-    let own_tests = match root.join(&own_tests).is_file() {
-        true => format!(
-            "\nYour own tests go in `{own_tests}`. They run against our bugs when your instructor grades your work."
-        ),
-        false => String::new(),
+    let own_tests_path = format!("labs/{lab_name}/tests/mine.rs");
+    let own_tests = if root.join(&own_tests_path).is_file() {
+        format!(
+            "\nYour own tests go in `{own_tests_path}`. They run against our bugs when your \
+             instructor grades your work."
+        )
+    } else {
+        String::new()
     };
+
     format!(
         "# Distributed systems patterns: a workbook in Rust
 
@@ -41,33 +50,40 @@ This is your course's copy of the workbook. Your instructor has the reference so
 {rows}
 ## Start
 
-Install [Rust](https://rustup.rs) and a C linker. Then run `cargo lab` in this directory. It opens the book in your browser, shows the
+Install [Rust](https://rustup.rs) and a C linker. Then run `cargo lab` in this directory. It \
+opens the book in your browser, shows the
 current stage, and tests your code every time you save a file.
 
-Rustup downloads your course's version of Rust for you. If it says that the toolchain isn't installed, run `rustup toolchain install`.
+Rustup downloads your course's version of Rust for you. If it says that the toolchain isn't \
+installed, run `rustup toolchain install`.
 
-The first run takes a few minutes, because it downloads and compiles the workbook's dependencies. Once the book is built, the tests work offline.
+The first run takes a few minutes, because it downloads and compiles the workbook's dependencies. \
+Once the book is built, the tests work offline.
 
 | command | what it does |
 |---|---|
 | `cargo lab` | opens the workbook |
-| `cargo lab test {first} 1` | tests one stage |
-| `cargo lab reset {first}` | restores a lab's starter code. Your work is saved in `.lab/backup` |
+| `cargo lab test {lab_name} 1` | tests one stage |
+| `cargo lab reset {lab_name}` | restores a lab's starter code. Your work is saved in \
+`.lab/backup` |
 | `cargo lab --help` | lists all commands |
 
 ## Hand in
 
-{assignment}You write your code in `labs/{first}/src`. Hand in the `labs/{first}` directory, unless your
+{assignment}You write your code in `labs/{lab_name}/src`. Hand in the `labs/{lab_name}` \
+directory, unless your
 instructor asks for something else.{own_tests}
 
 ## Update to a new copy
 
-If your course publishes a new copy of the workbook, run `cargo lab update ../my-workbook` in the new copy's directory. You keep your
+If your course publishes a new copy of the workbook, run `cargo lab update ../my-workbook` in the \
+new copy's directory. You keep your
 earlier labs, your work and your points.
 
 ## License
 
-The code is under the MIT license. The book's text and figures are under CC BY 4.0. See [`LICENSE`](LICENSE).
+The code is under the MIT license. The book's text and figures are under CC BY 4.0. See \
+[`LICENSE`](LICENSE).
 "
     )
 }

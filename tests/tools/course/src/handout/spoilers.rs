@@ -17,35 +17,42 @@ const MIN_HINT_BYTES: usize = 20;
 /// Rewrites the Markdown files of the handout at `to`. The references of the labs in `kept` are handed out anyway.
 pub fn remove(
     workbook: &Workbook,
-    to: &Path,
-    kept: &BTreeSet<String>,
-    hints: u8,
+    dest: &Path,
+    with_reference: &BTreeSet<String>,
+    max_hints: u8,
 ) -> Result<(), Error> {
-    let (mut lines, mut later_hints) = (BTreeSet::new(), Vec::new());
+    let mut secret_lines = BTreeSet::new();
+    let mut later_hints = Vec::new();
     for lab in &workbook.labs {
-        let stages = lab.stages.iter();
-        later_hints.extend(stages.flat_map(|stage| stage.hints().iter().skip(hints.into())));
-        if !kept.contains(&lab.name) {
-            lines.extend(reference_lines(&workbook.solution_folder(&lab.name))?);
+        for stage in &lab.stages {
+            later_hints.extend(stage.hints().iter().skip(max_hints.into()));
+        }
+        if !with_reference.contains(&lab.name) {
+            secret_lines.extend(reference_lines(&workbook.solution_folder(&lab.name))?);
         }
     }
-    // Two labs can have the same line. It is no secret if a reference that students get has it too.
-    for lab in kept {
+
+    // A line isn't secret if it also occurs in a reference that students get.
+    for lab in with_reference {
         let handed_out = reference_lines(&workbook.solution_folder(lab))?;
-        lines.retain(|line| !handed_out.contains(line));
+        secret_lines.retain(|line| !handed_out.contains(line));
     }
     later_hints.retain(|hint| hint.len() >= MIN_HINT_BYTES);
-    for page in markdown::pages(to, &[""])? {
+
+    for page in markdown::pages(dest, &[""])? {
         let text = read_text(&page)?;
-        let quoted = suspects(&text, &lines);
-        // The number of lines stays, because pages include others by line numbers.
-        let mut cleaned = markdown::replaced(&text, quoted.iter().map(|it| (it.clone(), LEFT_OUT)));
+        let quoted = suspects(&text, &secret_lines);
+        // We replace lines instead of deleting them, because pages include each other by line
+        // number.
+        let mut cleaned =
+            markdown::replaced(&text, quoted.iter().map(|range| (range.clone(), LEFT_OUT)));
         for hint in &later_hints {
             cleaned = cleaned.replace(hint.trim(), "(a later hint)");
         }
+
         if cleaned != text {
             write_text(&page, &cleaned)?;
-            let name = page.strip_prefix(to).unwrap_or(&page).display();
+            let name = page.strip_prefix(dest).unwrap_or(&page).display();
             style::put(&format!(
                 "note: removed lines of a reference solution or later hints from {name}\n"
             ));

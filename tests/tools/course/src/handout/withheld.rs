@@ -11,28 +11,31 @@ use std::path::Path;
 
 const LEFT_OUT: &str = "*This copy of the workbook leaves out the description of our solution.*";
 
-/// Rewrites the pages of the handout at `to`, which lacks the labs `absent`. A trace or a drawing goes with the last text that
-/// shows it.
-pub fn remove(to: &Path, keeps_designs: bool, absent: &[&str]) -> Result<(), Error> {
-    let (mut shown_before, mut still_shown) = (BTreeSet::new(), BTreeSet::new());
-    for page in markdown::pages(to, &["book/src", "labs"])? {
+/// Rewrites the pages of the handout at `dest`, and deletes the traces and diagrams that only the
+/// removed text used.
+pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<(), Error> {
+    let mut used_before = BTreeSet::new();
+    let mut still_used = BTreeSet::new();
+    for page in markdown::pages(dest, &["book/src", "labs"])? {
         let text = read_text(&page)?;
-        let mut changed = without_commands(&without_marked(&text, REFERENCE, ""));
+        let mut changed = without_reference_commands(&without_marked(&text, REFERENCE, ""));
         if !keeps_designs {
-            changed = without_folds(&without_marked(&changed, DESIGN, LEFT_OUT));
+            changed = without_solution_folds(&without_marked(&changed, DESIGN, LEFT_OUT));
         }
-        changed = with_note(&changed, absent);
+        changed = with_absent_labs_note(&changed, absent_labs);
         if changed != text {
             write_text(&page, &changed)?;
         }
-        let inside = page.strip_prefix(to).unwrap_or(&page);
-        shown_before.extend(files_used_by(inside, &text));
-        still_shown.extend(files_used_by(inside, &changed));
+
+        let relative = page.strip_prefix(dest).unwrap_or(&page);
+        used_before.extend(files_used_by(relative, &text));
+        still_used.extend(files_used_by(relative, &changed));
     }
-    for file in shown_before.difference(&still_shown) {
+
+    for file in used_before.difference(&still_used) {
         let extension = file.extension().unwrap_or_default();
         if file.starts_with("book/src") && (extension == "json" || extension == "svg") {
-            let file = to.join(file);
+            let file = dest.join(file);
             fs::remove_file(&file).map_err(Error::file("remove", &file))?;
         }
     }
@@ -41,39 +44,51 @@ pub fn remove(to: &Path, keeps_designs: bool, absent: &[&str]) -> Result<(), Err
 
 /// Removes the text with this marker. `note` replaces whole paragraphs.
 fn without_marked(page: &str, name: &str, note: &str) -> String {
-    let edits = marks::marked(page, name).map(|place| {
-        let is_paragraph = page[..place.start].ends_with('\n');
-        (place, if is_paragraph { note } else { "" })
+    let edits = marks::marked(page, name).map(|range| {
+        let is_paragraph = page[..range.start].ends_with('\n');
+        (range, if is_paragraph { note } else { "" })
     });
     markdown::replaced(page, edits)
 }
 
-fn without_folds(page: &str) -> String {
-    markdown::replaced(page, marks::solution_folds(page).map(|it| (it, LEFT_OUT)))
+fn without_solution_folds(page: &str) -> String {
+    markdown::replaced(
+        page,
+        marks::solution_folds(page).map(|fold| (fold, LEFT_OUT)),
+    )
 }
 
-/// Removes each command whose comment begins with "the reference". A code block cannot hold a marker.
-fn without_commands(page: &str) -> String {
+/// Removes lines such as `cargo run # the reference`. They're in code blocks, which can't contain
+/// markers.
+fn without_reference_commands(page: &str) -> String {
     let needs_reference =
         |line: &str| line.starts_with("cargo ") && line.contains(" # the reference");
-    let lines = page.split_inclusive('\n');
-    lines.filter(|line| !needs_reference(line)).collect()
+    page.split_inclusive('\n')
+        .filter(|line| !needs_reference(line))
+        .collect()
 }
 
-/// Says below the title that the page's commands name a lab which students do not have.
-fn with_note(page: &str, absent: &[&str]) -> String {
-    let commands = page.split("cargo ").skip(1);
-    let commands = commands.filter_map(|rest| rest.split(['`', '#', '\n']).next());
-    // Its `--with raft` names a library, and not the lab.
-    let commands = commands.filter(|it| !it.starts_with("lab new-system"));
-    let words: Vec<&str> = commands.flat_map(str::split_whitespace).collect();
-    let is_named = |lab: &&&str| words.iter().any(|it| it.trim_end_matches("-lab") == **lab);
-    let named = absent.iter().filter(is_named);
-    let named: Vec<String> = named.map(|lab| format!("`{lab}`")).collect();
+/// Adds a note below the title if the page's cargo commands mention labs that students don't have.
+fn with_absent_labs_note(page: &str, absent_labs: &[&str]) -> String {
+    let arguments: Vec<&str> = page
+        .split("cargo ")
+        .skip(1)
+        .filter_map(|rest| rest.split(['`', '#', '\n']).next())
+        // In `new-system --with raft`, `raft` is a library and not the lab.
+        .filter(|command| !command.starts_with("lab new-system"))
+        .flat_map(str::split_whitespace)
+        .map(|argument| argument.trim_end_matches("-lab"))
+        .collect();
+    let named: Vec<String> = absent_labs
+        .iter()
+        .filter(|lab| arguments.contains(lab))
+        .map(|lab| format!("`{lab}`"))
+        .collect();
+
     match page.split_once('\n') {
         Some((title, rest)) if !named.is_empty() && title.starts_with("# ") => format!(
-            "{title}\n\n> The examples on this page use labs that aren't in this copy of the workbook: {}. Use one of your \
-             labs instead.\n{rest}",
+            "{title}\n\n> The examples on this page use labs that aren't in this copy of the \
+             workbook: {}. Use one of your labs instead.\n{rest}",
             named.join(", ")
         ),
         _ => page.to_string(),
@@ -86,7 +101,8 @@ mod tests {
 
     #[test]
     fn a_marker_takes_words_paragraphs_or_the_rest_of_the_page() {
-        let page = "A<!-- x --> b<!-- /x -->.\r\n\r\n<!-- x -->\r\nC\r\n<!-- /x -->\r\n\r\nD\n\n<!-- x -->\nE\n";
+        let page = "A<!-- x --> b<!-- /x -->.\r\n\r\n<!-- x -->\r\nC\r\n<!-- /x -->\r\n\r\nD\n\n\
+                    <!-- x -->\nE\n";
         assert_eq!(
             without_marked(page, "x", "Note."),
             "A.\r\n\r\nNote.\r\n\r\nD\n\nNote.\n"
@@ -96,14 +112,14 @@ mod tests {
     #[test]
     fn a_library_is_not_taken_for_the_lab_of_its_name() {
         let page = "# A\n`cargo lab new-system ../b --with raft`";
-        assert_eq!(with_note(page, &["raft"]), page);
+        assert_eq!(with_absent_labs_note(page, &["raft"]), page);
     }
 
     #[test]
     fn a_fold_goes_by_its_summary() {
         let stays = "<details><summary>Is your solution fair?</summary>Our solution</details>";
         let page = format!("{stays}<details><summary>Our solution, too</summary>A map.</details>");
-        assert_eq!(without_folds(&page), format!("{stays}{LEFT_OUT}"));
+        assert_eq!(without_solution_folds(&page), format!("{stays}{LEFT_OUT}"));
     }
 
     #[test]
@@ -111,21 +127,23 @@ mod tests {
         for fold in [
             "<details class=\"answer\"><summary>Our solution</summary>A</details>",
             "<DETAILS\r\n open>\r\n<Summary>Our\r\n <b>solution</b></Summary>A</DETAILS >",
-            "<details><summary>Our solution</summary><details><summary>Why</summary>A</details>B</details>",
-            "<details><summary>Our solution</summary>\n\n`</details>`\n\n~~~\n</details>\n~~~\n<!-- </details> -->A</details>",
+            "<details><summary>Our solution</summary><details>\
+             <summary>Why</summary>A</details>B</details>",
+            "<details><summary>Our solution</summary>\n\n`</details>`\n\n~~~\n</details>\n~~~\n\
+             <!-- </details> -->A</details>",
         ] {
             for around in [
                 "É `<details>`\n\n@\n\nEnd.",
                 "<details><summary>Hint</summary>\n\n@\n\n</details>",
             ] {
                 assert_eq!(
-                    without_folds(&around.replace('@', fold)),
+                    without_solution_folds(&around.replace('@', fold)),
                     around.replace('@', LEFT_OUT)
                 );
             }
         }
         assert_eq!(
-            without_folds("<details><summary>Our solution</summary>\n\nA"),
+            without_solution_folds("<details><summary>Our solution</summary>\n\nA"),
             LEFT_OUT
         );
     }

@@ -16,28 +16,29 @@ pub fn gradescope(record: &Record) -> String {
         return json!({
             "score": 0,
             "extra_data": { "needs_a_look": true },
-            "output": "This 0 is not your grade: this submission could not be graded automatically. Fix it and submit it again, or ask your instructor.",
+            "output": "This 0 is not your grade: this submission could not be graded \
+                       automatically. Fix it and submit it again, or ask your instructor.",
             "output_format": "text",
             "stdout_visibility": "hidden",
             "tests": [{ "name": record.status.label(), "status": "failed", "output": record.note }],
         })
         .to_string();
     }
-    let stages = record.report.iter().flat_map(|report| &report.labs);
-    let stages = stages.flat_map(|lab| &lab.stages);
-    let tests: Vec<Value> = stages
-        .flat_map(|stage| (1..).zip(&stage.tests).map(move |test| (stage.stage, test)))
-        .map(|(stage, (number, test))| {
-            json!({
+
+    let mut tests = Vec::new();
+    for stage in record.stage_results() {
+        for (number, test) in (1..).zip(&stage.tests) {
+            tests.push(json!({
                 "name": test.shown(),
-                "number": format!("{stage}.{number}"),
+                "number": format!("{}.{number}", stage.stage),
                 "score": test.points,
                 "max_score": test.max,
                 "status": if test.verdict == Verdict::Passed { "passed" } else { "failed" },
-                "output": output(test),
-            })
-        })
-        .collect();
+                "output": failure_text(test),
+            }));
+        }
+    }
+
     let summary = match record.status {
         Status::Graded => format!("{} of {} points", record.points, record.max),
         status => format!("{}: {}", status.label(), record.note),
@@ -54,7 +55,7 @@ pub fn gradescope(record: &Record) -> String {
     .to_string()
 }
 
-fn output(test: &TestResult) -> String {
+fn failure_text(test: &TestResult) -> String {
     match (test.verdict, &test.replay) {
         (Verdict::Passed, _) => String::new(),
         (_, Some(replay)) => format!("{}\n{}\n{replay}", describe_verdict(test), test.message),
@@ -65,7 +66,7 @@ fn output(test: &TestResult) -> String {
 /// `result.json` for Classroom 50, with one entry for each stage, because it takes only whole points. The platform
 /// describes the submission in environment variables.
 pub fn classroom50(record: &Record) -> String {
-    let whole = |points: Points| score(points) as u64;
+    let round_down = |points: Points| score(points) as u64;
     let tests: Vec<Value> = record
         .stages
         .iter()
@@ -73,26 +74,28 @@ pub fn classroom50(record: &Record) -> String {
             json!({
                 "test-name": format!("{} {}: {}", record.lab, stage.stage, stage.title),
                 "passed": stage.points == stage.max,
-                "score": whole(stage.points),
-                "max-score": whole(stage.max),
+                "score": round_down(stage.points),
+                "max-score": round_down(stage.max),
             })
         })
         .collect();
     let sum = |name: &str| -> u64 { tests.iter().filter_map(|test| test[name].as_u64()).sum() };
-    let variable = |name: &str| std::env::var(name).unwrap_or_default();
-    let review = match variable("REVIEW_URL") {
-        review if review.is_empty() => variable("COMMIT_URL"),
+
+    // The platform describes the submission in environment variables.
+    let env_var = |name: &str| std::env::var(name).unwrap_or_default();
+    let review = match env_var("REVIEW_URL") {
+        review if review.is_empty() => env_var("COMMIT_URL"),
         review => review,
     };
     json!({
         "schema": "classroom50/result/v1",
-        "classroom": variable("CLASSROOM"),
-        "assignment": variable("ASSIGNMENT"),
-        "submission": variable("SUBMISSION_TAG"),
-        "commit": variable("COMMIT_URL"),
-        "release": variable("RELEASE_URL"),
+        "classroom": env_var("CLASSROOM"),
+        "assignment": env_var("ASSIGNMENT"),
+        "submission": env_var("SUBMISSION_TAG"),
+        "commit": env_var("COMMIT_URL"),
+        "release": env_var("RELEASE_URL"),
         "review": review,
-        "datetime": variable("SUBMITTED_AT"),
+        "datetime": env_var("SUBMITTED_AT"),
         "score": sum("score"),
         "max-score": sum("max-score"),
         "tests": tests,

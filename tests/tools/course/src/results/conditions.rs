@@ -1,14 +1,13 @@
 //! What decides a class's points, apart from the lab, the stages and the seed key. It is the same on every machine that has the same
 //! workbook, so `merge` can compare it.
 
-use crate::handout;
 use crate::options::Grade;
 use lab::archive;
 use lab::error::Error;
 use lab_core::report::grade;
 use lab_core::workbook::{Workbook, checksums};
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -35,27 +34,31 @@ impl Conditions {
     pub fn new(
         workbook: &Workbook,
         options: &Grade,
+        dependencies: BTreeSet<String>,
         has_roster: bool,
     ) -> Result<Conditions, Error> {
         let root = &workbook.root;
-        let kit = checksums::files_below(&GRADER_SOURCES.map(|dir| root.join(dir)))?;
-        let mut labs = handout::references_of(workbook, &options.lab)?;
+        let grader_sources = checksums::files_below(&GRADER_SOURCES.map(|dir| root.join(dir)))?;
+
+        let mut labs = dependencies;
         labs.insert(options.lab.clone());
         let dirs: Vec<PathBuf> = labs
             .iter()
             .map(|lab| workbook.solution_folder(lab))
             .collect();
         let solutions = checksums::files_below(&dirs)?;
+
         let tests = checksums::files_below(&[workbook.graded_folder(&options.lab)])?;
         let is_hidden =
             |file: &PathBuf| archive::is_hidden_test(file.strip_prefix(root).unwrap_or(file));
         let (hidden, graded) = tests.into_iter().partition(is_hidden);
+
         let names = options.names.as_ref().map_or("none", |names| &names.text);
         let roster = if has_roster { "a roster" } else { "none" };
-        let all = [
+        let entries = [
             (RELEASE, workbook.version()),
             (COMPILER, grade::toolchain()),
-            ("the simulator or the grader", hash(root, kit)?),
+            ("the simulator or the grader", hash(root, grader_sources)?),
             ("the reference solutions", hash(root, solutions)?),
             ("the graded tests", hash(root, graded)?),
             ("the hidden tests", hash(root, hidden)?),
@@ -64,18 +67,24 @@ impl Conditions {
             ("--roster", roster.to_string()),
         ];
         Ok(Conditions(
-            all.map(|(name, value)| (name.to_string(), value)).into(),
+            entries
+                .map(|(name, value)| (name.to_string(), value))
+                .into(),
         ))
     }
 
     /// A hash of all conditions and the seed key's id. Results of release 0.1.0 have none.
     pub fn id(&self, seed_key_id: &str) -> Option<String> {
-        let all = self
+        if self.0.is_empty() {
+            return None;
+        }
+        let text: String = self
             .0
             .iter()
-            .flat_map(|(name, value)| [name, "\n", value, "\n"]);
-        let all: String = all.chain([seed_key_id]).collect();
-        (!self.0.is_empty()).then(|| checksums::hash_of(all.as_bytes())[..12].to_string())
+            .flat_map(|(name, value)| [name, "\n", value, "\n"])
+            .chain([seed_key_id])
+            .collect();
+        Some(short_hash(&text))
     }
 
     /// As [`Conditions::id`], without the options that only say who a student is.
@@ -100,13 +109,14 @@ impl Conditions {
     /// Each condition that differs, with both values. If the release differs, most others do too,
     /// so only the instructor's choices are named with it: the options and the compiler.
     pub fn differences(&self, other: &Conditions) -> Vec<String> {
-        let differs = |name: &str| {
+        let difference = |name: &str| {
             let unknown = if name == RELEASE { "0.1.0" } else { "unknown" };
-            let (one, two) = (self.0.get(name), other.0.get(name));
-            let [a, b] = [one, two].map(|value| value.map_or(unknown, String::as_str));
-            (one != two).then(|| format!("{name} ({a} and {b})"))
+            let ours = self.0.get(name);
+            let theirs = other.0.get(name);
+            let [a, b] = [ours, theirs].map(|value| value.map_or(unknown, String::as_str));
+            (ours != theirs).then(|| format!("{name} ({a} and {b})"))
         };
-        match differs(RELEASE) {
+        match difference(RELEASE) {
             Some(release) => {
                 let is_choice = |name: &&String| {
                     (name.starts_with("--") || *name == COMPILER) && other.0.contains_key(*name)
@@ -115,10 +125,10 @@ impl Conditions {
                     .0
                     .keys()
                     .filter(is_choice)
-                    .filter_map(|name| differs(name));
+                    .filter_map(|name| difference(name));
                 [release].into_iter().chain(choices).collect()
             }
-            None => self.0.keys().filter_map(|name| differs(name)).collect(),
+            None => self.0.keys().filter_map(|name| difference(name)).collect(),
         }
     }
 }
@@ -135,11 +145,16 @@ fn hash(root: &Path, files: Vec<PathBuf>) -> Result<String, Error> {
             checksums::hash_of(&bytes)
         ));
     }
+
+    if lines.is_empty() {
+        return Ok("none".into());
+    }
     lines.sort();
-    Ok(match lines.is_empty() {
-        true => "none".into(),
-        false => checksums::hash_of(lines.concat().as_bytes())[..12].to_string(),
-    })
+    Ok(short_hash(&lines.concat()))
+}
+
+fn short_hash(text: &str) -> String {
+    checksums::hash_of(text.as_bytes())[..12].to_string()
 }
 
 #[cfg(test)]
@@ -147,12 +162,16 @@ mod tests {
     use super::{Conditions, RELEASE};
 
     fn conditions(release: &str, tries: &str) -> Conditions {
-        let all = [
+        let entries = [
             (RELEASE, release),
             ("the tests", release),
             ("--tries", tries),
         ];
-        Conditions(all.map(|(name, value)| (name.into(), value.into())).into())
+        Conditions(
+            entries
+                .map(|(name, value)| (name.into(), value.into()))
+                .into(),
+        )
     }
 
     #[test]

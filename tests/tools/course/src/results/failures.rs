@@ -10,30 +10,39 @@ use std::collections::BTreeMap;
 const MAX_TESTS_PER_STAGE: usize = 5;
 
 pub fn summary(course: &Course, records: &[Record]) -> String {
-    let graded = records.iter().filter(|it| it.status == Status::Graded);
-    let reports: Vec<_> = graded.filter_map(|it| it.report.as_ref()).collect();
-    let labs = reports.iter().flat_map(|report| &report.labs);
+    let graded: Vec<&Record> = records
+        .iter()
+        .filter(|record| record.status == Status::Graded && record.report.is_some())
+        .collect();
+
     let mut by_stage: BTreeMap<_, BTreeMap<&str, usize>> = BTreeMap::new();
-    for stage in labs.flat_map(|lab| &lab.stages) {
-        let counts = by_stage.entry((stage.stage, &stage.title)).or_default();
+    for stage in graded.iter().flat_map(|record| record.stage_results()) {
+        let failures = by_stage.entry((stage.stage, &stage.title)).or_default();
         for test in &stage.tests {
-            *counts.entry(&test.name).or_default() += usize::from(test.verdict != Verdict::Passed);
+            *failures.entry(&test.name).or_default() +=
+                usize::from(test.verdict != Verdict::Passed);
         }
     }
+
     let mut text = String::new();
-    for ((number, title), counts) in by_stage {
-        let mut tests = Vec::from_iter(counts);
-        tests.retain(|(_, failed)| 2 * failed >= reports.len());
-        tests.sort_by_key(|(_, failed)| Reverse(*failed));
-        if !tests.is_empty() {
-            let chapter = course.chapters.get(&number).unwrap_or(title);
-            let count = style::count(tests.len(), "test");
-            text += &format!(
-                "at least half of the graded students fail {count} of stage {number} ({chapter}), most often:\n"
-            );
+    for ((number, title), failures) in by_stage {
+        let mut tests: Vec<_> = failures
+            .into_iter()
+            .filter(|(_, failed)| 2 * failed >= graded.len())
+            .collect();
+        if tests.is_empty() {
+            continue;
         }
+        tests.sort_by_key(|(_, failed)| Reverse(*failed));
+
+        let chapter = course.chapters.get(&number).unwrap_or(title);
+        let count = style::count(tests.len(), "test");
+        text += &format!(
+            "at least half of the graded students fail {count} of stage {number} ({chapter}), \
+             most often:\n"
+        );
         for (name, failed) in tests.iter().take(MAX_TESTS_PER_STAGE) {
-            text += &format!("  {failed} of {}  {name}\n", reports.len());
+            text += &format!("  {failed} of {}  {name}\n", graded.len());
         }
     }
     text

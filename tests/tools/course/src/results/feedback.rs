@@ -1,7 +1,7 @@
 //! `feedback.html`: what a student reads about their own work. It is one file without scripts, to be opened or attached.
 
-use super::record::{Record, StagePoints, Status, shortened};
-use crate::grading::hidden;
+use super::record::{Record, Status, is_hidden};
+use crate::text::shortened;
 use lab::html::escape;
 use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
@@ -31,9 +31,8 @@ pub fn page(record: &Record) -> String {
     // Writing to a String does not fail.
     let _ = write!(page, "<title>{0}</title>\n<h1>{0}</h1>\n", escape(&title));
     page.push_str(&summary(record));
-    let report = record.report.iter().flat_map(|report| &report.labs);
     if record.status != Status::DoesNotCompile {
-        for result in report.flat_map(|lab| &lab.stages) {
+        for result in record.stage_results() {
             write_stage(&mut page, record, result);
         }
     }
@@ -49,54 +48,57 @@ fn summary(record: &Record) -> String {
             escape(&shortened(text, MAX_MESSAGE_CHARS))
         ),
     };
-    let (lab, note) = (escape(&record.lab), block(&record.note));
+    let lab = escape(&record.lab);
+    let note = block(&record.note);
+
     match record.status {
         Status::Graded => format!(
             "<p>You earned <strong>{} of {} points</strong>.</p>\n{note}",
             record.points, record.max
         ),
         Status::NeedsALook if record.report.is_some() => format!(
-            "<p>Your work doesn't have a grade yet. Your instructor will look at it. The grader said:</p>\n{note}\
-             <p>The results below only cover the code that was tested.</p>\n"
+            "<p>Your work doesn't have a grade yet. Your instructor will look at it. The grader \
+             said:</p>\n{note}<p>The results below only cover the code that was tested.</p>\n"
         ),
         Status::NeedsALook => format!(
-            "<p>Your work couldn't be graded. Your instructor will look at it. The grader said:</p>\n{note}"
+            "<p>Your work couldn't be graded. Your instructor will look at it. The grader \
+             said:</p>\n{note}"
         ),
         Status::DoesNotCompile => {
-            let labs = record.report.iter().flat_map(|report| &report.labs);
-            let first = labs
-                .flat_map(|lab| &lab.stages)
-                .flat_map(|stage| &stage.tests)
-                .next();
-            let error = first.map_or(record.note.as_str(), |test| &test.message);
+            let first_test = record.stage_results().flat_map(|stage| &stage.tests).next();
+            let error = first_test.map_or(record.note.as_str(), |test| &test.message);
             let notes = record.note.strip_suffix(error).unwrap_or(&record.note);
             format!(
-                "{}<p>Your code doesn't compile, so none of the tests could run. The compiler's first error is:</p>\n{}\
-                 <p>Run <code>cargo lab test {lab}</code> in your workbook to see all the errors. If your code compiles there, some files may be missing from your submission.</p>\n",
+                "{}<p>Your code doesn't compile, so none of the tests could run. The compiler's \
+                 first error is:</p>\n{}<p>Run <code>cargo lab test {lab}</code> in your workbook \
+                 to see all the errors. If your code compiles there, some files may be missing \
+                 from your submission.</p>\n",
                 block(notes.trim_end_matches("; ")),
                 block(error)
             )
         }
         Status::NothingHandedIn => format!(
-            "<p>We couldn't find your work on this lab. Hand in the directory <code>labs/{lab}</code>, including <code>src</code>. The grader said:</p>\n{note}"
+            "<p>We couldn't find your work on this lab. Hand in the directory \
+             <code>labs/{lab}</code>, including <code>src</code>. The grader said:</p>\n{note}"
         ),
     }
 }
 
 fn write_stage(page: &mut String, record: &Record, result: &StageResult) {
-    let (lab, number) = (escape(&record.lab), result.stage);
-    let of_stage = |one: &&StagePoints| one.stage == number;
+    let lab = escape(&record.lab);
+    let number = result.stage;
     let points = record
         .stages
         .iter()
-        .find(of_stage)
-        .map_or(result.points, |one| one.points);
+        .find(|stage| stage.stage == number)
+        .map_or(result.points, |stage| stage.points);
     let _ = writeln!(
         page,
         "<h2>Stage {number}: {} <small>({points} of {} points)</small></h2>",
         escape(&result.title),
         result.max
     );
+
     let passed = result.count(Verdict::Passed);
     let _ = writeln!(
         page,
@@ -106,29 +108,35 @@ fn write_stage(page: &mut String, record: &Record, result: &StageResult) {
     if passed == result.tests.len() {
         return;
     }
-    let is_open = |test: &&TestResult| test.verdict == Verdict::Todo;
-    let open = result.tests.iter().filter(is_open).count();
-    if open == result.tests.len() {
+
+    let unwritten: Vec<&TestResult> = result
+        .tests
+        .iter()
+        .filter(|test| test.verdict == Verdict::Todo)
+        .collect();
+    if unwritten.len() == result.tests.len() {
         page.push_str("<p>You haven't written this stage yet.</p>\n");
         return;
     }
+
     page.push_str("<ul>\n");
-    let mut last: Option<&TestResult> = None;
-    if open > 0 {
-        let _ = writeln!(page, "<li>{}</li>", escape(&open_tasks(result, open)));
+    if !unwritten.is_empty() {
+        let _ = writeln!(page, "<li>{}</li>", escape(&describe_unwritten(&unwritten)));
     }
-    let tried = |test: &&TestResult| !matches!(test.verdict, Verdict::Passed | Verdict::Todo);
-    for test in result.tests.iter().filter(tried) {
-        if !last.is_some_and(|last| test.is_unrun_like(last)) {
-            write_failure(page, test);
-        }
-        last = Some(test);
-    }
-    let has_hidden = result
+    let failures = result
         .tests
         .iter()
-        .any(|test| test.name.starts_with(hidden::PREFIX));
-    let which = if has_hidden {
+        .filter(|test| !matches!(test.verdict, Verdict::Passed | Verdict::Todo));
+    let mut previous = None;
+    for test in failures {
+        // If several tests in a row didn't run for the same reason, only list the first.
+        if !previous.is_some_and(|previous| test.is_unrun_like(previous)) {
+            write_failure(page, test);
+        }
+        previous = Some(test);
+    }
+
+    let which = if result.tests.iter().any(is_hidden) {
         "the tests that are not hidden"
     } else {
         "these tests yourself"
@@ -139,23 +147,22 @@ fn write_stage(page: &mut String, record: &Record, result: &StageResult) {
     );
 }
 
-/// "49 tests need tasks that are not written yet: task 4.1, task 4.2"
-fn open_tasks(result: &StageResult, open: usize) -> String {
-    let todo = |test: &&TestResult| test.verdict == Verdict::Todo;
-    let tasks = result
-        .tests
+/// Returns a line such as "49 tests need code that is not written yet: task 4.1, task 4.2".
+fn describe_unwritten(tests: &[&TestResult]) -> String {
+    let tasks: BTreeSet<&str> = tests
         .iter()
-        .filter(todo)
-        .filter(|test| !test.message.is_empty());
-    let tasks: BTreeSet<&str> = tasks.map(|test| test.message.as_str()).collect();
+        .map(|test| test.message.as_str())
+        .filter(|task| !task.is_empty())
+        .collect();
     let tasks: Vec<&str> = tasks.into_iter().collect();
-    let need = match open {
+    let need = match tests.len() {
         1 => "1 test needs code that is".to_string(),
-        _ => format!("{open} tests need code that is"),
+        count => format!("{count} tests need code that is"),
     };
-    match tasks.is_empty() {
-        true => format!("{need} not written yet"),
-        false => format!("{need} not written yet: {}", tasks.join(", ")),
+    if tasks.is_empty() {
+        format!("{need} not written yet")
+    } else {
+        format!("{need} not written yet: {}", tasks.join(", "))
     }
 }
 
@@ -207,8 +214,12 @@ pub fn score(points: Points) -> f64 {
 /// The [`page`] as plain text.
 pub fn text(record: &Record) -> String {
     let page = page(record).replace("pre>", "pre>\n");
-    let parts = page.split('<').skip_while(|it| !it.starts_with("h1>"));
-    let text: String = parts.filter_map(|it| Some(it.split_once('>')?.1)).collect();
-    let text = text.replace("&lt;", "<").replace("&gt;", ">");
-    text.replace("&quot;", "\"").replace("&amp;", "&")
+    page.split('<')
+        .skip_while(|chunk| !chunk.starts_with("h1>"))
+        .filter_map(|chunk| Some(chunk.split_once('>')?.1))
+        .collect::<String>()
+        .replace("&lt;", "<")
+        .replace("&gt;", ">")
+        .replace("&quot;", "\"")
+        .replace("&amp;", "&")
 }

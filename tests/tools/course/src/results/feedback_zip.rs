@@ -3,11 +3,10 @@
 use super::record::{self, Record};
 use super::{Course, feedback};
 use crate::options::ReportKind;
-use crate::roster::matching::folded;
-use crate::submissions::{Identity, Sequence, download, listed};
+use crate::submissions::{Identity, Sequence, download};
+use crate::text::{folded, listed, print_escaped};
 use flate2::{Compression, write::GzEncoder};
 use lab::error::Error;
-use lab::style;
 use lab_core::workbook::durable;
 use std::collections::BTreeMap;
 use std::io::{self, Cursor, Write};
@@ -26,10 +25,11 @@ pub fn write(
     results: &Path,
 ) -> Result<(), Error> {
     let path = results.join(format!("{kind:?}-feedback.zip").to_lowercase());
+
     // The members of a group share one name.
     let mut files = BTreeMap::new();
     let mut left_out = Vec::new();
-    for record in records.iter().filter(|it| !it.uploads.is_empty()) {
+    for record in records.iter().filter(|record| !record.uploads.is_empty()) {
         let identity = course.identities.get(&record.student);
         let name = match kind {
             ReportKind::Canvas => canvas_name(record),
@@ -42,10 +42,12 @@ pub fn write(
             left_out.push(&record.student);
         }
     }
+
     if files.is_empty() {
         return record::remove_if_exists(&path);
     }
     durable::replace(&path, &zip(files).map_err(Error::file("write", &path))?)?;
+
     let mut text = format!("feedback to upload: {}\n", path.display());
     if !left_out.is_empty() {
         text += &format!(
@@ -53,12 +55,15 @@ pub fn write(
             listed(&left_out)
         );
     }
-    style::put(&style::visible(&text));
+    print_escaped(&text);
     Ok(())
 }
 
 fn file_names(record: &Record) -> impl Iterator<Item = &str> {
-    record.uploads.iter().filter_map(|it| it.rsplit('/').next())
+    record
+        .uploads
+        .iter()
+        .filter_map(|label| label.rsplit('/').next())
 }
 
 /// Canvas takes only the name of a file of the latest attempt (`app/models/abstract_assignment.rb`).
@@ -68,7 +73,7 @@ fn canvas_name(record: &Record) -> Option<String> {
         .filter(|name| {
             EXTENSIONS
                 .iter()
-                .any(|it| name.to_lowercase().ends_with(it))
+                .any(|extension| name.to_lowercase().ends_with(extension))
         })
         .max_by_key(|name| Sequence::from_label(name))
         .map(str::to_string)
@@ -77,13 +82,16 @@ fn canvas_name(record: &Record) -> Option<String> {
 /// Moodle reads the number behind the first `_` (`mod/assign/feedback/file/importziplib.php`). Where groups submit, it is the
 /// group's, which only the download has. A participant's number would then reach another group.
 fn moodle_name(record: &Record, student: &Identity) -> Option<String> {
-    let names = file_names(record).filter_map(download::parse);
-    let mut senders = names.map(|name| name.sender.identity);
-    let owner = match senders.find(|it| !it.moodle_id.is_empty()) {
+    let sender = file_names(record)
+        .filter_map(download::parse)
+        .map(|name| name.sender.identity)
+        .find(|sender| !sender.moodle_id.is_empty());
+    let owner = match sender {
         Some(group) if folded(&group.name) == folded(&student.group) => group,
         None if !student.group.is_empty() => return None,
         _ => student.clone(),
     };
+
     let name = owner.name.replace(['_', '/', '\\', '.', '~'], " ");
     let id = owner.moodle_id;
     (!id.is_empty()).then(|| format!("{name}_{id}_assignsubmission_file_{PAGE}"))

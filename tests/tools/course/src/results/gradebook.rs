@@ -6,8 +6,9 @@ use super::Course;
 use super::feedback::score;
 use super::record::{Record, Status};
 use super::table::escape_formulas;
-use crate::roster::{self, Roster, matching::folded};
+use crate::roster::{self, Roster};
 use crate::submissions::Identity;
+use crate::text::folded;
 use lab::error::Error;
 use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
@@ -33,26 +34,30 @@ struct Column<'a> {
 
 impl<'a> Column<'a> {
     fn find(course: &'a Course, title: &'a str) -> Column<'a> {
-        let exported = course.roster.iter().flat_map(|it| &it.assignments);
-        let filled = course
-            .identities
-            .values()
-            .flat_map(|identity| identity.grades.keys());
-        let limited = course.roster.iter().flat_map(|it| it.maxima.keys());
-        let all: BTreeSet<&String> = exported.clone().chain(filled).chain(limited).collect();
-        let mut cells = course
-            .identities
-            .values()
-            .flat_map(|identity| identity.grades.values());
-        let has_assignments = exported.count() > 0 || cells.any(|cell| roster::is_excuse(cell));
+        let assignments = course.roster.iter().flat_map(|roster| &roster.assignments);
+        let grades = || {
+            course
+                .identities
+                .values()
+                .flat_map(|identity| &identity.grades)
+        };
+        let has_assignments = assignments.clone().next().is_some()
+            || grades().any(|(_, cell)| roster::is_excuse(cell));
+        let all_keys: BTreeSet<&String> = assignments
+            .chain(grades().map(|(key, _)| key))
+            .chain(course.roster.iter().flat_map(|roster| roster.maxima.keys()))
+            .collect();
+
         let bare = |key: &'a String| roster::without_assignment_id(key).unwrap_or(key);
-        let mut keys = Vec::from_iter(all);
+        let mut keys: Vec<&String> = all_keys.into_iter().collect();
         let is_exact = |key: &&'a String| *key == title || bare(key) == title;
         let has_exact = keys.iter().any(is_exact);
-        match has_exact {
-            true => keys.retain(is_exact),
-            false => keys.retain(|key| is_same_title(bare(key), title) || has_same_id(key, title)),
+        if has_exact {
+            keys.retain(is_exact);
+        } else {
+            keys.retain(|key| is_same_title(bare(key), title) || has_same_id(key, title));
         }
+
         Column {
             title: match keys[..] {
                 [only] if has_same_id(only, title) => only,
@@ -108,18 +113,23 @@ pub fn maximum(course: &Course) -> Option<f64> {
 pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
     let title = course.column_title();
     let roster = course.roster.as_ref();
-    let is_export = roster.is_some_and(|it| it.worksheet.is_some() || !it.maxima.is_empty());
+    let is_export =
+        roster.is_some_and(|roster| roster.worksheet.is_some() || !roster.maxima.is_empty());
+
     Ok(match maximum(course) {
         None | Some(..=0.0) if course.is_scaled => {
             return Err(Error::Usage(format!(
-                "--scale can't find the maximum for `{title}`. Pass the gradebook's export as --roster, and for Canvas, pass the column's title with --assignment"
+                "--scale can't find the maximum for `{title}`. Pass the gradebook's export as \
+                 --roster, and for Canvas, pass the column's title with --assignment"
             )));
         }
         None if Column::find(course, title).is_missing => Some(format!(
-            "the roster has no assignment `{title}`, so its maximum and who is excused are unknown. If Canvas has the assignment, pass its title with --assignment"
+            "the roster has no assignment `{title}`, so its maximum and who is excused are \
+             unknown. If Canvas has the assignment, pass its title with --assignment"
         )),
         None if is_export => Some(format!(
-            "the roster doesn't give a single maximum for `{title}`. Check that the gradebook's maximum is {max} points, or pass a fresh export as --roster"
+            "the roster doesn't give a single maximum for `{title}`. Check that the gradebook's \
+             maximum is {max} points, or pass a fresh export as --roster"
         )),
         None => None,
         Some(theirs) if (theirs - score(max)).abs() < 0.005 => None,
@@ -127,7 +137,9 @@ pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Er
             "the assignment's {max} points are scaled to the gradebook's {theirs}"
         )),
         Some(theirs) => Some(format!(
-            "the gradebook's maximum differs, so a perfect score would show up as {max} of {theirs} points. Add --scale, or set that maximum to {max} and export the roster again"
+            "the gradebook's maximum differs, so a perfect score would show up as {max} of \
+             {theirs} points. Add --scale, or set that maximum to {max} and export the roster \
+             again"
         )),
     })
 }
@@ -140,21 +152,22 @@ fn scaled(points: Points, max: Points, target: Option<f64>) -> f64 {
     }
 }
 
-/// Whether two titles differ only in letter case and punctuation. `Lab 1.1` is not `Lab 11`.
-fn is_same_title(one: &str, other: &str) -> bool {
+/// Returns true if two titles only differ in case, accents and punctuation. `Lab 1.1` and `Lab 11`
+/// are different.
+fn is_same_title(a: &str, b: &str) -> bool {
     fn numbers(title: &str) -> impl Iterator<Item = &str> {
         title
             .split(|c: char| !c.is_numeric())
             .filter(|digits| !digits.is_empty())
     }
-    folded(one) == folded(other) && numbers(one).eq(numbers(other))
+    folded(a) == folded(b) && numbers(a).eq(numbers(b))
 }
 
-/// Whether both titles end with the same id of Canvas, as in `Lab 1 (551)`.
-fn has_same_id(one: &str, other: &str) -> bool {
+/// Returns true if both titles end with the same Canvas ID, like the 551 in `Lab 1 (551)`.
+fn has_same_id(a: &str, b: &str) -> bool {
     let id =
         |title: &str| roster::without_assignment_id(title).map(|name| folded(&title[name.len()..]));
-    id(one).is_some() && id(one) == id(other)
+    id(a).is_some() && id(a) == id(b)
 }
 
 /// Canvas wants these five columns in this order. It finds a student by any of the three ids, and the assignment by its title.
@@ -167,7 +180,8 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         .map(|record| record.max)
         .max()
         .map(|max| scaled(max, max, target).to_string());
-    let head = [
+
+    let header = [
         vec![
             "Student",
             "ID",
@@ -185,7 +199,8 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             max.as_deref().unwrap_or_default(),
         ],
     ];
-    let mut book = build(course, records, &head, &column, |identity, grade| {
+
+    let mut book = build(course, records, &header, &column, |identity, grade| {
         let login = if identity.login.is_empty() {
             &identity.email
         } else {
@@ -194,9 +209,9 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         let ids = [&identity.canvas_id, &identity.number, login];
         let cells = [
             &identity.name,
-            ids[0],
-            ids[1],
-            ids[2],
+            &identity.canvas_id,
+            &identity.number,
+            login,
             &identity.section,
             &grade,
         ];
@@ -204,6 +219,7 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
     })?;
+
     if column.title != title {
         book.warnings.push(format!(
             "`{title}` is assumed to be the roster's assignment `{}`",
@@ -216,29 +232,32 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
 /// One file for both of Moodle's imports. The upload of a grading worksheet needs the columns `Identifier`, `Grade` and
 /// `Last modified (grade)`. The gradebook's import lets the instructor choose a column that identifies the students.
 pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
-    let words = course
+    let labels = course
         .roster
         .as_ref()
         .map(Roster::moodle_labels)
         .unwrap_or_default();
-    let column = Column::find(course, &words.grade);
+    let column = Column::find(course, &labels.grade);
+
     // A download has either groups or students, and a group's id would be read as some student's number.
     let unchecked = unchecked_participants(course);
     let has_groups = unchecked.iter().any(|name| may_be_group(name));
-    let head = [vec![
-        words.identifier.as_str(),
+
+    let header = [vec![
+        labels.identifier.as_str(),
         "Full name",
         "ID number",
         "Username",
         "Email address",
-        &words.grade,
-        &words.graded_at,
+        &labels.grade,
+        &labels.graded_at,
     ]];
-    let mut book = build(course, records, &head, &column, |identity, grade| {
+
+    let mut book = build(course, records, &header, &column, |identity, grade| {
         let participant = match identity.moodle_id.as_str() {
             "" => String::new(),
             _ if has_groups && unchecked.contains(&identity.name) => String::new(),
-            number => format!("{}{number}", words.participant),
+            number => format!("{}{number}", labels.participant),
         };
         let ids = [
             &participant,
@@ -247,11 +266,11 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             &identity.email,
         ];
         let cells = [
-            ids[0],
+            &participant,
             &identity.name,
-            ids[1],
-            ids[2],
-            ids[3],
+            &identity.number,
+            &identity.login,
+            &identity.email,
             &grade,
             &identity.graded_at,
         ];
@@ -259,8 +278,13 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
             .any(|id| !id.is_empty())
             .then(|| cells.map(String::clone).to_vec())
     })?;
+
     if !unchecked.is_empty() {
-        book.warnings.push("the download doesn't say whether its numbers belong to students or to groups. For group work, pass the grading worksheet as --roster".into());
+        book.warnings.push(
+            "the download doesn't say whether its numbers belong to students or to groups. For \
+             group work, pass the grading worksheet as --roster"
+                .into(),
+        );
     }
     Ok(book)
 }
@@ -271,7 +295,8 @@ fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
     if course.roster.is_none() && course.has_roster() {
         return BTreeSet::new();
     }
-    let students = course.roster.iter().flat_map(|it| &it.students);
+
+    let students = course.roster.iter().flat_map(|roster| &roster.students);
     // With blind marking, the roster has only numbers.
     let known: BTreeSet<&String> = students
         .map(|identity| {
@@ -314,66 +339,69 @@ fn has_grade(cell: &str, grade: f64) -> bool {
 fn build(
     course: &Course,
     records: &[Record],
-    head: &[Vec<&str>],
+    header: &[Vec<&str>],
     column: &Column,
-    row: impl Fn(&Identity, String) -> Option<Vec<String>>,
+    make_row: impl Fn(&Identity, String) -> Option<Vec<String>>,
 ) -> Result<Gradebook, Error> {
-    let failed =
-        |reason: String| Error::Environment(format!("cannot write the gradebook: {reason}"));
-    let owned = |cells: &Vec<&str>| cells.iter().map(ToString::to_string).collect();
-    let mut rows: Vec<Vec<String>> = head.iter().map(owned).collect();
-    let mut left_out = Vec::new();
+    let mut rows: Vec<Vec<String>> = header
+        .iter()
+        .map(|cells| cells.iter().map(ToString::to_string).collect())
+        .collect();
+    let mut without_id = Vec::new();
     let mut untouched = Vec::new();
     let mut replaced = Vec::new();
     let target = maximum(course).filter(|_| course.is_scaled);
     for record in records {
-        let grade = scaled(record.points, record.max, target);
-        let identity = course.identities.get(&record.student);
-        if let Some(reason) = identity.and_then(|identity| column.reason_to_skip(record, identity))
-        {
+        let Some(identity) = course.identities.get(&record.student) else {
+            without_id.push(record.student.clone());
+            continue;
+        };
+        if let Some(reason) = column.reason_to_skip(record, identity) {
             untouched.push(format!("{} ({reason})", record.student));
             continue;
         }
-        if let Some(entry) = identity.and_then(|identity| column.entry(identity))
+
+        let grade = scaled(record.points, record.max, target);
+        if let Some(entry) = column.entry(identity)
             && !has_grade(entry, grade)
         {
             replaced.push(format!("{} ({entry} -> {grade})", record.student));
         }
-        match identity.and_then(|identity| row(identity, grade.to_string())) {
+        match make_row(identity, grade.to_string()) {
             Some(cells) => rows.push(cells),
-            None => left_out.push(record.student.clone()),
+            None => without_id.push(record.student.clone()),
         }
     }
-    let mut writer = csv::Writer::from_writer(Vec::new());
-    for cells in rows {
-        // Moodle writes a lone hyphen for "never".
-        let safe = |cell: &String| {
-            if cell == "-" {
-                cell.clone()
-            } else {
-                escape_formulas(cell)
-            }
-        };
-        let written = writer.write_record(cells.iter().map(safe));
-        written.map_err(|error| failed(error.to_string()))?;
-    }
-    let csv = writer
-        .into_inner()
-        .map_err(|error| failed(error.to_string()))?;
+    let csv = to_csv(&rows)
+        .map_err(|error| Error::Environment(format!("cannot write the gradebook: {error}")))?;
+
     let mut warnings = Vec::new();
     if let Some(record) = records.first() {
         warnings.extend(compare_maxima(course, record.max)?);
     }
     if !replaced.is_empty() {
         warnings.push(format!(
-            "the import will overwrite different points in the gradebook: {}. Delete the rows for any points that you changed by hand",
+            "the import will overwrite different points in the gradebook: {}. Delete the rows for \
+             any points that you changed by hand",
             replaced.join(", ")
         ));
     }
     Ok(Gradebook {
         csv,
-        without_id: left_out,
+        without_id,
         untouched,
         warnings,
     })
+}
+
+fn to_csv(rows: &[Vec<String>]) -> Result<Vec<u8>, Box<dyn std::error::Error>> {
+    let mut writer = csv::Writer::from_writer(Vec::new());
+    for row in rows {
+        writer.write_record(row.iter().map(|cell| match cell.as_str() {
+            // Moodle writes a lone hyphen for "never".
+            "-" => cell.clone(),
+            _ => escape_formulas(cell),
+        }))?;
+    }
+    Ok(writer.into_inner()?)
 }

@@ -9,6 +9,7 @@ use lab_core::report::junit;
 use lab_core::report::seed_key::hex;
 use lab_core::workbook::durable;
 use lab_core::workbook::points::Points;
+use lab_core::workbook::verdict::{StageResult, TestResult};
 use serde::{Deserialize, Serialize};
 use std::fs;
 use std::io::ErrorKind;
@@ -19,6 +20,13 @@ const LOG: &str = "log.txt";
 const GRADESCOPE: &str = "gradescope.json";
 const CLASSROOM50: &str = "classroom50.json";
 pub const RESULT: &str = "result.json";
+
+/// Reports call the hidden tests `hidden::1`, `hidden::2` and so on.
+pub const HIDDEN_PREFIX: &str = "hidden::";
+
+pub fn is_hidden(test: &TestResult) -> bool {
+    test.name.starts_with(HIDDEN_PREFIX)
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -138,8 +146,11 @@ impl Record {
     /// Takes the points of a report.
     pub fn set_report(&mut self, report: Report) {
         for result in report.labs.iter().flat_map(|lab| &lab.stages) {
-            let stages = &mut self.stages;
-            if let Some(stage) = stages.iter_mut().find(|one| one.stage == result.stage) {
+            if let Some(stage) = self
+                .stages
+                .iter_mut()
+                .find(|stage| stage.stage == result.stage)
+            {
                 stage.points = result.points;
             }
         }
@@ -147,10 +158,20 @@ impl Record {
         self.report = Some(report);
     }
 
+    /// Returns the stages of the report, if there is one.
+    pub fn stage_results(&self) -> impl Iterator<Item = &StageResult> {
+        self.report
+            .iter()
+            .flat_map(|report| &report.labs)
+            .flat_map(|lab| &lab.stages)
+    }
+
     /// Whether grading the same files again with this time limit would give the same result.
     pub fn is_settled(&self, time_limit: Duration) -> bool {
-        let is_less = |seconds| seconds < time_limit.as_secs();
-        self.is_final && !self.stopped_after.is_some_and(is_less)
+        let has_more_time = self
+            .stopped_after
+            .is_some_and(|seconds| seconds < time_limit.as_secs());
+        self.is_final && !has_more_time
     }
 
     /// False if the row needs a look. No table or gradebook gets a number for such a row.
@@ -192,9 +213,9 @@ impl Record {
         durable::replace(&dir(results, &self.student).join(RESULT), text.as_bytes())
     }
 
-    pub fn add_note(&mut self, more: &str) {
+    pub fn add_note(&mut self, note: &str) {
         let separator = if self.note.is_empty() { "" } else { "; " };
-        self.note += &format!("{separator}{more}");
+        self.note += &format!("{separator}{note}");
     }
 
     /// The student's record in `results`, or why there is none. It comes without the roster's doubt, which each run decides again.
@@ -235,7 +256,8 @@ impl Record {
     pub fn write_files(&self, output: &Output) -> Result<(), Error> {
         let dir = dir(&output.dir, &self.student);
         write_in(&dir, "feedback.html", &feedback::page(self))?;
-        let tests = match &self.report {
+
+        let junit_xml = match &self.report {
             Some(report) if self.has_points() => junit::of_student(report, &self.student),
             _ => {
                 let is_error = self.status == Status::NeedsALook;
@@ -243,7 +265,8 @@ impl Record {
                 junit::without_tests(&self.lab, &self.student, is_error, &reason)
             }
         };
-        write_in(&dir, "junit.xml", &tests)?;
+        write_in(&dir, "junit.xml", &junit_xml)?;
+
         remove_reports(&dir)?;
         self.write_reports(output)?;
         self.write(&output.dir)
@@ -254,6 +277,7 @@ impl Record {
         if self.has_open_doubt() {
             return Ok(());
         }
+
         let dir = dir(&output.dir, &self.student);
         for kind in &output.reports {
             match kind {
@@ -305,19 +329,23 @@ impl Graded {
 
     /// Writes all files of the student.
     pub fn write(&self, output: &Output) -> Result<(), Error> {
-        let (record, student) = (&self.record, &self.record.student);
+        let student = &self.record.student;
         let dir = dir(&output.dir, student);
         let private = private_dir(&output.dir, student);
         if self.is_log_private {
             write_in(&private, LOG, &self.log)?;
-            let text = "This lab has hidden tests, and the log might quote them. Your instructor has the log in the `private` directory.\n";
-            write_in(&dir, LOG, text)?;
+            write_in(
+                &dir,
+                LOG,
+                "This lab has hidden tests, and the log might quote them. Your instructor has the \
+                 log in the `private` directory.\n",
+            )?;
         } else {
             // An earlier run may have left one.
             remove_if_exists(&private.join(LOG))?;
             write_in(&dir, LOG, &self.log)?;
         }
-        record.write_files(output)
+        self.record.write_files(output)
     }
 }
 
@@ -346,30 +374,24 @@ pub fn remove_if_exists(path: &Path) -> Result<(), Error> {
 /// The better of two tries, or the later one if they are equal. If either try must be graded again, so must the result. A try that
 /// needs a look may be the better one, unless the other has all points.
 pub fn better(earlier: Graded, later: Graded) -> Graded {
-    let rank = |one: &Graded| (one.record.points, one.record.status == Status::Graded);
+    let rank = |graded: &Graded| (graded.record.points, graded.record.status == Status::Graded);
     let is_final = earlier.record.is_final && later.record.is_final;
     let stopped_after = earlier.record.stopped_after.max(later.record.stopped_after);
-    let (mut best, other) = match rank(&later) >= rank(&earlier) {
-        true => (later, earlier.record),
-        false => (earlier, later.record),
+    let (mut best, other) = if rank(&later) >= rank(&earlier) {
+        (later, earlier.record)
+    } else {
+        (earlier, later.record)
     };
+
     let record = &mut best.record;
     if !other.has_points() && record.has_points() && record.points < record.max {
         record.status = Status::NeedsALook;
         let name = other.counted.unwrap_or_default();
         record.add_note(&format!("{name} may be the better try: {}", other.note));
     }
-    best.record.is_final = is_final;
-    best.record.stopped_after = stopped_after;
+    record.is_final = is_final;
+    record.stopped_after = stopped_after;
     best
-}
-
-/// The first `characters` characters of a text.
-pub fn shortened(text: &str, characters: usize) -> String {
-    match text.char_indices().nth(characters) {
-        Some((end, _)) => format!("{} …", &text[..end]),
-        None => text.to_string(),
-    }
 }
 
 /// The folder for files about a student that only the instructor may read.
@@ -382,12 +404,12 @@ pub fn dir(results: &Path, student: &str) -> PathBuf {
     dir_in(&results.join("students"), student)
 }
 
-/// A student's folder in `place`. Characters that are special to a file system or a shell are replaced, and a hash then keeps the
-/// name unique.
-pub fn dir_in(place: &Path, student: &str) -> PathBuf {
+/// Returns a student's directory in `parent`. If the name is too long, or has characters that are
+/// special to a file system or a shell, we sanitize it and append a hash to keep it unique.
+pub fn dir_in(parent: &Path, student: &str) -> PathBuf {
     let is_plain = |c: char| c.is_alphanumeric() || "-_.@+ ".contains(c);
-    let changed = |c| if is_plain(c) { c } else { '_' };
-    let mut name: String = student.chars().map(changed).take(60).collect();
+    let sanitize = |c| if is_plain(c) { c } else { '_' };
+    let mut name: String = student.chars().map(sanitize).take(60).collect();
     if name.starts_with(['.', '-', ' ']) || name.ends_with(['.', ' ']) || name.is_empty() {
         name = format!("_{}_", name.trim());
     }
@@ -395,7 +417,7 @@ pub fn dir_in(place: &Path, student: &str) -> PathBuf {
         let hash = hmac_sha256::Hash::hash(student.as_bytes());
         name = format!("{name}-{}", &hex(&hash)[..6]);
     }
-    place.join(name)
+    parent.join(name)
 }
 
 #[cfg(test)]
@@ -403,8 +425,9 @@ mod tests {
     use super::*;
 
     fn record() -> Record {
-        let text = r#"{"version": 1, "student": "ann", "status": "needs_a_look", "note": "", "lab": "toy", "points": 0, "max": 30,
-            "stages": [], "tries": [], "counted": null, "seconds": 1800.3, "inputs": "", "is_final": true, "report": null}"#;
+        let text = r#"{"version": 1, "student": "ann", "status": "needs_a_look", "note": "",
+            "lab": "toy", "points": 0, "max": 30, "stages": [], "tries": [], "counted": null,
+            "seconds": 1800.3, "inputs": "", "is_final": true, "report": null}"#;
         serde_json::from_str(text).unwrap()
     }
 
@@ -422,10 +445,12 @@ mod tests {
 
     #[test]
     fn a_try_that_the_machine_has_spoilt_stays_open_beside_a_better_one() {
-        let (mut good, mut spoilt) = (record(), record());
-        (good.status, good.points) = (Status::Graded, Points::from_thousandths(1_000));
-        spoilt.is_final = false;
-        for (earlier, later) in [(&good, &spoilt), (&spoilt, &good)] {
+        let mut good = record();
+        good.status = Status::Graded;
+        good.points = Points::from_thousandths(1_000);
+        let mut spoiled = record();
+        spoiled.is_final = false;
+        for (earlier, later) in [(&good, &spoiled), (&spoiled, &good)] {
             let copy = |record: &Record| {
                 let text = serde_json::to_string(record).unwrap();
                 Graded::from(serde_json::from_str::<Record>(&text).unwrap())

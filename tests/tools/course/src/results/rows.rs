@@ -11,21 +11,28 @@ type Key = fn(&Student) -> String;
 
 /// The strongest evidence comes first. Moodle's number alone is none, because it may be a group's.
 const KEYS: [Key; 6] = [
-    |it| match it.identity.ids().collect::<Vec<_>>() {
-        ids if ids.is_empty() => it.name.clone(),
-        ids => format!("{} {ids:?}", it.identity.name),
-    },
-    |it| id_key(it, &it.identity.canvas_id),
-    |it| id_key(it, &it.identity.email),
-    |it| id_key(it, &it.identity.login),
-    |it| id_key(it, &it.identity.number),
-    |it| id_key(it, &it.identity.alias),
+    name_and_ids,
+    |student| id_key(student, &student.identity.canvas_id),
+    |student| id_key(student, &student.identity.email),
+    |student| id_key(student, &student.identity.login),
+    |student| id_key(student, &student.identity.number),
+    |student| id_key(student, &student.identity.alias),
 ];
 
+fn name_and_ids(student: &Student) -> String {
+    let ids: Vec<&str> = student.identity.ids().collect();
+    if ids.is_empty() {
+        student.name.clone()
+    } else {
+        format!("{} {ids:?}", student.identity.name)
+    }
+}
+
 fn id_key(student: &Student, id: &str) -> String {
-    match student.identity.is_unmatched {
-        true => String::new(),
-        false => id.trim_start_matches('0').to_lowercase(),
+    if student.identity.is_unmatched {
+        String::new()
+    } else {
+        id.trim_start_matches('0').to_lowercase()
     }
 }
 
@@ -39,23 +46,10 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
         pairs.pair_by_key(class, key);
     }
     if roster.is_some() {
-        let known = |it: &Student| {
-            if it.identity.is_unmatched {
-                Identity::default()
-            } else {
-                it.identity.clone()
-            }
-        };
-        let roster: Vec<Identity> = class.iter().map(known).collect();
-        let index = Index::new(&roster, &earlier.lab, "Participant");
-        pairs.pair_by(|old| {
-            index
-                .find(&old.identity)
-                .student()
-                .filter(|_| !old.identity.is_unmatched)
-        });
+        pairs.pair_by_roster(class, &earlier.lab);
     }
-    pairs.pair_by_key(class, |it| it.name.clone());
+    pairs.pair_by_key(class, |student| student.name.clone());
+
     let mut taken: BTreeSet<String> = earlier
         .students
         .iter()
@@ -64,24 +58,7 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
     for (i, student) in class.iter_mut().enumerate() {
         if let Some(old) = pairs.paired.remove(&i) {
             student.name = old.name;
-            if roster.is_none() {
-                // Results of release 0.2.0 have the roster's ids only in their rows.
-                let sender = std::mem::replace(&mut student.identity, old.identity);
-                student.identity.fill_in_from(&sender);
-                if !sender.email.is_empty() {
-                    student.identity.email = sender.email;
-                }
-            } else if !old.identity.is_unmatched {
-                student.identity.fill_in_from(&old.identity);
-                // A list without Canvas's columns does not take back the excuses that an earlier export had.
-                if roster.is_none_or(|it| it.assignments.is_empty()) {
-                    let grades = old.identity.grades.into_iter();
-                    student
-                        .identity
-                        .grades
-                        .extend(grades.filter(|(title, _)| without_assignment_id(title).is_some()));
-                }
-            }
+            merge_identity(&mut student.identity, old.identity, roster);
             continue;
         }
         while !taken.insert(student.name.to_lowercase()) {
@@ -89,6 +66,32 @@ pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) ->
         }
     }
     pairs.unpaired
+}
+
+/// Adds what the earlier row knew about a student to `identity`.
+fn merge_identity(identity: &mut Identity, old: Identity, roster: Option<&Roster>) {
+    let Some(roster) = roster else {
+        // Results of release 0.2.0 only have the roster's IDs in their rows, so the row wins.
+        let sender = std::mem::replace(identity, old);
+        identity.fill_in_from(&sender);
+        if !sender.email.is_empty() {
+            identity.email = sender.email;
+        }
+        return;
+    };
+    if old.is_unmatched {
+        return;
+    }
+
+    identity.fill_in_from(&old);
+    // A roster without Canvas's columns doesn't revoke the excuses from an earlier export.
+    if roster.assignments.is_empty() {
+        let canvas_grades = old
+            .grades
+            .into_iter()
+            .filter(|(title, _)| without_assignment_id(title).is_some());
+        identity.grades.extend(canvas_grades);
+    }
 }
 
 struct Pairs {
@@ -102,10 +105,34 @@ impl Pairs {
     fn pair_by(&mut self, find: impl Fn(&Student) -> Option<usize>) {
         for old in std::mem::take(&mut self.unpaired) {
             match find(&old).filter(|i| !self.paired.contains_key(i)) {
-                Some(i) => drop(self.paired.insert(i, old)),
+                Some(i) => {
+                    self.paired.insert(i, old);
+                }
                 None => self.unpaired.push(old),
             }
         }
+    }
+
+    /// Looks up each remaining row among the enrolled students, the way we look up a sender.
+    fn pair_by_roster(&mut self, class: &[Student], lab: &str) {
+        // Blank entries keep the indices the same as in `class`.
+        let enrolled: Vec<Identity> = class
+            .iter()
+            .map(|student| {
+                if student.identity.is_unmatched {
+                    Identity::default()
+                } else {
+                    student.identity.clone()
+                }
+            })
+            .collect();
+        let index = Index::new(&enrolled, lab, "Participant");
+        self.pair_by(|old| {
+            index
+                .find(&old.identity)
+                .student()
+                .filter(|_| !old.identity.is_unmatched)
+        });
     }
 
     fn pair_by_key(&mut self, class: &[Student], key: Key) {
@@ -124,13 +151,13 @@ impl Pairs {
 /// A name or one id may have been corrected. But a student number that was typed in may be a placeholder that two students share.
 pub fn may_be_same(old: &Identity, new: &Identity) -> bool {
     let is_same = |a: &str, b: &str| !a.is_empty() && a.eq_ignore_ascii_case(b);
-    let is_one_person = is_same(&old.name, &new.name)
+    let has_same_name_and_id = is_same(&old.name, &new.name)
         && (is_same(&old.number, &new.number)
             || is_same(&old.login, &new.login)
             || is_same(&old.moodle_id, &new.moodle_id));
-    let has_two_addresses = !old.email.is_empty() && !new.email.is_empty();
+    let both_have_email = !old.email.is_empty() && !new.email.is_empty();
     is_same(&old.canvas_id, &new.canvas_id)
         || is_same(&old.email, &new.email)
-        || is_one_person
-        || !(has_two_addresses || have_different_ids(old, new))
+        || has_same_name_and_id
+        || !(both_have_email || have_different_ids(old, new))
 }

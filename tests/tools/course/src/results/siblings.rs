@@ -14,15 +14,23 @@ pub fn choose_dir(output: &mut Output, assignment: Option<&str>, lab: &str) -> R
     if output.is_dir_explicit {
         return Ok(());
     }
-    let (top, name) = (root::find()?, Output::default_dir(assignment));
-    let is_here = name.join("course.json").exists() || is_same_dir(&top, Path::new("."));
-    let out = top.join(&name);
-    let out = if is_here { name.clone() } else { out };
-    for (dir, other) in find_under(&top) {
+
+    let workbook = root::find()?;
+    let name = Output::default_dir(assignment);
+    let is_here = name.join("course.json").exists() || is_same_dir(&workbook, Path::new("."));
+    let out = if is_here {
+        name.clone()
+    } else {
+        workbook.join(&name)
+    };
+
+    for (dir, other) in find_under(&workbook) {
         if dir.ends_with(&name) && other.lab == lab && !is_same_dir(&dir, &out) {
-            let (other, out) = (dir.display(), out.display());
             return Err(Error::Usage(format!(
-                "{other} has results that a run in {out} wouldn't count. Choose one of the two directories with --out"
+                "{} has results that a run in {} wouldn't count. Choose one of the two \
+                 directories with --out",
+                dir.display(),
+                out.display()
             )));
         }
     }
@@ -34,12 +42,13 @@ pub fn choose_dir(output: &mut Output, assignment: Option<&str>, lab: &str) -> R
 pub fn find_under(parent: &Path) -> Vec<(PathBuf, Course)> {
     let mut found = Vec::new();
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
-        let (dir, name) = (entry.path(), entry.file_name());
+        let dir = entry.path();
+        let name = entry.file_name();
         let is_skipped = name == "target" || name == ".git" || root::is_workbook(&dir);
         // Another program's `course.json` is no reason to stop.
         if let Ok(Some(course)) = Course::read_if_exists(&dir) {
             found.push((dir, course));
-        } else if !is_skipped && entry.file_type().is_ok_and(|it| it.is_dir()) {
+        } else if !is_skipped && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
             found.extend(find_under(&dir));
         }
     }
@@ -48,7 +57,8 @@ pub fn find_under(parent: &Path) -> Vec<(PathBuf, Course)> {
 
 /// The folders in the workbook or beside `out` that have a whole class's results of these stages.
 pub fn find(out: &Path, lab: &str, stages: Option<&StageSet>) -> Vec<(PathBuf, Course)> {
-    let mut found = root::find().map_or(Vec::new(), |top| find_under(&top));
+    let mut found = root::find().map_or(Vec::new(), |workbook| find_under(&workbook));
+
     let parent = Path::new(".").join(out.parent().unwrap_or(out));
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let dir = out.with_file_name(entry.file_name());
@@ -57,9 +67,10 @@ pub fn find(out: &Path, lab: &str, stages: Option<&StageSet>) -> Vec<(PathBuf, C
             found.push((dir, other));
         }
     }
+
     found.retain(|(dir, other)| {
-        let fits = other.check_same_assignment(dir, None, lab, stages).is_ok();
-        fits && other.shard == Shard::WHOLE && !other.students.is_empty()
+        let is_same_assignment = other.check_same_assignment(dir, None, lab, stages).is_ok();
+        is_same_assignment && other.shard == Shard::WHOLE && !other.students.is_empty()
     });
     found
 }

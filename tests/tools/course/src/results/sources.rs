@@ -29,6 +29,7 @@ fn list_files(dir: &Path) -> Result<Vec<PathBuf>, Error> {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
         entries => entries.map_err(Error::file("read", dir))?,
     };
+
     let mut paths = Vec::new();
     for entry in entries {
         let entry = entry.map_err(Error::file("read", dir))?;
@@ -62,8 +63,8 @@ pub fn write(dir: &Path, files: &Files) -> Result<(), Error> {
     let is_rust = |path: &Path| path.extension().is_some_and(|extension| extension == "rs");
     for (path, bytes) in files.iter().filter(|(path, _)| is_rust(path)) {
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
-        let to = dir.join(flat_name(path));
-        fs::write(&to, bytes).map_err(Error::file("write", &to))?;
+        let dest = dir.join(flat_name(path));
+        fs::write(&dest, bytes).map_err(Error::file("write", &dest))?;
     }
     Ok(())
 }
@@ -72,10 +73,11 @@ pub fn write(dir: &Path, files: &Files) -> Result<(), Error> {
 fn flat_name(path: &Path) -> String {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     let name = parts.join("+");
-    let is_refused = |c: char| c.is_control() || "\"*:<>?|\\".contains(c);
-    match name.len() > 200 || name.contains(is_refused) {
-        true => format!("src+{}.rs", &checksums::hash_of(name.as_bytes())[..12]),
-        false => name,
+    let is_forbidden = |c: char| c.is_control() || "\"*:<>?|\\".contains(c);
+    if name.len() > 200 || name.contains(is_forbidden) {
+        format!("src+{}.rs", &checksums::hash_of(name.as_bytes())[..12])
+    } else {
+        name
     }
 }
 
@@ -88,10 +90,15 @@ pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<Stri
             by_code.entry(hash).or_default().push(record);
         }
     }
-    let groups = by_code.into_values();
-    let groups = groups.filter(|group| group.iter().any(|one| one.uploads != group[0].uploads));
-    let mut groups: Vec<Vec<String>> = groups
-        .map(|group| group.iter().map(|one| one.student.clone()).collect())
+
+    let mut groups: Vec<Vec<String>> = by_code
+        .into_values()
+        .filter(|group| {
+            group
+                .iter()
+                .any(|record| record.uploads != group[0].uploads)
+        })
+        .map(|group| group.iter().map(|record| record.student.clone()).collect())
         .collect();
     groups.sort();
     Ok(groups)
@@ -110,12 +117,13 @@ pub fn hash_of_code(dir: &Path) -> Result<Option<String>, Error> {
     let is_source = |name: &OsStr| name.to_string_lossy().starts_with("src+");
     let mut paths = list_files(dir)?;
     paths.retain(|path| path.file_name().is_some_and(is_source));
+
     let mut code = Vec::new();
     for path in paths {
         let bytes = fs::read(&path).map_err(Error::file("read", &path))?;
         let text = String::from_utf8_lossy(&bytes).replace(['\r', '\u{feff}'], "");
-        for word in rust_text::words(&text) {
-            code.extend(word.as_bytes());
+        for token in rust_text::words(&text) {
+            code.extend(token.as_bytes());
             code.push(b' ');
         }
     }

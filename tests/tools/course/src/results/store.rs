@@ -5,6 +5,7 @@
 use super::record::{self, Record, Status};
 use super::{Course, sources};
 use crate::submissions::{Sequence, Student};
+use crate::text::print_escaped;
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::durable::{self, Claim};
@@ -13,8 +14,10 @@ use std::fs::{self, File};
 use std::io::Write;
 use std::path::Path;
 
-/// The note of a row whose hand-in has gone to another row, for example because the roster's groups were corrected.
-pub const REASSIGNED: &str = "the submission that was graded for this student now belongs to another row; use --student with --replace to confirm";
+/// The note for a row whose submission went to another row, for example because the roster's groups
+/// were corrected.
+pub const REASSIGNED: &str = "the submission that was graded for this student now belongs to \
+                              another row; use --student with --replace to confirm";
 
 /// The changes that no summary has listed yet. A run that is stopped leaves them for the next one.
 const CHANGES: &str = ".changes";
@@ -34,7 +37,7 @@ pub struct Store<'a> {
     /// [`Record::code`] of the results that this run has written for known students.
     new_code: BTreeSet<String>,
     is_first_run: bool,
-    _claim: Option<File>,
+    _lock: Option<File>,
 }
 
 impl<'a> Store<'a> {
@@ -47,23 +50,25 @@ impl<'a> Store<'a> {
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
         let busy = || {
             Error::Usage(format!(
-                "another command is writing to {}: try again when it's done, or choose another directory with --out",
+                "another command is writing to {}: try again when it's done, or choose another \
+                 directory with --out",
                 dir.display()
             ))
         };
-        let claim = match durable::claim(&dir.join(".lock")) {
+        let lock = match durable::claim(&dir.join(".lock")) {
             Claim::Mine(file) => Some(file),
             Claim::Unknown => None,
             Claim::Taken => return Err(busy()),
         };
-        if Course::read_if_exists(dir)?.as_ref().map(|it| &it.students)
-            != earlier.map(|it| &it.students)
+
+        let current = Course::read_if_exists(dir)?;
+        if current.as_ref().map(|course| &course.students) != earlier.map(|course| &course.students)
         {
             return Err(busy());
         }
         Ok(Store {
             is_first_run: earlier.is_none(),
-            _claim: claim,
+            _lock: lock,
             ..Store::unlocked(dir, uploads)
         })
     }
@@ -75,23 +80,27 @@ impl<'a> Store<'a> {
             uploads,
             new_code: BTreeSet::new(),
             is_first_run: false,
-            _claim: None,
+            _lock: None,
         }
     }
 
     /// Why the stored result stays. `None` if the arrival replaces it.
     pub fn reason_to_keep(&self, stored: &Record, new: &Arrival) -> Option<&'static str> {
         if stored.status == Status::NothingHandedIn {
-            let is_own = !stored.uploads.is_empty() && !self.has_uploads_of(stored);
-            return (is_own && new.uploads.is_empty()).then_some("no submission in this run");
+            let still_owns_uploads = !stored.uploads.is_empty() && !self.has_uploads_of(stored);
+            return (still_owns_uploads && new.uploads.is_empty())
+                .then_some("no submission in this run");
         }
+
         if new.uploads.is_empty() {
-            let is_answered = stored
+            // A row that was only waiting to learn who owns an upload can now be decided.
+            let is_resolved = stored
                 .waits_for
                 .as_ref()
                 .is_some_and(|label| self.uploads.contains(label));
-            return (stored.has_work() || !is_answered).then_some("no submission in this run");
+            return (stored.has_work() || !is_resolved).then_some("no submission in this run");
         }
+
         // The instructor settles a row by deleting the file that must not count.
         let is_settled = !stored.has_points()
             && new
@@ -100,7 +109,8 @@ impl<'a> Store<'a> {
                 .all(|label| stored.uploads.contains(label));
         if new.is_nothing && stored.has_work() {
             Some(
-                "the new submission contains no work; to count it, grade with --replace --student NAME",
+                "the new submission contains no work; to count it, grade with --replace --student \
+                 NAME",
             )
         } else if new.sequence.is_before(stored.latest()) && !is_settled {
             Some("this submission is older; to count it, grade with --replace --student NAME")
@@ -130,6 +140,7 @@ impl<'a> Store<'a> {
         new: &mut Record,
     ) -> Result<(), Error> {
         new.had_work |= !new.has_points() && stored.is_some_and(Record::has_work);
+
         let before = stored.map_or("no result".into(), Record::outcome);
         let has_changed = before != new.outcome();
         if has_changed {
@@ -167,6 +178,7 @@ impl<'a> Store<'a> {
         self.uploads.extend(stored.uploads.iter().cloned());
         course.identities.remove(student);
         course.students.retain(|name| name != student);
+
         sources::remove(&sources::dir(self.dir, student))?;
         let dir = record::dir(self.dir, student);
         fs::remove_dir_all(&dir).map_err(Error::file("remove", &dir))
@@ -178,18 +190,31 @@ impl<'a> Store<'a> {
         }
         let path = self.dir.join(CHANGES);
         let line = format!("changed: {student}: {before} -> {after}\n");
-        let file = File::options().create(true).append(true).open(&path);
-        file.and_then(|mut file| file.write_all(line.as_bytes()))
+        File::options()
+            .create(true)
+            .append(true)
+            .open(&path)
+            .and_then(|mut file| file.write_all(line.as_bytes()))
             .map_err(Error::file("write", &path))
     }
 
     /// Whether a later run has replaced this very result by the stored one. The times in a result tell it from a new one for the same files.
     pub fn has_replaced(&self, stored: &Record, result: &Record) -> bool {
-        let mark = |it: &Record| serde_json::json!([it.inputs, it.seconds, it.report]);
+        // The timings distinguish a result from a regrade of the same files.
+        let fingerprint =
+            |record: &Record| serde_json::json!([record.inputs, record.seconds, record.report]);
+        let wanted = fingerprint(result);
+        if !result.has_work() || fingerprint(stored) == wanted {
+            return false;
+        }
+
         let history = record::dir_in(&self.dir.join("history"), &stored.student);
-        let dirs = fs::read_dir(history).into_iter().flatten().flatten();
-        let mut old = dirs.flat_map(|it| Record::read_in(&it.path()));
-        result.has_work() && mark(stored) != mark(result) && old.any(|it| mark(&it) == mark(result))
+        fs::read_dir(history)
+            .into_iter()
+            .flatten()
+            .flatten()
+            .flat_map(|entry| Record::read_in(&entry.path()))
+            .any(|old| fingerprint(&old) == wanted)
     }
 
     fn archive(&self, student: &str) -> Result<(), Error> {
@@ -199,6 +224,7 @@ impl<'a> Store<'a> {
             number += 1;
         }
         let to = history.join(number.to_string());
+
         copy_files(&record::dir(self.dir, student), &to)?;
         copy_files(&record::private_dir(self.dir, student), &to.join("private"))?;
         copy_files(&sources::dir(self.dir, student), &to.join("sources"))
@@ -209,7 +235,7 @@ impl<'a> Store<'a> {
         let path = self.dir.join(CHANGES);
         if path.exists() {
             let changes = fs::read(&path).map_err(Error::file("read", &path))?;
-            style::put(&style::visible(&String::from_utf8_lossy(&changes)));
+            print_escaped(&String::from_utf8_lossy(&changes));
         } else if !self.is_first_run {
             style::put("no points have changed\n");
         }
@@ -217,8 +243,8 @@ impl<'a> Store<'a> {
     }
 }
 
-pub fn is_same_dir(one: &Path, other: &Path) -> bool {
-    matches!((fs::canonicalize(one), fs::canonicalize(other)), (Ok(one), Ok(other)) if one == other)
+pub fn is_same_dir(a: &Path, b: &Path) -> bool {
+    matches!((fs::canonicalize(a), fs::canonicalize(b)), (Ok(a), Ok(b)) if a == b)
 }
 
 /// Copies the files of a folder, if it exists.

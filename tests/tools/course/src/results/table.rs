@@ -4,7 +4,6 @@ use super::record::Record;
 use crate::submissions::Identity;
 use lab_core::workbook::points::Points;
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
 
 type Field = fn(&Identity) -> &String;
 
@@ -13,9 +12,12 @@ const ID_COLUMNS: [(&str, Field); 6] = [
     ("id", |identity| &identity.number),
     ("canvas id", |identity| &identity.canvas_id),
     ("moodle participant", |identity| &identity.moodle_id),
-    ("username", |identity| match identity.login.is_empty() {
-        true => &identity.alias,
-        false => &identity.login,
+    ("username", |identity| {
+        if identity.login.is_empty() {
+            &identity.alias
+        } else {
+            &identity.login
+        }
     }),
     ("email", |identity| &identity.email),
     ("group", |identity| &identity.group),
@@ -23,72 +25,66 @@ const ID_COLUMNS: [(&str, Field); 6] = [
 
 /// The table of these students. It begins with a byte order mark, so that spreadsheets read it as UTF-8.
 pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> String {
-    let mut text = String::from("\u{feff}student,status,points,max");
     let stages: BTreeSet<u32> = records
         .iter()
-        .flat_map(|it| &it.stages)
-        .map(|it| it.stage)
+        .flat_map(|record| &record.stages)
+        .map(|stage| stage.stage)
         .collect();
-    for stage in &stages {
-        // Writing to a String does not fail.
-        let _ = write!(text, ",stage {stage}");
-    }
-    text.push_str(",tries,counted,note");
-    let mut ids = ID_COLUMNS.to_vec();
-    ids.retain(|(_, field)| {
+    let mut id_columns = ID_COLUMNS.to_vec();
+    id_columns.retain(|(_, field)| {
         identities
             .values()
             .any(|identity| !field(identity).is_empty())
     });
-    for (title, _) in &ids {
-        let _ = write!(text, ",{title}");
-    }
+
+    let mut text = String::from("\u{feff}student,status,points,max");
+    text.extend(stages.iter().map(|stage| format!(",stage {stage}")));
+    text.push_str(",tries,counted,note");
+    text.extend(id_columns.iter().map(|(title, _)| format!(",{title}")));
     text.push_str("\r\n");
+
     for record in records {
-        let shown = |points: Points| match record.has_points() {
-            true => points.to_string(),
-            false => String::new(),
-        };
-        let _ = write!(
-            text,
-            "{},{},{},{}",
-            quote(&record.student),
-            record.status.label(),
-            shown(record.points),
-            record.max
-        );
-        for stage in &stages {
-            let own = record.stages.iter().find(|it| it.stage == *stage);
-            let _ = write!(
-                text,
-                ",{}",
-                own.map(|it| shown(it.points)).unwrap_or_default()
-            );
-        }
-        let counted = record.counted.as_deref().unwrap_or_default();
-        let _ = write!(text, ",{},", record.tries.len());
-        let mut note = record.note.clone();
-        if !record.has_points() && record.report.is_some() {
-            let _ = write!(
-                note,
-                "; the code that was tested earned {} points",
-                record.points
-            );
-        }
-        let _ = write!(text, "{},{}", quote(counted), quote(&note));
+        let mut cells = result_cells(record, &stages);
         let identity = identities
             .get(&record.student)
             .filter(|identity| !identity.is_unmatched);
-        for (_, field) in &ids {
-            let _ = write!(
-                text,
-                ",{}",
-                quote(identity.map_or("", |identity| field(identity)))
-            );
+        for (_, field) in &id_columns {
+            cells.push(quote(identity.map_or("", |identity| field(identity))));
         }
+        text.push_str(&cells.join(","));
         text.push_str("\r\n");
     }
     text
+}
+
+/// Returns a row's cells from `student` to `note`. If the row needs a look, its points are blank.
+fn result_cells(record: &Record, stages: &BTreeSet<u32>) -> Vec<String> {
+    let points_cell = |points: Points| {
+        if record.has_points() {
+            points.to_string()
+        } else {
+            String::new()
+        }
+    };
+    let mut cells = vec![
+        quote(&record.student),
+        record.status.label().to_string(),
+        points_cell(record.points),
+        record.max.to_string(),
+    ];
+    for number in stages {
+        let stage = record.stages.iter().find(|stage| stage.stage == *number);
+        cells.push(stage.map_or(String::new(), |stage| points_cell(stage.points)));
+    }
+
+    let mut note = record.note.clone();
+    if !record.has_points() && record.report.is_some() {
+        note += &format!("; the code that was tested earned {} points", record.points);
+    }
+    cells.push(record.tries.len().to_string());
+    cells.push(quote(record.counted.as_deref().unwrap_or_default()));
+    cells.push(quote(&note));
+    cells
 }
 
 /// A text cell. It is always quoted, and numbers never are.
@@ -100,14 +96,14 @@ fn quote(text: &str) -> String {
 /// because a spreadsheet may split the line there.
 pub fn escape_formulas(text: &str) -> String {
     let mut safe = String::with_capacity(text.len() + 2);
-    let mut is_start = true;
+    let mut at_cell_start = true;
     for c in text.chars() {
         let c = if c.is_control() { ' ' } else { c };
-        if is_start && "=+-@＝＋－＠".contains(c) {
+        if at_cell_start && "=+-@＝＋－＠".contains(c) {
             safe.push('\'');
         }
-        let splits = [',', ';', '|', '"', '\''].contains(&c);
-        is_start = splits || (is_start && c.is_whitespace());
+        let is_separator = [',', ';', '|', '"', '\''].contains(&c);
+        at_cell_start = is_separator || (at_cell_start && c.is_whitespace());
         safe.push(c);
     }
     safe
@@ -129,8 +125,8 @@ mod tests {
             ("＝1", "\"'＝1\""),
             ("mary-ann", "\"mary-ann\""),
         ];
-        for (text, wanted) in cases {
-            assert_eq!(quote(text), wanted, "{text:?}");
+        for (text, expected) in cases {
+            assert_eq!(quote(text), expected, "{text:?}");
         }
     }
 }

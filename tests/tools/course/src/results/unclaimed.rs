@@ -13,37 +13,46 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
     };
     let participant = &roster.moodle_labels().participant;
     let on_roster = Index::new(&roster.students, &course.lab, participant);
-    // A run without a roster has marked no sender as unmatched.
-    let is_unknown = |it: &Identity| it.is_unmatched || on_roster.find(it).student().is_none();
-    let mut stored_work = Vec::new();
+    // A run without a roster doesn't mark any sender as unmatched, so we also check the roster.
+    let is_unknown =
+        |identity: &Identity| identity.is_unmatched || on_roster.find(identity).student().is_none();
+
+    // Sort the rows into enrolled students and unknown senders. Blank entries keep the indices of
+    // `enrolled` the same as in `records`.
     let mut enrolled = vec![Identity::default(); records.len()];
+    let mut stored_work = Vec::new();
     for (i, record) in records.iter().enumerate() {
         let Some(identity) = course.identities.get(&record.student) else {
             continue;
         };
-        let label = record
-            .uploads
-            .first()
-            .filter(|_| course.kept.contains(&record.student) || identity.is_unmatched);
-        let unknown_sender = label.and(Some(identity)).filter(|it| is_unknown(it));
-        stored_work.extend(label.map(|label| (i, unknown_sender, label)));
-        if unknown_sender.is_none() && !identity.is_unmatched {
+        let mut is_enrolled = !identity.is_unmatched;
+        if let Some(label) = record.uploads.first()
+            && (course.kept.contains(&record.student) || identity.is_unmatched)
+        {
+            is_enrolled = !is_unknown(identity);
+            stored_work.push((i, identity, is_enrolled, label));
+        }
+        if is_enrolled {
             enrolled[i] = identity.clone();
         }
     }
+
     let index = Index::new(&enrolled, &course.lab, participant);
-    let mut by_group = BTreeMap::new();
-    for (i, unknown_sender, label) in stored_work {
-        let owners = unknown_sender.map_or([i].into(), |sender| index.find(sender).rows);
-        by_group.extend(
-            owners
-                .into_iter()
-                .map(|owner| (index.group_of(owner), label)),
-        );
+    let mut upload_by_group = BTreeMap::new();
+    for (i, sender, is_enrolled, label) in stored_work {
+        let owners = if is_enrolled {
+            [i].into()
+        } else {
+            index.find(sender).rows
+        };
+        for owner in owners {
+            upload_by_group.insert(index.group_of(owner), label);
+        }
     }
+
     (0..records.len())
         .filter(|i| records[*i].uploads.is_empty())
         .filter(|i| records[*i].status == Status::NothingHandedIn)
-        .filter_map(|i| Some((i, by_group.get(&index.group_of(i))?.to_string())))
+        .filter_map(|i| Some((i, upload_by_group.get(&index.group_of(i))?.to_string())))
         .collect()
 }

@@ -15,23 +15,34 @@ pub fn decode(bytes: &[u8]) -> Result<String, String> {
         [0xfe, 0xff, ..] | [0, 1..=255, ..] => utf16(bytes, u16::from_be_bytes),
         _ => utf8_or_windows(bytes),
     };
+
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let invisible = ['\u{feff}', '\u{200b}', '\u{1a}', '\0'];
     Ok(text.replace(invisible, "").nfc().collect())
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> String {
-    let units: Vec<u16> = bytes.as_chunks().0.iter().copied().map(unit).collect();
+fn utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
+    let units: Vec<u16> = bytes
+        .as_chunks()
+        .0
+        .iter()
+        .copied()
+        .map(to_code_unit)
+        .collect();
     String::from_utf16_lossy(&units)
 }
 
 fn utf8_or_windows(bytes: &[u8]) -> String {
-    let windows = |byte: &u8| {
-        let special = byte.checked_sub(0x80).map(usize::from);
-        let special = special.and_then(|i| WINDOWS_1252.chars().nth(i));
-        special.unwrap_or(char::from(*byte))
-    };
-    let chunks = bytes.utf8_chunks();
-    let letters = chunks.flat_map(|it| it.valid().chars().chain(it.invalid().iter().map(windows)));
-    letters.collect()
+    let mut text = String::new();
+    for chunk in bytes.utf8_chunks() {
+        text.push_str(chunk.valid());
+        text.extend(chunk.invalid().iter().copied().map(windows_char));
+    }
+    text
+}
+
+fn windows_char(byte: u8) -> char {
+    byte.checked_sub(0x80)
+        .and_then(|i| WINDOWS_1252.chars().nth(usize::from(i)))
+        .unwrap_or(char::from(byte))
 }

@@ -1,7 +1,7 @@
 //! Looks up who a sender is: by group, by id, or else by name. A lookup does not get slower with the size of the class.
 
-use super::matching::folded;
 use crate::submissions::Identity;
+use crate::text::folded;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -60,8 +60,9 @@ impl Match {
 
     /// The one student who is the sender.
     pub fn student(&self) -> Option<usize> {
-        let is_one = self.rows.len() == 1 && matches!(self.evidence, Evidence::Id | Evidence::Name);
-        self.rows.first().copied().filter(|_| is_one)
+        let is_unique =
+            self.rows.len() == 1 && matches!(self.evidence, Evidence::Id | Evidence::Name);
+        self.rows.first().copied().filter(|_| is_unique)
     }
 }
 
@@ -76,14 +77,15 @@ impl<'a> Index<'a> {
             lab_words: words(lab),
             participant: folded(participant),
         };
+
         let mut first_members = BTreeMap::new();
         for (row, student) in students.iter().enumerate() {
             let mailbox = student.email.split_once('@').map(|(mailbox, _)| mailbox);
             for id in student.ids().chain(mailbox) {
                 index.by_id.add(normalize_id(id), row);
             }
-            for spelling in rotations(&student.name) {
-                index.by_name.add(folded(&spelling), row);
+            for rotation in rotations(&student.name) {
+                index.by_name.add(folded(&rotation), row);
             }
             index.by_group.add(folded(&student.group), row);
             index.groups.push(match words(&student.group) {
@@ -127,41 +129,48 @@ impl<'a> Index<'a> {
     /// Canvas names a group's file by the group and one member's id, and Moodle by the group and the group's id.
     fn find_group(&self, sender: &Identity) -> Option<Match> {
         let names = [sender.name.clone(), self.name_words(sender).concat()];
-        let mut groups = names.iter().map(|name| self.by_group.get(&folded(name)));
-        let named = groups.find(|rows| !rows.is_empty())?;
-        let owner = match sender.ids().next() {
-            Some(_) => self.with_same(sender, |it| &it.canvas_id),
-            // The folder `12` may come from group 12, or from the student with this id.
-            None => &self.with_id(&sender.name) | &self.by_name.get(&folded(&sender.name)),
+        let named = names
+            .iter()
+            .map(|name| self.by_group.get(&folded(name)))
+            .find(|rows| !rows.is_empty())?;
+        let owners = if sender.has_id() {
+            self.with_same(sender, |student| &student.canvas_id)
+        } else {
+            // The directory `12` may come from group 12, or from the student with that ID.
+            &self.with_id(&sender.name) | &self.by_name.get(&folded(&sender.name))
         };
-        Some(
-            match self.members(*named.first()?) == named && owner.is_subset(&named) {
-                true => Match::new(Evidence::Group, named),
-                false => Match::new(Evidence::Conflict, &named | &owner),
-            },
-        )
+
+        // Different groups, such as `1-2` and `12`, can have the same folded name.
+        let is_one_group = self.members(*named.first()?) == named;
+        if is_one_group && owners.is_subset(&named) {
+            Some(Match::new(Evidence::Group, named))
+        } else {
+            Some(Match::new(Evidence::Conflict, &named | &owners))
+        }
     }
 
     fn find_by_id(&self, sender: &Identity) -> Option<Match> {
-        let mut rows = &self.with_same(sender, |it| &it.canvas_id)
-            | &self.with_same(sender, |it| &it.moodle_id);
+        let mut rows = self.with_same(sender, |student| &student.canvas_id);
+        rows.extend(self.with_same(sender, |student| &student.moodle_id));
         for id in [&sender.number, &sender.login, &sender.email, &sender.alias] {
             rows.extend(self.with_id(id));
         }
-        if sender.ids().next().is_none() {
+        if !sender.has_id() {
             rows.extend(self.with_id(&sender.name));
         }
+
         // A spreadsheet may have the course system's id as a student number. The two can also be equal by chance, which is no conflict.
         let mut by_number = &self.with_id(&sender.canvas_id) | &self.with_id(&sender.moodle_id);
         by_number
             .retain(|row| rows.is_empty() && !have_different_ids(&self.students[*row], sender));
-        let fitting: Rows = rows
+
+        let confirmed: Rows = rows
             .union(&by_number)
             .copied()
             .filter(|row| self.may_have_name(*row, &sender.name))
             .collect();
-        if !fitting.is_empty() {
-            return Some(Match::new(Evidence::Id, fitting));
+        if !confirmed.is_empty() {
+            return Some(Match::new(Evidence::Id, confirmed));
         }
         let named = self.by_name.get(&folded(&sender.name));
         (!rows.is_empty()).then(|| Match::new(Evidence::Conflict, &rows | &named))
@@ -169,33 +178,37 @@ impl<'a> Index<'a> {
 
     /// Whether `name` can be this student's. A name that is exactly another student's cannot.
     fn may_have_name(&self, row: usize, name: &str) -> bool {
-        let own = &self.students[row].name;
+        let roster_name = &self.students[row].name;
         let letters = folded(name);
-        if own.is_empty() || letters == self.participant || self.with_id(name).contains(&row) {
+        if roster_name.is_empty()
+            || letters == self.participant
+            || self.with_id(name).contains(&row)
+        {
             return true;
         }
         let named = self.by_name.get(&letters);
         if !named.is_empty() {
             return named.contains(&row);
         }
-        // A system may drop the letters outside of ASCII from a file's name.
-        let ascii: String = own.chars().filter(char::is_ascii).collect();
-        is_made_of(&letters, own) || is_made_of(&letters, &ascii)
+        // Some systems drop the non-ASCII letters from a file name.
+        let ascii: String = roster_name.chars().filter(char::is_ascii).collect();
+        is_made_of(&letters, roster_name) || is_made_of(&letters, &ascii)
     }
 
     /// The words of the sender's name. A file that a student has named may hold the lab's name too: `ann_lee_4711_lock`.
     fn name_words(&self, sender: &Identity) -> Vec<String> {
         let mut parts = words(&sender.name);
-        if sender.ids().next().is_none() && parts.len() > 1 {
+        if !sender.has_id() && parts.len() > 1 {
             parts.retain(|word| !self.lab_words.contains(word));
         }
         parts
     }
 
     fn find_by_name(&self, sender: &Identity) -> Match {
-        let is_plain = sender.ids().next().is_none();
+        // Without IDs, the name may be any file name, and some of its words may be IDs.
+        let is_free_form = !sender.has_id();
         let is_id = |word: &String| {
-            is_plain
+            is_free_form
                 && word.len() >= 3
                 && word.contains(|c: char| c.is_ascii_digit())
                 && !self.with_id(word).is_empty()
@@ -204,14 +217,16 @@ impl<'a> Index<'a> {
             self.name_words(sender).into_iter().partition(is_id);
         let named = self.with_name(&name.concat(), sender);
         let mut rows: Rows = ids.iter().flat_map(|id| self.with_id(id)).collect();
+
         // User names, as in `alee` or `alee+bkim`.
         if rows.is_empty()
             && named.is_empty()
-            && is_plain
+            && is_free_form
             && name.iter().all(|word| !self.with_id(word).is_empty())
         {
             rows = name.iter().flat_map(|word| self.with_id(word)).collect();
         }
+
         if rows.is_empty() {
             Match::new(Evidence::Name, named)
         } else if !named.is_empty() && rows.is_disjoint(&named) {
@@ -228,7 +243,7 @@ impl<'a> Index<'a> {
         let is_exact = |row: &usize| {
             rotations(&self.students[*row].name)
                 .iter()
-                .any(|it| it == name)
+                .any(|rotation| rotation == name)
         };
         if !name.is_ascii() && rows.iter().any(is_exact) {
             rows.retain(is_exact);
@@ -239,11 +254,11 @@ impl<'a> Index<'a> {
 
 /// Whether `letters` consist of words of `name`, or contain two of them. One word proves nothing: `teamleeway` contains `lee`.
 fn is_made_of(letters: &str, name: &str) -> bool {
-    let mut own: Vec<String> = words(name).iter().map(|word| folded(word)).collect();
-    own.sort_by_key(|word| Reverse(word.len()));
+    let mut name_words: Vec<String> = words(name).iter().map(|word| folded(word)).collect();
+    name_words.sort_by_key(|word| Reverse(word.len()));
     let mut rest = letters.to_string();
     let mut found = 0;
-    for word in own {
+    for word in name_words {
         if rest.contains(&word) {
             rest = rest.replacen(&word, " ", 1);
             found += usize::from(word.len() > 1);
@@ -260,12 +275,14 @@ fn rotations(name: &str) -> Vec<String> {
         .collect()
 }
 
-pub fn have_different_ids(one: &Identity, other: &Identity) -> bool {
+/// Returns true if both have the same kind of ID, but with different values. Ignores email
+/// addresses and aliases.
+pub fn have_different_ids(a: &Identity, b: &Identity) -> bool {
     let pairs = [
-        (&one.canvas_id, &other.canvas_id),
-        (&one.moodle_id, &other.moodle_id),
-        (&one.number, &other.number),
-        (&one.login, &other.login),
+        (&a.canvas_id, &b.canvas_id),
+        (&a.moodle_id, &b.moodle_id),
+        (&a.number, &b.number),
+        (&a.login, &b.login),
     ];
     let differ = |(a, b): &(&String, &String)| {
         !a.is_empty() && !b.is_empty() && normalize_id(a) != normalize_id(b)
@@ -280,8 +297,7 @@ fn normalize_id(id: &str) -> String {
 
 fn words(name: &str) -> Vec<String> {
     let name = name.to_lowercase().replace(['\'', '’'], "");
-    let words = name.split(|c: char| !c.is_alphanumeric());
-    words
+    name.split(|c: char| !c.is_alphanumeric())
         .filter(|word| !word.is_empty())
         .map(str::to_string)
         .collect()

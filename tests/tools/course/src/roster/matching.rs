@@ -2,9 +2,15 @@
 
 use super::Roster;
 use super::index::{Evidence, Index, Match, Rows, have_different_ids};
-use crate::submissions::{Identity, Student, listed};
+use crate::submissions::{Identity, Student};
+use crate::text::listed;
 use std::collections::BTreeMap;
-use unicode_normalization::UnicodeNormalization;
+
+// These continue the sentence "… may be this student's work".
+const SAME_GROUP_ADVICE: &str = ", because they are in the same group. If it is, add --groups. \
+                                 Otherwise, remove the roster's group column";
+const UNKNOWN_GROUP_ADVICE: &str =
+    ", if it comes from a group. Name the groups in the roster's column `Group`";
 
 /// One row for each student of the roster, and one for each sender who is not clearly one of them. With `is_group_work`, an upload
 /// under a member's own name counts for the whole group.
@@ -15,18 +21,28 @@ pub fn assign_uploads(
     is_group_work: bool,
 ) -> Vec<Student> {
     let index = Index::new(&roster.students, lab, &roster.moodle_labels().participant);
-    let matches: Vec<Match> = senders.iter().map(|it| index.find(&it.identity)).collect();
-    let rivals = find_namesakes(&senders, &matches);
-    let row = |identity| Student {
-        identity,
-        ..Student::default()
-    };
-    let mut class: Vec<Student> = roster.students.iter().cloned().map(row).collect();
+    let matches: Vec<Match> = senders
+        .iter()
+        .map(|sender| index.find(&sender.identity))
+        .collect();
+    let namesakes = find_namesakes(&senders, &matches);
+    let mut class: Vec<Student> = roster
+        .students
+        .iter()
+        .map(|identity| Student {
+            identity: identity.clone(),
+            ..Student::default()
+        })
+        .collect();
+
     // By group: an upload that may be its members' work, and why.
     let mut suspected: BTreeMap<usize, (String, &str)> = BTreeMap::new();
-    let mut of_unknown_group = None;
-    let has_canvas_ids = roster.students.iter().any(|it| !it.canvas_id.is_empty());
-    for ((mut sender, found), has_rival) in senders.into_iter().zip(matches).zip(rivals) {
+    let mut unknown_group_upload = None;
+    let has_canvas_ids = roster
+        .students
+        .iter()
+        .any(|student| !student.canvas_id.is_empty());
+    for ((mut sender, found), has_namesake) in senders.into_iter().zip(matches).zip(namesakes) {
         let label = sender
             .uploads
             .first()
@@ -34,20 +50,21 @@ pub fn assign_uploads(
             .unwrap_or_default();
         let mut advice = "";
         match found.student() {
-            Some(row) if !has_rival => {
+            Some(row) if !has_namesake => {
                 class[row].identity.fill_in_from(&sender.identity);
-                match is_group_work {
-                    true => add_uploads(&mut class, &index.members(row), &sender),
-                    false => add_uploads(&mut class, &found.rows, &sender),
+                if is_group_work {
+                    add_uploads(&mut class, &index.members(row), &sender);
+                } else {
+                    add_uploads(&mut class, &found.rows, &sender);
                 }
-                advice = ", because they are in the same group. If it is, add --groups. Otherwise, remove the roster's group column";
+                advice = SAME_GROUP_ADVICE;
             }
-            None if !has_rival && found.evidence == Evidence::Group => {
-                add_uploads(&mut class, &found.rows, &sender)
+            None if !has_namesake && found.evidence == Evidence::Group => {
+                add_uploads(&mut class, &found.rows, &sender);
             }
             _ => {
                 if may_be_group(&sender.identity, &found, has_canvas_ids) {
-                    of_unknown_group.get_or_insert(label.clone());
+                    unknown_group_upload.get_or_insert((label.clone(), UNKNOWN_GROUP_ADVICE));
                 }
                 sender.doubt = Some(explain_mismatch(roster, &found));
                 sender.identity.is_unmatched = true;
@@ -58,17 +75,12 @@ pub fn assign_uploads(
             suspected.insert(index.group_of(row), (label.clone(), advice));
         }
     }
-    let of_unknown_group = of_unknown_group.map(|label| {
-        (
-            label,
-            ", if it comes from a group. Name the groups in the roster's column `Group`",
-        )
-    });
+
     for (row, student) in class[..roster.students.len()].iter_mut().enumerate() {
-        if student.uploads.is_empty()
+        if !student.has_uploads()
             && let Some((label, advice)) = suspected
                 .get(&index.group_of(row))
-                .or(of_unknown_group.as_ref())
+                .or(unknown_group_upload.as_ref())
         {
             student.wait_for(label, advice);
         }
@@ -85,7 +97,8 @@ fn find_namesakes(senders: &[Student], matches: &[Match]) -> Vec<bool> {
             .or_default()
             .push(&sender.identity);
     }
-    let has_rival = |(sender, found): (&Student, &Match)| {
+
+    let has_namesake = |(sender, found): (&Student, &Match)| {
         let is_by_name = match found.evidence {
             Evidence::Name => !found.rows.is_empty(),
             // Canvas may name one group by the ids of two members.
@@ -97,7 +110,7 @@ fn find_namesakes(senders: &[Student], matches: &[Match]) -> Vec<bool> {
                 .iter()
                 .any(|other| have_different_ids(&sender.identity, other))
     };
-    senders.iter().zip(matches).map(has_rival).collect()
+    senders.iter().zip(matches).map(has_namesake).collect()
 }
 
 /// Whether a course system has named the upload, and not by the name of a student.
@@ -117,15 +130,17 @@ fn add_uploads(class: &mut [Student], rows: &Rows, sender: &Student) {
 }
 
 fn explain_mismatch(roster: &Roster, found: &Match) -> String {
-    let described = found
+    let candidates: Vec<String> = found
         .rows
         .iter()
-        .map(|row| describe(&roster.students[*row]));
-    let names = listed(&described.collect::<Vec<_>>());
+        .map(|row| describe(&roster.students[*row]))
+        .collect();
+    let names = listed(&candidates);
     match found.evidence {
         _ if found.rows.is_empty() => "not on the roster".to_string(),
         Evidence::Conflict => format!(
-            "the name does not match the ID; the roster has {names}. If it is a group's name, check the roster's column `Group`"
+            "the name does not match the ID; the roster has {names}. If it is a group's name, \
+             check the roster's column `Group`"
         ),
         _ => format!("there is no ID to show who handed this in; the roster has {names}"),
     }
@@ -136,10 +151,4 @@ fn describe(student: &Identity) -> String {
         Some(id) => format!("{} ({id})", student.name),
         None => student.name.clone(),
     }
-}
-
-/// The letters and digits of a text, in lower case and without accents.
-pub fn folded(text: &str) -> String {
-    let letters = text.nfkd().filter(|c| c.is_alphanumeric());
-    letters.flat_map(char::to_lowercase).collect()
 }

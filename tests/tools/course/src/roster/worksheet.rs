@@ -3,7 +3,8 @@
 //! Moodle translates the titles, but the order of the columns is fixed (`mod/assign/gradingtable.php`). Its import looks for the
 //! translated words again (`mod/assign/feedback/offline/importgradeslib.php`), so the roster keeps them.
 
-use super::{Column, Row, Table};
+use super::parse_number;
+use super::table::{Column, Row, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
@@ -30,45 +31,27 @@ impl Default for Worksheet {
 
 /// If the table is a worksheet, names the columns whose titles are not known.
 pub(super) fn recognize(table: &mut Table) -> Option<Worksheet> {
-    let titled = table
+    let identifier = table
         .columns
         .iter()
-        .position(|it| matches!(it, Some(Column::Id | Column::Participant)));
-    let identifier = titled.unwrap_or(0);
+        .position(|column| matches!(column, Some(Column::Id | Column::Participant)))
+        .unwrap_or(0);
     let participant = participant_word(table, identifier)?;
-    let width = table.titles.len();
-    let has_only = |i: usize, fits: fn(&str) -> bool| {
-        let cells = cells(table, i);
-        !cells.is_empty() && cells.into_iter().all(fits)
-    };
-    // With blind marking there are no names, and the second column has a few kinds of status.
-    let names = cells(table, 1);
-    let has_names =
-        2 * BTreeSet::from_iter(&names).len() > names.len() && table.titles[1] != "Status";
-    let email = (1..width).find(|i| has_only(*i, |cell| cell.contains('@')));
-    let mut times = (0..width).filter(|i| table.titles[*i].ends_with([')', '）']));
-    let graded_at = times.next_back();
-    let submitted_at = times.next_back();
-    // A spreadsheet saves `60.00` as `60`. The maximum is then the last number before the times.
-    let maximum = (2..submitted_at.unwrap_or(0))
-        .rfind(|i| has_only(*i, |cell| super::parse_number(cell).is_some()))
-        .filter(|i| BTreeSet::from_iter(cells(table, *i)).len() == 1)
-        .or_else(|| (2..width).rfind(|i| has_only(*i, is_decimal)));
+
     table.columns[identifier] = Some(Column::Participant);
-    for (column, i) in [
-        (Column::Email, email),
-        (Column::Name, has_names.then_some(1)),
-        (Column::Grade, maximum.map(|i| i - 1)),
-        (Column::GradedAt, graded_at),
-        (Column::Maximum, maximum),
-        (Column::SubmittedAt, submitted_at),
-    ] {
-        if let Some(i) = i.filter(|_| !table.columns.contains(&Some(column))) {
+    for (column, position) in guess_columns(table) {
+        if let Some(i) = position
+            && !table.columns.contains(&Some(column))
+        {
             table.columns[i].get_or_insert(column);
         }
     }
+
     let title = |column: Column| {
-        let i = table.columns.iter().position(|it| *it == Some(column))?;
+        let i = table
+            .columns
+            .iter()
+            .position(|known| *known == Some(column))?;
         Some(table.titles[i].clone())
     };
     let english = Worksheet::default();
@@ -78,6 +61,40 @@ pub(super) fn recognize(table: &mut Table) -> Option<Worksheet> {
         grade: title(Column::Grade).unwrap_or(english.grade),
         graded_at: title(Column::GradedAt).unwrap_or(english.graded_at),
     })
+}
+
+/// Guesses the position of each column without understanding the titles.
+fn guess_columns(table: &Table) -> [(Column, Option<usize>); 6] {
+    let width = table.titles.len();
+    let has_only = |i: usize, predicate: fn(&str) -> bool| {
+        let cells = cells(table, i);
+        !cells.is_empty() && cells.into_iter().all(predicate)
+    };
+
+    // With blind marking there are no names. The second column is then the status, which only has a
+    // few different values.
+    let names = cells(table, 1);
+    let has_names = 2 * count_distinct(&names) > names.len() && table.titles[1] != "Status";
+    let email = (1..width).find(|&i| has_only(i, |cell| cell.contains('@')));
+
+    let mut times = (0..width).filter(|&i| table.titles[i].ends_with([')', '）']));
+    let graded_at = times.next_back();
+    let submitted_at = times.next_back();
+
+    // A spreadsheet saves `60.00` as `60`, so we first try the last number before the times.
+    let maximum = (2..submitted_at.unwrap_or(0))
+        .rfind(|&i| has_only(i, |cell| parse_number(cell).is_some()))
+        .filter(|&i| count_distinct(&cells(table, i)) == 1)
+        .or_else(|| (2..width).rfind(|&i| has_only(i, is_decimal)));
+
+    [
+        (Column::Email, email),
+        (Column::Name, has_names.then_some(1)),
+        (Column::Grade, maximum.map(|i| i - 1)),
+        (Column::GradedAt, graded_at),
+        (Column::Maximum, maximum),
+        (Column::SubmittedAt, submitted_at),
+    ]
 }
 
 /// Whether the student has submitted. In any language, the time of the submission is a hyphen until there is one.
@@ -91,24 +108,28 @@ pub(super) fn has_submitted(table: &Table, row: &Row) -> Option<bool> {
     }
 }
 
-/// The word that stands before a number in each cell of this column. Ids such as `S1001` and `user7` have no such word.
-fn participant_word(table: &Table, i: usize) -> Option<String> {
+/// Returns the word that precedes the number in each cell of `column`, such as `Participant `. IDs
+/// like `S1001` and `user7` don't count.
+fn participant_word(table: &Table, column: usize) -> Option<String> {
     if table.columns.len() < 3
         || !matches!(
-            table.columns[i],
+            table.columns[column],
             None | Some(Column::Id | Column::Participant)
         )
     {
         return None;
     }
-    // Several students share a cell such as `Tutorial 2`.
-    let ids = cells(table, i);
-    if table.columns[i].is_none() && BTreeSet::from_iter(&ids).len() < ids.len() {
+
+    // Identifiers are unique, unlike a cell such as `Tutorial 2`.
+    let ids = cells(table, column);
+    if table.columns[column].is_none() && count_distinct(&ids) < ids.len() {
         return None;
     }
+
     let is_digit = |c: char| c.is_ascii_digit();
-    let numbered = ids.into_iter().filter(|cell| cell.ends_with(is_digit));
-    let words: Vec<&str> = numbered
+    let words: Vec<&str> = ids
+        .into_iter()
+        .filter(|cell| cell.ends_with(is_digit))
         .map(|cell| cell.trim_end_matches(is_digit))
         .collect();
     let word = *words.first()?;
@@ -119,19 +140,24 @@ fn participant_word(table: &Table, i: usize) -> Option<String> {
     (is_word && words.iter().all(|other| *other == word)).then(|| word.to_string())
 }
 
-/// The filled cells of a column. Remarks below the table have only one cell, and are left out.
-fn cells(table: &Table, i: usize) -> Vec<&str> {
-    let rows = table
+/// Returns the non-empty cells of a column. Skips remarks below the table, which only fill the
+/// first cell.
+fn cells(table: &Table, column: usize) -> Vec<&str> {
+    table
         .rows
         .iter()
-        .filter(|row| row.cells.iter().skip(1).any(|cell| !cell.is_empty()));
-    rows.filter_map(|row| row.cells.get(i))
+        .filter(|row| row.cells.iter().skip(1).any(|cell| !cell.is_empty()))
+        .filter_map(|row| row.cells.get(column))
         .map(String::as_str)
         .filter(|cell| !cell.is_empty())
         .collect()
 }
 
+fn count_distinct(cells: &[&str]) -> usize {
+    cells.iter().collect::<BTreeSet<_>>().len()
+}
+
 /// Whether the cell looks like the maximum grade, which follows the grade: `60.00` or `60,00`.
 fn is_decimal(cell: &str) -> bool {
-    cell.contains(['.', ',']) && super::parse_number(cell).is_some()
+    cell.contains(['.', ',']) && parse_number(cell).is_some()
 }

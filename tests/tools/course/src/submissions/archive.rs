@@ -98,8 +98,8 @@ pub fn zip_index(archive: impl Read + Seek) -> Vec<PathParts> {
     let Ok(archive) = ZipArchive::new(archive) else {
         return Vec::new();
     };
-    let names = archive.file_names_raw();
-    names
+    archive
+        .file_names_raw()
         .filter_map(|name| split_path(&decode_name(name), false))
         .collect()
 }
@@ -138,6 +138,7 @@ fn visit_zip(archive: impl Read + Seek, visitor: &mut dyn Visitor) -> Result<(),
         let Some(path) = offer(path, visitor)? else {
             continue;
         };
+
         if entry.encrypted() {
             return Err("the archive is password-protected".into());
         }
@@ -160,10 +161,11 @@ struct Limited<'a, R> {
 
 impl<R: Read> Read for Limited<'_, R> {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        let read = self.inner.read(buffer)?;
-        let left = self.allowance.get().checked_sub(read as u64);
-        self.allowance.set(left.ok_or(io::ErrorKind::InvalidData)?);
-        Ok(read)
+        let len = self.inner.read(buffer)?;
+        let remaining = self.allowance.get().checked_sub(len as u64);
+        self.allowance
+            .set(remaining.ok_or(io::ErrorKind::InvalidData)?);
+        Ok(len)
     }
 }
 
@@ -173,16 +175,12 @@ fn visit_gzip(
     name: &str,
     visitor: &mut dyn Visitor,
 ) -> Result<(), String> {
-    let mut header = tar::Header::new_old();
-    let is_whole = MultiGzDecoder::new(&mut archive)
-        .read_exact(header.as_mut_bytes())
-        .is_ok();
-    let declared = header.cksum().ok();
-    header.set_cksum();
+    let is_tar = starts_with_tar_header(MultiGzDecoder::new(&mut archive));
     archive.rewind().map_err(describe_io_error)?;
-    if is_whole && declared == header.cksum().ok() {
+    if is_tar {
         return visit_tar(MultiGzDecoder::new(archive), visitor);
     }
+
     let mut content = MultiGzDecoder::new(&mut archive).take(MAX_TAR_BYTES);
     let size = io::copy(&mut content, &mut io::sink()).map_err(describe_io_error)?;
     if size == MAX_TAR_BYTES {
@@ -195,25 +193,38 @@ fn visit_gzip(
     }
 }
 
+fn starts_with_tar_header(mut content: impl Read) -> bool {
+    let mut header = tar::Header::new_old();
+    if content.read_exact(header.as_mut_bytes()).is_err() {
+        return false;
+    }
+    let declared = header.cksum().ok();
+    header.set_cksum();
+    declared == header.cksum().ok()
+}
+
 /// The path, if the visitor wants the entry's content. An entry that is not read is shown to the visitor as an empty file.
 fn offer(path: Option<PathParts>, visitor: &mut dyn Visitor) -> Result<Option<PathParts>, String> {
-    match path.filter(|path| visitor.wants(path)) {
-        Some(path)
-            if path
-                .last()
-                .and_then(|name| parse_placeholder(name))
-                .is_some() =>
-        {
-            visitor.file(path, 0, &mut io::empty()).map(|()| None)
-        }
-        path => Ok(path),
+    let Some(path) = path.filter(|path| visitor.wants(path)) else {
+        return Ok(None);
+    };
+    if let Some(name) = path.last()
+        && parse_placeholder(name).is_some()
+    {
+        visitor.file(path, 0, &mut io::empty())?;
+        return Ok(None);
     }
+    Ok(Some(path))
 }
 
 /// The name of an entry that is not read, and the reason.
 pub fn parse_placeholder(name: &str) -> Option<(&str, &str)> {
-    let split =
-        |end: &'static str| Some((name.strip_suffix(end)?, end.trim_matches([' ', '(', ')'])));
+    let split = |suffix: &'static str| {
+        Some((
+            name.strip_suffix(suffix)?,
+            suffix.trim_matches([' ', '(', ')']),
+        ))
+    };
     split(LINK).or(split(OUTSIDE))
 }
 
@@ -229,6 +240,7 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
             return Err("the archive holds more than 4 GiB or a million files".into());
         }
         allowance.set(size + MAX_TAR_HEADER_BYTES);
+
         let kind = entry.header().entry_type();
         let is_link = kind.is_symlink() || kind.is_hard_link();
         let is_file = kind.is_file() || kind.is_contiguous() || kind.is_gnu_sparse();
@@ -238,6 +250,7 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
             visitor.file(path, size, &mut entry)?;
         }
     }
+
     // The checksum of gzip is at the end of the stream.
     io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(damaged)?;
     Ok(())
@@ -245,13 +258,15 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
 
 /// The parts of a path, none of which leads out of its folder. A colon is replaced, because it would name a drive on Windows.
 fn split_path(name: &str, is_link: bool) -> Option<PathParts> {
-    let all = || name.split(['/', '\\']);
-    let parts = all().filter(|part| !["", ".", ".."].contains(part));
-    let mut parts: PathParts = parts.map(|part| part.replace([':', '\0'], "_")).collect();
+    let components = || name.split(['/', '\\']);
+    let mut parts: PathParts = components()
+        .filter(|part| !["", ".", ".."].contains(part))
+        .map(|part| part.replace([':', '\0'], "_"))
+        .collect();
     let last = parts.last_mut()?;
     if is_link {
         last.push_str(LINK);
-    } else if all().any(|part| part == "..") {
+    } else if components().any(|part| part == "..") {
         last.push_str(OUTSIDE);
     }
     Some(parts)
@@ -308,7 +323,10 @@ mod tests {
             .unwrap();
         let mut bytes = gzip.finish().unwrap();
         assert_eq!(read(&bytes), Ok(()));
-        let i = bytes.windows(5).position(|five| five == b"a < b").unwrap();
+        let i = bytes
+            .windows(5)
+            .position(|window| window == b"a < b")
+            .unwrap();
         bytes[i + 2] = b'>';
         assert_eq!(read(&bytes), Err(DAMAGED.into()));
     }

@@ -1,10 +1,12 @@
 //! Finds every copy of the lab in a student's uploads.
 
+use super::archive::PathParts;
 use super::left_out::{self, Kind, LeftOut};
 use super::order::Position;
 use super::skeleton::{OWN_TESTS, Skeleton, Work, is_same_text};
 use super::tree::{self, SourceFile, Tree};
-use super::{Sequence, Upload, listed, loose};
+use super::{Sequence, Upload, loose};
+use crate::text::listed;
 use lab_core::source::learner_sources::Files;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -18,6 +20,14 @@ pub struct LabCopy {
     pub work: Result<Work, String>,
     /// An unreadable archive inside an upload. It may have nothing to do with the lab.
     pub is_inner_archive: bool,
+}
+
+impl LabCopy {
+    /// Returns true if this copy is complete and was submitted after `file`.
+    pub fn replaces(&self, file: &LeftOut) -> bool {
+        let is_complete = self.work.as_ref().is_ok_and(|work| !work.is_partial());
+        is_complete && self.position.is_after(&file.position)
+    }
 }
 
 #[derive(Default)]
@@ -46,102 +56,144 @@ pub fn find(uploads: &[Upload], skeleton: &Skeleton) -> Found {
             found.add(upload, tree, skeleton);
         }
     }
+
     for mut files in attempts.into_values() {
         files.sort_by_key(|upload| upload.sequence);
         let labels: Vec<&str> = files.iter().map(|file| file.label.as_str()).collect();
-        let mut together = Upload {
+        let mut combined = Upload {
             label: labels.join(", "),
             file_name: String::new(),
             ..files[files.len() - 1].clone()
         };
-        // Files of several attempts have no single place among the other uploads.
-        if files.iter().any(|file| file.is_late != together.is_late) {
-            together.sequence = Sequence::Unknown;
+        // Files from several attempts can't be ordered as one upload.
+        if files.iter().any(|file| file.is_late != combined.is_late) {
+            combined.sequence = Sequence::Unknown;
         }
-        found.add(&together, loose::read_uploads(&files, skeleton), skeleton);
+        found.add(&combined, loose::read_uploads(&files, skeleton), skeleton);
     }
+
     found.copies.sort_by(|a, b| a.name.cmp(&b.name));
     found
 }
 
 impl Found {
     fn add(&mut self, upload: &Upload, mut tree: Tree, skeleton: &Skeleton) {
-        let name = |path: &[String]| {
-            [std::slice::from_ref(&upload.label), path]
-                .concat()
-                .join("/")
-        };
-        let copy = |path: &[String], work, is_inner_archive| LabCopy {
-            name: name(path),
-            position: position(upload, path),
-            work,
-            is_inner_archive,
-        };
         tree.sources.sort_by(|a, b| a.path.cmp(&b.path));
-        let (packages, rest) = by_package(&tree.sources);
-        let packages = packages.into_iter();
-        let packages =
-            packages.map(|(root, files)| (root.to_vec(), package_work(root, &files, skeleton)));
-        let (flat, stray) = loose::copies(&rest, skeleton);
-        let places = packages.chain(flat).map(|(root, work)| {
-            let likeness = likeness(&root, &work, skeleton);
-            (root, work, likeness)
-        });
-        let places: Vec<_> = places.collect();
-        // Code that does not look like the lab is graded only if there is nothing better.
-        let has_lab = places.iter().any(|place| place.2 >= Likeness::Likely);
-        for (root, mut work, likeness) in places {
-            if likeness >= Likeness::Likely || (likeness >= Likeness::FileName && !has_lab) {
-                if let Ok(work) = &mut work {
-                    let reason = format!("{} may not be the lab `{}`", name(&root), skeleton.lab);
-                    work.doubts
-                        .extend((likeness != Likeness::Certain).then_some(reason));
-                    work.doubts.extend(left_out::undeclared(work, skeleton));
-                }
-                self.copies.push(copy(&root, work, false));
-            } else if likeness == Likeness::Code {
-                tree.left_out.push((root, Kind::Source(None)));
+        let (packages, loose_files) = by_package(&tree.sources);
+        let (loose_copies, stray) = loose::copies(&loose_files, skeleton);
+        let candidates: Vec<Candidate> = packages
+            .into_iter()
+            .map(|(root, files)| (root.to_vec(), package_work(root, &files, skeleton)))
+            .chain(loose_copies)
+            .map(|(root, work)| Candidate {
+                likeness: likeness(&root, &work, skeleton),
+                root,
+                work,
+            })
+            .collect();
+
+        // Code that doesn't look like the lab is only graded if there's nothing better.
+        let has_lab = candidates
+            .iter()
+            .any(|candidate| candidate.likeness >= Likeness::Likely);
+        let threshold = if has_lab {
+            Likeness::Likely
+        } else {
+            Likeness::FileName
+        };
+        for candidate in candidates {
+            if candidate.likeness >= threshold {
+                self.copies.push(candidate.into_copy(upload, skeleton));
+            } else if candidate.likeness == Likeness::Code {
+                tree.left_out.push((candidate.root, Kind::Source(None)));
             } else {
-                self.unrelated.push(name(&root));
-                self.others.push(name(&root));
+                self.unrelated.push(full_name(upload, &candidate.root));
+                self.others.push(full_name(upload, &candidate.root));
             }
         }
-        for (path, reason) in tree.unreadable {
-            self.copies.push(copy(&path, Err(reason), !path.is_empty()));
-        }
+
         for file in stray {
+            let path = file.path.clone();
             match &file.content {
-                Ok(bytes) if left_out::is_own_program(&file.path, bytes, skeleton) => {
-                    tree.others.push(file.path.clone())
+                Ok(bytes) if left_out::is_own_program(&path, bytes, skeleton) => {
+                    tree.others.push(path)
                 }
                 content => tree
                     .left_out
-                    .push((file.path.clone(), Kind::Source(content.clone().ok()))),
+                    .push((path, Kind::Source(content.clone().ok()))),
             }
         }
-        tree.left_out.sort_by(|a, b| a.0.cmp(&b.0));
-        self.left_out
-            .extend(tree.left_out.into_iter().map(|(path, kind)| LeftOut {
+        self.add_leftovers(upload, tree);
+    }
+
+    /// Adds everything in `tree` except its sources.
+    fn add_leftovers(&mut self, upload: &Upload, mut tree: Tree) {
+        let name = |path: &PathParts| full_name(upload, path);
+        for (path, reason) in tree.unreadable {
+            self.copies.push(LabCopy {
+                name: name(&path),
+                position: position(upload, &path),
+                work: Err(reason),
+                is_inner_archive: !path.is_empty(),
+            });
+        }
+
+        tree.left_out.sort_by(|(a, _), (b, _)| a.cmp(b));
+        for (path, kind) in tree.left_out {
+            self.left_out.push(LeftOut {
                 name: name(&path),
                 position: position(upload, &path),
                 kind,
-            }));
+            });
+        }
+
         tree.without_code.sort();
-        self.unrelated
-            .extend(tree.without_code.iter().map(|path| name(path)));
+        self.unrelated.extend(tree.without_code.iter().map(name));
         tree.others.sort();
-        self.others
-            .extend(tree.others.iter().map(|path| name(path)));
+        self.others.extend(tree.others.iter().map(name));
     }
+}
+
+/// A directory with Rust code that may be the lab.
+struct Candidate {
+    root: PathParts,
+    work: Result<Work, String>,
+    likeness: Likeness,
+}
+
+impl Candidate {
+    fn into_copy(mut self, upload: &Upload, skeleton: &Skeleton) -> LabCopy {
+        let name = full_name(upload, &self.root);
+        if let Ok(work) = &mut self.work {
+            if self.likeness != Likeness::Certain {
+                work.doubts
+                    .push(format!("{name} may not be the lab `{}`", skeleton.lab));
+            }
+            work.doubts.extend(left_out::undeclared(work, skeleton));
+        }
+        LabCopy {
+            name,
+            position: position(upload, &self.root),
+            work: self.work,
+            is_inner_archive: false,
+        }
+    }
+}
+
+fn full_name(upload: &Upload, path: &[String]) -> String {
+    [std::slice::from_ref(&upload.label), path]
+        .concat()
+        .join("/")
 }
 
 fn position(upload: &Upload, path: &[String]) -> Position {
     let download = upload.label.rsplit_once('/').map_or("", |(dir, _)| dir);
-    let outer = [download.to_string(), upload.file_name.clone()];
     Position {
         sequence: upload.sequence,
         is_late: upload.is_late,
-        path: [&outer, path].concat(),
+        download: download.to_string(),
+        upload: upload.file_name.clone(),
+        path: path.to_vec(),
     }
 }
 
@@ -164,26 +216,25 @@ fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -
         return Likeness::Certain;
     };
     let dir = root.last().map_or("", String::as_str);
-    let (is_named, is_other) = (
-        dir.eq_ignore_ascii_case(&skeleton.lab),
-        skeleton.is_other_lab(dir),
-    );
-    let sources = work
+    let has_lab_name = dir.eq_ignore_ascii_case(&skeleton.lab);
+    let is_other_lab = skeleton.is_other_lab(dir);
+    let (known, unknown): (Vec<_>, Vec<_>) = work
         .handed_in
         .iter()
-        .filter(|path| tree::is_rust(&path.to_string_lossy()));
-    let (known, unknown): (Vec<_>, Vec<_>) =
-        sources.partition(|path| skeleton.files.contains_key(*path));
-    if is_named && !known.is_empty() {
+        .filter(|path| tree::is_rust(&path.to_string_lossy()))
+        .partition(|path| skeleton.files.contains_key(*path));
+    if has_lab_name && !known.is_empty() {
         return Likeness::Certain;
     }
-    let is_like = skeleton.resembles(work) || known == [Path::new(OWN_TESTS)] && unknown.is_empty();
+
+    let has_only_own_tests = known == [Path::new(OWN_TESTS)] && unknown.is_empty();
+    let resembles_lab = skeleton.resembles(work) || has_only_own_tests;
     let has_code = |path: &PathBuf| skeleton.may_be_work(&work.files[path]);
-    if is_like && !is_other && known.len() >= unknown.len() {
+    if resembles_lab && !is_other_lab && known.len() >= unknown.len() {
         Likeness::Certain
-    } else if is_named || is_like {
+    } else if has_lab_name || resembles_lab {
         Likeness::Likely
-    } else if is_other {
+    } else if is_other_lab {
         Likeness::None
     } else if known.iter().any(|path| !path.ends_with("lib.rs"))
         || work.handed_in.iter().any(has_code)
@@ -201,76 +252,99 @@ type Packages<'a> = BTreeMap<&'a [String], Vec<&'a SourceFile>>;
 /// Groups files by their package, which is the folder above `src`. Also returns the Rust files outside of all packages.
 fn by_package(sources: &[SourceFile]) -> (Packages<'_>, Vec<&SourceFile>) {
     let mut packages = Packages::new();
-    let mut outside = Vec::new();
+    let mut outside_src = Vec::new();
     for file in sources {
         let dirs = &file.path[..file.path.len() - 1];
         match dirs.iter().rposition(|dir| dir == "src") {
             Some(i) => packages.entry(&dirs[..i]).or_default().push(file),
-            None => outside.push(file),
+            None => outside_src.push(file),
         }
     }
+
     let is_rust = |file: &&SourceFile| file.path.last().is_some_and(|name| tree::is_rust(name));
     packages.retain(|_, files| files.iter().any(is_rust));
-    outside.retain(|file| {
-        let is_target = |part: &String| ["tests", "benches", "examples"].contains(&part.as_str());
-        let i = file.path.iter().rposition(is_target);
-        let package = i.and_then(|i| packages.get_mut(&file.path[..i]));
-        package.map(|files| files.push(file)).is_none()
-    });
-    (packages, outside)
+
+    // Files in `tests` and the like belong to the package next to them, if there is one.
+    let is_target_dir = |part: &String| ["tests", "benches", "examples"].contains(&part.as_str());
+    let mut loose_files = Vec::new();
+    for file in outside_src {
+        if let Some(i) = file.path.iter().rposition(is_target_dir)
+            && let Some(package) = packages.get_mut(&file.path[..i])
+        {
+            package.push(file);
+        } else {
+            loose_files.push(file);
+        }
+    }
+    (packages, loose_files)
 }
 
-/// The files of a package that are graded: `src` and the student's own tests.
-fn package_work(root: &[String], all: &[&SourceFile], skeleton: &Skeleton) -> Result<Work, String> {
-    let (mut files, mut tests) = (Files::new(), Vec::new());
-    for file in all {
+/// Collects the files of a package that we grade, which are `src` and the student's own tests.
+/// Fails if one is unreadable or has conflicting versions.
+fn package_work(
+    root: &[String],
+    sources: &[&SourceFile],
+    skeleton: &Skeleton,
+) -> Result<Work, String> {
+    let mut files = Files::new();
+    let mut ignored_tests = Vec::new();
+    for file in sources {
         let mut path: PathBuf = file.path[root.len()..].iter().collect();
         if path.to_string_lossy().ends_with(".rs.txt") {
             path.set_extension("");
         }
         if path.starts_with("src") || path == Path::new(OWN_TESTS) {
             let bytes = file.content.clone()?;
-            // An archive can hold one path twice, and `table.rs.txt` may lie beside `table.rs`.
-            if !is_same_text(
-                files.entry(path.clone()).or_insert_with(|| bytes.clone()),
-                &bytes,
-            ) {
+            // An archive can have the same path twice, or both `table.rs` and `table.rs.txt`.
+            let first = files.entry(path.clone()).or_insert_with(|| bytes.clone());
+            if !is_same_text(first, &bytes) {
                 return Err(format!(
                     "two files for {} differ, and it is unclear which is newer",
                     path.display()
                 ));
             }
         } else if path.starts_with("tests") && may_be_own_tests(file) {
-            tests.push(path.display().to_string());
+            ignored_tests.push(path.display().to_string());
         }
     }
-    // The compiler would ignore `table (1).rs`, although it may be the later version of `table.rs`.
-    for (path, bytes) in &files {
+
+    check_numbered_duplicates(&files, skeleton)?;
+    let mut work = skeleton.complete(files);
+
+    let own_tests = Path::new(OWN_TESTS);
+    if skeleton.files.contains_key(own_tests) {
+        if skeleton.is_changed(&work, own_tests) {
+            ignored_tests.retain(|name| name.to_lowercase().contains("mine"));
+        }
+        if !ignored_tests.is_empty() {
+            work.doubts.push(format!(
+                "left out, because only {OWN_TESTS} counts: {}",
+                listed(&ignored_tests)
+            ));
+        }
+    }
+    Ok(work)
+}
+
+/// Fails if a file such as `table (1).rs` has changes that `table.rs` doesn't. The compiler would
+/// ignore it, even though it may be the newer version.
+fn check_numbered_duplicates(files: &Files, skeleton: &Skeleton) -> Result<(), String> {
+    for (path, bytes) in files {
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         let (base, counter) = loose::base_name(&name);
         let original = path.with_file_name(&base);
-        let is_same = |given: &Files| {
-            given
+        let matches_original_in = |files: &Files| {
+            files
                 .get(&original)
-                .is_some_and(|it| is_same_text(it, bytes))
+                .is_some_and(|original| is_same_text(original, bytes))
         };
         let is_duplicate = counter.is_some() && skeleton.files.contains_key(&original);
-        if is_duplicate && !is_same(&files) && !is_same(&skeleton.files) {
+        if is_duplicate && !matches_original_in(files) && !matches_original_in(&skeleton.files) {
             return Err(loose::conflict(&base, &name));
         }
     }
-    let mut work = skeleton.complete(files);
-    let own = Path::new(OWN_TESTS);
-    if skeleton.files.contains_key(own) {
-        let is_written = skeleton.is_changed(&work, own);
-        tests.retain(|name| !is_written || name.to_lowercase().contains("mine"));
-        let reason = format!(
-            "left out, because only {OWN_TESTS} counts: {}",
-            listed(&tests)
-        );
-        work.doubts.extend((!tests.is_empty()).then_some(reason));
-    }
-    Ok(work)
+
+    Ok(())
 }
 
 /// Whether a file in `tests` has tests, and is not named like a stage's graded tests (`s1_table.rs`).

@@ -12,27 +12,30 @@ use xxhash_rust::xxh3::Xxh3;
 
 /// The digest of the file or folder at `path`. `None` if a part cannot be read; the student's row then says why.
 pub fn compute(path: &Path, label: &str, skeleton: &Skeleton) -> Option<String> {
-    let mut hash = Xxh3::new();
-    hash.update(format!("{label:?} {:?}", skeleton.provided_dirs).as_bytes());
+    let mut hasher = Xxh3::new();
+    // The provided directories determine which files `tree` skips.
+    hasher.update(format!("{label:?} {:?}", skeleton.provided_dirs).as_bytes());
+
     if path.is_file() {
-        add_file(&mut hash, path).ok()?;
+        add_file(&mut hasher, path).ok()?;
     } else {
         for entry in tree::entries(path, skeleton).ok()? {
-            hash.update(format!("{:?} {:?}", entry.path, entry.kind).as_bytes());
+            hasher.update(format!("{:?} {:?}", entry.path, entry.kind).as_bytes());
             if entry.kind == EntryKind::File {
-                add_file(&mut hash, &entry.on_disk).ok()?;
+                add_file(&mut hasher, &entry.on_disk).ok()?;
             }
         }
     }
-    Some(format!("{:032x}", hash.digest128()))
+    Some(format!("{:032x}", hasher.digest128()))
 }
 
-fn add_file(hash: &mut Xxh3, path: &Path) -> io::Result<()> {
+fn add_file(hasher: &mut Xxh3, path: &Path) -> io::Result<()> {
     let file = File::open(path)?;
-    hash.update(&file.metadata()?.len().to_le_bytes());
+    hasher.update(&file.metadata()?.len().to_le_bytes());
+
     let mut reader = BufReader::with_capacity(64 << 10, file);
     while !reader.fill_buf()?.is_empty() {
-        hash.update(reader.buffer());
+        hasher.update(reader.buffer());
         reader.consume(reader.buffer().len());
     }
     Ok(())

@@ -24,18 +24,19 @@ pub fn parse(name: &str) -> Option<Name> {
         .or_else(|| canvas(name))
 }
 
-/// Whether `text` can be a database id: digits without a leading zero, which a month may have.
-fn is_number(text: &str) -> bool {
+/// Returns true if `text` can be a database ID. Rejecting a leading zero rules out most months.
+fn is_database_id(text: &str) -> bool {
     !text.is_empty() && !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
 /// Parses Moodle's names: `Ann Lee_4711_assignsubmission_file` or `…_onlinetext`, with or without a final `_` or `_table.rs`.
 fn moodle(name: &str) -> Option<Name> {
     let (before, after) = name.split_once("_assignsubmission_")?;
-    let numbered = before.rsplit_once('_').filter(|(_, id)| is_number(id));
+    let numbered = before.rsplit_once('_').filter(|(_, id)| is_database_id(id));
     // The default group has no number.
     let (student, id) = numbered.unwrap_or((before, ""));
     let file_name = after.split_once('_').map_or("", |(_, file)| file);
+
     Some(Name {
         sender: Sender {
             // The number of a group can equal that of a participant.
@@ -54,21 +55,26 @@ fn moodle(name: &str) -> Option<Name> {
 
 /// Parses Blackboard's names: `Lab 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
 fn blackboard(name: &str) -> Option<Name> {
+    const TIME_LEN: usize = "2026-03-01-22-29-43".len();
     let is_time = |text: &str| text.split('-').map(str::len).eq([4, 2, 2, 2, 2, 2]);
-    let (i, time) = name.match_indices('_').find_map(|(i, _)| {
-        let time = name.get(i + 1..i + 20).filter(|time| is_time(time))?;
-        Some((i, time.replace('-', "").parse().ok()?))
+    let (prefix, time, suffix) = name.match_indices('_').find_map(|(i, _)| {
+        let (time, suffix) = name[i + 1..]
+            .split_at_checked(TIME_LEN)
+            .filter(|(time, _)| is_time(time))?;
+        Some((&name[..i], time.replace('-', "").parse().ok()?, suffix))
     })?;
+
     // The word for "attempt" depends on the language.
-    let (before, word) = name[..i].rsplit_once('_')?;
+    let (before, word) = prefix.rsplit_once('_')?;
     if word.is_empty() || !word.chars().all(char::is_alphabetic) {
         return None;
     }
     let (_, login) = before.rsplit_once('_')?;
-    let file_name = match &name[i + 20..] {
+    let file_name = match suffix {
         ".txt" => "",
         rest => rest.strip_prefix('_')?,
     };
+
     Some(Name {
         sender: Sender {
             // With the assignment's title, because a user name can contain `_` too.
@@ -96,27 +102,35 @@ pub fn receipt(text: &str) -> Option<(&str, &str)> {
 fn canvas(name: &str) -> Option<Name> {
     let words: Vec<&str> = name.split('_').collect();
     let is_anonymous = matches!(words[..], ["anon", ..] | ["LATE", "anon", ..]);
-    let (i, sequence, file_name) = (1..words.len()).find_map(|i| {
-        let is_id = is_number(words[i]) || (is_anonymous && words[i - 1] == "anon");
+    let (id_index, sequence, file_name) = (1..words.len()).find_map(|i| {
+        let is_id = is_database_id(words[i]) || (is_anonymous && words[i - 1] == "anon");
         match &words[i + 1..] {
             [page @ ("text.html" | "link.html")] if is_id => {
                 Some((i, Sequence::Unknown, page.to_string()))
             }
-            [file, rest @ ..] if is_id && is_number(file) && !rest.is_empty() => {
+            [file, rest @ ..] if is_id && is_database_id(file) && !rest.is_empty() => {
                 Some((i, Sequence::FileId(file.parse().ok()?), rest.join("_")))
             }
             _ => None,
         }
     })?;
-    let (id, mut student) = (words[i], words[..i].to_vec());
-    let is_mark = |word: &&str| word.eq_ignore_ascii_case("late");
-    let mark = student.iter().rposition(is_mark);
-    let mark = mark.filter(|_| student.len() > 1);
-    student.drain(mark.map_or(0..0, |i| i..i + 1));
-    let student = student.join("_");
-    let (name, canvas_id) = match is_anonymous {
-        true => (format!("anon_{id}"), String::new()),
-        false => (student.clone(), id.to_string()),
+    let id = words[id_index];
+
+    // If "late" is the only word, it's the student's name.
+    let mut name_words = words[..id_index].to_vec();
+    let late_marker = name_words
+        .iter()
+        .rposition(|word| word.eq_ignore_ascii_case("late"))
+        .filter(|_| name_words.len() > 1);
+    if let Some(i) = late_marker {
+        name_words.remove(i);
+    }
+    let student = name_words.join("_");
+
+    let (name, canvas_id) = if is_anonymous {
+        (format!("anon_{id}"), String::new())
+    } else {
+        (student.clone(), id.to_string())
     };
     Some(Name {
         sender: Sender {
@@ -129,7 +143,7 @@ fn canvas(name: &str) -> Option<Name> {
         },
         file_name,
         sequence,
-        is_late: mark.is_some(),
+        is_late: late_marker.is_some(),
     })
 }
 
@@ -139,7 +153,7 @@ mod tests {
 
     #[test]
     fn names_are_taken_apart() {
-        for (name, wanted) in [
+        for (name, expected) in [
             ("leeann_7_98_my_lock-1.zip", "leeann|7|my_lock-1.zip|false"),
             ("leeann_LATE_7_98_1_2_a.rs", "leeann|7|1_2_a.rs|true"),
             ("lee_ann_late_7_text.html", "lee_ann|7|text.html|true"),
@@ -154,8 +168,9 @@ mod tests {
             let found = parse(name).unwrap();
             let identity = &found.sender.identity;
             let id = identity.ids().next().unwrap_or_default();
-            let (file, is_late) = (found.file_name, found.is_late);
-            assert_eq!(format!("{}|{id}|{file}|{is_late}", identity.name), wanted);
+            let file = found.file_name;
+            let is_late = found.is_late;
+            assert_eq!(format!("{}|{id}|{file}|{is_late}", identity.name), expected);
         }
         for plain in ["ann", "ann_4711_table.rs", "ann_1_2", "lock_v2_final.zip"] {
             assert!(parse(plain).is_none(), "{plain}");

@@ -15,7 +15,7 @@ pub fn number(name: &str) -> Option<u64> {
 
 /// The submitters of each folder, or what is wrong with the file.
 pub fn submitters(metadata: &str) -> Result<BTreeMap<String, Vec<Identity>>, String> {
-    let mut all = BTreeMap::new();
+    let mut by_dir = BTreeMap::new();
     for (dir, submission) in load(metadata)?.into_hash().unwrap_or_default() {
         if let Some(people) = field(&submission, ":submitters").as_vec() {
             let people = people.iter().map(|person| Identity {
@@ -24,10 +24,10 @@ pub fn submitters(metadata: &str) -> Result<BTreeMap<String, Vec<Identity>>, Str
                 email: text(field(person, ":email")),
                 ..Identity::default()
             });
-            all.insert(text(&dir), people.collect());
+            by_dir.insert(text(&dir), people.collect());
         }
     }
-    Ok(all)
+    Ok(by_dir)
 }
 
 /// Reads each scalar as text, so that a student number keeps its leading zeros.
@@ -35,7 +35,7 @@ fn load(yaml: &str) -> Result<Yaml, String> {
     let mut parser = Parser::new_from_str(yaml.trim_start_matches('\u{feff}'));
     let mut loader = YamlLoader::default();
     while loader.documents().is_empty() {
-        let (mut event, place) = parser.next_token().map_err(|reason| reason.to_string())?;
+        let (mut event, marker) = parser.next_token().map_err(|error| error.to_string())?;
         match &mut event {
             Event::Scalar(text, style, ..) if !Yaml::from_str(text).is_null() => {
                 *style = TScalarStyle::DoubleQuoted;
@@ -43,7 +43,7 @@ fn load(yaml: &str) -> Result<Yaml, String> {
             Event::StreamEnd => return Err("it is empty, or has a key twice".into()),
             _ => {}
         }
-        loader.on_event(event, place);
+        loader.on_event(event, marker);
     }
     Ok(loader.documents()[0].clone())
 }

@@ -39,36 +39,42 @@ pub struct Inventory {
 pub fn take(
     source: &Path,
     pattern: Option<&Pattern>,
-    own_files: &[(&Path, &str)],
+    instructor_files: &[(&Path, &str)],
     skeleton: &Skeleton,
-    known: &BTreeSet<String>,
+    known_digests: &BTreeSet<String>,
 ) -> Result<Inventory, Error> {
-    let resolved = own_files
+    let resolved = instructor_files
         .iter()
         .filter_map(|(path, reason)| Some((fs::canonicalize(path).ok()?, reason.to_string())));
     let mut scan = Scan {
         pattern,
         skeleton,
-        known,
-        own_files: resolved.collect(),
+        known_digests,
+        instructor_files: resolved.collect(),
         uploads: Vec::new(),
         skipped: Vec::new(),
         unpacked: Vec::new(),
     };
-    let dir = match source.is_file() {
-        true => without_wrapper(scan.unpack(source)?)?,
-        false => source.to_path_buf(),
+
+    let dir = if source.is_file() {
+        without_wrapper(scan.unpack(source)?)?
+    } else {
+        source.to_path_buf()
     };
-    let is_lab = |lab: &Path| lab.join("src/lib.rs").is_file() && !lab.join("src/src").exists();
-    if is_lab(&dir) || dir.join("tests/graded").is_dir() {
+    let is_lab = dir.join("src/lib.rs").is_file() && !dir.join("src/src").exists();
+    if is_lab || dir.join("tests/graded").is_dir() {
         return Err(Error::Usage(format!(
-            "{} is one student's work, not a whole class's: put it in a directory, and pass that directory",
+            "{} is one student's work, not a whole class's: put it in a directory, and pass that \
+             directory",
             source.display()
         )));
     }
+
     scan.scan_dir(&dir, "", 0)?;
     let mut students = super::group_by_sender(scan.uploads);
-    students.iter_mut().for_each(read_receipt);
+    for student in &mut students {
+        read_receipt(student);
+    }
     Ok(Inventory {
         students,
         skipped: scan.skipped,
@@ -79,8 +85,8 @@ pub fn take(
 struct Scan<'a> {
     pattern: Option<&'a Pattern>,
     skeleton: &'a Skeleton,
-    known: &'a BTreeSet<String>,
-    own_files: BTreeMap<PathBuf, String>,
+    known_digests: &'a BTreeSet<String>,
+    instructor_files: BTreeMap<PathBuf, String>,
     uploads: Vec<(Sender, Upload)>,
     skipped: Vec<Skipped>,
     unpacked: Vec<PrivateFolder>,
@@ -89,26 +95,23 @@ struct Scan<'a> {
 impl Scan<'_> {
     fn scan_dir(&mut self, dir: &Path, prefix: &str, depth: usize) -> Result<(), Error> {
         let entries = entries(dir)?;
-        let list = dir.join(gradescope::METADATA);
-        let mut submitters = BTreeMap::new();
-        if list.exists() {
-            let metadata = fs::read(&list).map_err(Error::file("read", &list))?;
-            let name = format!("{prefix}{}", gradescope::METADATA);
-            submitters =
-                gradescope::submitters(&String::from_utf8_lossy(&metadata)).map_err(|reason| {
-                    Error::Usage(format!("fix {name}, or export it again: {reason}"))
-                })?;
-        }
+        let submitters = read_submitters(dir, prefix)?;
         let false_ids = false_canvas_ids(&entries);
+
         for (name, path) in entries {
             let label = format!("{prefix}{name}");
             if let Some(reason) = self.reason_to_skip(&name, &path) {
-                let entry = label;
-                self.skipped.push(Skipped { entry, reason });
+                self.skipped.push(Skipped {
+                    entry: label,
+                    reason,
+                });
                 continue;
             }
+
             let digest = digest::compute(&path, &label, self.skeleton);
-            let is_known = digest.as_ref().is_some_and(|it| self.known.contains(it));
+            let is_known = digest
+                .as_ref()
+                .is_some_and(|digest| self.known_digests.contains(digest));
             let upload = Upload {
                 digest,
                 path,
@@ -117,8 +120,9 @@ impl Scan<'_> {
                 sequence: Sequence::Unknown,
                 is_late: false,
             };
-            let parsed = download::parse(&name);
-            let parsed = parsed.filter(|it| !false_ids.contains(&it.sender.identity.canvas_id));
+            let parsed = download::parse(&name)
+                .filter(|parsed| !false_ids.contains(&parsed.sender.identity.canvas_id));
+
             if let Some(people) = submitters.get(&name).filter(|people| !people.is_empty()) {
                 self.add_submitters(people, upload);
             } else if parsed.is_none()
@@ -126,9 +130,10 @@ impl Scan<'_> {
                 && depth < MAX_WRAPPERS
                 && is_download(&name, &upload.path)
             {
-                let inner = match upload.path.is_dir() {
-                    true => upload.path,
-                    false => self.unpack(&upload.path)?,
+                let inner = if upload.path.is_dir() {
+                    upload.path
+                } else {
+                    self.unpack(&upload.path)?
                 };
                 self.scan_dir(&inner, &format!("{}/", upload.label), depth + 1)?;
             } else {
@@ -140,9 +145,10 @@ impl Scan<'_> {
 
     fn reason_to_skip(&self, name: &str, path: &Path) -> Option<String> {
         let resolved = fs::canonicalize(path).unwrap_or_default();
-        if let Some(reason) = self.own_files.get(&resolved) {
+        if let Some(reason) = self.instructor_files.get(&resolved) {
             return Some(reason.clone());
         }
+
         let is_readme = ["readme", "readme.md", "readme.txt"].contains(&&*name.to_lowercase());
         let reason = if name == gradescope::METADATA {
             "it is Gradescope's list of submitters"
@@ -163,13 +169,15 @@ impl Scan<'_> {
         let number = gradescope::number(&upload.file_name);
         upload.sequence = number.map_or(Sequence::Unknown, Sequence::Attempt);
         for person in people {
-            // A student number is typed in by hand, and may be a placeholder that several students share.
-            let key = match person.email.is_empty() && person.number.is_empty() {
-                true => format!("gradescope {} {}", upload.label, person.name),
-                false => format!(
+            // A student number is typed in by hand, and may be a placeholder that several students
+            // share.
+            let key = if person.email.is_empty() && person.number.is_empty() {
+                format!("gradescope {} {}", upload.label, person.name)
+            } else {
+                format!(
                     "gradescope {} {} {}",
                     person.email, person.number, person.name
-                ),
+                )
             };
             let identity = person.clone();
             self.uploads
@@ -180,13 +188,14 @@ impl Scan<'_> {
     /// A course system's id tells students apart. A pattern that fits gives the name and the number of the try.
     fn add(&mut self, parsed: Option<download::Name>, mut upload: Upload) {
         let stem = stem(&upload).to_string();
-        let fitting = self.pattern.and_then(|pattern| pattern.captures(&stem));
+        let captures = self.pattern.and_then(|pattern| pattern.captures(&stem));
         // In `hw_1_4711_ann.zip`, the pattern can show that `hw` is no student of Canvas.
         let contradicts = |parsed: &download::Name| {
             let identity = &parsed.sender.identity;
             let is_other = |name: &String| !stem.starts_with(name) && *name != identity.canvas_id;
-            parsed.is_canvas() && fitting.as_ref().is_some_and(|(name, _)| is_other(name))
+            parsed.is_canvas() && captures.as_ref().is_some_and(|(name, _)| is_other(name))
         };
+
         let mut sender = match parsed.filter(|parsed| !contradicts(parsed)) {
             Some(name) => {
                 upload.file_name = name.file_name;
@@ -195,7 +204,7 @@ impl Scan<'_> {
                 name.sender
             }
             None => {
-                let name = fitting.as_ref().map_or(stem, |(name, _)| name.clone());
+                let name = captures.as_ref().map_or(stem, |(name, _)| name.clone());
                 Sender {
                     key: format!("name {name}"),
                     identity: Identity {
@@ -205,7 +214,7 @@ impl Scan<'_> {
                 }
             }
         };
-        if let Some((name, number)) = fitting {
+        if let Some((name, number)) = captures {
             sender.identity.name = name;
             upload.sequence = number.map_or(upload.sequence, Sequence::Attempt);
         }
@@ -215,22 +224,36 @@ impl Scan<'_> {
     fn unpack(&mut self, path: &Path) -> Result<PathBuf, Error> {
         let private = PrivateFolder::new()?;
         let mut unpacker = Unpacker {
-            to: private.join("download"),
+            dest: private.join("download"),
             bytes: 0,
             files: 0,
         };
-        fs::create_dir(&unpacker.to).map_err(Error::file("create", &unpacker.to))?;
+        fs::create_dir(&unpacker.dest).map_err(Error::file("create", &unpacker.dest))?;
+
         let file = File::open(path).map_err(Error::file("read", path))?;
         let name = path.file_name().unwrap_or_default().to_string_lossy();
         archive::visit(BufReader::new(file), &name, &mut unpacker).map_err(|reason| {
             Error::Usage(format!(
-                "cannot unpack {}: {reason}. Download it again, or unpack it yourself and pass the directory",
+                "cannot unpack {}: {reason}. Download it again, or unpack it yourself and pass \
+                 the directory",
                 path.display()
             ))
         })?;
         self.unpacked.push(private);
-        Ok(unpacker.to)
+        Ok(unpacker.dest)
     }
+}
+
+/// Returns the submitters of each entry if `dir` is a Gradescope export, and nothing otherwise.
+fn read_submitters(dir: &Path, prefix: &str) -> Result<BTreeMap<String, Vec<Identity>>, Error> {
+    let path = dir.join(gradescope::METADATA);
+    if !path.exists() {
+        return Ok(BTreeMap::new());
+    }
+    let metadata = fs::read(&path).map_err(Error::file("read", &path))?;
+    let label = format!("{prefix}{}", gradescope::METADATA);
+    gradescope::submitters(&String::from_utf8_lossy(&metadata))
+        .map_err(|reason| Error::Usage(format!("fix {label}, or export it again: {reason}")))
 }
 
 /// The name of an upload without its ending. A folder has no ending.
@@ -239,14 +262,20 @@ fn stem(upload: &Upload) -> &str {
     if upload.path.is_dir() {
         return name;
     }
+
     // `ann.lee`, a zip file without an ending, keeps its dot.
     let is_archive =
         File::open(&upload.path).is_ok_and(|file| archive::has_signature(&archive::head(file)));
-    let is_office = [".docx", ".odt", ".xlsx", ".pptx"].map(|extension| name.ends_with(extension));
-    let other = name.rsplit_once('.').map(|(stem, _)| stem);
-    let other = other.filter(|_| !is_archive || is_office.contains(&true));
-    let known = archive::stem(name).or(name.strip_suffix(".rs.txt"));
-    known.or(other).unwrap_or(name)
+    let is_office = [".docx", ".odt", ".xlsx", ".pptx"]
+        .iter()
+        .any(|extension| name.ends_with(extension));
+    if let Some(stem) = archive::stem(name).or(name.strip_suffix(".rs.txt")) {
+        stem
+    } else if is_archive && !is_office {
+        name
+    } else {
+        name.rsplit_once('.').map_or(name, |(stem, _)| stem)
+    }
 }
 
 /// Takes a student's name from Blackboard's receipt. Only the receipt tells where the user name begins.
@@ -262,8 +291,10 @@ fn read_receipt(student: &mut Student) {
             return;
         }
     };
-    let named = download::receipt(&text);
-    if let Some((name, login)) = named.filter(|(_, login)| receipt.label.contains(login)) {
+
+    if let Some((name, login)) = download::receipt(&text)
+        && receipt.label.contains(login)
+    {
         student.identity.name = name.to_string();
         student.identity.login = login.to_string();
     }
@@ -301,7 +332,9 @@ fn without_wrapper(dir: PathBuf) -> Result<PathBuf, Error> {
 /// year in `ann_2026_10_lock.zip` and `ben_2026_10_lock.zip`, or in `lock_2026_10_ann` and `lock_2026_10_ben`, fails this test.
 fn false_canvas_ids(entries: &[(String, PathBuf)]) -> BTreeSet<String> {
     let visible = entries.iter().filter(|(name, _)| !is_system_file(name));
-    let (mut keys, mut files, mut false_ids) = (BTreeMap::new(), BTreeMap::new(), BTreeSet::new());
+    let mut keys = BTreeMap::new();
+    let mut files = BTreeMap::new();
+    let mut false_ids = BTreeSet::new();
     for name in visible.filter_map(|(name, _)| download::parse(name)) {
         let Sender { key, identity } = name.sender;
         let id = identity.canvas_id;
@@ -310,8 +343,8 @@ fn false_canvas_ids(entries: &[(String, PathBuf)]) -> BTreeSet<String> {
         let other_key = keys.insert(id.clone(), key.clone());
         let other_file = files.insert((id.clone(), name.sequence), file.to_string());
         let is_reused =
-            name.sequence != Sequence::Unknown && other_file.is_some_and(|it| it != file);
-        if !id.is_empty() && (is_reused || other_key.is_some_and(|it| it != key)) {
+            name.sequence != Sequence::Unknown && other_file.is_some_and(|other| other != file);
+        if !id.is_empty() && (is_reused || other_key.is_some_and(|other| other != key)) {
             false_ids.insert(id);
         }
     }
@@ -320,27 +353,20 @@ fn false_canvas_ids(entries: &[(String, PathBuf)]) -> BTreeSet<String> {
 
 /// Whether a folder or a zip archive holds a course system's download of a whole class.
 fn is_download(name: &str, path: &Path) -> bool {
-    let mut paths = match path.is_dir() {
-        true => wrapped_entries(path, 0),
-        false if path.is_file() => File::open(path)
-            .map(|file| archive::zip_index(BufReader::new(file)))
-            .unwrap_or_default(),
-        false => Vec::new(),
+    let mut paths = if path.is_dir() {
+        wrapped_entries(path, 0)
+    } else if path.is_file()
+        && let Ok(file) = File::open(path)
+    {
+        archive::zip_index(BufReader::new(file))
+    } else {
+        return false;
     };
     paths.retain(|path| !path.iter().any(|part| is_system_file(part)));
+
     for depth in 0..MAX_WRAPPERS {
-        let names = paths.iter().filter_map(|path| path.get(depth));
-        let names: BTreeSet<&String> = names.collect();
-        let parsed = names.iter().filter_map(|name| download::parse(name));
-        let (canvas, others): (Vec<_>, Vec<_>) = parsed.partition(download::Name::is_canvas);
-        let senders: BTreeSet<&String> = canvas.iter().map(|it| &it.sender.identity.name).collect();
-        let exported = names.iter().filter_map(|name| gradescope::number(name));
-        if !others.is_empty()
-            || names.iter().any(|name| *name == gradescope::METADATA)
-            || exported.filter(|number| *number >= 1000).count() > 1
-            || senders.len() > 1
-            || (!senders.is_empty() && name.to_lowercase().starts_with("submissions"))
-        {
+        let names: BTreeSet<&String> = paths.iter().filter_map(|path| path.get(depth)).collect();
+        if has_download_names(name, &names) {
             return true;
         }
         if names.len() != 1 {
@@ -350,22 +376,46 @@ fn is_download(name: &str, path: &Path) -> bool {
     false
 }
 
+/// Returns true if a course system seems to have chosen `names`, which are entries of `outer_name`.
+fn has_download_names(outer_name: &str, names: &BTreeSet<&String>) -> bool {
+    let (canvas, moodle_or_blackboard): (Vec<_>, Vec<_>) = names
+        .iter()
+        .filter_map(|name| download::parse(name))
+        .partition(download::Name::is_canvas);
+
+    // A student's own file name can look like Canvas's, so one sender isn't enough by itself.
+    let senders: BTreeSet<&String> = canvas
+        .iter()
+        .map(|name| &name.sender.identity.name)
+        .collect();
+    let is_canvas = senders.len() > 1
+        || (!senders.is_empty() && outer_name.to_lowercase().starts_with("submissions"));
+
+    let gradescope_dirs = names
+        .iter()
+        .filter_map(|name| gradescope::number(name))
+        .filter(|number| *number >= 1000);
+    let is_gradescope =
+        names.iter().any(|name| *name == gradescope::METADATA) || gradescope_dirs.count() > 1;
+
+    is_canvas || is_gradescope || !moodle_or_blackboard.is_empty()
+}
+
 /// The entries of a folder as paths. Where a folder is the only entry, its entries are listed instead.
 fn wrapped_entries(dir: &Path, depth: usize) -> Vec<PathParts> {
     let mut entries = entries(dir).unwrap_or_default();
     entries.retain(|(name, path)| !is_system_file(name) && !path.is_symlink());
     match entries.as_slice() {
-        [(name, only)] if only.is_dir() && depth < MAX_WRAPPERS => {
-            let inner = wrapped_entries(only, depth + 1).into_iter();
-            let wrapped = inner.map(|path| [vec![name.clone()], path].concat());
-            wrapped.collect()
-        }
+        [(name, only)] if only.is_dir() && depth < MAX_WRAPPERS => wrapped_entries(only, depth + 1)
+            .into_iter()
+            .map(|path| [vec![name.clone()], path].concat())
+            .collect(),
         _ => entries.into_iter().map(|(name, _)| vec![name]).collect(),
     }
 }
 
 struct Unpacker {
-    to: PathBuf,
+    dest: PathBuf,
     bytes: u64,
     files: usize,
 }
@@ -382,12 +432,13 @@ impl Visitor for Unpacker {
         if self.bytes > MAX_DOWNLOAD_BYTES || self.files > MAX_DOWNLOAD_FILES {
             return Err("it holds more than 16 GiB or a million files".into());
         }
-        let to = self.to.join(path.iter().collect::<PathBuf>());
-        let file = fs::create_dir_all(to.parent().unwrap_or(&self.to));
-        // A file system may take two names for one. Replacing the first file would lose it.
-        let file = file.and_then(|()| File::create_new(&to));
-        let copied = file.map_err(|error| error.to_string());
-        let copied = copied.and_then(|mut file| archive::copy(content, size, &mut file));
-        copied.map_err(|reason| format!("{}: {reason}", lab::style::visible(&path.join("/"))))
+
+        let dest = self.dest.join(path.iter().collect::<PathBuf>());
+        fs::create_dir_all(dest.parent().unwrap_or(&self.dest))
+            // A file system may treat two names as the same, and overwriting would lose a file.
+            .and_then(|()| File::create_new(&dest))
+            .map_err(|error| error.to_string())
+            .and_then(|mut file| archive::copy(content, size, &mut file))
+            .map_err(|reason| format!("{}: {reason}", lab::style::visible(&path.join("/"))))
     }
 }

@@ -1,10 +1,9 @@
 //! What was handed in and is not compiled. If it may hold a part of the student's work, the row needs a look.
 
-use super::copies::LabCopy;
-use super::listed;
 use super::order::Position;
 use super::skeleton::{Skeleton, Work, is_same_text};
 use super::tree;
+use crate::text::listed;
 use lab::rust_text;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
@@ -26,12 +25,6 @@ pub enum Kind {
 }
 
 impl LeftOut {
-    /// Whether `copy` is a complete try that was handed in after this file.
-    pub fn is_replaced_by(&self, copy: &LabCopy) -> bool {
-        let is_whole = copy.work.as_ref().is_ok_and(|work| !work.is_partial());
-        is_whole && copy.position.is_after(&self.position)
-    }
-
     /// Whether `work` may lack something because the file is left out.
     pub fn may_add_to(&self, work: &Work, skeleton: &Skeleton) -> bool {
         match &self.kind {
@@ -66,54 +59,80 @@ pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> boo
 
 /// Why the row needs a look if `work` has Rust files that the compiler would not read, such as `src/vouchers_final.rs`.
 pub fn undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
-    let is_left_out = |(path, bytes): &(&PathBuf, &Vec<u8>)| {
-        let parts = Vec::from_iter(path.iter().map(|part| part.to_string_lossy().into_owned()));
-        let is_copy = |known: &PathBuf| {
-            let both = work.files.get(known).into_iter();
-            let mut both = both.chain(skeleton.files.get(known));
-            both.any(|known| is_same_text(known, bytes))
+    let is_left_out = |path: &Path, bytes: &[u8]| {
+        let parts: Vec<String> = path
+            .iter()
+            .map(|part| part.to_string_lossy().into_owned())
+            .collect();
+        let is_copy_of = |lab_file: &PathBuf| {
+            [&work.files, &skeleton.files]
+                .iter()
+                .filter_map(|files| files.get(lab_file))
+                .any(|known| is_same_text(known, bytes))
         };
         parts.last().is_some_and(|name| tree::is_rust(name))
             && path.starts_with("src")
-            && !skeleton.files.contains_key(*path)
+            && !skeleton.files.contains_key(path)
             && !is_declared(work, path)
-            && !skeleton.files.keys().any(is_copy)
+            && !skeleton.files.keys().any(is_copy_of)
             && !is_own_program(&parts, bytes, skeleton)
     };
-    let files = work.files.iter().filter(is_left_out);
-    let names = Vec::from_iter(files.map(|(path, _)| path.display().to_string()));
-    let reason = "left out, because no parent module declares it with `mod`";
-    (!names.is_empty()).then(|| format!("{reason}: {}", listed(&names)))
+
+    let names: Vec<String> = work
+        .files
+        .iter()
+        .filter(|(path, bytes)| is_left_out(path, bytes))
+        .map(|(path, _)| path.display().to_string())
+        .collect();
+    if names.is_empty() {
+        return None;
+    }
+    Some(format!(
+        "left out, because no parent module declares it with `mod`: {}",
+        listed(&names)
+    ))
 }
 
 /// Whether a module above `path` has a `mod` for it, or a string names the file, as in `#[path]` and `include!`.
 fn is_declared(work: &Work, path: &Path) -> bool {
-    let module = module_of(path);
-    let file = path.file_name().unwrap_or_default().to_string_lossy();
-    let others = work.files.iter().filter(|(other, _)| *other != path);
-    let mut others = others.filter(|(other, _)| other.extension().is_some_and(|it| it == "rs"));
-    others.any(|(other, bytes)| {
-        let text = String::from_utf8_lossy(bytes).replace('\u{feff}', "");
-        let tokens = rust_text::words(&text);
-        let has = |name: &OsStr, end: &str| {
-            let name = name.to_string_lossy();
-            tokens.windows(3).any(|three| three == ["mod", &name, end])
-        };
-        // The modules between the two files are written inline.
-        let is_above = module.strip_prefix(module_of(other)).is_ok_and(|below| {
-            let mut names = below.iter();
-            names.next_back().is_some_and(|last| has(last, ";")) && names.all(|name| has(name, "{"))
-        });
-        let quoted = [format!("\"{file}\""), format!("/{file}\"")];
-        let is_named = |token: &&str| quoted.iter().any(|end| token.contains(end));
-        (is_above && file.ends_with(".rs")) || tokens.iter().any(is_named)
-    })
+    let name = path.file_name().unwrap_or_default().to_string_lossy();
+    let quoted = [format!("\"{name}\""), format!("/{name}\"")];
+    let names_file = |token: &&str| quoted.iter().any(|suffix| token.contains(suffix));
+
+    work.files
+        .iter()
+        .filter(|(other, _)| *other != path && other.extension() == Some(OsStr::new("rs")))
+        .any(|(other, bytes)| {
+            let text = String::from_utf8_lossy(bytes).replace('\u{feff}', "");
+            let tokens = rust_text::words(&text);
+            (name.ends_with(".rs") && declares_module(other, &tokens, path))
+                || tokens.iter().any(names_file)
+        })
+}
+
+/// Returns true if the `tokens` of the file `ancestor` declare the module in `path`. Any modules in
+/// between must be inline: for `src/a/b.rs`, `lib.rs` needs `mod a {` and `mod b;`.
+fn declares_module(ancestor: &Path, tokens: &[&str], path: &Path) -> bool {
+    let has_mod = |name: &OsStr, next: &str| {
+        let name = name.to_string_lossy();
+        tokens
+            .windows(3)
+            .any(|window| window == ["mod", &name, next])
+    };
+    module_of(path)
+        .strip_prefix(module_of(ancestor))
+        .is_ok_and(|relative| {
+            let mut names = relative.iter();
+            names.next_back().is_some_and(|last| has_mod(last, ";"))
+                && names.all(|name| has_mod(name, "{"))
+        })
 }
 
 /// `src/a` for `src/a.rs` and `src/a/mod.rs`, and `src` for `src/lib.rs`.
 fn module_of(path: &Path) -> PathBuf {
-    match path.ends_with("mod.rs") || path == Path::new("src/lib.rs") {
-        true => path.parent().unwrap_or(path).to_path_buf(),
-        false => path.with_extension(""),
+    if path.ends_with("mod.rs") || path == Path::new("src/lib.rs") {
+        path.parent().unwrap_or(path).to_path_buf()
+    } else {
+        path.with_extension("")
     }
 }

@@ -20,60 +20,71 @@ pub fn base_name(name: &str) -> (String, Option<u64>) {
     }
 }
 
-pub fn conflict(one: &str, other: &str) -> String {
-    format!("{one} and {other} differ, and it is unclear which is newer")
+pub fn conflict(a: &str, b: &str) -> String {
+    format!("{a} and {b} differ, and it is unclear which is newer")
 }
 
 /// Reads files that were uploaded one by one, as if they were in one folder. They are sorted by their [`Sequence`].
 pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
-    let mut all = Tree::default();
+    let mut merged = Tree::default();
     for (i, upload) in uploads.iter().enumerate() {
-        // Canvas's later file replaces an earlier one of the same name.
-        let is_same =
+        // In Canvas, a later file replaces an earlier one with the same name.
+        let has_same_name =
             |later: &&Upload| base_name(&later.file_name).0 == base_name(&upload.file_name).0;
-        if matches!(upload.sequence, Sequence::FileId(_)) && uploads[i + 1..].iter().any(is_same) {
+        if matches!(upload.sequence, Sequence::FileId(_))
+            && uploads[i + 1..].iter().any(has_same_name)
+        {
             continue;
         }
+
         let name = without_prefix(&upload.file_name, skeleton);
         let mut tree = tree::read(&upload.path, name, skeleton);
-        all.sources.append(&mut tree.sources);
-        all.unreadable.append(&mut tree.unreadable);
+        merged.sources.append(&mut tree.sources);
+        merged.unreadable.append(&mut tree.unreadable);
     }
-    all
+    merged
 }
 
 /// `table.rs` for `ann_4711_table.rs`: the longest end of `name` that is the name of one of the lab's files.
 fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
-    let separators = name.match_indices(|c: char| !c.is_alphanumeric());
-    let ends = separators.map(|(i, separator)| &name[i + separator.len()..]);
-    let mut ends = std::iter::once(name)
-        .chain(ends)
-        .filter(|end| !end.is_empty());
-    let own = ends.find(|end| !skeleton.files_named(&base_name(end).0).is_empty());
-    own.unwrap_or(name)
+    let suffixes = name
+        .match_indices(|c: char| !c.is_alphanumeric())
+        .map(|(i, separator)| &name[i + separator.len()..]);
+    std::iter::once(name)
+        .chain(suffixes)
+        .filter(|suffix| !suffix.is_empty())
+        .find(|suffix| !skeleton.files_named(&base_name(suffix).0).is_empty())
+        .unwrap_or(name)
 }
 
 /// One copy for each folder that has files of the lab. Also returns the files that belong to no copy.
 pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec<&'f SourceFile>) {
     let name = |file: &SourceFile| base_name(file.path.last().map_or("", String::as_str)).0;
-    let libraries = files.iter().filter(|file| name(file) == "lib.rs");
-    let libraries: Vec<&[String]> = libraries.map(|file| parent(file)).collect();
+    let lib_dirs: Vec<&[String]> = files
+        .iter()
+        .filter(|file| name(file) == "lib.rs")
+        .map(|file| parent(file))
+        .collect();
+
     let mut placed: BTreeMap<&[String], Vec<(PathBuf, &SourceFile)>> = BTreeMap::new();
     let mut stray = Vec::new();
     for file in files {
-        let around = libraries.iter().filter(|root| file.path.starts_with(root));
-        let library = around.max_by_key(|root| root.len());
+        let lib_dir = lib_dirs
+            .iter()
+            .filter(|dir| file.path.starts_with(dir))
+            .max_by_key(|dir| dir.len());
         let known = locate(parent(file), &name(file), skeleton);
-        let (root, path) = match (library, known) {
+        let (root, path) = match (lib_dir, known) {
             // A file of the lab goes back into its module's folder, unless another file is there.
             (Some(root), Some((known_root, path))) if known_root == *root => {
                 let is_at_path = |other: &&SourceFile| {
-                    let inside = other.path.strip_prefix(*root).unwrap_or_default();
-                    other.path != file.path && in_src(inside) == path
+                    let relative = other.path.strip_prefix(*root).unwrap_or_default();
+                    other.path != file.path && in_src(relative) == path
                 };
-                match files.iter().any(is_at_path) && path.parent() != Some(Path::new("src")) {
-                    true => (*root, in_src(&file.path[root.len()..])),
-                    false => (*root, path),
+                if files.iter().any(is_at_path) && path.parent() != Some(Path::new("src")) {
+                    (*root, in_src(&file.path[root.len()..]))
+                } else {
+                    (*root, path)
                 }
             }
             (_, Some(known)) => known,
@@ -85,9 +96,12 @@ pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec
         };
         placed.entry(root).or_default().push((path, file));
     }
-    let copies = placed.into_iter();
-    let copies = copies.map(|(root, files)| (root.to_vec(), assemble(files, skeleton)));
-    (copies.collect(), stray)
+
+    let copies = placed
+        .into_iter()
+        .map(|(root, files)| (root.to_vec(), assemble(files, skeleton)))
+        .collect();
+    (copies, stray)
 }
 
 fn parent(file: &SourceFile) -> &[String] {
@@ -106,17 +120,22 @@ fn locate<'f>(
     name: &str,
     skeleton: &Skeleton,
 ) -> Option<(&'f [String], PathBuf)> {
-    let shared = |path: &Path| {
+    // Counts the parent directories that a path has in common with `dir`, from the inside out.
+    let common_dirs = |path: &Path| {
         let pairs = path.iter().rev().skip(1).zip(dir.iter().rev());
         pairs.take_while(|(a, b)| *a == b.as_str()).count()
     };
-    let mut named = skeleton.files_named(name);
-    let most = named.iter().map(|path| shared(path)).max()?;
-    named.retain(|path| shared(path) == most);
-    // Of `src/table.rs` and `src/a/table.rs`, a file without a folder is the first.
-    let top = named.iter().find(|path| path.iter().count() == most + 2);
-    let path = top.or(named.first().filter(|_| named.len() == 1))?;
-    Some((&dir[..dir.len() - most], (*path).clone()))
+    let mut candidates = skeleton.files_named(name);
+    let depth = candidates.iter().map(|path| common_dirs(path)).max()?;
+    candidates.retain(|path| common_dirs(path) == depth);
+
+    // Prefer a path that only adds `src` or `tests`. A bare `table.rs` is `src/table.rs`, and not
+    // `src/a/table.rs`.
+    let exact = candidates
+        .iter()
+        .find(|path| path.iter().count() == depth + 2);
+    let path = exact.or(candidates.first().filter(|_| candidates.len() == 1))?;
+    Some((&dir[..dir.len() - depth], (*path).clone()))
 }
 
 /// Of two different files for one place, the one with the higher counter is the later one. A name without a counter says nothing,
@@ -126,12 +145,13 @@ fn assemble(files: Vec<(PathBuf, &SourceFile)>, skeleton: &Skeleton) -> Result<W
     for (path, file) in files {
         let name = file.path.last().map_or("", String::as_str);
         let bytes = file.content.clone()?;
-        let given = skeleton.files.get(&path);
-        let is_given = |bytes: &[u8]| given.is_some_and(|given| is_same_text(given, bytes));
+        let starter = skeleton.files.get(&path);
+        let is_unchanged =
+            |bytes: &[u8]| starter.is_some_and(|starter| is_same_text(starter, bytes));
         let replaces = match chosen.get(&path) {
             None => true,
-            Some((_, old)) if is_same_text(old, &bytes) || is_given(&bytes) => false,
-            Some((_, old)) if is_given(old) => true,
+            Some((_, old)) if is_same_text(old, &bytes) || is_unchanged(&bytes) => false,
+            Some((_, old)) if is_unchanged(old) => true,
             Some((old, _)) => match (base_name(old).1, base_name(name).1) {
                 (Some(old), Some(new)) if old != new => new > old,
                 _ => return Err(conflict(old, name)),
@@ -141,6 +161,7 @@ fn assemble(files: Vec<(PathBuf, &SourceFile)>, skeleton: &Skeleton) -> Result<W
             chosen.insert(path, (name, bytes));
         }
     }
+
     let files = chosen.into_iter().map(|(path, (_, bytes))| (path, bytes));
     Ok(skeleton.complete(files.collect()))
 }

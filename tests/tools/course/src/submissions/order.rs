@@ -12,6 +12,10 @@ const PEOPLE: [&str; 5] = ["student", "group", "team", "user", "member"];
 pub struct Position {
     pub sequence: Sequence,
     pub is_late: bool,
+    /// The download that holds the upload, or an empty string.
+    pub download: String,
+    /// The upload's own file name.
+    pub upload: String,
     /// The download that holds the upload, the upload's own file name, and the path inside the upload.
     pub path: Vec<String>,
 }
@@ -22,7 +26,6 @@ impl Position {
     }
 
     fn compare(&self, other: &Position) -> Option<Ordering> {
-        let upload = |position: &Position| position.path.get(1).map(|name| letters(name));
         match (self.sequence, other.sequence) {
             (Sequence::Attempt(a), Sequence::Attempt(b)) if a != b => Some(a.cmp(&b)),
             // These are two attempts. After an extension, the one with `LATE` is the earlier one.
@@ -31,34 +34,31 @@ impl Position {
             }
             // Two files of one name cannot belong to the same attempt.
             (Sequence::FileId(a), Sequence::FileId(b))
-                if a != b && upload(self) == upload(other) && !self.is_versioned(other) =>
+                if a != b && is_same_name(&self.upload, &other.upload) =>
             {
                 Some(a.cmp(&b))
             }
             // Both files may belong to one attempt, so the student's numbers must agree with Canvas's.
             (Sequence::FileId(a), Sequence::FileId(b)) if a != b => {
-                compare_names(self.path.get(1)?, other.path.get(1)?)
-                    .filter(|order| *order == a.cmp(&b))
+                compare_names(&self.upload, &other.upload).filter(|order| *order == a.cmp(&b))
             }
-            _ if self.path.get(..2) != other.path.get(..2) => None,
+            _ if self.download != other.download || self.upload != other.upload => None,
             _ => {
                 let (a, b) = self.path.iter().zip(&other.path).find(|(a, b)| a != b)?;
                 compare_names(a, b)
             }
         }
     }
+}
 
-    /// Whether the student has numbered the two uploads, as in `v1.zip` and `v2.zip`. Canvas numbers with a hyphen.
-    fn is_versioned(&self, other: &Position) -> bool {
-        let base = |position: &Position| {
-            let name = position.path.get(1).map_or("", String::as_str);
-            let stem = archive::stem(name).unwrap_or(name);
-            split_counter(stem)
-                .map_or(stem, |(base, _)| base)
-                .to_string()
-        };
-        base(self) != base(other)
-    }
+/// Returns true if two uploads have the same name apart from a counter, like `lock.zip` and
+/// Canvas's `lock-1.zip`. A student's own numbering, as in `v1.zip` and `v2.zip`, isn't a counter.
+fn is_same_name(a: &str, b: &str) -> bool {
+    let [base_a, base_b] = [a, b].map(|name| {
+        let stem = archive::stem(name).unwrap_or(name);
+        split_counter(stem).map_or(stem, |(base, _)| base)
+    });
+    base_a == base_b
 }
 
 /// `("table", 1)` for `table-1`, `table (1)` and `table 1`. Course systems and browsers add such a counter to a name that they have
@@ -79,8 +79,9 @@ fn letters(name: &str) -> String {
 
 fn numbers(name: &str) -> Vec<&str> {
     let stem = archive::stem(name).unwrap_or(name);
-    let numbers = stem.split(|c: char| !c.is_ascii_digit());
-    numbers.filter(|digits| !digits.is_empty()).collect()
+    stem.split(|c: char| !c.is_ascii_digit())
+        .filter(|digits| !digits.is_empty())
+        .collect()
 }
 
 /// On such a clock, 12:45 comes before 1:30.
@@ -92,10 +93,10 @@ fn has_twelve_hour_time(name: &str) -> bool {
 
 /// Whether the numbers begin with a year, a month and a day.
 fn begins_with_date(numbers: &[&str]) -> bool {
-    let is_up_to = |digits: &str, most: u8| digits.parse().is_ok_and(|number: u8| number <= most);
+    let is_up_to = |digits: &str, max: u8| digits.parse().is_ok_and(|number: u8| number <= max);
     match numbers {
-        [whole, ..] if [8, 12, 14].contains(&whole.len()) => {
-            whole.starts_with("20") && is_up_to(&whole[4..6], 12)
+        [compact, ..] if [8, 12, 14].contains(&compact.len()) => {
+            compact.starts_with("20") && is_up_to(&compact[4..6], 12)
         }
         [year, month, day, ..] => {
             year.len() == 4 && year.starts_with("20") && is_up_to(month, 12) && is_up_to(day, 31)
@@ -112,8 +113,10 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     if has_twelve_hour_time(a) {
         return None;
     }
+
     let are_archives = archive::stem(a).and(archive::stem(b)).is_some();
-    let (mut a, mut b) = (numbers(a), numbers(b));
+    let mut a = numbers(a);
+    let mut b = numbers(b);
     // `lock.zip` comes before `lock (1).zip`. A folder `lock 2` beside `lock` may be a backup.
     if are_archives && a.len().abs_diff(b.len()) == 1 {
         let shorter = if a.len() < b.len() { &mut a } else { &mut b };
@@ -122,16 +125,20 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     if a.len() != b.len() {
         return None;
     }
+
     let mut different = (0..a.len()).filter(|i| a[*i] != b[*i]);
     let first = different.next()?;
     let is_date = (0..=first).any(|i| {
         begins_with_date(&a[i..]) && begins_with_date(&b[i..]) && a[i].len() == b[i].len()
     });
     let is_version = a[first].len().max(b[first].len()) <= 3;
-    // In `28-12` and `03-01`, the first number is not the most significant one.
-    let is_clear = different.next().is_none() || a.len() == 2 && a[0].len() == 1 && b[0].len() == 1;
-    let (a, b) = (a[first].parse::<u64>().ok()?, b[first].parse().ok()?);
-    (is_date || (is_version && is_clear)).then(|| a.cmp(&b))
+    // If several numbers differ, the first may not be the most significant, as in `28-12` and
+    // `03-01`. We only trust it in versions like `1.9` and `2.0`.
+    let is_major_minor = a.len() == 2 && a[0].len() == 1 && b[0].len() == 1;
+    let is_clear = different.next().is_none() || is_major_minor;
+
+    let order = a[first].parse::<u64>().ok()?.cmp(&b[first].parse().ok()?);
+    (is_date || (is_version && is_clear)).then_some(order)
 }
 
 #[cfg(test)]
@@ -155,7 +162,7 @@ mod tests {
 
     #[test]
     fn other_names_give_none() {
-        for (one, other) in [
+        for (a, b) in [
             ("lock", "old"),
             ("lock", "lock.zip"),
             ("lock", "lock 2"),
@@ -168,7 +175,7 @@ mod tests {
             ("student1", "student2"),
             ("mia_4711.zip", "mia_4712.zip"),
         ] {
-            assert_eq!(compare_names(one, other), None, "{one} {other}");
+            assert_eq!(compare_names(a, b), None, "{a} {b}");
         }
     }
 

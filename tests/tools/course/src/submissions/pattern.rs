@@ -18,12 +18,15 @@ enum Part {
 
 impl Pattern {
     pub fn parse(text: &str) -> Result<Pattern, Error> {
-        let wrong = || {
+        let invalid = || {
             Error::Usage(format!(
-                "the pattern {text:?} needs one {{student}}, and may have {{try}} and {{}}: --names '{{student}}_{{}}_{{try}}'"
+                "the pattern {text:?} needs one {{student}}, and may have {{try}} and {{}}: \
+                 --names '{{student}}_{{}}_{{try}}'"
             ))
         };
-        let (mut parts, mut rest) = (Vec::new(), text);
+
+        let mut parts = Vec::new();
+        let mut rest = text;
         while !rest.is_empty() {
             let (before, after) = rest.split_once('{').unwrap_or((rest, ""));
             if !before.is_empty() {
@@ -32,60 +35,58 @@ impl Pattern {
             if before.len() == rest.len() {
                 break;
             }
-            let (word, after) = after.split_once('}').ok_or_else(wrong)?;
-            parts.push(match word {
+            let (placeholder, after) = after.split_once('}').ok_or_else(invalid)?;
+            parts.push(match placeholder {
                 "student" => Part::Student,
                 "try" => Part::Try,
                 "" => Part::Any,
-                _ => return Err(wrong()),
+                _ => return Err(invalid()),
             });
             rest = after;
         }
-        let count = |is: fn(&Part) -> bool| parts.iter().filter(|part| is(part)).count();
-        let students = count(|part| matches!(part, Part::Student));
-        match students == 1 && count(|part| matches!(part, Part::Try)) <= 1 {
-            true => Ok(Pattern {
-                text: text.to_string(),
-                parts,
-            }),
-            false => Err(wrong()),
+
+        let students = parts.iter().filter(|part| matches!(part, Part::Student));
+        let tries = parts.iter().filter(|part| matches!(part, Part::Try));
+        if students.count() != 1 || tries.count() > 1 {
+            return Err(invalid());
         }
+        Ok(Pattern {
+            text: text.to_string(),
+            parts,
+        })
     }
 
     /// The student and the number of the try, if the name fits the pattern.
     pub(super) fn captures(&self, name: &str) -> Option<(String, Option<u64>)> {
-        let mut found = (String::new(), None);
-        match_parts(&self.parts, name, &mut found).then_some(found)
+        match_parts(&self.parts, name)
     }
 }
 
-/// Matches `name` against `parts`. Each placeholder takes the shortest text that lets the rest match.
-fn match_parts(parts: &[Part], name: &str, found: &mut (String, Option<u64>)) -> bool {
-    let Some((part, others)) = parts.split_first() else {
-        return name.is_empty();
+/// Matches by backtracking. Each placeholder takes the shortest non-empty text that lets the rest
+/// match.
+fn match_parts(parts: &[Part], name: &str) -> Option<(String, Option<u64>)> {
+    let Some((part, later_parts)) = parts.split_first() else {
+        return name.is_empty().then(|| (String::new(), None));
     };
     if let Part::Text(text) = part {
-        return name
-            .strip_prefix(text.as_str())
-            .is_some_and(|rest| match_parts(others, rest, found));
+        return match_parts(later_parts, name.strip_prefix(text.as_str())?);
     }
-    let ends = name.char_indices().map(|(i, c)| i + c.len_utf8());
-    for end in ends {
-        let (taken, rest) = name.split_at(end);
-        let number = taken.parse().ok();
+
+    for (offset, c) in name.char_indices() {
+        let (matched, rest) = name.split_at(offset + c.len_utf8());
+        let number = matched.parse().ok();
         if matches!(part, Part::Try) && number.is_none() {
-            return false;
+            return None;
         }
-        if match_parts(others, rest, found) {
-            match part {
-                Part::Student => found.0 = taken.to_string(),
-                Part::Try => found.1 = number,
-                _ => {}
-            }
-            return true;
+        if let Some((student, attempt)) = match_parts(later_parts, rest) {
+            return Some(match part {
+                Part::Student => (matched.to_string(), attempt),
+                Part::Try => (student, number),
+                _ => (student, attempt),
+            });
         }
     }
-    false
+    None
 }
 
 #[cfg(test)]
@@ -106,8 +107,8 @@ mod tests {
             ann(Some(3))
         );
         assert_eq!(read("{student}-{try}", "mary"), None);
-        for wrong in ["", "{try}", "{student}{student}", "{student", "{name}"] {
-            assert!(Pattern::parse(wrong).is_err(), "{wrong}");
+        for invalid in ["", "{try}", "{student}{student}", "{student", "{name}"] {
+            assert!(Pattern::parse(invalid).is_err(), "{invalid}");
         }
     }
 }

@@ -1,9 +1,10 @@
 //! Decides which of a student's copies counts. Where the names do not decide it, the row needs a look.
 
+use super::Student;
 use super::copies::{self, Found, LabCopy};
 use super::left_out::{Kind, LeftOut};
 use super::skeleton::{OWN_TESTS, Skeleton, Work};
-use super::{Student, listed};
+use crate::text::listed;
 use lab_core::source::learner_sources::Files;
 use std::path::PathBuf;
 
@@ -33,14 +34,20 @@ pub enum Outcome {
     Undecided,
 }
 
+/// What we have to tell the instructor. Only a doubt makes the row need a look.
+#[derive(Default)]
+struct Remarks {
+    notes: Vec<String>,
+    doubts: Vec<String>,
+}
+
 pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection {
     let mut found = copies::find(&student.uploads, skeleton);
-    let mut notes = Vec::new();
     attach_own_tests(&mut found.copies, skeleton);
     let is_unchanged = |copy: &LabCopy| {
         copy.work
             .as_ref()
-            .is_ok_and(|it| skeleton.is_unchanged(it) && it.doubts.is_empty())
+            .is_ok_and(|work| skeleton.is_unchanged(work) && work.doubts.is_empty())
     };
     if found
         .copies
@@ -51,96 +58,108 @@ pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection
     }
     sort(&mut found.copies);
     let names = found.copies.iter().map(|copy| copy.name.clone()).collect();
-    let all = std::mem::take(&mut found.copies).into_iter();
-    let (unchanged, changed): (Vec<LabCopy>, Vec<LabCopy>) = all.partition(is_unchanged);
-    let mut doubts = Vec::from_iter(student.doubt.clone());
+
+    let mut remarks = Remarks::default();
+    remarks.doubts.extend(student.doubt.clone());
+    let latest = student.uploads.iter().max_by_key(|upload| upload.sequence);
+    if latest.is_some_and(|upload| upload.is_late) {
+        remarks.notes.push("late".to_string());
+    }
+
+    let (unchanged, changed): (Vec<_>, Vec<_>) = found.copies.drain(..).partition(is_unchanged);
     let outcome = if changed.is_empty() {
-        let (outcome, doubt) = without_work(&found, unchanged, skeleton);
-        doubts.extend(doubt);
-        outcome
+        without_work(&found, unchanged, skeleton, &mut remarks)
     } else {
-        let ignored: Vec<&str> = unchanged.iter().map(|copy| copy.name.as_str()).collect();
-        if !ignored.is_empty() {
-            notes.push(format!(
+        if !unchanged.is_empty() {
+            remarks.notes.push(format!(
                 "unchanged from the handout, so not counted: {}",
-                listed(&ignored)
+                list_names(&unchanged)
             ));
         }
         if !found.unrelated.is_empty() {
-            notes.push(format!(
+            remarks.notes.push(format!(
                 "not the lab, so not graded: {}",
                 listed(&found.unrelated)
             ));
         }
-        let written = changed_files(&changed, skeleton);
-        let (outcome, doubt) = match tries {
-            Tries::Last => {
-                found
-                    .left_out
-                    .retain(|file| !changed.iter().any(|copy| file.is_replaced_by(copy)));
-                choose_last(changed, &mut notes)
-            }
-            Tries::Best => choose_all(changed, &mut notes),
-        };
-        doubts.extend(doubt);
-        if let Outcome::Grade(copies) = &outcome {
-            doubts.extend(doubts_about(copies, &found.left_out, &written, skeleton));
-        }
-        outcome
+        choose(changed, found.left_out, tries, skeleton, &mut remarks)
     };
-    let latest = student.uploads.iter().max_by_key(|upload| upload.sequence);
-    if latest.is_some_and(|upload| upload.is_late) {
-        notes.insert(0, "late".to_string());
-    }
-    let is_empty = matches!(outcome, Outcome::NoFiles | Outcome::Unchanged(_));
+
+    let Remarks { notes, doubts } = remarks;
     Selection {
-        outcome: match is_empty && !doubts.is_empty() {
-            true => Outcome::Undecided,
-            false => outcome,
-        },
+        outcome,
         copies: names,
         notes,
         doubt: (!doubts.is_empty()).then(|| doubts.join("; ")),
     }
 }
 
+/// Chooses among the changed `copies`, and checks that the choice doesn't miss any work.
+fn choose(
+    copies: Vec<LabCopy>,
+    mut left_out: Vec<LeftOut>,
+    tries: Tries,
+    skeleton: &Skeleton,
+    remarks: &mut Remarks,
+) -> Outcome {
+    let changed = changed_files(&copies, skeleton);
+    let outcome = match tries {
+        Tries::Last => {
+            left_out.retain(|file| !copies.iter().any(|copy| copy.replaces(file)));
+            choose_last(copies, remarks)
+        }
+        Tries::Best => choose_all(copies, remarks),
+    };
+    if let Outcome::Grade(chosen) = &outcome {
+        remarks
+            .doubts
+            .extend(doubts_about(chosen, &left_out, &changed, skeleton));
+    }
+    outcome
+}
+
+fn list_names(copies: &[LabCopy]) -> String {
+    listed(&copies.iter().map(|copy| &copy.name).collect::<Vec<_>>())
+}
+
 /// The files of the lab that the student has changed in any copy.
 fn changed_files<'s>(copies: &[LabCopy], skeleton: &'s Skeleton) -> Vec<&'s PathBuf> {
     let works = || copies.iter().filter_map(|copy| copy.work.as_ref().ok());
-    let is_written = |path: &&PathBuf| {
+    let is_changed = |path: &&PathBuf| {
         works().any(|work| work.handed_in.contains(*path) && skeleton.is_changed(work, path))
     };
-    skeleton.files.keys().filter(is_written).collect()
+    skeleton.files.keys().filter(is_changed).collect()
 }
 
 /// Why the graded copies may not be all of the student's work.
 fn doubts_about(
     copies: &[(String, Work)],
     left_out: &[LeftOut],
-    written: &[&PathBuf],
+    changed: &[&PathBuf],
     skeleton: &Skeleton,
 ) -> Vec<String> {
     let works = || copies.iter().map(|(_, work)| work);
     let mut doubts: Vec<String> = works().flat_map(|work| work.doubts.clone()).collect();
-    let missed = left_out
+
+    let missed: Vec<String> = left_out
         .iter()
-        .filter(|file| works().all(|work| file.may_add_to(work, skeleton)));
-    let missed: Vec<String> = missed.map(LeftOut::describe).collect();
+        .filter(|file| works().all(|work| file.may_add_to(work, skeleton)))
+        .map(LeftOut::describe)
+        .collect();
     if !missed.is_empty() {
         doubts.push(format!("left out: {}", listed(&missed)));
     }
+
     // A later upload of single files may be meant as an addition to the earlier one.
     let lacking = |work: &Work| -> Vec<String> {
-        let lacks =
-            |path: &&&PathBuf| !work.handed_in.contains(**path) && !skeleton.is_changed(work, path);
-        written
+        changed
             .iter()
-            .filter(lacks)
+            .filter(|&&path| !work.handed_in.contains(path) && !skeleton.is_changed(work, path))
             .map(|path| path.display().to_string())
             .collect()
     };
-    let least = works().map(lacking).min_by_key(Vec::len);
-    if let Some(files) = least.filter(|files| !files.is_empty()) {
+    let fewest = works().map(lacking).min_by_key(Vec::len);
+    if let Some(files) = fewest.filter(|files| !files.is_empty()) {
         doubts.push(format!(
             "left out, because only another copy has it: {}",
             listed(&files)
@@ -149,28 +168,28 @@ fn doubts_about(
     doubts
 }
 
-/// An outcome, and the doubt about it.
-type Decided = (Outcome, Option<String>);
-
 /// A `mine.rs` that was handed in alone belongs to each try, if no try has own tests.
 fn attach_own_tests(copies: &mut Vec<LabCopy>, skeleton: &Skeleton) {
-    let own = PathBuf::from(OWN_TESTS);
-    let works = copies.iter().enumerate();
-    let works = works.filter_map(|(i, copy)| Some((i, copy.work.as_ref().ok()?)));
-    let (tests, tries): (Vec<_>, Vec<_>) =
-        works.partition(|(_, work)| work.handed_in.iter().eq([&own]));
-    let has_none = |(_, work): &(usize, &Work)| work.files.get(&own) == skeleton.files.get(&own);
-    let [(i, tests)] = tests[..] else {
+    let own_tests = PathBuf::from(OWN_TESTS);
+    let (tests_only, tries): (Vec<_>, Vec<_>) = copies
+        .iter()
+        .enumerate()
+        .filter_map(|(i, copy)| Some((i, copy.work.as_ref().ok()?)))
+        .partition(|(_, work)| work.handed_in.iter().eq([&own_tests]));
+    let lacks_tests =
+        |(_, work): &(usize, &Work)| work.files.get(&own_tests) == skeleton.files.get(&own_tests);
+    let [(i, tests)] = tests_only[..] else {
         return;
     };
-    if tries.is_empty() || !tries.iter().all(has_none) {
+    if tries.is_empty() || !tries.iter().all(lacks_tests) {
         return;
     }
-    let bytes = tests.files.get(&own).cloned();
+
+    let bytes = tests.files.get(&own_tests).cloned();
     copies.remove(i);
     for work in copies.iter_mut().filter_map(|copy| copy.work.as_mut().ok()) {
         work.files
-            .extend(bytes.clone().map(|bytes| (own.clone(), bytes)));
+            .extend(bytes.clone().map(|bytes| (own_tests.clone(), bytes)));
     }
 }
 
@@ -196,24 +215,39 @@ fn sort(copies: &mut [LabCopy]) {
     });
 }
 
-fn without_work(found: &Found, mut unchanged: Vec<LabCopy>, skeleton: &Skeleton) -> Decided {
-    let given = skeleton.complete(Files::new());
-    let left_out = found.left_out.iter();
-    let left_out =
-        left_out.filter(|file| unchanged.is_empty() || file.may_add_to(&given, skeleton));
-    let mut unplaced: Vec<&String> = left_out.map(|file| &file.name).collect();
+/// Decides about a student who has no changed copy. It only counts as "nothing handed in" if
+/// there's no doubt at all.
+fn without_work(
+    found: &Found,
+    mut unchanged: Vec<LabCopy>,
+    skeleton: &Skeleton,
+    remarks: &mut Remarks,
+) -> Outcome {
+    let starter = skeleton.complete(Files::new());
+    let mut unplaced: Vec<&String> = found
+        .left_out
+        .iter()
+        .filter(|file| unchanged.is_empty() || file.may_add_to(&starter, skeleton))
+        .map(|file| &file.name)
+        .collect();
     if unchanged.is_empty() {
         let others = found.others.iter().filter(|name| !unplaced.contains(name));
         unplaced.extend(others.collect::<Vec<_>>());
     }
     if !unplaced.is_empty() {
-        let (lab, names) = (&skeleton.lab, listed(&unplaced));
-        let reason = format!("no work on the lab `{lab}` was found in the submission: {names}");
-        return (Outcome::Undecided, Some(reason));
+        remarks.doubts.push(format!(
+            "no work on the lab `{}` was found in the submission: {}",
+            skeleton.lab,
+            listed(&unplaced)
+        ));
     }
-    let last = unchanged.pop();
-    let outcome = last.map_or(Outcome::NoFiles, |copy| Outcome::Unchanged(copy.name));
-    (outcome, None)
+
+    if !remarks.doubts.is_empty() {
+        return Outcome::Undecided;
+    }
+    unchanged
+        .pop()
+        .map_or(Outcome::NoFiles, |copy| Outcome::Unchanged(copy.name))
 }
 
 /// Whether `other` needs no grading beside `copy`.
@@ -229,52 +263,57 @@ fn is_last(copy: &LabCopy, all: &[LabCopy]) -> bool {
     all.iter().all(|other| supersedes(copy, other))
 }
 
-fn choose_last(mut copies: Vec<LabCopy>, notes: &mut Vec<String>) -> Decided {
+fn choose_last(mut copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
     let Some(i) = copies.iter().rposition(|copy| is_last(copy, &copies)) else {
         let describe = |copy: &LabCopy| match &copy.work {
             Ok(_) => copy.name.clone(),
             Err(reason) => format!("{} ({reason})", copy.name),
         };
         let names = listed(&copies.iter().map(describe).collect::<Vec<_>>());
-        let reason = format!(
+        remarks.doubts.push(format!(
             "{} copies differ, and it is unclear which is newer: {names}",
             copies.len()
-        );
-        return (Outcome::Undecided, Some(reason));
+        ));
+        return Outcome::Undecided;
     };
+
     let copy = copies.swap_remove(i);
-    choose_all(vec![copy], notes)
+    choose_all(vec![copy], remarks)
 }
 
-fn choose_all(copies: Vec<LabCopy>, notes: &mut Vec<String>) -> Decided {
+/// Chooses every readable copy, except for duplicates.
+fn choose_all(copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
     if !copies.iter().any(|copy| is_last(copy, &copies)) {
-        let names: Vec<&str> = copies.iter().map(|copy| copy.name.as_str()).collect();
-        notes.push(format!(
+        remarks.notes.push(format!(
             "the best of these copies counts: {}",
-            listed(&names)
+            list_names(&copies)
         ));
     }
-    let (mut readable, mut doubts) = (Vec::<(String, Work)>::new(), Vec::new());
+
+    let mut readable: Vec<(String, Work)> = Vec::new();
     for copy in copies {
         match copy.work {
             Ok(work) => {
                 readable.retain(|(_, old)| !(work.covers(old) && old.covers(&work)));
                 readable.push((copy.name, work));
             }
-            Err(reason) => doubts.push(format!("{}: {reason}", copy.name)),
+            Err(reason) => remarks.doubts.push(format!("{}: {reason}", copy.name)),
         }
     }
-    let outcome = match readable.is_empty() {
-        true => Outcome::Undecided,
-        false => Outcome::Grade(readable),
-    };
-    (outcome, (!doubts.is_empty()).then(|| doubts.join("; ")))
+    if readable.is_empty() {
+        Outcome::Undecided
+    } else {
+        Outcome::Grade(readable)
+    }
 }
 
 /// The remark on a copy that is graded.
 pub fn partial_note(work: &Work) -> Option<String> {
-    let names = work.handed_in.iter().map(|path| path.display().to_string());
-    let names = listed(&names.collect::<Vec<_>>());
+    let names: Vec<String> = work
+        .handed_in
+        .iter()
+        .map(|path| path.display().to_string())
+        .collect();
     work.is_partial()
-        .then(|| format!("only {names} was handed in"))
+        .then(|| format!("only {} was handed in", listed(&names)))
 }

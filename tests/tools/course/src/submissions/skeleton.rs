@@ -1,6 +1,6 @@
 //! The lab as students received it, with which their files are compared.
 
-use crate::roster::matching::folded;
+use crate::text::folded;
 use lab::error::Error;
 use lab::rust_text;
 use lab_core::source::learner_sources::{self, Files};
@@ -52,14 +52,16 @@ impl Skeleton {
     pub fn new(workbook: &Workbook, lab: &str) -> Result<Skeleton, Error> {
         let sources = lab::skeleton::derive(&workbook.solution_folder(lab))?;
         let mut files = learner_sources::files(&sources);
-        let first = workbook.graded_folder(lab).join("mine.rs");
-        if first.is_file() {
-            let bytes = fs::read(&first).map_err(Error::file("read", &first))?;
+        let starter_tests = workbook.graded_folder(lab).join("mine.rs");
+        if starter_tests.is_file() {
+            let bytes = fs::read(&starter_tests).map_err(Error::file("read", &starter_tests))?;
             files.insert(OWN_TESTS.into(), bytes);
         }
+
         let names = workbook.labs.iter().map(|other| other.name.clone());
-        let functions = sources.iter();
-        let functions = functions.map(|(path, text)| (path.clone(), function_names(text)));
+        let functions = sources
+            .iter()
+            .map(|(path, text)| (path.clone(), function_names(text)));
         Ok(Skeleton {
             lab: lab.to_string(),
             files,
@@ -84,12 +86,13 @@ impl Skeleton {
     /// Whether the student's files define at least half of the functions that the skeleton has in the same files. This tells a
     /// renamed copy of the lab from other Rust code.
     pub fn resembles(&self, work: &Work) -> bool {
-        let (mut expected, mut found) = (0, 0);
+        let mut expected = 0;
+        let mut found = 0;
         for path in &work.handed_in {
-            if let (Some(given), Some(bytes)) = (self.functions.get(path), work.files.get(path)) {
+            if let (Some(starter), Some(bytes)) = (self.functions.get(path), work.files.get(path)) {
                 let defined = function_names(&String::from_utf8_lossy(bytes));
-                expected += given.len();
-                found += given.intersection(&defined).count();
+                expected += starter.len();
+                found += starter.intersection(&defined).count();
             }
         }
         found > 0 && 2 * found >= expected
@@ -98,9 +101,9 @@ impl Skeleton {
     /// Whether a file of any name defines at least half of the functions of one of the lab's files.
     pub fn may_be_work(&self, bytes: &[u8]) -> bool {
         let defined = function_names(&String::from_utf8_lossy(bytes));
-        self.functions.values().any(|given| {
-            let found = given.intersection(&defined).count();
-            found > 0 && 2 * found >= given.len()
+        self.functions.values().any(|starter| {
+            let found = starter.intersection(&defined).count();
+            found > 0 && 2 * found >= starter.len()
         })
     }
 
@@ -108,13 +111,14 @@ impl Skeleton {
     pub fn intended_file(&self, name: &str) -> Option<&PathBuf> {
         let name = name.to_lowercase();
         let (stem, extension) = name.split_once('.').unwrap_or((&name, ""));
-        let texts = ["", "txt", "rust", "rtf", "doc", "docx", "odt", "pdf"];
-        if !extension.starts_with("rs") && !texts.contains(&extension) {
+        let document_extensions = ["", "txt", "rust", "rtf", "doc", "docx", "odt", "pdf"];
+        if !extension.starts_with("rs") && !document_extensions.contains(&extension) {
             return None;
         }
+
         let is_meant = |(path, bytes): &(&PathBuf, &Vec<u8>)| {
-            let own = path.file_stem().unwrap_or_default().to_string_lossy();
-            folded(stem).starts_with(&folded(&own))
+            let lab_stem = path.file_stem().unwrap_or_default().to_string_lossy();
+            folded(stem).starts_with(&folded(&lab_stem))
                 && (path.ends_with(OWN_TESTS) || String::from_utf8_lossy(bytes).contains("todo!("))
         };
         self.files.iter().find(is_meant).map(|(path, _)| path)
@@ -123,9 +127,9 @@ impl Skeleton {
     /// Whether the student has changed more than white space in this file of the lab. An earlier release's file is no change.
     pub fn is_changed(&self, work: &Work, path: &Path) -> bool {
         let is_earlier = |bytes: &Vec<u8>| {
-            let listed = format!("labs/{}/{}", self.lab, path.display()).replace('\\', "/");
+            let workbook_path = format!("labs/{}/{}", self.lab, path.display()).replace('\\', "/");
             self.earlier_releases
-                .has(&listed, &checksums::hash_of(bytes))
+                .has(&workbook_path, &checksums::hash_of(bytes))
         };
         !is_same_file(&work.files, &self.files, path)
             && !work.files.get(path).is_some_and(is_earlier)
@@ -133,26 +137,31 @@ impl Skeleton {
 
     /// Whether the student has changed nothing but white space.
     pub fn is_unchanged(&self, work: &Work) -> bool {
-        let mut sources = work.files.keys().filter(|path| is_compiled(path));
-        sources.all(|path| !self.is_changed(work, path))
+        work.files
+            .keys()
+            .filter(|path| is_compiled(path))
+            .all(|path| !self.is_changed(work, path))
     }
 
     /// The skeleton's files with this name. Two modules may each have a `mod.rs`.
     pub fn files_named(&self, name: &str) -> Vec<&PathBuf> {
-        let paths = self.files.keys();
-        paths.filter(|path| path.ends_with(name)).collect()
+        self.files
+            .keys()
+            .filter(|path| path.ends_with(name))
+            .collect()
     }
 
     /// Adds the skeleton's files that are missing in `files`.
     pub fn complete(&self, mut files: Files) -> Work {
         let handed_in: BTreeSet<PathBuf> = files.keys().cloned().collect();
         for (path, bytes) in &self.files {
-            // The student may have turned a module's file into a folder, or the other way round.
-            let other = match path.ends_with("mod.rs") {
-                true => path.parent().unwrap_or(path).with_extension("rs"),
-                false => path.with_extension("").join("mod.rs"),
+            // The student may have turned `a.rs` into `a/mod.rs`, or the other way around.
+            let alternative = if path.ends_with("mod.rs") {
+                path.parent().unwrap_or(path).with_extension("rs")
+            } else {
+                path.with_extension("").join("mod.rs")
             };
-            if !files.contains_key(&other) {
+            if !files.contains_key(&alternative) {
                 files.entry(path.clone()).or_insert_with(|| bytes.clone());
             }
         }
@@ -173,53 +182,56 @@ impl Work {
     /// Whether `other` adds nothing to this copy: the two are equal, or `other` consists of single files that this copy has too.
     pub fn covers(&self, other: &Work) -> bool {
         let is_same = |path: &PathBuf| is_same_file(&self.files, &other.files, path);
-        let all = self.files.keys().chain(other.files.keys());
-        match other.is_partial() {
-            true => other.handed_in.iter().all(is_same),
-            false => all.filter(|path| is_compiled(path)).all(is_same),
+        let paths = self.files.keys().chain(other.files.keys());
+        if other.is_partial() {
+            other.handed_in.iter().all(is_same)
+        } else {
+            paths.filter(|path| is_compiled(path)).all(is_same)
         }
     }
 }
 
 fn provided_dirs(root: &Path, lab: &str) -> Result<BTreeSet<String>, Error> {
-    let mut kit = BTreeSet::from(EXTRA_PROVIDED_DIRS.map(String::from));
-    for place in TOP_DIRS {
-        let dir = root.join(place);
+    let mut dirs = BTreeSet::from(EXTRA_PROVIDED_DIRS.map(String::from));
+    for top in TOP_DIRS {
+        let dir = root.join(top);
         if !dir.is_dir() {
             continue;
         }
         for entry in fs::read_dir(&dir).map_err(Error::file("read", &dir))? {
             let entry = entry.map_err(Error::file("read", &dir))?;
             if entry.path().is_dir() {
-                kit.insert(format!("{place}/{}", entry.file_name().to_string_lossy()));
+                dirs.insert(format!("{top}/{}", entry.file_name().to_string_lossy()));
             }
         }
     }
-    kit.remove(&format!("labs/{lab}"));
-    Ok(kit)
+    dirs.remove(&format!("labs/{lab}"));
+    Ok(dirs)
 }
 
 fn is_compiled(path: &Path) -> bool {
     path.extension().is_some_and(|extension| extension == "rs")
 }
 
-fn is_same_file(one: &Files, other: &Files, path: &Path) -> bool {
-    let both = one.get(path).zip(other.get(path));
-    both.is_some_and(|(one, other)| is_same_text(one, other))
+fn is_same_file(a: &Files, b: &Files, path: &Path) -> bool {
+    let both = a.get(path).zip(b.get(path));
+    both.is_some_and(|(a, b)| is_same_text(a, b))
 }
 
-/// Ignores white space and a byte order mark, because an editor may have changed them.
-pub fn is_same_text(one: &[u8], other: &[u8]) -> bool {
+/// Compares two files, ignoring whitespace and a byte order mark, which an editor may have changed.
+pub fn is_same_text(a: &[u8], b: &[u8]) -> bool {
     fn visible(text: &[u8]) -> impl Iterator<Item = &u8> {
         let text = text.strip_prefix(b"\xef\xbb\xbf").unwrap_or(text);
         text.iter().filter(|byte| !byte.is_ascii_whitespace())
     }
-    one == other || visible(one).eq(visible(other))
+    a == b || visible(a).eq(visible(b))
 }
 
 fn function_names(source: &str) -> BTreeSet<String> {
-    let code = rust_text::code_only(source);
-    let names = code.split("fn ").skip(1);
-    let names = names.filter_map(|rest| rest.split(['(', '<']).next());
-    names.map(|name| name.trim().to_string()).collect()
+    rust_text::code_only(source)
+        .split("fn ")
+        .skip(1)
+        .filter_map(|rest| rest.split(['(', '<']).next())
+        .map(|name| name.trim().to_string())
+        .collect()
 }

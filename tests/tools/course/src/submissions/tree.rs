@@ -76,25 +76,28 @@ pub enum EntryKind {
 /// The entries at any depth below `root`, sorted, and without the generated ones.
 pub fn entries(root: &Path, skeleton: &Skeleton) -> Result<Vec<Entry>, String> {
     let mut entries = Vec::new();
-    let mut open = vec![(root.to_path_buf(), PathParts::new())];
-    while let Some((dir, parts)) = open.pop() {
-        let refused = |error| {
+    let mut pending = vec![(root.to_path_buf(), PathParts::new())];
+    while let Some((dir, parts)) = pending.pop() {
+        let unreadable = |error| {
             format!(
                 "the directory {}/ cannot be read ({error})",
                 parts.join("/")
             )
         };
-        for entry in fs::read_dir(&dir).map_err(refused)? {
-            let entry = entry.map_err(refused)?;
-            let file_type = entry.file_type().map_err(refused)?;
+        for entry in fs::read_dir(&dir).map_err(unreadable)? {
+            let entry = entry.map_err(unreadable)?;
+            let file_type = entry.file_type().map_err(unreadable)?;
             let name = decode_name(entry.file_name().as_encoded_bytes());
-            let (on_disk, path) = (entry.path(), [&parts[..], &[name]].concat());
-            let kind = if is_generated(&path) {
+            let on_disk = entry.path();
+            let path = [&parts[..], &[name]].concat();
+            if is_generated(&path) {
                 continue;
-            } else if skeleton.is_provided(&path) {
+            }
+
+            let kind = if skeleton.is_provided(&path) {
                 EntryKind::Kit
             } else if file_type.is_dir() {
-                open.push((on_disk, path));
+                pending.push((on_disk, path));
                 continue;
             } else if file_type.is_file() {
                 EntryKind::File
@@ -123,17 +126,19 @@ pub fn read(path: &Path, file_name: &str, skeleton: &Skeleton) -> Tree {
         inner_bytes: 0,
         inner_count: 0,
     };
-    let read = if path.is_dir() {
+
+    let result = if path.is_dir() {
         reader.read_dir(path)
     } else if !path.is_file() {
         Err("it is neither a file nor a directory".to_string())
     } else if is_rust(file_name) {
         reader.read_file(path, vec![file_name.to_string()])
     } else {
-        let file = File::open(path).map_err(|error| format!("it cannot be read ({error})"));
-        file.and_then(|file| reader.read_if_archive(file, file_name, Vec::new()))
+        File::open(path)
+            .map_err(|error| format!("it cannot be read ({error})"))
+            .and_then(|file| reader.read_if_archive(file, file_name, Vec::new()))
     };
-    if let Err(reason) = read {
+    if let Err(reason) = result {
         reader.tree.sources.clear();
         reader.tree.unreadable.push((Vec::new(), reason));
     }
@@ -153,30 +158,26 @@ struct Reader<'a> {
 
 impl Reader<'_> {
     fn read_dir(&mut self, root: &Path) -> Result<(), String> {
-        for Entry {
-            on_disk,
-            mut path,
-            kind,
-        } in entries(root, self.skeleton)?
-        {
-            match kind {
+        for entry in entries(root, self.skeleton)? {
+            let mut path = entry.path;
+            match entry.kind {
                 EntryKind::Kit => self.note_unread("", path),
                 EntryKind::Link => {
                     let name = path.pop().unwrap_or_default() + archive::LINK;
                     path.push(name.clone());
                     self.note_unread(&name, path);
                 }
-                EntryKind::File if self.wants(&path) => self.read_file(&on_disk, path)?,
+                EntryKind::File if self.wants(&path) => self.read_file(&entry.on_disk, path)?,
                 EntryKind::File => {}
             }
         }
         Ok(())
     }
 
-    fn read_file(&mut self, file: &Path, path: PathParts) -> Result<(), String> {
-        let opened = File::open(file).and_then(|file| Ok((file.metadata()?.len(), file)));
-        let refused = |error| format!("{} cannot be read ({error})", path.join("/"));
-        let (size, mut file) = opened.map_err(refused)?;
+    fn read_file(&mut self, on_disk: &Path, path: PathParts) -> Result<(), String> {
+        let unreadable = |error| format!("{} cannot be read ({error})", path.join("/"));
+        let mut file = File::open(on_disk).map_err(unreadable)?;
+        let size = file.metadata().map_err(unreadable)?.len();
         if is_source(&path) {
             return self.read_source(path, size, &mut file);
         }
@@ -192,35 +193,39 @@ impl Reader<'_> {
         path: PathParts,
     ) -> Result<(), String> {
         let mut head = Vec::new();
-        let read = (&mut file)
+        (&mut file)
             .take(archive::SIGNATURE_BYTES)
-            .read_to_end(&mut head);
-        read.and_then(|_| file.rewind())
+            .read_to_end(&mut head)
+            .and_then(|_| file.rewind())
             .map_err(|error| format!("{name} cannot be read ({error})"))?;
-        match archive::stem(name).is_some() || archive::has_signature(&head) {
-            true => self.read_archive(BufReader::new(file), name, path),
-            false => self.note_unread(name, path),
+
+        if archive::stem(name).is_some() || archive::has_signature(&head) {
+            self.read_archive(BufReader::new(file), name, path);
+        } else {
+            self.note_unread(name, path);
         }
         Ok(())
     }
 
     /// Reads the files of an archive. If the archive is damaged, none of its sources is kept.
     fn read_archive(&mut self, content: impl Read + Seek, name: &str, path: PathParts) {
-        let (unreadable, left_out) = (self.tree.unreadable.len(), self.tree.left_out.len());
-        let (sources, bytes) = (self.tree.sources.len(), self.source_bytes);
+        let problem_count = |tree: &Tree| tree.unreadable.len() + tree.left_out.len();
+        let problems_before = problem_count(&self.tree);
+        let sources_before = self.tree.sources.len();
+        let bytes_before = self.source_bytes;
+
         let outer = std::mem::replace(&mut self.prefix, path);
         self.nesting += 1;
-        let visited = archive::visit(content, name, self);
+        let result = archive::visit(content, name, self);
         self.nesting -= 1;
         let path = std::mem::replace(&mut self.prefix, outer);
-        if let Err(reason) = visited {
-            self.tree.sources.truncate(sources);
-            self.source_bytes = bytes;
+
+        if let Err(reason) = result {
+            self.tree.sources.truncate(sources_before);
+            self.source_bytes = bytes_before;
             self.tree.unreadable.push((path, reason));
-        } else if self.tree.sources.len() == sources {
-            let is_read =
-                (self.tree.unreadable.len(), self.tree.left_out.len()) == (unreadable, left_out);
-            if is_read && archive::stem(name).is_some() {
+        } else if self.tree.sources.len() == sources_before {
+            if problem_count(&self.tree) == problems_before && archive::stem(name).is_some() {
                 self.tree.without_code.push(path.clone());
             }
             if self.tree.others.is_empty() || self.skeleton.intended_file(name).is_some() {
@@ -236,11 +241,12 @@ impl Reader<'_> {
         content: &mut dyn Read,
     ) -> Result<(), String> {
         let name = path.last().map_or("", String::as_str);
-        if let Some(meant) = self.skeleton.intended_file(name).filter(|_| !is_rust(name)) {
+        if let Some(intended) = self.skeleton.intended_file(name).filter(|_| !is_rust(name)) {
             self.tree
                 .left_out
-                .push((path.clone(), Kind::InPlaceOf(meant.clone())));
+                .push((path.clone(), Kind::InPlaceOf(intended.clone())));
         }
+
         if size > MAX_FILE_BYTES {
             if is_rust(name) {
                 let content = Err(format!("{name} is larger than 4 MiB"));
@@ -252,6 +258,7 @@ impl Reader<'_> {
         if self.source_bytes > MAX_SOURCE_BYTES || self.tree.sources.len() >= MAX_SOURCE_FILES {
             return Err("it holds more than 64 MiB of source code or 50,000 source files".into());
         }
+
         let mut bytes = Vec::new();
         archive::copy(content, size, &mut bytes)?;
         let content = Ok(bytes);
@@ -265,14 +272,14 @@ impl Reader<'_> {
             if let Some((name, reason)) = archive::parse_placeholder(name) {
                 let mut path = path.clone();
                 path.splice(path.len().saturating_sub(1).., [name.to_string()]);
-                let dirs = ["src", "tests", "labs", self.skeleton.lab.as_str()];
-                if is_source(&path) || dirs.contains(&name) || archive::stem(name).is_some() {
+                let lab_dirs = ["src", "tests", "labs", self.skeleton.lab.as_str()];
+                if is_source(&path) || lab_dirs.contains(&name) || archive::stem(name).is_some() {
                     self.tree.left_out.push((path, Kind::Unread(reason.into())));
                 }
-            } else if let Some(meant) = self.skeleton.intended_file(name) {
+            } else if let Some(intended) = self.skeleton.intended_file(name) {
                 self.tree
                     .left_out
-                    .push((path.clone(), Kind::InPlaceOf(meant.clone())));
+                    .push((path.clone(), Kind::InPlaceOf(intended.clone())));
             }
         }
         if self.tree.others.len() < MAX_OTHERS {
@@ -296,9 +303,9 @@ impl Visitor for Reader<'_> {
         }
         let name = path.last().map_or("", String::as_str);
         let may_be_archive = || archive::stem(name).is_some() || !name.contains('.');
-        let is_read =
+        let is_eligible =
             !self.skeleton.is_provided(path) && archive::parse_placeholder(name).is_none();
-        let is_wanted = is_read && (is_source(path) || may_be_archive());
+        let is_wanted = is_eligible && (is_source(path) || may_be_archive());
         if !is_wanted {
             self.note_unread(name, [&self.prefix, path].concat());
         }
@@ -306,17 +313,18 @@ impl Visitor for Reader<'_> {
     }
 
     fn file(&mut self, path: PathParts, size: u64, content: &mut dyn Read) -> Result<(), String> {
-        let whole = [&self.prefix[..], &path].concat();
+        let full_path = [&self.prefix[..], &path].concat();
         if is_source(&path) {
-            return self.read_source(whole, size, content);
+            return self.read_source(full_path, size, content);
         }
+
         let head = archive::head(&mut *content);
         let name = path.last().map_or("", String::as_str);
         if archive::stem(name).is_none() && !archive::has_signature(&head) {
-            self.note_unread(name, whole);
+            self.note_unread(name, full_path);
         } else if size > MAX_INNER_BYTES || self.inner_bytes + size > MAX_INNER_TOTAL_BYTES {
             let reason = "nested archives are limited to 256 MiB each and 1 GiB in total";
-            self.tree.unreadable.push((whole, reason.into()));
+            self.tree.unreadable.push((full_path, reason.into()));
         } else if self.nesting >= MAX_NESTING || self.inner_count >= MAX_INNER_COUNT {
             return Err(
                 "it holds more than 1,000 archives, or archives nested more than 8 deep".into(),
@@ -326,7 +334,7 @@ impl Visitor for Reader<'_> {
             self.inner_count += 1;
             let mut bytes = Vec::new();
             archive::copy(&mut head.as_slice().chain(content), size, &mut bytes)?;
-            self.read_archive(Cursor::new(bytes), name, whole);
+            self.read_archive(Cursor::new(bytes), name, full_path);
         }
         Ok(())
     }

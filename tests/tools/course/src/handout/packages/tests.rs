@@ -1,3 +1,5 @@
+//! Tests of the manifest rewriting, on manifests in memory.
+
 use super::*;
 
 #[test]
@@ -19,21 +21,31 @@ fn what_needs_a_removed_package_goes_with_it() {
         "#;
     let mut table: Table = manifest.parse().unwrap();
     let removed = BTreeSet::from([PathBuf::from("tests/gone")]);
+
     assert!(prune(Path::new("tests/real"), &mut table, &removed));
     assert_eq!(
         table["features"].to_string(),
         "{ client = [\"plain\"], default = [\"plain\"], plain = [] }"
     );
     assert_eq!(table["test"].as_array().unwrap().len(), 0);
-    let mut needs: Table = "[dependencies]\na = { path = \"../gone\" }"
+
+    let mut requires_removed: Table = "[dependencies]\na = { path = \"../gone\" }"
         .parse()
         .unwrap();
-    assert!(!prune(Path::new("tests/real"), &mut needs, &removed));
+    assert!(!prune(
+        Path::new("tests/real"),
+        &mut requires_removed,
+        &removed
+    ));
 }
 
-fn with_members(text: &str, left: &dyn Fn(&str) -> Vec<String>) -> String {
+/// Returns the workspace manifest `text` without the member `a`.
+fn without_member_a(text: &str) -> String {
     let mut manifest = text.parse().unwrap();
-    set_members(&mut manifest, left);
+    set_members(&mut manifest, &|member| match member {
+        "a" => Vec::new(),
+        _ => vec![member.into()],
+    });
     manifest.to_string()
 }
 
@@ -43,13 +55,13 @@ fn the_members_may_have_any_layout() {
         "[workspace]\r\nmembers=[\r\n  'a', # One, two.\r\n  \"b\",\r\n]\r\n",
         "workspace.members = ['a', 'b']\nworkspace.lints.rust.unexpected_cfgs = 'warn'",
     ] {
-        let kept = with_members(text, &|it| Vec::from_iter((it != "a").then(|| it.into())));
-        let wanted = "[workspace]
+        let rewritten = without_member_a(text);
+        let expected = "[workspace]
             members = ['b']
             lints.rust.unexpected_cfgs = 'allow'";
         assert_eq!(
-            kept.parse::<Table>().unwrap(),
-            wanted.parse::<Table>().unwrap()
+            rewritten.parse::<Table>().unwrap(),
+            expected.parse::<Table>().unwrap()
         );
     }
 }
@@ -57,12 +69,14 @@ fn the_members_may_have_any_layout() {
 #[test]
 fn the_workspace_keeps_its_comments() {
     let text = "[workspace]\n# Why.\nmembers = [\"a\", \"b\"]\n[workspace.lints.rust]\n";
-    let kept = with_members(text, &|member| {
-        Vec::from_iter((member != "a").then(|| member.into()))
-    });
+    let rewritten = without_member_a(text);
     assert_eq!(
-        kept,
-        "[workspace]\n# Why.\nmembers = [\"b\"]\n[workspace.lints.rust]\nunexpected_cfgs = \"allow\"\n"
+        rewritten,
+        "[workspace]\n\
+         # Why.\n\
+         members = [\"b\"]\n\
+         [workspace.lints.rust]\n\
+         unexpected_cfgs = \"allow\"\n"
     );
 }
 
@@ -73,6 +87,7 @@ fn the_workspace_keeps_the_dependencies_that_a_package_inherits() {
     let used = inherited_dependencies(&package.parse().unwrap());
     let text = "[workspace.dependencies]\na = '1'\n# Why b.\nb = '1'\nc = '1'\n";
     let mut manifest = text.parse().unwrap();
+
     retain_dependencies(&mut manifest, &used);
     assert_eq!(
         manifest.to_string(),
@@ -97,17 +112,18 @@ fn a_server_runs_the_students_lab_where_the_reference_is_gone() {
         ("labs/server", server),
         ("tests/real", both),
     ];
-    let all = manifests.map(|(dir, text)| (PathBuf::from(dir), text.parse().unwrap()));
-    let mut packages = Packages(BTreeMap::from(all));
+    let parsed = manifests.map(|(dir, text)| (PathBuf::from(dir), text.parse().unwrap()));
+    let mut packages = Packages(BTreeMap::from(parsed));
+
     packages.use_student_labs(&|dir| dir.starts_with("solutions"));
-    let of = |dir: &str, name: &str| {
-        let one = &packages.0[Path::new(dir)]["dependencies"][name];
+    let package_and_path = |dir: &str, name: &str| {
+        let dependency = &packages.0[Path::new(dir)]["dependencies"][name];
         (
-            one["package"].as_str().unwrap().to_string(),
-            one["path"].as_str().unwrap().to_string(),
+            dependency["package"].as_str().unwrap().to_string(),
+            dependency["path"].as_str().unwrap().to_string(),
         )
     };
-    let own = ("a-lab".to_string(), "../../tests/graded/a".to_string());
-    assert_eq!(of("labs/server", "a"), own);
-    assert_eq!(of("tests/real", "reference").0, "a-solution");
+    let student_lab = ("a-lab".to_string(), "../../tests/graded/a".to_string());
+    assert_eq!(package_and_path("labs/server", "a"), student_lab);
+    assert_eq!(package_and_path("tests/real", "reference").0, "a-solution");
 }

@@ -1,0 +1,187 @@
+//! The last step of both `grade` and `merge`: checks the class as a whole, writes the table and the
+//! gradebooks, and prints a summary.
+
+use super::record::{Record, Status};
+use super::store::Store;
+use super::{Course, failures, feedback_zip, gradebook, sources, table};
+use crate::options::{Output, ReportKind};
+use crate::text::{listed, print_escaped};
+use lab::error::Error;
+use lab::style;
+use lab_core::workbook::durable;
+use std::collections::BTreeMap;
+use std::path::Path;
+
+impl Course {
+    /// Ends a run. Returns true if no row needs a look and no gradebook lacks a student's ID.
+    pub fn finish(
+        &self,
+        store: &Store,
+        output: &Output,
+        mut records: Vec<Record>,
+    ) -> Result<bool, Error> {
+        let identical = sources::find_identical(&output.dir, &records)?;
+        self.update_doubts(store, output, &mut records)?;
+        store.print_changes()?;
+
+        // The students' own files are written by now, so these notes only reach the table and the
+        // feedback zip.
+        for names in &identical {
+            print_escaped(&format!("identical submissions: {}\n", names.join(", ")));
+        }
+        note_identical(&mut records, &identical);
+        self.note_outdated(&mut records);
+        self.write_table(&output.dir, &records)?;
+
+        print_escaped(&failures::summary(self, &records));
+        style::put(&format!(
+            "{}\nthe table: {}\n",
+            totals(&records),
+            output.dir.join("course.csv").display()
+        ));
+
+        warn_about_stale_gradebooks(output);
+        let has_all_ids = self.write_gradebooks(output, &records)?;
+        Ok(has_all_ids && records.iter().all(Record::has_points))
+    }
+
+    /// Writes `course.csv`.
+    pub fn write_table(&self, results: &Path, records: &[Record]) -> Result<(), Error> {
+        durable::replace(
+            &results.join("course.csv"),
+            table::csv(records, &self.identities).as_bytes(),
+        )
+    }
+
+    /// Applies the current [`Course::doubts`] to the records, and clears the doubts that no longer
+    /// hold.
+    fn update_doubts(
+        &self,
+        store: &Store,
+        output: &Output,
+        records: &mut [Record],
+    ) -> Result<(), Error> {
+        let mut doubts = self.doubts(records);
+        for (i, record) in records.iter_mut().enumerate() {
+            let doubt = doubts.remove(&i);
+            let before = record.outcome();
+            if record.set_doubt(doubt.as_deref()) {
+                if record.outcome() != before {
+                    store.log_change(&record.student, &before, &record.outcome())?;
+                }
+                record.write_files(output)?;
+            }
+            if let Some(reason) = doubt {
+                print_escaped(&format!("{}  needs a look: {reason}\n", record.student));
+            }
+        }
+        Ok(())
+    }
+
+    /// Flags the kept results that were graded with different tests or options than this run's.
+    fn note_outdated(&self, records: &mut [Record]) {
+        let tests = self.conditions.id_of_tests(&self.seed_key_id);
+        let mut names = Vec::new();
+        for record in records {
+            if self.kept.contains(&record.student) && record.has_work() && record.tests != tests {
+                record.add_note("graded with earlier tests or options");
+                names.push(record.student.clone());
+            }
+        }
+
+        if !names.is_empty() {
+            print_escaped(&format!(
+                "graded with earlier tests or options: {}. Regrade their submissions so that \
+                 everyone is graded the same way\n",
+                listed(&names)
+            ));
+        }
+    }
+
+    /// Writes each gradebook that `--report` asks for, with its feedback zip. Returns false if a
+    /// student had to be left out for lack of an ID.
+    fn write_gradebooks(&self, output: &Output, records: &[Record]) -> Result<bool, Error> {
+        let mut has_all_ids = true;
+        for kind in &output.reports {
+            let (name, book) = match kind {
+                ReportKind::Canvas => ("canvas.csv", gradebook::canvas(self, records)?),
+                ReportKind::Moodle => ("moodle.csv", gradebook::moodle(self, records)?),
+                ReportKind::Gradescope | ReportKind::Classroom50 => continue,
+            };
+            let path = output.dir.join(name);
+            durable::replace(&path, &book.csv)?;
+
+            style::put(&format!("to import: {}\n", path.display()));
+            for student in &book.untouched {
+                print_escaped(&format!("  without {student}\n"));
+            }
+            for warning in &book.warnings {
+                print_escaped(&format!("note: {warning}\n"));
+            }
+            if !book.without_id.is_empty() {
+                has_all_ids = false;
+                let names = style::visible(&listed(&book.without_id));
+                style::put(&format!(
+                    "{name} leaves out the students whose ID is unknown: {names}. Grade with a \
+                     --roster that has their IDs\n"
+                ));
+            }
+
+            feedback_zip::write(self, records, *kind, &output.dir)?;
+        }
+        Ok(has_all_ids)
+    }
+}
+
+fn warn_about_stale_gradebooks(output: &Output) {
+    for (kind, name) in [
+        (ReportKind::Canvas, "canvas"),
+        (ReportKind::Moodle, "moodle"),
+    ] {
+        if !output.reports.contains(&kind) && output.dir.join(format!("{name}.csv")).exists() {
+            style::put(&format!(
+                "{name}.csv is from an earlier run: use `--report {name}` to update it\n"
+            ));
+        }
+    }
+}
+
+/// Gives each student in a set of `identical` submissions a note that names the others.
+fn note_identical(records: &mut [Record], identical: &[Vec<String>]) {
+    let mut notes = BTreeMap::new();
+    for names in identical {
+        let mut others: Vec<&String> = names.iter().skip(1).collect();
+        for (i, student) in names.iter().enumerate() {
+            notes.insert(student, format!("the same code as {}", listed(&others)));
+            // For the next round, swap this student in and the next one out.
+            if let Some(next) = others.get_mut(i) {
+                *next = student;
+            }
+        }
+    }
+
+    for record in records {
+        if let Some(note) = notes.get(&record.student) {
+            record.add_note(note);
+        }
+    }
+}
+
+/// Returns a line that says how many students have each status.
+fn totals(records: &[Record]) -> String {
+    let statuses = [
+        Status::Graded,
+        Status::DoesNotCompile,
+        Status::NothingHandedIn,
+        Status::NeedsALook,
+    ];
+    let counts = statuses.map(|status| {
+        let count = records
+            .iter()
+            .filter(|record| record.status == status)
+            .count();
+        format!("{count} {}", status.label())
+    });
+    let students = style::count(records.len(), "student");
+    format!("{students}: {}", counts.join(", "))
+}
