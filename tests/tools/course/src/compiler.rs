@@ -1,10 +1,10 @@
-//! The one version of Rust that a course uses.
+//! Keeps a course on one version of Rust.
 //!
-//! The record is a [`Pin`] in the instructor's workbook, because rustup obeys that file on every
-//! machine that gets a copy: a student's, a CI runner or an autograder. `handout` and `rust` write
-//! the record, and `grade` only checks it.
+//! We record the version as a [`Pin`] (`rust-toolchain.toml`) in the instructor's workbook, because
+//! rustup obeys that file on every machine that gets a copy: a student's, a CI runner or an
+//! autograder. `handout` and `rust` write the pin, and `grade` only checks it.
 //!
-//! Releases up to 0.6.1 came with a pin, which `git pull` deletes. A workbook without a record may
+//! Releases up to 0.6.1 came with a pin, which `git pull` deletes. A workbook without a pin may
 //! therefore have a class already, whose version [`earlier_version`] looks for.
 
 use crate::options::Grade;
@@ -36,7 +36,8 @@ pub fn command(root: &Path, text: &str) -> Result<(), Error> {
     write_pin(root, &version, "")
 }
 
-/// Makes sure that the workbook has a record for a handout to copy, and returns it.
+/// Returns the pin for a handout to copy. If the workbook doesn't have one yet, this pins the
+/// version that the course used before, or else the one that's running.
 pub fn ensure_pin(root: &Path) -> Result<Pin, Error> {
     if let Some(pin) = Pin::read(root)? {
         note_if_unversioned(&pin);
@@ -115,8 +116,9 @@ pub fn check(root: &Path, earlier: Option<&Course>, options: &Grade) -> Result<(
     )))
 }
 
-/// How to make the pin take effect. Rustup sets `RUSTUP_TOOLCHAIN` for every cargo that it starts.
+/// Returns advice on how to make the pin take effect.
 fn override_advice() -> &'static str {
+    // Rustup sets this variable for every cargo that it starts.
     if env::var_os("RUSTUP_TOOLCHAIN").is_some() {
         "Unset the variables RUSTUP_TOOLCHAIN and RUSTC, run `rustup override unset` and \
          `rustup toolchain install`, and start `cargo lab` without `+…`"
@@ -136,8 +138,8 @@ fn note_if_unversioned(pin: &Pin) {
     }
 }
 
-/// Writes the record, and tells the instructor what to do next. `origin` follows the version in
-/// that message.
+/// Pins `version`, and tells the instructor what to do next. `origin` follows the version in that
+/// message.
 fn write_pin(root: &Path, version: &Version, origin: &str) -> Result<(), Error> {
     // If the workbook has the legacy file, rustup ignores the other one.
     let file = Pin::read(root)?.map_or(PIN, |pin| pin.file);
@@ -149,8 +151,8 @@ fn write_pin(root: &Path, version: &Version, origin: &str) -> Result<(), Error> 
     Ok(())
 }
 
-/// An editor uses the pinned toolchain's rust-analyzer, which needs `rust-src`.
 fn pin_text(version: &Version) -> String {
+    // An editor uses the pinned toolchain's rust-analyzer, which needs `rust-src`.
     format!(
         r#"# This course's version of Rust. Instructors change it with `cargo lab course rust VERSION`.
 [toolchain]
@@ -161,7 +163,8 @@ profile = "minimal"
     )
 }
 
-/// The Rust that a workbook without a record used before, and a clause that says how we know.
+/// Returns the version that a workbook without a pin used before, and a clause that says how we
+/// know.
 fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, String)> {
     if let Some(version) = pin::version_in_reflog(root) {
         return Some((version, "this clone used to pin".into()));
@@ -178,7 +181,7 @@ fn earlier_version(root: &Path, earlier: Option<&Course>) -> Option<(Version, St
     Some((version, "your earlier results were graded with".into()))
 }
 
-/// The version in the output of `rustc --version`, or `None` for a beta or a nightly compiler.
+/// Parses the output of `rustc --version`. Returns `None` for a beta or a nightly compiler.
 fn stable_version(compiler: &str) -> Option<Version> {
     exact_version(compiler.split(' ').nth(1)?)
 }

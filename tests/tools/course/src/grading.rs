@@ -1,9 +1,16 @@
-//! `cargo lab course grade`: finds the students of a class, and grades one after the other.
+//! `cargo lab course grade`: finds the students of a class and grades them one at a time.
 //!
-//! The [`grader`] runs `cargo lab grade` on one copy of the lab, in a [`clean_copy`] of the release. The student's code runs in the
-//! [`sandbox`](lab_core::run::sandbox) or in a [`container`]. The clean copy has the assigned stages and the [`hidden`] tests as one
-//! [`program`]. [`copied_tests`] removes graded tests from the student's own, and [`assessment`] turns the report into a status.
-//! The [`reference`] is graded before the first student. A [`run`] follows the [`plan`], and adds to the [`earlier`] results.
+//! A run adds to the results of [`earlier`] runs. For each row, the [`plan`] decides whether the
+//! stored result is still good. [`run`] acts on that decision, while [`dry_run`] only prints it.
+//!
+//! The [`grader`] tests one submission, using these modules:
+//!
+//! - [`clean_copy`] provides a fresh workbook, in which the assigned stages and the instructor's
+//!   [`hidden`] tests are a single test [`program`].
+//! - [`mod@reference`] checks that our solution passes there, before the first student is graded.
+//! - [`copied_tests`] removes copies of graded tests from the student's own tests.
+//! - The [`sandbox`](lab_core::run::sandbox) or a [`container`] isolates the student's code.
+//! - [`assessment`] turns the test report into a status.
 
 mod assessment;
 mod clean_copy;
@@ -41,7 +48,7 @@ use run::Run;
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// Returns true if no row needs a look.
+/// Grades a class. Returns true if no row needs a look and no gradebook lacks a student's ID.
 pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     // Pick up where the earlier runs left off.
     let name = options
@@ -66,6 +73,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let mut course = earlier::build_course(workbook, earlier.as_ref(), stage_subset, options)?;
     compiler::check(&workbook.root, earlier.as_ref(), options)?;
 
+    // Find out who submitted what. `inventory` keeps the unpacked downloads alive.
     let skeleton = Skeleton::new(workbook, &lab.name)?;
     let mut inventory = take_inventory(options, &skeleton, &course.digests)?;
     let mut class = std::mem::take(&mut inventory.students);
@@ -88,6 +96,7 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
             .within(lab)?;
     }
 
+    // Note everyone's uploads before we narrow the class to this run's rows.
     let mut uploads = BTreeSet::new();
     for upload in class.iter().flat_map(|student| &student.uploads) {
         uploads.insert(upload.label.clone());
@@ -121,16 +130,17 @@ pub fn command(workbook: &Workbook, mut options: Grade) -> Result<bool, Error> {
     let grader = Grader::new(workbook, lab, stages, &skeleton, hidden, options)?;
     let store = Store::open(out, earlier.as_ref(), uploads)?;
     sources::write(&sources::skeleton_dir(out), &skeleton.files)?;
-    // An autograder's image is prepared with an empty class.
+    // Instructors grade an empty class to compile the shared code into an autograder's image.
     if course.students.is_empty() {
-        // If the build is stopped, `merge` must still find this part.
+        // If the build is interrupted, `merge` must still find this shard.
         course.write(out)?;
         grader.prepare()?;
     }
     Run::new(&grader, &plan, course, store).grade(class, &absent)
 }
 
-/// Gives the course its rows, and limits `class` to the [`chosen`] ones. Returns the chosen earlier rows that `class` lacks.
+/// Sets the rows of `course`, and narrows `class` to the rows that this run selects. Returns the
+/// selected rows that only earlier runs know about.
 fn assign_rows(
     course: &mut Course,
     earlier: Option<&Course>,
@@ -154,7 +164,8 @@ fn assign_rows(
     Ok(absent)
 }
 
-/// The rows that this run decides: those of its shard, or those that `--student` names and that share an upload with them.
+/// Returns the names of the rows that this run updates. That's the whole shard, unless `--student`
+/// names some students. It's then those students and anyone who shares an upload with them.
 fn select_rows(
     course: &Course,
     class: &[Student],
@@ -214,7 +225,9 @@ fn select_rows(
     Ok(names)
 }
 
-/// The stages that the class has received. They are the same for all students and shards, so that all have the same maximum.
+/// Works out from the submissions which stages the class was given, since its release may have had
+/// fewer than ours. We look at the whole class, even in a shard, so that everyone has the same
+/// maximum.
 fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Grade) -> StageSet {
     let all = StageSet::all(lab);
     if !lab.stages.iter().any(|stage| stage.added_later) {
@@ -257,7 +270,7 @@ fn infer_stages(lab: &Lab, class: &[Student], skeleton: &Skeleton, options: &Gra
     found
 }
 
-/// Reads the folder of the class, without the instructor's own files in it.
+/// Scans the submissions directory, skipping the instructor's own files.
 fn take_inventory(
     options: &Grade,
     skeleton: &Skeleton,

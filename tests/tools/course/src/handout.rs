@@ -1,8 +1,12 @@
-//! `cargo lab course handout`: the workbook as students get it, with some of its labs and without their reference solutions.
+//! `cargo lab course handout`: writes the workbook that students get, with only the assigned labs
+//! and without their reference solutions.
 //!
-//! In the place of a reference there is the skeleton, so that `cargo lab reset` works as ever. A lab on which another one builds
-//! keeps its reference: the other lab is compiled with it. What was built with a reference that is gone, such as the servers and the
-//! exercises with real systems, is built with the student's own lab.
+//! Each reference is replaced by the lab's skeleton, so that `cargo lab reset` still works.
+//! Packages that depended on it, such as the servers and the exercises with real systems, use the
+//! student's lab instead. A reference only stays if another lab is compiled with it, or if its bug
+//! hunts are released.
+//!
+//! [`Handout::write`] has the steps.
 
 mod assigned;
 mod bench;
@@ -42,14 +46,15 @@ const HINTS_PER_STAGE: u8 = 3;
 struct Handout<'w> {
     workbook: &'w Workbook,
     dest: PathBuf,
+    /// The labs that students work on.
     labs: BTreeSet<String>,
     assignments: Assignments,
     pin: Pin,
-    /// Labs whose reference another lab is compiled with, or whose hunts are released.
+    /// The labs that keep their reference solution.
     with_reference: BTreeSet<String>,
-    /// Those of them that the capstone runs on. Their servers stay too, for `cargo lab shop`.
+    /// The labs that the capstone runs on. They also keep their servers, for `cargo lab shop`.
     with_server: BTreeSet<String>,
-    /// Labs whose hunts are released. Their bugs keep their diffs.
+    /// The labs whose hunts are released. Their bug pages keep their diffs.
     with_hunts: BTreeSet<String>,
 }
 
@@ -107,14 +112,15 @@ pub fn command(workbook: &Workbook, options: &Options) -> Result<(), Error> {
     handout.write(options, packages)
 }
 
-/// The labs whose references this lab or its simulated world is compiled with.
+/// Returns the labs whose references `lab` or its simulated world is compiled with.
 pub fn references_of(workbook: &Workbook, lab: &str) -> Result<BTreeSet<String>, Error> {
     let packages = Packages::read(&workbook.root)?;
     let labs = BTreeSet::from([lab.to_string()]);
     Ok(&packages.references_of(&labs) | &packages.references_of_worlds(&labs))
 }
 
-/// Asks if one of these parts brings the references of labs that an instructor may still want to assign.
+/// Asks before revealing solutions that the instructor may still want to assign. Each of `parts`
+/// names a part of the handout, and the labs that it reveals.
 fn confirm_reveals(parts: &[(&str, &BTreeSet<String>)]) -> Result<(), Error> {
     let mut warnings = Vec::new();
     for (part, labs) in parts.iter().filter(|(_, labs)| !labs.is_empty()) {
@@ -200,7 +206,6 @@ impl Handout<'_> {
     /// directory, and writes the checksums.
     fn write_generated_files(&self) -> Result<(), Error> {
         let handout = Workbook::at(self.dest.clone())?;
-        // The instructor may have worked in a lab's folder.
         for lab in &handout.labs {
             for file in generated::of_learner(&handout, lab)? {
                 generated::write(&handout.root, &file)?;
@@ -237,7 +242,7 @@ impl Handout<'_> {
         self.workbook.labs.iter().map(|lab| &*lab.name)
     }
 
-    /// Whether students get the file.
+    /// Returns true if students get the file at `path`, which is relative to the workbook.
     fn includes(&self, path: &Path) -> bool {
         if path.starts_with(PROOFS)
             || archive::is_hidden_test(path)
@@ -254,7 +259,7 @@ impl Handout<'_> {
         let is_in = |parent: &str, lab: &str| path.starts_with(Path::new(parent).join(lab));
         for lab in self.all_labs() {
             if is_in("solutions", lab) {
-                // Its tests are built with the graded ones.
+                // A reference's tests are built with the graded tests.
                 let tests = Path::new("solutions").join(lab).join("tests");
                 return self.with_reference.contains(lab) && !path.starts_with(tests);
             }
@@ -275,7 +280,8 @@ impl Handout<'_> {
         true
     }
 
-    /// Writes the skeleton into `labs`, and into `solutions` for `cargo lab reset`. Removes the diffs from the pages of bugs.
+    /// Writes the lab's skeleton into `labs`, and into `solutions` for `cargo lab reset`. Removes
+    /// the bugs' diffs and the hints that students don't get.
     fn write_lab(&self, lab: &str, hints: u8) -> Result<(), Error> {
         let skeletons = skeleton::derive(&self.workbook.solution_folder(lab))?;
         skeleton::lay(&self.dest.join("labs").join(lab), &skeletons)?;
@@ -323,7 +329,7 @@ impl Handout<'_> {
         write_text(&self.dest.join(archive::PIN), &text)
     }
 
-    /// The course's own rules for hints, and the stages of its assignment.
+    /// Records the course's rules for hints, and the assigned stages.
     fn write_catalogue(&self, options: &Options) -> Result<(), Error> {
         let path = self.dest.join("tests/graded/catalogue.toml");
         let mut text = String::from("# This file marks the workbook's directory.\n\n");
@@ -358,7 +364,8 @@ impl Handout<'_> {
     }
 }
 
-/// The files of the release. Other files in the workbook, such as seed keys, results and submissions, are the instructor's.
+/// Lists the files of the release. Anything else in the workbook, such as seed keys, results and
+/// submissions, belongs to the instructor.
 fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
     let mut paths = vec![
         root.join(".cargo/config.toml"),
@@ -374,12 +381,13 @@ fn release_files(root: &Path) -> Result<Vec<PathBuf>, Error> {
     paths.retain(|path| path.exists());
 
     let mut files = checksums::files_below(&paths)?;
-    // What mdBook has made of the book.
+    // Skip mdBook's output.
     files.retain(|file| !file.starts_with(root.join("book/book")));
     Ok(files)
 }
 
-/// Copies a file with Unix line ends. Scripts need them, and so does the code that rewrites the handout's manifests and pages.
+/// Copies a file, converting it to Unix line endings. Scripts need them, and so does the code that
+/// rewrites the handout's manifests and pages.
 fn copy(from: &Path, to: &Path) -> Result<(), Error> {
     let mut file = archive::file(from).map_err(Error::file("copy", from))?;
     file.bytes = archive::with_unix_line_ends(&file.bytes).into_owned();
@@ -402,8 +410,8 @@ fn write_text(path: &Path, text: &str) -> Result<(), Error> {
     fs::write(path, text).map_err(Error::file("write", path))
 }
 
-/// The page of a bug without its hunt, its diff, and the fold around the diff. The lines above stay where they are, since pages include
-/// them by their numbers.
+/// Returns a bug's page without its hunt, its diff, and the `<details>` element around the diff.
+/// The lines above keep their numbers, because other pages include them by number.
 fn without_diff(page: &str) -> String {
     let page = hunt::without_block(page);
     let Some(diff) = lab::fences::diffs(&page).next() else {

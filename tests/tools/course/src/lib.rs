@@ -1,12 +1,49 @@
-//! `cargo lab course`: hands the workbook out to a class, and grades what comes back.
+//! `cargo lab course`: hands the workbook out to a class, and grades what comes back. The
+//! instructors' manual is the book's page "Grade a class".
 //!
-//! Grading has three steps. `submissions` finds out who has handed in what and which copy counts, with the help of the
-//! `roster`. `grading` runs the tests on that copy. `results` writes the table, the feedback and the files for other systems.
-//! The grader does not guess: where the files do not decide a question, the student's row needs a look.
+//! # Modules
 //!
-//! `handout` writes the workbook that students get, and `new_lab` the start of an instructor's own lab.
-//! `options` reads the command line, and `syllabus` the course file.
-//! `compiler` keeps the course on one version of Rust.
+//! Outside of tests, each module only uses the ones below it.
+//!
+//! | module | purpose |
+//! |---|---|
+//! | `grading` | `course grade`: runs the tests on each student's code |
+//! | `handout` | `course handout`: writes the workbook that students get |
+//! | `new_lab` | `course new-lab`: starts an instructor's own lab from `template/` |
+//! | `compiler` | `course rust`: keeps the course on one version of Rust |
+//! | `results` | the results directory, the exports, and `course merge` |
+//! | `options` | the command line and its help |
+//! | `syllabus` | the course file, which lists the assignments |
+//! | `roster` | the class list, and matching uploads to it |
+//! | `submissions` | who submitted what, and which copy counts |
+//! | `text` | helpers for names and messages |
+//!
+//! # The path of one submission
+//!
+//! `grading::command` drives these steps for a file such as Canvas's `leeann_4711_98765_lock.zip`:
+//!
+//! 1. `submissions::inventory` lists it as an *upload*, and reads its *sender* from the name.
+//! 2. `roster::matching` finds the sender on the roster, and `results::rows` finds the student's
+//!    *row* in the results of earlier runs.
+//! 3. `grading::plan` reuses the row's stored result if nothing has changed.
+//! 4. Otherwise, `submissions::selection` unpacks the upload and picks the *copy* of the lab that
+//!    counts. Missing files are filled in from the *skeleton*, which is the lab's starter code.
+//! 5. `grading::grader` runs `cargo lab grade` on that copy in a sandbox, and `grading::assessment`
+//!    turns the report into a *record*.
+//! 6. `results::record` writes the record and the student's feedback. After the last student,
+//!    `results::summary` writes the table and the gradebooks.
+//!
+//! We never guess at a grade. If the files leave a question open, such as who sent an upload, the
+//! row gets a *doubt*, which is a message for the instructor. Its status is then "needs a look",
+//! and it stays out of the gradebooks.
+//!
+//! Later releases read stored results, so don't rename serialized fields or variants.
+//!
+//! # Tests
+//!
+//! The parsers and some heuristics have unit tests: `cargo test -p lab-course`. Most behavior is
+//! tested through the command line, on a toy workbook, in `tests/proofs/commands/tests/course*.rs`.
+//! The scripts `course.sh` and `new-lab.sh` in `tests/proofs/scripts` use the real workbook.
 
 mod compiler;
 mod grading;

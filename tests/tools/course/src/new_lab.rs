@@ -1,4 +1,8 @@
-//! `cargo lab course new-lab`: writes a small working lab, which an instructor turns into their own.
+//! `cargo lab course new-lab`: writes a small working lab for an instructor to turn into their own.
+//!
+//! The files come from this crate's `template` directory, with `{{lab}}`, `{{title}}` and
+//! `{{library}}` filled in. The skeleton and the other generated files are then derived from them,
+//! as for any lab.
 
 use lab::error::Error;
 use lab::{skeleton, style};
@@ -13,7 +17,7 @@ macro_rules! template {
     };
 }
 
-/// The place of the lab's folder, the path in that folder, and the text with its placeholders.
+/// Each `(parent, path, template)` is written to `{parent}/{lab}/{path}`.
 const FILES: [(&str, &str, &str); 10] = [
     ("solutions", "Cargo.toml", template!("Cargo.toml")),
     ("solutions", "src/lib.rs", template!("lib.rs")),
@@ -27,7 +31,7 @@ const FILES: [(&str, &str, &str); 10] = [
     ("book/src", "1-replica.md", template!("1-replica.md")),
 ];
 
-/// `cargo lab check` takes these words for the name of a check.
+/// Names that a lab can't have, because `cargo lab check NAME` would run the check with that name.
 const CHECKS: [&str; 11] = [
     "files",
     "foreign",
@@ -53,7 +57,7 @@ pub fn command(workbook: &Workbook, name: &str) -> Result<(), Error> {
     }
 
     if let Err(error) = write(workbook, name) {
-        // Cargo cannot load a workspace with half a lab in it.
+        // Cargo can't load a workspace with half a lab in it.
         for dir in lab_dirs(workbook, name) {
             let _ = fs::remove_dir_all(dir);
         }
@@ -76,6 +80,7 @@ fn lab_dirs(workbook: &Workbook, name: &str) -> [PathBuf; 4] {
     parents.map(|parent| workbook.root.join(parent).join(name))
 }
 
+/// Fails if `name` is malformed, already taken, or reserved.
 fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let is_word = |word: &str| {
         let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit();
@@ -104,7 +109,7 @@ fn validate_name(workbook: &Workbook, name: &str) -> Result<(), Error> {
 
 fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let root = &workbook.root;
-    // With the prefix, no name is a keyword or the name of another crate.
+    // The prefix keeps the name from clashing with a keyword or another crate.
     let library = format!("dist_{}", name.replace('-', "_"));
     let title = name[..1].to_uppercase() + &name[1..].replace('-', " ");
     for (parent, path, template) in FILES {
@@ -119,6 +124,7 @@ fn write(workbook: &Workbook, name: &str) -> Result<(), Error> {
     let skeleton = skeleton::derive(&workbook.solution_folder(name))?;
     skeleton::lay(&workbook.lab_folder(name), &skeleton)?;
 
+    // Reload the workbook, so that it has the new lab.
     let workbook = Workbook::at(root.clone())?;
     let contents = contents::of(&workbook)?;
     for file in generated::of_lab(&workbook, workbook.lab(name)?)? {

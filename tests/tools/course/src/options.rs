@@ -1,4 +1,11 @@
-//! The command line behind `cargo lab course`. Each subcommand has its own type and its own help.
+//! Parses the command line of `cargo lab course`.
+//!
+//! We first collect all arguments in [`Args`], and then the subcommand takes the options that it
+//! knows. An option that belongs to another subcommand only causes a warning, while an unknown
+//! option is an error.
+//!
+//! To add an option, list it in [`WITH_VALUE`] or [`FLAGS`], take it in the subcommand's method of
+//! [`Args`], and describe it in the help text.
 
 use crate::submissions::pattern::Pattern;
 use crate::submissions::selection::Tries;
@@ -110,7 +117,7 @@ exit     0 done   2 usage   3 environment
 
 const COMMANDS: [&str; 6] = ["handout", "grade", "merge", "new-lab", "rust", "help"];
 
-/// The options of all subcommands. An option of another subcommand is ignored with a warning, and any other is an error.
+/// The options of all subcommands that take a value.
 const WITH_VALUE: [&str; 14] = [
     "course",
     "student",
@@ -149,6 +156,7 @@ pub enum Command {
     Rust(String),
 }
 
+/// The options of `course grade`, which [`GRADE_HELP`] describes.
 pub struct Grade {
     pub submissions: PathBuf,
     pub syllabus: Syllabus,
@@ -162,33 +170,35 @@ pub struct Grade {
     pub new_key: bool,
     pub names: Option<Pattern>,
     pub tries: Tries,
-    /// Without `--tries`, an earlier run decides.
+    /// False if `tries` is only the default, which an earlier run's choice overrides.
     pub is_tries_explicit: bool,
     pub shard: Shard,
-    /// For one try.
+    /// The limit for grading one copy of the lab.
     pub time_limit: Duration,
     pub no_sandbox: bool,
     pub dry_run: bool,
     pub in_handout: bool,
-    /// If there are any, only they are graded.
+    /// The value of each `--student`. If there are none, everyone is graded.
     pub students: Vec<String>,
     pub replace: bool,
     pub groups: bool,
 }
 
 impl Grade {
-    /// Whether `--replace` applies to the whole class, and not only to named students.
+    /// Returns true if `--replace` applies to the whole class, and not only to named students.
     pub fn replaces_all(&self) -> bool {
         self.replace && self.students.is_empty()
     }
 }
 
+/// The options of `course merge`, which [`MERGE_HELP`] describes.
 pub struct Merge {
     pub parts: Vec<PathBuf>,
     pub new_key: bool,
     pub output: Output,
 }
 
+/// The options of `course handout`, which [`HANDOUT_HELP`] describes.
 pub struct Handout {
     pub dir: PathBuf,
     pub syllabus: Syllabus,
@@ -207,21 +217,22 @@ pub struct Handout {
 /// Where the results go, and in which formats.
 pub struct Output {
     pub dir: PathBuf,
-    /// Without `--out`, the command looks for the folder.
+    /// Whether `--out` was given. If not, `dir` is empty until `siblings::choose_dir` sets it.
     pub is_dir_explicit: bool,
     pub scale: bool,
     pub reports: Vec<ReportKind>,
+    /// The value of `--assignment`, which is the assignment's title in Canvas.
     pub title: Option<String>,
 }
 
 impl Output {
-    /// The name of the folder without `--out`.
+    /// Returns the name of the results directory for a run without `--out`.
     pub fn default_dir(assignment: Option<&str>) -> PathBuf {
         assignment.map_or("results".into(), |name| format!("results-{name}").into())
     }
 }
 
-/// A system for which the results are written too.
+/// An export format that `--report` can ask for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReportKind {
     Canvas,
@@ -230,7 +241,7 @@ pub enum ReportKind {
     Classroom50,
 }
 
-/// One part of a class: part `number` of `of` parts, counted from 1.
+/// One part of a class, as in `--shard 3/20`. `number` counts from 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Shard {
     pub number: usize,
@@ -238,10 +249,13 @@ pub struct Shard {
 }
 
 impl Command {
+    /// Parses the arguments after `course`. For `grade` and `handout`, this opens the workbook to
+    /// resolve the names of assignments and labs.
     pub fn parse(arguments: &[OsString]) -> Result<Command, Error> {
         let mut args = Args::default();
         let result = args.read(arguments);
         let name = args.subcommand.clone();
+        // An unknown subcommand is reported before any error in the options.
         if !name.is_empty() && !COMMANDS.contains(&name.as_str()) {
             return Err(Error::Usage(format!(
                 "`course` has no command `{name}`: `cargo lab course` lists them{}",
@@ -291,11 +305,12 @@ fn usage_error(command: &str, error: lexopt::Error) -> Error {
     Error::Usage(format!("{error}; `{help}` lists the options{hint}"))
 }
 
-/// A command line. A subcommand takes its options out, and the ignored ones remain.
+/// The arguments, before a subcommand interprets them.
 #[derive(Default)]
 struct Args {
     subcommand: String,
     positional: Vec<OsString>,
+    /// The names and values of the options that haven't been taken yet. A flag's value is empty.
     options: Vec<(String, OsString)>,
     wants_help: bool,
     syllabus: Syllabus,
@@ -328,7 +343,8 @@ impl Args {
         Ok(())
     }
 
-    /// If the word behind the folder names an assignment, puts its lab and its stages there.
+    /// If the argument after the directory names an assignment, replaces it with that assignment's
+    /// lab and `--stages`.
     fn expand_assignment(&mut self, workbook: &Workbook) -> Result<(), Error> {
         self.syllabus = Syllabus::find(workbook, self.take("course").map(PathBuf::from))?;
         let Some(arg) = self.positional.get(1) else {
@@ -353,7 +369,8 @@ impl Args {
         Ok(())
     }
 
-    /// Rewrites the labs behind the folder, and `--stages`. For example, `Vouchers` becomes `challenges --stages 3`.
+    /// Replaces each lab argument with the lab's exact name, and adjusts `--stages`. For example,
+    /// `Vouchers` becomes `challenges --stages 3`.
     fn resolve_lab_names(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let typed_stages = self.take("stages");
         let typed_stages = typed_stages.as_ref().map(|text| text.to_string_lossy());
@@ -377,6 +394,7 @@ impl Args {
             .collect()
     }
 
+    /// Removes every occurrence of `option`, and returns the last value.
     fn take(&mut self, option: &str) -> Option<OsString> {
         self.take_all(option).pop()
     }
@@ -559,8 +577,8 @@ impl Shard {
         }
     }
 
-    /// Whether the student belongs to this shard. Only the name decides, so the shards still fit together if a student joins or
-    /// leaves between their starts.
+    /// Returns true if `student` belongs to this shard. That only depends on the name, so the
+    /// shards still fit together if the class changes between their runs.
     pub fn contains(self, student: &str) -> bool {
         let [a, b, c, d, ..] = hmac_sha256::Hash::hash(student.as_bytes());
         u32::from_be_bytes([a, b, c, d]) as usize % self.of == self.number - 1

@@ -1,10 +1,21 @@
-//! The folder of results.
+//! The results directory of one assignment.
 //!
-//! `course.json` lists the class, and each student has a [`record`]. All other files are written from these two: the [`table`]
-//! and the [`gradebook`] for the instructor, and the [`feedback`] and the files of [`autograders`] for each student. The counted
-//! [`sources`] lie beside them. [`merge`] puts several such folders together, if their [`conditions`] are equal.
-//! A later run finds its students among the earlier [`rows`], and adds to the [`store`]. The sum must fit the roster's [`groups`].
-//! The summary names the class's common [`failures`], and the [`feedback_zip`] returns all feedback in one upload.
+//! `course.json` is a [`Course`], which lists the class, and each student has a [`record`]. The
+//! tables and the feedback are generated from those.
+//!
+//! | path | module |
+//! |---|---|
+//! | `students/NAME/` | [`record`], [`feedback`], [`autograders`] |
+//! | `private/NAME/` | [`record`], for a log that may quote hidden tests |
+//! | `sources/NAME/`, `skeleton/` | [`sources`] |
+//! | `history/NAME/N/` | [`store`] |
+//! | `course.csv` | [`table`] |
+//! | `canvas.csv`, `moodle.csv` | [`gradebook`] |
+//! | `canvas-feedback.zip`, `moodle-feedback.zip` | [`feedback_zip`] |
+//!
+//! Results accumulate over several runs. A run finds its students among the existing [`rows`],
+//! follows the [`store`]'s rules for replacing a result, and ends with the [`summary`]. [`merge`]
+//! combines directories that were graded under the same [`conditions`].
 
 mod autograders;
 pub mod conditions;
@@ -39,7 +50,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// The content of `course.json`.
+/// The contents of `course.json`: the class, and the settings that it was graded with.
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Course {
     pub version: u32,
@@ -48,9 +59,9 @@ pub struct Course {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stages: Option<StageSet>,
     pub seed_key_id: String,
-    /// Where the key was. The key itself is in no result.
+    /// Where the seed key was read from. The key itself is never stored in the results.
     pub seed_key_file: Option<PathBuf>,
-    /// The book's page of each stage.
+    /// The book's page for each stage.
     #[serde(default)]
     pub chapters: BTreeMap<u32, String>,
     /// Empty in the results of release 0.1.0.
@@ -59,42 +70,43 @@ pub struct Course {
     pub shard: Shard,
     /// The names of the rows.
     pub students: Vec<String>,
-    /// By the name of the row.
+    /// Who each row is, by the row's name.
     #[serde(default)]
     pub identities: BTreeMap<String, Identity>,
-    /// The entries of the folder that belong to no row.
+    /// The entries of the submissions directory that don't belong to any row.
     #[serde(default)]
     pub skipped: Vec<Skipped>,
     /// The assignment's name in the course file.
     pub assignment: Option<String>,
     /// The assignment's title in the gradebook.
     pub title: Option<String>,
-    /// The value of `--assignment`, which outranks the course file's title in later runs too.
+    /// The value of `--assignment`, which keeps overriding the course file's title in later runs.
     pub named_title: Option<String>,
-    /// The whole roster, also in a shard. A later run without `--roster` uses it.
+    /// The complete roster, even in a shard. A later run without `--roster` reuses it.
     pub roster: Option<Roster>,
-    /// The digests of the rosters that these results have had before.
+    /// The digests of the rosters that earlier runs used.
     #[serde(default)]
     pub earlier_rosters: BTreeSet<String>,
-    /// Whether a run had `--groups`. Only `--replace` for the whole class takes that back.
+    /// Whether any run had `--groups`. Only `--replace` for the whole class resets this.
     #[serde(default)]
     pub is_group_work: bool,
-    /// The same for `--scale`.
+    /// Whether any run had `--scale`. It's reset like `is_group_work`.
     #[serde(default)]
     pub is_scaled: bool,
-    /// The rows whose results count although they come from an earlier run.
+    /// The rows whose results come from an earlier run, and count even if its conditions were
+    /// different.
     #[serde(default)]
     pub kept: BTreeSet<String>,
-    /// The rows for which any run has found an upload, even if it was stopped before it graded them.
+    /// The rows for which any run found an upload, even if it was interrupted before grading it.
     #[serde(default)]
     pub handed_in: BTreeSet<String>,
-    /// The digests of these uploads. A later run need not open one to see whether it is the download of a class.
+    /// The digests of all uploads seen so far. A later run doesn't have to open those to check
+    /// whether they're the download of a whole class.
     #[serde(default)]
     pub digests: BTreeSet<String>,
 }
 
 impl Course {
-    /// What an earlier run has written into this folder, if there was one.
     pub fn read_if_exists(results: &Path) -> Result<Option<Course>, Error> {
         results
             .join("course.json")
@@ -103,7 +115,7 @@ impl Course {
             .transpose()
     }
 
-    /// Takes over what only `other` knows. It is an earlier run, or another part of the class.
+    /// Fills in what's missing from `other`, which is an earlier run or another part of the class.
     pub fn inherit(&mut self, other: &Course) {
         self.assignment = self.assignment.take().or(other.assignment.clone());
         self.named_title = self.named_title.take().or(other.named_title.clone());
@@ -128,7 +140,7 @@ impl Course {
         current.chain(self.earlier_rosters.iter().cloned())
     }
 
-    /// The rows, without uploads. Results of release 0.1.0 know only their names.
+    /// Returns the rows, without their uploads. Release 0.1.0 only stored their names.
     pub fn rows(&self) -> Vec<Student> {
         let row = |name: &String| {
             let name_only = Identity {
@@ -155,7 +167,7 @@ impl Course {
         self.conditions.option("--roster").is_some()
     }
 
-    /// The title of the assignment's column in Canvas.
+    /// Returns the title of the assignment's column in Canvas.
     fn column_title(&self) -> &str {
         self.title
             .as_ref()
@@ -163,7 +175,7 @@ impl Course {
             .unwrap_or(&self.lab)
     }
 
-    /// Says which results this run continues, and what differs from them.
+    /// Prints which results this run adds to, and how its settings differ from theirs.
     pub fn announce(&self, earlier: Option<&Course>, results: &Path) {
         let dir = results.display();
         let Some(earlier) = earlier else {
@@ -184,7 +196,8 @@ impl Course {
         print_escaped(&text);
     }
 
-    /// What can differ between two runs, beside their [`Conditions`].
+    /// Returns the name and value of each setting to compare between runs, apart from the
+    /// [`Conditions`].
     fn settings(&self) -> [(&str, String); 6] {
         let name = self.assignment.as_deref().unwrap_or("none");
         let enrolled = self
@@ -202,7 +215,7 @@ impl Course {
         ]
     }
 
-    /// The stages that the stored results were graded on.
+    /// Returns the stages that were graded, going by the first stored record.
     pub fn counted_stages(&self, results: &Path) -> Option<StageSet> {
         let record = self
             .students
@@ -216,7 +229,8 @@ impl Course {
         numbers.join(",").parse().ok()
     }
 
-    /// Fails if these results belong to another assignment, because two assignments must not share a table.
+    /// Fails if these results belong to a different assignment. If `name` is `None`, only the lab
+    /// and the stages are compared.
     pub fn check_same_assignment(
         &self,
         results: &Path,
@@ -242,7 +256,8 @@ impl Course {
         )))
     }
 
-    /// Why records do not fit today's roster, by their positions.
+    /// Finds the records that contradict the current roster or an earlier run. Returns a message
+    /// for each, by its index in `records`.
     pub fn doubts(&self, records: &[Record]) -> BTreeMap<usize, String> {
         let mut doubts = BTreeMap::new();
         for (i, record) in records.iter().enumerate() {
@@ -300,7 +315,8 @@ impl Course {
         })
     }
 
-    /// The records of the students who have a result so far. Those in `loaded` are not read again.
+    /// Returns the records of all students who have a result so far. Those in `loaded` aren't read
+    /// from disk again.
     pub fn records(&self, results: &Path, mut loaded: BTreeMap<String, Record>) -> Vec<Record> {
         self.students
             .iter()
@@ -319,7 +335,8 @@ impl Course {
             .any(|record| record.has_work() && !is_regraded(&record.student))
     }
 
-    /// A student's record, or why there is none. A run that was stopped leaves records of the run before, which may not count.
+    /// Reads a student's record, or explains why there is none. An interrupted run leaves records
+    /// from the run before it, which don't count if the conditions have changed.
     fn record(&self, results: &Path, student: &str) -> Result<Record, String> {
         let record = Record::read(results, student)?;
         let is_current = record.conditions == self.conditions.id(&self.seed_key_id);

@@ -1,7 +1,12 @@
-//! The class list of `--roster`, as Canvas, Moodle, Blackboard, Gradescope or a spreadsheet exports it.
+//! The class list from `--roster`, as Canvas, Moodle, Blackboard, Gradescope or a spreadsheet
+//! exports it.
 //!
-//! [`encoding`] turns the file into text. This module finds the header and reads the students. [`worksheet`] recognises
-//! Moodle's columns in any language. [`matching`] assigns the submissions to the students, whom it looks up in the [`index`].
+//! [`encoding`] turns the file into text, and [`table`] finds the header and reads the students,
+//! with help from [`worksheet`] for Moodle. [`matching`] then assigns the uploads to those
+//! students, looking up each sender in an [`index`].
+//!
+//! The roster is stored with the results, so this module also reconciles the rosters of different
+//! runs.
 
 pub mod encoding;
 pub mod index;
@@ -27,19 +32,21 @@ const MAX_BYTES: u64 = 16 << 20;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Roster {
-    /// In the order of the file.
+    /// The students, in the order of the file.
     pub students: Vec<Identity>,
-    /// The titles of Canvas's assignments, each with its id: `Lab 1 (551)`.
+    /// The titles of Canvas's assignments, each with its ID, as in `Lab 1 (551)`.
     pub assignments: Vec<String>,
     /// `None` unless the file is Moodle's grading worksheet.
     pub worksheet: Option<Worksheet>,
-    /// The points that the gradebook allows, by the title of the column. A cell need not be a number.
+    /// The gradebook's maximum points, by column title. These are raw cells, which may not be
+    /// numbers.
     #[serde(default)]
     pub maxima: BTreeMap<String, String>,
 }
 
 impl Roster {
-    /// Takes from an earlier run's roster what this one lacks. A fresh export has no column that was added by hand.
+    /// Fills in what this roster lacks from an earlier run's. For example, a fresh export doesn't
+    /// have the columns that the instructor added by hand.
     pub fn fill_in_from(&mut self, earlier: &Roster, is_group_work: bool) {
         if self.maxima.is_empty() {
             self.maxima.clone_from(&earlier.maxima);
@@ -47,7 +54,7 @@ impl Roster {
 
         let lacks_groups =
             is_group_work && self.students.iter().all(|student| student.group.is_empty());
-        // A plain list does not take back the words and the grades of Moodle's worksheet.
+        // A plain list doesn't revoke the labels and the grades of an earlier Moodle worksheet.
         let is_plain = self.worksheet.is_none() && self.assignments.is_empty();
         let worksheet = earlier.worksheet.as_ref().filter(|_| is_plain);
 
@@ -77,13 +84,14 @@ impl Roster {
         self.worksheet = self.worksheet.take().or(worksheet.cloned());
     }
 
-    /// Identifies the roster by its content.
+    /// Returns a hash of the roster's contents.
     pub fn digest(&self) -> String {
         let content = serde_json::json!(self).to_string();
         format!("{:032x}", xxh3_128(content.as_bytes()))
     }
 
-    /// Replaces each student's entry by the one in `newer`, and drops the students whom `newer` lacks.
+    /// Replaces each student's entry with the one in `newer`, and drops the students who aren't in
+    /// it.
     pub fn refresh(&mut self, newer: &Roster) {
         let index = Index::new(&newer.students, "", "");
         let rows: BTreeSet<usize> = self
@@ -100,7 +108,8 @@ impl Roster {
         };
     }
 
-    /// Adds the students whom only `other` has. Fails if two sections would then share a group by chance.
+    /// Adds the students who are only in `other`. If the rosters have no student in common, they're
+    /// two sections, and this fails if both use the same group name.
     pub fn add(&mut self, other: &Roster) -> Result<(), Error> {
         let index = Index::new(&self.students, "", "");
         let mut new = other.students.clone();
@@ -125,7 +134,7 @@ impl Roster {
         Ok(())
     }
 
-    /// A student whose group or excuses differ between the two rosters.
+    /// Returns a student whose group or excuses differ between the two rosters.
     pub fn find_conflict<'a>(&self, other: &'a Roster) -> Option<&'a Identity> {
         let index = Index::new(&self.students, "", "");
         let group_and_excuses = |student: &Identity| {
@@ -141,19 +150,19 @@ impl Roster {
         })
     }
 
-    /// Moodle's words in the roster's language, or else in English.
+    /// Returns Moodle's labels in the roster's language, or else in English.
     pub fn moodle_labels(&self) -> Worksheet {
         self.worksheet.clone().unwrap_or_default()
     }
 }
 
-/// `Lab 1` for Canvas's column `Lab 1 (551)`.
+/// Turns Canvas's column title `Lab 1 (551)` into `Lab 1`. Returns `None` if the title has no ID.
 pub fn without_assignment_id(title: &str) -> Option<&str> {
     let (name, id) = title.strip_suffix([')', '）'])?.rsplit_once(['(', '（'])?;
     id.parse::<u64>().is_ok().then_some(name.trim_end())
 }
 
-/// The value of a cell such as `7.50`, `7,50` or `1,000.00`.
+/// Parses a cell such as `7.50`, `7,50` or `1,000.00`.
 pub fn parse_number(cell: &str) -> Option<f64> {
     let cell: String = cell.nfkc().filter(|c| !" '=\"".contains(*c)).collect();
     let (integer, decimals) = cell.rsplit_once(['.', ',']).unwrap_or((&cell, ""));
@@ -161,7 +170,7 @@ pub fn parse_number(cell: &str) -> Option<f64> {
     format!("{integer}.{decimals}").parse().ok()
 }
 
-/// Whether a gradebook's cell says that the student is excused.
+/// Returns true if a gradebook's cell says that the student is excused.
 pub fn is_excuse(cell: &str) -> bool {
     ["ex", "excused"].contains(&&*cell.to_lowercase())
 }

@@ -1,9 +1,16 @@
-//! Finds out who has handed in what, without compiling anything.
+//! Finds out who submitted what, without compiling anything.
 //!
-//! [`inventory`] assigns each entry of the folder to a sender, by the names that a course system ([`download`], [`gradescope`])
-//! or a [`pattern`] gives to files. This module groups the entries by student. For one student, [`tree`] reads the files,
-//! [`copies`] and [`loose`] find each copy of the lab in them, and [`selection`] decides by their [`order`] which copy counts.
-//! [`left_out`] accounts for the code that is then not compiled. An upload with a known [`digest`] needs none of these steps.
+//! First, [`inventory`] turns each entry of the submissions directory into an [`Upload`], and
+//! groups the uploads by [`Sender`]. The sender comes from the naming scheme of a course system
+//! such as Canvas ([`download`], [`gradescope`]), or from the instructor's [`pattern`].
+//!
+//! Then, for each student whose uploads have a new [`digest`]:
+//!
+//! 1. [`tree`] reads the source files, from directories and from each [`archive`].
+//! 2. [`copies`] and [`loose`] find each copy of the lab, by comparing the files with the
+//!    [`skeleton`].
+//! 3. [`selection`] decides which copy counts, going by their [`order`].
+//! 4. [`left_out`] checks whether the code that we ignore may be part of the student's work.
 
 mod archive;
 mod copies;
@@ -29,36 +36,39 @@ use unicode_normalization::UnicodeNormalization;
 #[serde(default)]
 pub struct Identity {
     pub name: String,
-    /// Canvas's own user id.
+    /// Canvas's own user ID.
     pub canvas_id: String,
-    /// Moodle's participant number, which is valid for one assignment.
+    /// Moodle's participant number, which is only valid for one assignment.
     pub moodle_id: String,
     /// The institution's student number.
     pub number: String,
     pub login: String,
     pub email: String,
-    /// A user name outside of the gradebook, such as on GitHub. It finds a hand-in, and is never imported.
+    /// A username on another site, such as GitHub. It helps to match a submission, but never goes
+    /// into a gradebook.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub alias: String,
-    /// What Moodle's grading worksheet says. Other rosters do not know it.
+    /// Whether Moodle's grading worksheet shows a submission. Other rosters don't say.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub has_submitted: Option<bool>,
     pub section: String,
     /// The cell "Last modified (grade)" of Moodle's grading worksheet.
     pub graded_at: String,
-    /// The group with which the student hands in.
+    /// The group that the student submits with.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub group: String,
-    /// What the gradebook held when the roster was exported, by the title of the column.
+    /// The student's gradebook entries when the roster was exported, by column title.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub grades: BTreeMap<String, String>,
-    /// True for a sender who is not clearly a student of the roster. The ids may then be another student's.
+    /// True for a sender who isn't clearly a student on the roster. The IDs may then be someone
+    /// else's.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unmatched: bool,
 }
 
 impl Identity {
-    /// Takes from `other` the name and the ids that are not known yet.
+    /// Fills in the name, email address, submission status and Canvas and Moodle IDs from `other`,
+    /// where they're unknown.
     pub fn fill_in_from(&mut self, other: &Identity) {
         self.has_submitted = self.has_submitted.or(other.has_submitted);
         for (known, new) in [
@@ -73,7 +83,7 @@ impl Identity {
         }
     }
 
-    /// The ids that are known.
+    /// Returns the known IDs. Callers use the first one to identify the student.
     pub fn ids(&self) -> impl Iterator<Item = &str> {
         [
             &self.canvas_id,
@@ -93,7 +103,7 @@ impl Identity {
     }
 }
 
-/// One row of the results: a student, or a group that hands in under one name.
+/// One row of the results: a student, or a group that submits under one name.
 #[derive(Default)]
 pub struct Student {
     /// The name of the row. [`name_rows`] makes it unique in the class.
@@ -111,27 +121,30 @@ impl Student {
         !self.uploads.is_empty()
     }
 
-    /// Makes the row need a look, because the upload with this label may be the student's work. `advice` ends that sentence.
+    /// Marks the row as needing a look, because the upload `label` may be this student's work.
+    /// `advice` is appended to that message.
     pub fn wait_for(&mut self, label: &str, advice: &str) {
         self.doubt = Some(format!("{label} may be this student's work{advice}"));
         self.waits_for = Some(label.to_string());
     }
 }
 
-/// A file or folder that a student has handed in.
+/// A file or directory that a student submitted.
 #[derive(Clone)]
 pub struct Upload {
     pub path: PathBuf,
-    /// Its path below the folder of the class.
+    /// The path relative to the submissions directory, which identifies the upload in results and
+    /// messages.
     pub label: String,
-    /// Its name without the prefix that a course system has added.
+    /// The name without the prefix that a course system added.
     pub file_name: String,
     pub sequence: Sequence,
     pub is_late: bool,
+    /// `None` if some part of the upload can't be read.
     pub digest: Option<String>,
 }
 
-/// What the name of an upload says about its time.
+/// What an upload's name says about when it was submitted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Sequence {
@@ -139,12 +152,12 @@ pub enum Sequence {
     Unknown,
     /// The number or the time of an attempt. A higher one replaces a lower one.
     Attempt(u64),
-    /// Canvas's file id. It grows with each upload, but also within one attempt.
+    /// Canvas's file ID. It grows with each uploaded file, even within one attempt.
     FileId(u64),
 }
 
 impl Sequence {
-    /// What a course system has written into the name of the upload with this label.
+    /// Extracts the number that a course system put into an upload's name.
     pub fn from_label(label: &str) -> Sequence {
         let name = label.rsplit('/').next().unwrap_or(label);
         let attempt = gradescope::number(name).map(Sequence::Attempt);
@@ -154,7 +167,8 @@ impl Sequence {
             .unwrap_or_default()
     }
 
-    /// Whether the two numbers prove that this upload is the earlier one.
+    /// Returns true if the numbers prove that this upload is the earlier one. Different kinds of
+    /// numbers prove nothing.
     pub fn is_before(self, other: Sequence) -> bool {
         match (self, other) {
             (Sequence::Attempt(a), Sequence::Attempt(b))
@@ -164,14 +178,14 @@ impl Sequence {
     }
 }
 
-/// The student to whom an upload belongs.
+/// Who an upload says it's from, before we check that against the roster.
 pub struct Sender {
-    /// Equal for two uploads only if they belong to the same student.
+    /// Uploads with the same key belong to the same student.
     key: String,
     pub identity: Identity,
 }
 
-/// Groups uploads by their sender. The first upload of a student gives the name.
+/// Groups uploads into students. Each student's identity comes from their first upload.
 fn group_by_sender(uploads: Vec<(Sender, Upload)>) -> Vec<Student> {
     let mut students: BTreeMap<String, Student> = BTreeMap::new();
     for (sender, upload) in uploads {
@@ -184,8 +198,9 @@ fn group_by_sender(uploads: Vec<(Sender, Upload)>) -> Vec<Student> {
     students.into_values().collect()
 }
 
-/// Gives each student a unique row name, and sorts the class by it. Namesakes get their id behind the name. Letter case does not
-/// make a name unique, because the name becomes a folder.
+/// Gives each student a unique row name, and sorts the class by it. Namesakes get their ID
+/// appended, as in `Ann Lee (4711)`. Names must differ in more than case, because they become
+/// directory names.
 pub fn name_rows(students: &mut [Student]) {
     let mut counts: BTreeMap<String, usize> = BTreeMap::new();
     for student in students.iter_mut() {
@@ -221,8 +236,8 @@ pub fn name_rows(students: &mut [Student]) {
     students.sort_by(|a, b| a.name.cmp(&b.name));
 }
 
-/// A file name as text in Unicode's composed form (NFC). Bytes that are not UTF-8 are read as Latin-1, so that two different names
-/// stay different.
+/// Decodes a file name into Unicode's composed form (NFC). Invalid UTF-8 is read as Latin-1 instead
+/// of being replaced, so that different names stay different.
 fn decode_name(name: &[u8]) -> String {
     if name.is_ascii() {
         return String::from_utf8_lossy(name).into_owned();

@@ -1,4 +1,13 @@
-//! The course file, `course.toml`: the assignments of a term, in their order.
+//! Reads the course file, which lists a semester's assignments in order:
+//!
+//! ```toml
+//! [[assignment]]
+//! name = "week-2"
+//! lab = "lock"
+//! stages = "1-3"
+//! ```
+//!
+//! `title`, `due` and `hunts` are optional. See [`Assignment`].
 
 use crate::roster::encoding;
 use lab::error::Error;
@@ -25,7 +34,8 @@ pub struct Syllabus {
     file: PathBuf,
 }
 
-/// An assignment as the instructor has typed it. Its lab is looked up when it is needed, because a handout has only some labs.
+/// An assignment as the instructor typed it. We only look up its lab on demand, because a handout
+/// doesn't have all the labs.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct Entry {
@@ -40,6 +50,7 @@ struct Entry {
     hunts: String,
 }
 
+/// An assignment whose lab and stages exist in the workbook.
 #[derive(Clone)]
 pub struct Assignment {
     /// Its position in the course file, counted from 0.
@@ -49,9 +60,10 @@ pub struct Assignment {
     pub stages: StageSet,
     /// The title in the gradebook.
     pub title: Option<String>,
-    /// The deadline as students read it. Nothing is computed from it.
+    /// The deadline, as text to show to students. We never parse it.
     pub due: String,
-    /// The labs whose hunts are released from this assignment's handout on, with commas between them.
+    /// A comma-separated list of labs whose hunts are released, starting with this assignment's
+    /// handout.
     pub hunts: String,
 }
 
@@ -69,7 +81,7 @@ fn lenient_string<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, 
 }
 
 impl Entry {
-    /// Reads the lab and the stages as a command line does.
+    /// Looks up the lab and the stages, accepting the same spellings as the command line.
     fn resolve(&self, workbook: &Workbook, position: usize) -> Result<Assignment, Error> {
         let named = names::find(workbook, &self.lab)?;
         let typed = Some(self.stages.as_str()).filter(|text| !text.is_empty());
@@ -144,7 +156,8 @@ impl Syllabus {
         Ok(syllabus)
     }
 
-    /// All assignments in their order. One is an error if the workbook lacks its lab or one of its stages.
+    /// Returns the assignments in order. An item is an error if its lab or its stages can't be
+    /// resolved.
     pub fn assignments(
         &self,
         workbook: &Workbook,
@@ -168,7 +181,7 @@ impl Syllabus {
         self.entries.iter().any(|entry| entry.name == name)
     }
 
-    /// The assignment of this name, if there is one.
+    /// Looks up an assignment. Unlike [`Self::contains`], this compares [`normalized`] names.
     pub fn get(&self, workbook: &Workbook, name: &str) -> Result<Option<Assignment>, Error> {
         self.entries
             .iter()

@@ -1,4 +1,7 @@
 //! Derives a student's status and note from the report of `cargo lab grade`.
+//!
+//! Failing tests only cost points. A row needs a look if its points can't be trusted: a test has no
+//! result, the machine may have caused a failure, or the hidden tests didn't compile.
 
 use crate::results::record::{Record, Status, is_hidden};
 use crate::text::shortened;
@@ -7,10 +10,11 @@ use lab_core::report::grade::Report;
 use lab_core::source::real_clocks;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
-/// A student's own test runs on the reference and could print its source, so the message is cut to this many characters.
+/// A student's own tests run against the reference solution and could print its source, so we
+/// truncate their messages.
 const MAX_OWN_MESSAGE_CHARS: usize = 200;
 
-/// Verdicts that the note counts, because the points alone do not show that the tests were stopped.
+/// The results that the note mentions, because the points don't show that a test was cut short.
 const STOPPED: [(Verdict, &str); 3] = [
     (Verdict::Timeout, "timed out"),
     (Verdict::Resource, "exceeded the memory or output limit"),
@@ -28,7 +32,7 @@ pub fn assess(record: &mut Record, mut report: Report) {
             .filter_map(|lab| real_clocks::note(&lab.real_clocks)),
     );
     record.note = notes.join("; ");
-    // The machine may be the cause, so the next run grades this student again.
+    // If the row needs a look, the machine may be at fault, so the next run tries again.
     record.is_final = record.status != Status::NeedsALook;
 
     let stages = report.labs.iter_mut().flat_map(|lab| &mut lab.stages);
@@ -40,6 +44,7 @@ pub fn assess(record: &mut Record, mut report: Report) {
     record.set_report(report);
 }
 
+/// Returns the student's status, and adds the explanations for it to `notes`.
 fn status(report: &Report, notes: &mut Vec<String>) -> Status {
     let stages: Vec<&StageResult> = report.labs.iter().flat_map(|lab| &lab.stages).collect();
     let all_tests = || stages.iter().flat_map(|stage| &stage.tests);

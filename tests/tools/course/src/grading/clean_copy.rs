@@ -1,8 +1,16 @@
-//! A clean copy of the release for each student, with everything compiled that all students share.
+//! Gives each student a fresh copy of the workbook, in which the shared code is already compiled.
 //!
-//! It consists of two folders. `clean` is the template, which is made once for each set of stages. `now` is copied from the template for each student and
-//! removed afterwards. The template is compiled under the name `now`, so cargo finds its own paths in each copy. Several graders on
-//! one machine each have their own pair of folders.
+//! Each grader on a machine claims its own directory:
+//!
+//! ```text
+//! LAB-1/taken               the lock file
+//! LAB-1/stages-1-3/clean/   the template, built once for each set of stages
+//! LAB-1/stages-1-3/ready    the hash of the release that it was built from
+//! LAB-1/now/                the current student's copy of the template
+//! ```
+//!
+//! The template is compiled in `now` and then moved, so the paths that cargo recorded are valid in
+//! every student's copy.
 
 use super::hidden::HiddenTests;
 use super::program;
@@ -22,7 +30,8 @@ use std::time::SystemTime;
 
 pub struct CleanCopy {
     dir: PathBuf,
-    /// Whether a student's code can write to the compiled files. If it cannot, large files are hard links to the template.
+    /// Whether a student's code can write to the build output. If it can't, we hard-link large
+    /// files to the template instead of copying them.
     pub is_writable: bool,
     lab: String,
     stages: StageSet,
@@ -43,7 +52,7 @@ const RELEASE_PATHS: [&str; 9] = [
 ];
 
 impl CleanCopy {
-    /// Claims the first pair of folders that no other grader uses.
+    /// Claims the first directory that no other grader is using.
     pub fn claim(workbook: &Workbook, lab: &str, stages: &StageSet) -> Result<CleanCopy, Error> {
         let parent = build_folder::of(&workbook.root).join("course");
         let new_copy = |name: String, claim| CleanCopy {
@@ -61,7 +70,7 @@ impl CleanCopy {
             match durable::claim(&dir.join("taken")) {
                 Claim::Mine(file) => return Ok(new_copy(name, Some(file))),
                 Claim::Taken => {}
-                // This file system has no locks, so the folder may be in use.
+                // This file system doesn't support locks, so the directory may be in use.
                 Claim::Unknown => break,
             }
         }
@@ -71,7 +80,6 @@ impl CleanCopy {
         Ok(unlocked)
     }
 
-    /// The folder of the student who is being graded.
     pub fn student_dir(&self) -> PathBuf {
         self.dir.join("now")
     }
@@ -88,22 +96,25 @@ impl CleanCopy {
         self.dir.join("now/tmp")
     }
 
-    /// The log lies outside of the folder that the student's code can write to.
+    /// Returns the path of the log, which is outside the directory that a student's code can write
+    /// to.
     pub fn log_path(&self) -> PathBuf {
         self.dir.join("log.txt")
     }
 
-    /// Holds `clean` and `ready`. Each assignment keeps its own, for late hand-ins.
+    /// Returns the parent of `clean` and `ready`. There's one for each set of stages, so a late
+    /// submission can still use the template of an earlier assignment.
     fn cache_dir(&self) -> PathBuf {
         self.dir.join(format!("stages-{}", self.stages))
     }
 
-    /// Whether the template is compiled for the release with this hash.
+    /// Returns true if the template was built from the release with this [`release_hash`].
     pub fn is_ready(&self, release: &str) -> bool {
         fs::read_to_string(self.cache_dir().join("ready")).is_ok_and(|ready| ready == release)
     }
 
-    /// Removes the template, and copies the release into `now`.
+    /// Starts a new template by copying the release into `now`. The caller compiles it, and then
+    /// calls [`Self::save_as_template`].
     pub fn create(&self, workbook: &Workbook, hidden: &HiddenTests) -> Result<(), Error> {
         let cache = self.cache_dir();
         fs::create_dir_all(&cache).map_err(Error::file("create", &cache))?;
@@ -114,7 +125,8 @@ impl CleanCopy {
         let root = self.workbook_dir();
         for file in release_files(workbook)? {
             let relative = file.strip_prefix(&workbook.root).unwrap_or(&file);
-            // Hidden tests that do not run stay out, because the log is then not private.
+            // If no hidden tests run, the student gets to read the log, so we leave their files
+            // out.
             if !(hidden.is_empty() && archive::is_hidden_test(relative)) {
                 copy(&file, &root.join(relative), &|_| false)?;
             }
@@ -139,7 +151,8 @@ impl CleanCopy {
         durable::replace(&self.cache_dir().join("ready"), release.as_bytes())
     }
 
-    /// Removes the compiled reference, which a student's code could include, and the incremental caches of the crates that no student changes.
+    /// Removes the compiled reference solution, which a student's code could include, and the
+    /// incremental caches of the crates that students don't change.
     fn remove_unneeded_output(&self) -> Result<(), Error> {
         let library_prefix = format!("lib{}-", self.library_name()?);
 
@@ -220,7 +233,7 @@ impl CleanCopy {
         Ok(())
     }
 
-    /// Removes all that the last student has left.
+    /// Deletes everything that the last student left behind.
     pub fn clear(&self) -> Result<(), Error> {
         remove(&self.student_dir())
     }
@@ -265,16 +278,17 @@ pub fn release_hash(workbook: &Workbook, extra: &[&str]) -> Result<String, Error
     Ok(checksums::hash_of(listing.as_bytes()))
 }
 
-/// Whether this is a compiled program other than a build script.
+/// Returns true if `file` is a compiled program other than a build script.
 fn is_executable(file: &Path) -> bool {
     let name = file.file_stem().unwrap_or_default().to_string_lossy();
-    // A program has no file ending, except on Windows. The compiler lists its sources next to it.
+    // Executables only have an extension on Windows. The compiler writes a `.d` file next to each.
     file.extension().is_none_or(|extension| extension == "exe")
         && file.with_extension("d").is_file()
         && !name.starts_with("build_script_")
 }
 
-/// Whether the compiler only ever replaces this file, and never writes into it. This is true of libraries and incremental caches.
+/// Returns true for libraries and incremental caches. The compiler replaces those instead of
+/// writing into them, so it can't change the template through a hard link.
 fn is_safe_to_link(file: &Path) -> bool {
     let extension = file.extension().unwrap_or_default().to_string_lossy();
     let is_library = ["rlib", "rmeta", "so"].contains(&&*extension);
@@ -315,7 +329,7 @@ fn set_mtime(file: &Path, time: SystemTime) -> io::Result<()> {
     file.set_modified(time)
 }
 
-/// Removes a file or a folder, even if a student's code has made it read-only.
+/// Removes a file or a directory if it exists, even if a student's code made it read-only.
 fn remove(path: &Path) -> Result<(), Error> {
     let try_remove = || match fs::symlink_metadata(path) {
         Ok(metadata) if metadata.is_dir() => fs::remove_dir_all(path),

@@ -1,7 +1,9 @@
-//! A container engine, where there is no bubblewrap: each student is graded in a container of their own.
+//! Grades each student in a Podman or Docker container, on machines where bubblewrap isn't
+//! available.
 //!
-//! The container has no image of an operating system. It sees this machine's programs and the toolchain, which it cannot change, and
-//! the student's clean copy. The grader runs in it too, so a student's code could change its own report, but no other student's.
+//! The image is empty. We mount the host's programs and toolchain read-only, and the student's
+//! clean copy read-write. `cargo lab grade` runs inside the container too, so a student's code
+//! could tamper with its own report, but not with anyone else's.
 
 use lab::error::Error;
 use lab_core::run::sandbox::{SYSTEM, sysroot};
@@ -12,15 +14,17 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 pub struct Engine {
+    /// The path of `podman` or `docker`.
     program: PathBuf,
-    /// The folder of the toolchain.
+    /// The Rust toolchain's directory.
     sysroot: PathBuf,
 }
 
 const IMAGE: &str = "localhost/workbook-sandbox";
 
 impl Engine {
-    /// The first engine that can run a program of this machine, or what is wrong with each engine.
+    /// Returns the first engine that works. If none does, the inner error says what's wrong with
+    /// each.
     pub fn find(root: &Path) -> Result<Result<Engine, String>, Error> {
         let mut problems = Vec::new();
         for name in ["podman", "docker"] {
@@ -45,7 +49,7 @@ impl Engine {
         Ok(Err(problems.join("; ")))
     }
 
-    /// Makes the empty image and runs a program in it.
+    /// Creates the empty image, and checks that the host's shell runs in it.
     fn probe(&self) -> Result<(), String> {
         let mut import = Command::new(&self.program);
         import.args(["import", "-", IMAGE]);
@@ -57,7 +61,8 @@ impl Engine {
         run(probe, &[])
     }
 
-    /// A `run` command without network and capabilities, in which the system's programs are mounted.
+    /// Starts a `run` command that has no network and no capabilities, and mounts the host's
+    /// programs.
     fn base_command(&self) -> Command {
         let mut command = Command::new(&self.program);
         command.args(["run", "--rm", "--interactive", "--pull", "never"]);
@@ -72,7 +77,8 @@ impl Engine {
         command
     }
 
-    /// By default an engine raises the resource limits, and docker creates files that belong to root.
+    /// Overrides two defaults: an engine raises the resource limits, and Docker creates files that
+    /// belong to root.
     #[cfg(unix)]
     fn inherit_limits_and_user(&self, command: &mut Command) {
         use rustix::process::{Resource, getgid, getrlimit, getuid};
@@ -95,7 +101,9 @@ impl Engine {
         }
     }
 
-    /// The same command in a container that may write to `dir` only, and reads `files` beside what every program needs.
+    /// Returns a command that runs this executable in a container, with the arguments and the
+    /// environment of `inner`. `dir` is the only host directory that it can write to. `files` are
+    /// additional files that it can read.
     pub fn wrap(&self, inner: &Command, dir: &Path, files: &[&Path]) -> Result<Command, Error> {
         let exe = env::current_exe().map_err(Error::file("find", Path::new("cargo lab")))?;
         let cargo_home = env::var_os("CARGO_HOME")
@@ -149,7 +157,7 @@ fn set_env(command: &mut Command, name: &str, value: impl Into<OsString>) {
     command.arg("--env").arg(assignment);
 }
 
-/// Runs a command with this input. The error is its standard error output.
+/// Runs `command` with `input` on its stdin. If it fails, returns its stderr as the error.
 fn run(mut command: Command, input: &[u8]) -> Result<(), String> {
     command
         .stdin(Stdio::piped())

@@ -1,8 +1,11 @@
-//! Students have the graded tests, and those catch every bug. So a graded test that is copied into `tests/mine.rs` must not earn
-//! the points for a student's own tests.
+//! Detects graded tests that a student copied into `tests/mine.rs`.
 //!
-//! Tests are compared by their shingles, which are short runs of tokens. Comments, layout, strings, numbers and the names of
-//! variables are ignored. The book's examples may be copied.
+//! Students earn points when their own tests catch our bugs. The graded tests catch every bug, so a
+//! copy of one must not count. Copying the book's examples is allowed.
+//!
+//! We compare tests by their *shingles*, which are overlapping runs of tokens. Comments, layout,
+//! literals and variable names are ignored, so `w.run(ms(20))` and `world.run(ms(25))` both become
+//! `_.run(ms(0))`.
 
 use crate::submissions::skeleton::{OWN_TESTS, Work};
 use crate::text::listed;
@@ -18,20 +21,21 @@ use std::path::Path;
 const SHINGLE_TOKENS: usize = 7;
 /// A function is a copy if it has this share of a graded test's shingles.
 const COPIED_PERCENT: usize = 80;
-/// A test with fewer shingles can look like another one by chance. Only a literal copy of it counts.
+/// A test with fewer shingles can look like another one by chance. Only a literal copy of it
+/// counts.
 const MIN_SHINGLES: usize = 30;
 
+/// The files among the graded tests that hold the book's examples.
 const EXAMPLES: [&str; 2] = ["mine.rs", "own_tests.rs"];
 
-/// A function in a Rust file.
 pub struct Function {
     pub name: String,
-    /// With its braces.
+    /// The byte range of the body, including its braces.
     body: Range<usize>,
     is_test: bool,
 }
 
-/// The functions with the attribute `#[test]`.
+/// Returns the functions in `source` that have a `#[test]` attribute.
 pub fn tests_in(source: &str) -> Vec<Function> {
     let mut tests = functions(source);
     tests.retain(|function| function.is_test);
@@ -59,9 +63,10 @@ fn functions(source: &str) -> Vec<Function> {
     found
 }
 
+/// Returns the hashes of the shingles of a function's body.
 fn shingles(body: &str) -> BTreeSet<u64> {
     let mut tokens = rust_text::words(body);
-    // A formatter adds and removes a comma before a closing bracket, and braces around the body of a closure.
+    // A formatter can add or remove trailing commas, and the braces around a closure's body.
     tokens.retain(|token| ![",", "{", "}", ";"].contains(token));
 
     let normalize = |i: usize| {
@@ -85,8 +90,9 @@ fn shingles(body: &str) -> BTreeSet<u64> {
 }
 
 struct Fingerprint {
+    /// The body's tokens, concatenated, for detecting a literal copy.
     tokens: String,
-    /// Without the shingles of the book's examples.
+    /// The body's shingles, except for those that the book's examples have too.
     shingles: BTreeSet<u64>,
 }
 
@@ -94,7 +100,7 @@ struct Fingerprint {
 pub struct GradedTests(Vec<Fingerprint>);
 
 impl GradedTests {
-    /// Reads the Rust files below `dir`, which is `tests/graded/LAB`.
+    /// Reads the public tests under `dir`, which is `tests/graded/LAB`.
     pub fn read(dir: &Path) -> Result<GradedTests, Error> {
         let mut examples = Vec::new();
         let mut graded = Vec::new();
@@ -125,8 +131,9 @@ impl GradedTests {
         Ok(GradedTests(graded.iter().map(fingerprint).collect()))
     }
 
-    /// Empties the functions in the student's own tests that are copies, so that the other tests still count. Returns a note if
-    /// anything was copied.
+    /// Empties each copied function in the student's tests, so that the remaining tests still
+    /// count. If the file includes other code, all of it is emptied. Returns a note if anything was
+    /// removed.
     pub fn remove_from(&self, work: &mut Work) -> Option<String> {
         let bytes = work.files.get_mut(Path::new(OWN_TESTS))?;
         let mut text = String::from_utf8_lossy(bytes).into_owned();
@@ -145,6 +152,7 @@ impl GradedTests {
             return None;
         }
 
+        // Going backward keeps the remaining ranges valid.
         for function in copied.iter().rev() {
             let newlines = "\n".repeat(text[function.body.clone()].matches('\n').count());
             text.replace_range(function.body.clone(), &format!("{{{newlines}}}"));
@@ -173,8 +181,8 @@ impl GradedTests {
     }
 }
 
-/// Whether the source brings in code with `include!` or `#[path]`. The helpers of the graded tests and the book's examples are
-/// allowed.
+/// Returns true if `source` pulls in code with `include!` or `#[path]`, other than the graded
+/// tests' helpers and the book's examples.
 fn includes_other_code(source: &str) -> bool {
     let is_allowed = |path: &str| {
         let path = Path::new(path.trim_matches('"'));
@@ -208,7 +216,7 @@ mod tests {
             .join(path)
     }
 
-    /// The note, and the file as it is graded.
+    /// Returns the note, and what remains of `own_tests`.
     fn check(lab: &str, own_tests: &str) -> (Option<String>, String) {
         let graded = GradedTests::read(&workbook("tests/graded").join(lab)).unwrap();
         let mut work = Work {

@@ -1,4 +1,8 @@
-//! `--dry-run`: shows what the run would do with each row. It compiles nothing and writes nothing.
+//! `grade --dry-run`: prints what a real run would do with each row, without compiling anything or
+//! changing the results.
+//!
+//! We predict each row's record with the same [`Plan`] that a real run uses, and then check the
+//! predicted records against the roster.
 
 use super::plan::{Plan, Step};
 use crate::results::Course;
@@ -10,7 +14,8 @@ use crate::text::print_escaped;
 use lab::style;
 use std::collections::BTreeMap;
 
-/// `absent` are earlier rows that are not in `class`. Returns true if no row would need a look.
+/// Prints the prediction, and returns true if no row would need a look. `absent` holds the rows
+/// from earlier runs that aren't in `class`.
 pub fn print(
     plan: &Plan,
     mut course: Course,
@@ -90,7 +95,7 @@ fn print_rows(
     in_doubt == 0
 }
 
-/// The record that the run would leave, and the lines that say so. A new record has no stages, because its points are not known.
+/// Returns the record that a real run would leave for `student`, and the lines that describe it.
 fn predict(
     plan: &Plan,
     course: &mut Course,
@@ -119,6 +124,8 @@ fn predict(
     (stored, vec![line])
 }
 
+/// Predicts a record that would replace the stored one. It has no stages, because we don't know its
+/// points. That's how [`print_rows`] tells it from a record that's kept.
 fn predict_new(lab: &str, mut selection: Selection) -> (Record, Vec<String>) {
     let mut record = Record::new(lab, Vec::new(), Status::NothingHandedIn, String::new());
     let mut lines = Vec::new();

@@ -1,4 +1,8 @@
-//! What a run takes from the stored results, and when it refuses to continue them or to begin new ones.
+//! Connects a run to the results of earlier runs.
+//!
+//! An assignment is often graded several times, for example when late work arrives. A later run
+//! inherits the options that the instructor doesn't repeat. It refuses to start if it would mix two
+//! assignments, or two seed keys, in one table.
 
 use crate::handout;
 use crate::options::Grade;
@@ -14,7 +18,8 @@ use lab_core::workbook::stage_set::StageSet;
 use lab_core::workbook::{Workbook, standing};
 use std::path;
 
-/// Adds the earlier run's options that the command line leaves out, and returns them as words.
+/// Fills in the options that the earlier run had and this command line omits. Returns a description
+/// of each, for the instructor.
 pub fn restore_options(
     earlier: Option<&Course>,
     options: &mut Grade,
@@ -24,6 +29,7 @@ pub fn restore_options(
         return Ok(restored);
     };
 
+    // The roster itself is inherited in `build_course`.
     if let (None, Some(roster)) = (&options.roster, &earlier.roster) {
         restored.push(if roster.maxima.is_empty() {
             "the roster, stored without the gradebook's maximum".into()
@@ -55,7 +61,8 @@ pub fn restore_options(
     Ok(restored)
 }
 
-/// The course of this run, without its rows. What the options do not say comes from the earlier run.
+/// Builds this run's [`Course`], without any rows yet, from the options and the earlier run.
+/// `stages` is `None` if all stages count. Fails if the earlier run graded a different assignment.
 pub fn build_course(
     workbook: &Workbook,
     earlier: Option<&Course>,
@@ -125,13 +132,15 @@ pub fn build_course(
     Ok(course)
 }
 
-/// Whether the course file has lost the name of the stored assignment, so that this run's name may have replaced it.
+/// Returns true if the stored assignment is no longer in the course file, so this run's assignment
+/// may be the same one under a new name.
 fn may_be_renamed(stored: &Course, options: &Grade) -> bool {
     let name = stored.assignment.as_ref();
     options.assignment.is_some() && name.is_some_and(|name| !options.syllabus.contains(name))
 }
 
-/// Names the [`siblings`] of a new folder. Fails if one seems to be this assignment under an old name.
+/// Points out other directories with results for the same stages. Fails if one of them looks like
+/// this assignment under an old name, unless the instructor passed `--out`.
 fn check_siblings(stages: Option<&StageSet>, options: &Grade) -> Result<(), Error> {
     let out = &options.output.dir;
     for (dir, other) in siblings::find(out, &options.lab, stages) {
@@ -149,8 +158,8 @@ fn check_siblings(stages: Option<&StageSet>, options: &Grade) -> Result<(), Erro
     Ok(())
 }
 
-/// Fails if the run would drop the seed key, or grade only a part of the class with another one.
-/// A run without hand-ins only writes the tables again, and needs no key.
+/// Fails if the run would drop the seed key, or grade only part of the class with a different one.
+/// `--new-key` allows both.
 pub fn check_seed_key(
     earlier: Option<&Course>,
     course: &mut Course,

@@ -1,4 +1,7 @@
-//! Grades one copy of the lab: `cargo lab grade` runs in the clean copy, as a process of its own.
+//! Grades one copy of the lab.
+//!
+//! We write the student's files into a [`CleanCopy`] of the workbook, and run `cargo lab grade`
+//! there as a child process. Its stdout is a JSON report, and its stderr becomes the log.
 
 use super::clean_copy::{self, CleanCopy};
 use super::container::Engine;
@@ -39,12 +42,12 @@ pub struct Grader<'a> {
     copy: CleanCopy,
     /// A hash of everything that is compiled for all students.
     release_hash: String,
-    /// The file of the seed key, and the key.
+    /// The seed key's absolute path, and the key.
     key: Option<(PathBuf, SeedKey)>,
     isolation: Isolation,
     in_handout: bool,
     time_limit: Duration,
-    /// The files that differ from the release only because the grader has added to them.
+    /// The files that we change in the clean copy. A report shouldn't list them as modified.
     patched_files: Vec<String>,
 }
 
@@ -56,7 +59,7 @@ enum Isolation {
 }
 
 impl Isolation {
-    /// The sandbox if this machine has one, and else a container engine.
+    /// Finds the sandbox, or falls back on a container engine.
     fn find(root: &Path, lab: &str) -> Result<Isolation, Error> {
         let no_sandbox = match Sandbox::find(root, lab)? {
             Ok(sandbox) => return Ok(Isolation::Sandbox(sandbox)),
@@ -134,14 +137,15 @@ impl<'a> Grader<'a> {
         })
     }
 
-    /// A record without points.
+    /// Returns a record with 0 points in each assigned stage.
     pub fn blank_record(&self, status: Status, note: String) -> Record {
         let stages = stage_points(self.lab, &self.stages, &self.hidden, self.in_handout);
         Record::new(&self.lab.name, stages, status, note)
     }
 
-    /// Compiles what all students share, once for each assignment, by grading the reference. If the reference fails, no student could
-    /// pass.
+    /// Builds the clean copy's template, unless it's up to date. We compile the shared code by
+    /// grading the reference solution, which also shows that the tests can pass. A handout has no
+    /// reference, so its template isn't compiled.
     pub fn prepare(&self) -> Result<(), Error> {
         if self.copy.is_ready(&self.release_hash) {
             return Ok(());
@@ -189,12 +193,14 @@ impl<'a> Grader<'a> {
         self.copy.save_as_template(&self.release_hash)
     }
 
-    /// Grades the copy of the lab that was found at `name`.
+    /// Grades `work`. `name` says where in the student's uploads it was found.
     pub fn grade(&self, name: String, mut work: Work) -> Result<Graded, Error> {
         self.prepare()?;
         let mut notes: Vec<String> = selection::partial_note(&work).into_iter().collect();
         notes.extend(self.graded_tests.remove_from(&mut work));
 
+        // Failing to write the files only affects this student, while failing to run ends the
+        // command.
         self.copy.reset()?;
         let output = self.copy.write_submission(&work.files).map(|()| self.run());
         self.copy.clear()?;
@@ -298,7 +304,8 @@ impl<'a> Grader<'a> {
         }
 
         command.env(grade::TOGETHER, program::TARGET);
-        // A backtrace takes longer than most tests, and has no line numbers without debug information.
+        // A backtrace takes longer than most tests, and has no line numbers without debug
+        // information.
         command.env("RUST_BACKTRACE", "0");
         command.env("CARGO_TARGET_DIR", self.copy.target_dir());
         for name in ["TMPDIR", "TMP", "TEMP"] {
@@ -317,7 +324,8 @@ impl<'a> Grader<'a> {
         Ok(command)
     }
 
-    /// Removes the seed key from what the student's code has printed. The key gives the seeds of all students.
+    /// Removes the seed key from the output of a student's code, because it reveals everyone's
+    /// seeds.
     fn redact_key(&self, text: &str) -> String {
         let key = self.key.as_ref().and_then(|(_, key)| key.value());
         match key {
@@ -355,7 +363,8 @@ fn read_stdout(child: &mut Child, time_limit: Duration) -> (String, bool) {
     (text, timed_out.load(Ordering::Relaxed))
 }
 
-/// The assigned stages with their maxima, and without points.
+/// Returns each assigned stage with 0 points and its maximum. In a handout, the maximum excludes
+/// the points for a student's own tests.
 pub fn stage_points(
     lab: &Lab,
     assigned: &StageSet,
@@ -381,7 +390,8 @@ pub fn stage_points(
         .collect()
 }
 
-/// Why a student's file could not be written. Students read this, so it names no folder of the grader's machine.
+/// Explains why a student's file couldn't be written. Students read this, so it leaves out the
+/// directories of the grader's machine.
 fn describe_write_error(error: Error) -> String {
     match error {
         Error::File { path, source, .. } => {

@@ -1,7 +1,12 @@
-//! An instructor's hidden tests: `tests.rs` and `tests.toml` in `tests/graded/LAB/hidden`.
+//! An instructor's hidden tests, in `tests/graded/LAB/hidden`. `tests.rs` has the code, and
+//! `tests.toml` has a row for each test:
 //!
-//! In the clean copy they are one more stage, so `cargo lab grade` runs them like any other. Afterwards each result is stripped of
-//! everything but its verdict, and is added to the stage that its row names.
+//! ```toml
+//! tests = [{ name = "my_test", stage = 1, points = 2 }]
+//! ```
+//!
+//! In the clean copy they form an extra stage, so `cargo lab grade` runs them like any other test.
+//! Afterward, we strip each result of its name and message, and move it to the stage in its row.
 
 use super::copied_tests;
 use crate::results::record::HIDDEN_PREFIX;
@@ -17,7 +22,7 @@ use serde::Deserialize;
 use std::fmt::Write;
 use std::fs;
 
-/// The file of the tests, below the folder of the graded tests.
+/// The path of the tests, relative to `tests/graded/LAB`.
 pub const SOURCE: &str = "hidden/tests.rs";
 
 #[derive(Default, Deserialize)]
@@ -34,7 +39,8 @@ struct Row {
 }
 
 impl HiddenTests {
-    /// The lab's hidden tests. There are none if the folder is missing.
+    /// Reads the lab's hidden tests and validates their rows. If the directory is missing, there
+    /// are no hidden tests.
     pub fn read(workbook: &Workbook, lab: &Lab) -> Result<HiddenTests, Error> {
         let source = workbook.graded_folder(&lab.name).join(SOURCE);
         let path = source.with_extension("toml");
@@ -97,13 +103,13 @@ impl HiddenTests {
         Ok(hidden)
     }
 
-    /// Only the tests whose points go to these stages.
+    /// Keeps only the tests whose points go to one of `stages`.
     pub fn for_stages(mut self, stages: &StageSet) -> HiddenTests {
         self.tests.retain(|row| stages.has(row.stage));
         self
     }
 
-    /// These stages, and the extra stage if there is one.
+    /// Adds the extra stage to `stages`, if there are any hidden tests.
     pub fn with_hidden_stage(&self, lab: &Lab, stages: StageSet) -> StageSet {
         if self.is_empty() {
             stages
@@ -116,7 +122,7 @@ impl HiddenTests {
         self.tests.is_empty()
     }
 
-    /// The points that the hidden tests add to a stage.
+    /// Returns the points that the hidden tests add to the maximum of `stage`.
     pub fn points_of(&self, stage: u32) -> Points {
         self.tests
             .iter()
@@ -125,12 +131,13 @@ impl HiddenTests {
             .sum()
     }
 
-    /// The name of the extra stage's test target. The sandbox shows the hidden files only to a crate whose name ends like this.
+    /// Returns the name of the extra stage's test target. The sandbox relies on the suffix to
+    /// decide which crate may see the hidden files.
     pub fn target(lab: &Lab) -> String {
         format!("s{}_hidden", lab.stages.len() + 1)
     }
 
-    /// The extra stage, as text to append to `lab.toml`.
+    /// Returns the extra stage as text to append to `lab.toml`.
     pub fn stage_toml(&self, lab: &Lab) -> String {
         let points: Points = self.tests.iter().map(|row| row.points).sum();
         let features: Vec<&String> = lab
@@ -159,7 +166,8 @@ impl HiddenTests {
         text + "]\n"
     }
 
-    /// Moves the results of the extra stage into the lab's stages. Returns their names and messages, for the instructor.
+    /// Moves the results of the extra stage into the lab's stages, without their names and
+    /// messages. Returns those details for the instructor's log.
     pub fn conceal(&self, report: &mut Report, is_independent: bool) -> String {
         let mut details = String::new();
         let Some(lab) = report.labs.first_mut().filter(|_| !self.is_empty()) else {
@@ -171,7 +179,8 @@ impl HiddenTests {
             .map(|stage| stage.tests)
             .unwrap_or_default();
 
-        // A stage that does not compile may quote the compiler's first error, which can be in a hidden test.
+        // A stage that doesn't compile may quote the compiler's first error, which can be in a
+        // hidden test.
         let visible = lab.stages.iter_mut().flat_map(|stage| &mut stage.tests);
         for test in visible.filter(|test| test.verdict == Verdict::NotBuilt) {
             if test.message.contains("hidden/") {

@@ -1,4 +1,5 @@
-//! The log of one `cargo lab grade`: what the compiler and the student's code have printed.
+//! Reads the log of one `cargo lab grade` process, which has the output of the compiler and of the
+//! student's code.
 
 use lab::error::Error;
 use lab::style;
@@ -7,6 +8,7 @@ use std::path::Path;
 
 const MAX_LOG_BYTES: usize = 512 << 10;
 
+/// Returns the last line that isn't blank, to quote in an error message.
 pub fn last_line(log: &str) -> &str {
     log.lines()
         .rev()
@@ -15,7 +17,8 @@ pub fn last_line(log: &str) -> &str {
         .unwrap_or("the log is empty")
 }
 
-/// The log as text. Of a long log, only the beginning and the end are kept.
+/// Reads the log as text that's safe to print. If it's longer than [`MAX_LOG_BYTES`], the middle is
+/// cut out.
 pub fn read(path: &Path) -> Result<String, Error> {
     let bytes = fs::read(path).map_err(Error::file("read", path))?;
     let text = style::visible(&style::without_colors(&String::from_utf8_lossy(&bytes)));

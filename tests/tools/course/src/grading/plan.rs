@@ -1,4 +1,10 @@
-//! Decides whether a row keeps its stored result. A run and a dry run both ask here, so they agree.
+//! Decides whether a row keeps its stored result. Real runs and dry runs share this code, so they
+//! agree.
+//!
+//! Two hashes save us from grading the same work twice. The [stamp](Plan::stamp) covers the raw
+//! uploads, so if it matches, we don't even unpack them. The [inputs](Plan::inputs) cover the files
+//! that would be graded, so they still match if the same code was zipped again. Both are stored in
+//! the record.
 
 use crate::options::Grade;
 use crate::results::record::Record;
@@ -16,17 +22,20 @@ pub struct Plan<'a> {
     pub stages: StageSet,
 }
 
+/// What to do with one row.
 pub enum Step {
-    /// The stored result was given for the same uploads.
+    /// The stored result is for the same uploads and conditions, so it counts as this run's.
     Reuse(Record),
-    /// The stored result stays, for this reason.
+    /// This run has nothing that may replace the stored result, for the given reason.
     Keep(Record, &'static str),
-    /// The selection replaces the stored result, unless that has the same [`Plan::inputs`].
+    /// Grade the selection and replace the stored result, if any. The caller can still reuse that
+    /// result if its [`Plan::inputs`] match.
     Write(Selection, Arrival, Option<Record>),
 }
 
 impl Plan<'_> {
-    /// Also notes in `course` whether the row still has an earlier run's result, and a hand-in.
+    /// Decides what to do with the student's row, and updates [`Course::kept`] and
+    /// [`Course::handed_in`] to match.
     pub fn step(&self, course: &mut Course, store: &Store, student: &Student) -> Step {
         course.kept.remove(&student.name);
         let stored = match Record::read(&self.options.output.dir, &student.name) {
@@ -67,7 +76,8 @@ impl Plan<'_> {
         Step::Write(selection, arrival, stored)
     }
 
-    /// Whether the stored result is complete, and was given for exactly these uploads under this run's conditions.
+    /// Returns true if `stored` is reusable, still has its sources on disk, and is for exactly
+    /// these uploads under this run's conditions.
     fn has_same_uploads(&self, course: &Course, student: &Student, stored: &Record) -> bool {
         let sources = sources::dir(&self.options.output.dir, &student.name);
         stored.stamp.is_some()
@@ -76,7 +86,8 @@ impl Plan<'_> {
             && (stored.code.is_none() || sources.exists())
     }
 
-    /// The [`Record::stamp`] of a student who has uploads, all of which can be read.
+    /// Computes [`Record::stamp`]. Returns `None` if the student has no uploads, or if one is
+    /// unreadable.
     pub fn stamp(&self, course: &Course, student: &Student) -> Option<String> {
         let conditions = course.conditions.id(&course.seed_key_id)?;
         let mut content = format!(
@@ -92,11 +103,13 @@ impl Plan<'_> {
             .then(|| checksums::hash_of(content.as_bytes()))
     }
 
+    /// Returns false if even unchanged work has to be regraded, because `--student` asks for it or
+    /// because the result could be different this time.
     pub fn may_reuse(&self, stored: &Record) -> bool {
         self.options.students.is_empty() && stored.is_settled(self.options.time_limit)
     }
 
-    /// A hash of everything that decides a student's result.
+    /// Computes [`Record::inputs`], a hash of everything that determines the student's result.
     pub fn inputs(&self, course: &Course, student: &Student, selection: &Selection) -> String {
         let tests = course.conditions.id_of_tests(&course.seed_key_id);
         let settings = format!("{tests:?} {} {}", self.stages, self.options.in_handout);

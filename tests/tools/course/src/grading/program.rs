@@ -1,5 +1,8 @@
-//! Adds one test program with the assigned stages to the clean copy. A learner has a program for each stage, because a save builds only one
-//! stage. A submission is built once, and with one program the simulator's generic code is compiled once.
+//! Combines the assigned stages into a single test program in the clean copy.
+//!
+//! Learners have a program for each stage, because saving a file only rebuilds one stage. A grader
+//! builds all stages at once, and with a single program it only has to compile the simulator's
+//! generic code once.
 
 use super::hidden::{self, HiddenTests};
 use lab::error::Error;
@@ -13,13 +16,14 @@ use std::path::Path;
 /// The name of the program's test target.
 pub const TARGET: &str = "submission";
 
-/// The files of the clean copy that [`add`] changes, as a report names them.
+/// Returns the files that [`add`] writes, relative to the workbook as in a report.
 pub fn patched_files(lab: &str) -> [String; 3] {
     ["Cargo.toml", &format!("{TARGET}.rs"), "lab.toml"]
         .map(|file| format!("tests/graded/{lab}/{file}"))
 }
 
-/// Adds the program and the hidden tests to the clean copy at `root`, and writes the compiler's settings beside the copy.
+/// Adds the program and the hidden tests to the workbook at `root`, and writes a cargo
+/// configuration into its parent directory.
 pub fn add(lab: &Lab, assigned: &StageSet, hidden: &HiddenTests, root: &Path) -> Result<(), Error> {
     let [cargo_toml, program, lab_toml] = patched_files(&lab.name).map(|file| root.join(file));
     let test_target =
@@ -50,8 +54,10 @@ fn append(path: &Path, suffix: &str) -> Result<(), Error> {
     fs::write(path, text + suffix).map_err(Error::file("write", path))
 }
 
-/// A submission needs no debug information. Below optimisation level 2, the tests reuse instances of generic functions from the
-/// student's library, and each change of that library would recompile most of them.
+/// Returns the cargo profile for submissions, which don't need debug information.
+///
+/// Below optimization level 2, the tests reuse instances of generic functions from the student's
+/// library, so every new submission would recompile most of them.
 fn profile(lab: &str) -> String {
     format!(
         "[profile.{PROFILE}]\n\

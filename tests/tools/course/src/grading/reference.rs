@@ -1,4 +1,7 @@
-//! The reference solution in grading. It shows that all points can be reached, and students' own tests are tried on it.
+//! The reference solution's role in grading.
+//!
+//! We need it to show that full points are possible, and to try out students' own tests. A handout
+//! doesn't have it, so `--in-handout` grades without the points for those tests.
 
 use crate::options::Grade;
 use lab::error::Error;
@@ -7,7 +10,9 @@ use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
 use lab_core::workbook::{Workbook, checksums};
 
-/// Fails if the workbook lacks the reference, or has it although `--in-handout` says that students can read this workbook.
+/// Checks that this is the right kind of workbook to grade in. With `--in-handout`, students can
+/// read it, so it must be a handout, with its tests unchanged. Otherwise a real run needs the
+/// reference.
 pub fn check_workbook(workbook: &Workbook, options: &Grade) -> Result<(), Error> {
     let is_handout = checksums::is_handed_out(&workbook.root);
     if options.in_handout {
@@ -35,7 +40,7 @@ pub fn check_workbook(workbook: &Workbook, options: &Grade) -> Result<(), Error>
     Ok(())
 }
 
-/// What is wrong if the reference has failed a test.
+/// Describes the first graded test that didn't pass in the reference's `report`, if there is one.
 pub fn failure(report: &Report, lab: &Lab) -> Option<String> {
     let (stage, test) = report
         .labs
@@ -55,7 +60,7 @@ pub fn failure(report: &Report, lab: &Lab) -> Option<String> {
     ))
 }
 
-/// Removes the entries for a student's own tests, which cannot be judged without the reference.
+/// Removes a student's own tests from `report`, and recomputes the totals without them.
 pub fn remove_own_tests(report: &mut Report) {
     for lab in &mut report.labs {
         for stage in &mut lab.stages {

@@ -1,4 +1,6 @@
-//! One run over a class: each row is graded, or keeps its stored result.
+//! One pass over a class, which carries out the [`Plan`] for each row and prints the progress.
+//!
+//! Each result is written as soon as it's known, so an interrupted run can be resumed.
 
 use super::grader::Grader;
 use super::plan::{Plan, Step};
@@ -23,9 +25,10 @@ pub struct Run<'a> {
     plan: &'a Plan<'a>,
     course: Course,
     store: Store<'a>,
-    /// A student who has the result for these inputs. The other members of a group share it.
+    /// For each [`Record::inputs`] seen so far, a student who has that result. This lets us grade a
+    /// group's work only once.
     by_inputs: BTreeMap<String, String>,
-    /// The stored records that this run has read and left as they are, by student.
+    /// The stored records that this run read and didn't replace, by student.
     unchanged: BTreeMap<String, Record>,
     rows_done: usize,
     table_written_at: Instant,
@@ -46,20 +49,21 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Grades `class`. `absent` are earlier rows that are not in it. Returns true if no row needs a look.
+    /// Grades `class` and writes the summary. `absent` holds the rows from earlier runs that aren't
+    /// in `class`. Returns the result of [`Course::finish`].
     pub fn grade(mut self, class: Vec<Student>, absent: &[Student]) -> Result<bool, Error> {
         let out = &self.options.output.dir;
         let class_size = class.len();
         let (with_uploads, without_uploads): (Vec<_>, Vec<_>) =
             class.into_iter().partition(Student::has_uploads);
 
-        // If this run is stopped, `merge` must name these rows as missing.
+        // If this run is interrupted, `merge` must report these rows as missing.
         for student in &with_uploads {
             self.course.kept.remove(&student.name);
         }
         self.course.write(out)?;
 
-        // The uploads come first, because they can answer the questions about the other rows.
+        // Uploads come first, because grading them can resolve the doubts about other rows.
         for student in &with_uploads {
             self.process(student, class_size)?;
         }
@@ -103,7 +107,7 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// Keeps or replaces the student's result, and returns it as a line for the screen.
+    /// Keeps or replaces the student's result. Returns its progress line.
     fn update_row(&mut self, student: &Student) -> Result<String, Error> {
         match self.plan.step(&mut self.course, &self.store, student) {
             Step::Reuse(stored) => self.reuse(stored),
@@ -118,7 +122,7 @@ impl<'a> Run<'a> {
         }
     }
 
-    /// Counts a stored result as this run's own, and returns it as a line for the screen.
+    /// Counts a stored result as this run's own. Returns its progress line.
     fn reuse(&mut self, stored: Record) -> Result<String, Error> {
         let line = format!("{} (as before)", progress_line(&stored));
         self.by_inputs
@@ -134,7 +138,8 @@ impl<'a> Run<'a> {
         Ok(())
     }
 
-    /// A result for the same inputs is reused: the student's own, or that of another member of the group.
+    /// Stores a result for `selection`, and returns its progress line. The tests only run if
+    /// neither this student nor another member of the group has a result for the same inputs.
     fn replace(
         &mut self,
         student: &Student,
@@ -228,6 +233,8 @@ fn files_by_copy(selection: &Selection) -> BTreeMap<String, Files> {
     }
 }
 
+/// Grades each selected copy, and returns the best result with the selection's doubt and notes
+/// added.
 fn grade_selection(grader: &Grader, selection: Selection) -> Result<Graded, Error> {
     let nothing =
         |reason: String| Graded::from(grader.blank_record(Status::NothingHandedIn, reason));

@@ -1,4 +1,7 @@
-//! What a handout assigns, and which assignments it gives away.
+//! Works out what a handout assigns, and which solutions it gives away.
+//!
+//! The command line names either some labs, or an assignment from the course file. A handout for an
+//! assignment is cumulative: the one for week 3 also has the labs and hunts of weeks 1 and 2.
 
 use super::{read_text, write_text};
 use crate::options::Handout as Options;
@@ -10,7 +13,7 @@ use lab_core::{hunt, names};
 use std::collections::BTreeSet;
 use std::path::Path;
 
-/// The handout's labs, each with its stages.
+/// Returns the handout's labs with their assigned stages, and what's due next.
 pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments, Error> {
     let mut assignments = Assignments::default();
     let mut due = Due {
@@ -42,7 +45,8 @@ pub fn assignments(workbook: &Workbook, options: &Options) -> Result<Assignments
     Ok(assignments)
 }
 
-/// Takes the assignments out of the page "Twelve weeks", unless they are those of the course.
+/// Replaces the assignments on the page "Twelve weeks" with a placeholder, unless the course has
+/// exactly those assignments.
 pub fn adapt_schedule(workbook: &Workbook, options: &Options, page: &Path) -> Result<(), Error> {
     const LABEL: &str = "- **Assignment:**";
     if !page.is_file() {
@@ -70,7 +74,8 @@ pub fn adapt_schedule(workbook: &Workbook, options: &Options, page: &Path) -> Re
     write_text(page, &lines.collect::<String>())
 }
 
-/// The labs whose hunts `--hunts` releases, or an assignment up to this one. `labs` are those of the handout.
+/// Returns the labs whose hunts are released, either by `--hunts` or by an assignment up to this
+/// one. Fails unless each of them has hunts and is among the handout's `labs`.
 pub fn released_hunts(
     workbook: &Workbook,
     options: &Options,
@@ -86,7 +91,7 @@ pub fn released_hunts(
     }
 
     let mut released = BTreeSet::new();
-    // PowerShell may pass a list with spaces in the place of its commas.
+    // PowerShell may turn the commas of a list into spaces.
     let words = lists.iter().flat_map(|list| list.split([',', ' ']));
     for word in words.filter(|word| !word.is_empty()) {
         let named = names::find(workbook, word)?;
@@ -105,7 +110,8 @@ pub fn released_hunts(
     Ok(released)
 }
 
-/// Whether students may still have to hand in a stage of this lab of the handout. Only the course file can rule that out.
+/// Returns true if students may still have to submit a stage of `lab`. Only the course file can
+/// rule that out.
 pub fn may_be_due(workbook: &Workbook, options: &Options, lab: &str) -> bool {
     let Some(current) = &options.assignment else {
         return true;
@@ -117,7 +123,7 @@ pub fn may_be_due(workbook: &Workbook, options: &Options, lab: &str) -> bool {
     remaining.any(|assignment| assignment.map_or(true, |assignment| assignment.lab == lab))
 }
 
-/// One line for each assignment whose solution is among these references.
+/// Returns a line of warning for each assignment that one of `references` solves.
 pub fn reveal_notes(
     workbook: &Workbook,
     options: &Options,

@@ -1,25 +1,27 @@
-//! The benchmarks in a handout: those of its labs, which measure the student's code.
+//! Adapts the two benchmark packages for a handout. Students only get the benchmarks of their labs,
+//! which measure their own code instead of the reference solution.
 
 use super::packages::join_normalized;
 use std::collections::BTreeSet;
 use std::path::Path;
 use toml::{Table, Value};
 
-/// The package with the measurements of the book's pages.
+/// The package that produces the measurements on the book's pages.
 pub const TABLES_PACKAGE: &str = "tests/exercises/tables";
 
-/// The package of `cargo lab bench`, with a folder for each lab.
+/// The package behind `cargo lab bench`, which has a directory for each lab.
 const BENCH_PACKAGE: &str = "tests/exercises/bench";
 
-/// Whether students get this file; `None` if it is no part of the two packages. `pages` adds the measurements that their pages name.
+/// Returns whether students get the file at `path`, or `None` if it's in neither package.
 pub fn includes(root: &Path, labs: &BTreeSet<String>, path: &Path) -> Option<bool> {
     if let Ok(relative) = path.strip_prefix(TABLES_PACKAGE) {
+        // `pages::adapt` later copies the measurements that the remaining pages mention.
         let measurements = ["examples", "benches"].map(|dir| Some(Path::new(dir)));
         return Some(!measurements.contains(&relative.parent()));
     }
 
     let relative = path.strip_prefix(BENCH_PACKAGE).ok()?;
-    // Cargo refuses a package without a target.
+    // Cargo rejects a package without a target, so the top-level files need at least one benchmark.
     let has_benchmark = |lab: &String| root.join(BENCH_PACKAGE).join(lab).is_dir();
     let is_shared = relative.iter().count() == 1 && labs.iter().any(has_benchmark);
     Some(is_shared || labs.iter().any(|lab| relative.starts_with(lab)))

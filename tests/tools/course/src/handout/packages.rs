@@ -1,4 +1,9 @@
-//! Rewrites the manifests of a handout. A package, feature or target that needs a removed package is removed too.
+//! Rewrites a handout's cargo manifests, so that the workspace builds without the excluded
+//! packages.
+//!
+//! Where possible, a dependency on an excluded reference solution is redirected to the student's
+//! lab. Otherwise the removal cascades. A package that requires a removed package is removed too.
+//! If the dependency is optional, only the features and targets that need it are removed.
 
 use super::{bench, profiles, read_text};
 use lab::error::Error;
@@ -10,10 +15,11 @@ use std::path::{Component, Path, PathBuf};
 use toml::{Table, Value};
 use toml_edit::{Array, DocumentMut, Item, value};
 
-/// Package folder in the workbook → manifest.
+/// The manifest of each workspace member, by its directory relative to the workbook.
 pub struct Packages(BTreeMap<PathBuf, Table>);
 
 const DEPENDENCIES: [&str; 3] = ["dependencies", "dev-dependencies", "build-dependencies"];
+/// Each kind of target, with the key that controls whether cargo discovers it automatically.
 const TARGETS: [(&str, &str); 4] = [
     ("test", "autotests"),
     ("example", "autoexamples"),
@@ -34,7 +40,7 @@ fn members(root: &Path) -> Result<Vec<String>, Error> {
         .collect())
 }
 
-/// The packages that a member such as `solutions/*` stands for.
+/// Returns the package directories that a member such as `solutions/*` matches.
 fn expand_member(root: &Path, member: &str) -> Vec<String> {
     let Some(parent) = member.strip_suffix("/*") else {
         return vec![member.to_string()];
@@ -60,17 +66,17 @@ impl Packages {
         Ok(Packages(manifests))
     }
 
-    /// The labs whose reference is compiled into one of these labs.
+    /// Returns the labs whose references `labs` depend on.
     pub fn references_of(&self, labs: &BTreeSet<String>) -> BTreeSet<String> {
         self.references_in(labs, "")
     }
 
-    /// The labs on whose references the simulated worlds of these labs run.
+    /// Returns the labs whose references the simulated worlds of `labs` depend on.
     pub fn references_of_worlds(&self, labs: &BTreeSet<String>) -> BTreeSet<String> {
         self.references_in(labs, "world")
     }
 
-    /// `package` is a folder among the graded tests.
+    /// Returns the references that `tests/graded/LAB/{package}` depends on, for each of `labs`.
     fn references_in(&self, labs: &BTreeSet<String>, package: &str) -> BTreeSet<String> {
         let mut found = BTreeSet::new();
         for lab in labs {
@@ -142,7 +148,7 @@ impl Packages {
         for (dir, manifest) in &mut self.0 {
             let path = root.join(dir).join("Cargo.toml");
             if removed.contains(dir) {
-                // Those that students do not get at all are not there.
+                // An excluded package was never copied, so the file may not exist.
                 let _ = fs::remove_file(&path);
                 continue;
             }
@@ -208,7 +214,7 @@ fn path_dependencies(dir: &Path, manifest: &Table) -> Vec<PathBuf> {
         .collect()
 }
 
-/// `a/b` and `../c` are `a/c`.
+/// Joins two paths and resolves `..` without touching the disk: `a/b` and `../c` give `a/c`.
 pub fn join_normalized(dir: &Path, path: &str) -> PathBuf {
     let mut joined = dir.to_path_buf();
     for part in Path::new(path).components() {
@@ -366,7 +372,8 @@ fn set_members(manifest: &mut DocumentMut, remaining: &dyn Fn(&str) -> Vec<Strin
             workspace[name] = value(kept);
         }
     }
-    // The code still asks for features that went with a package, and the compiler would warn of each.
+    // The code still tests for the features that we removed, and the compiler would warn about
+    // each.
     workspace["lints"]["rust"]["unexpected_cfgs"] = value("allow");
 }
 

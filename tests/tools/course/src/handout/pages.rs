@@ -1,4 +1,7 @@
-//! Adapts the pages of a handout, so that every included file exists and no link leads to a missing page.
+//! Repairs the pages of a handout that refer to files we left out.
+//!
+//! If a page includes such a file, we copy the file after all, unless it's part of a solution. A
+//! link to a missing page becomes plain text.
 
 use super::packages::join_normalized;
 use super::{bench, read_text, without_diff, write_text};
@@ -55,7 +58,8 @@ fn remove_dead_references(page: &Path, dest: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// The files of the workbook that a page includes, the traces that it plays, and the measurements that it runs.
+/// Returns the files that a page includes, the traces that it plays, and the measurements that its
+/// commands run. Like `page`, they're relative to the workbook.
 pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
     let dir = page.parent().unwrap_or(page);
     let mut files = Vec::new();
@@ -81,6 +85,7 @@ pub fn files_used_by(page: &Path, text: &str) -> Vec<PathBuf> {
 
 /// Removes each `<details>` element that includes missing lines, such as a bug's diff.
 fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> String {
+    // An include has the form `PATH:FIRST_LINE:LAST_LINE`.
     let shows_nothing = |include: &str| {
         let mut parts = include.split(':');
         let path = parts.next().unwrap_or_default();
@@ -90,6 +95,7 @@ fn without_empty_folds(text: &str, has_line: &dyn Fn(&str, usize) -> bool) -> St
 
     let mut folds = markdown::folds(text);
     folds.retain(|fold| includes(&text[fold.clone()]).into_iter().any(shows_nothing));
+    // Remove the blank lines after each element too.
     for fold in &mut folds {
         fold.end = text.len() - text[fold.end..].trim_start_matches('\n').len();
     }

@@ -1,4 +1,5 @@
-//! Removes the profile settings of crates that a handout does not use. Cargo would warn of them at each command.
+//! Removes the `[profile.*.package.NAME]` overrides for crates that a handout doesn't use.
+//! Otherwise cargo would warn about them on every command.
 
 use super::write_text;
 use lab::error::Error;
@@ -6,8 +7,10 @@ use lab_core::workbook::generated::lock_file;
 use std::path::Path;
 use toml_edit::{DocumentMut, Item};
 
-/// Writes the workspace's manifest. Cargo then shortens the lock file, which tells what is still used.
+/// Writes `manifest` as the workspace's `Cargo.toml`, without the unused overrides.
 pub fn write_without_unused(root: &Path, mut manifest: DocumentMut) -> Result<(), Error> {
+    // To learn which crates are still used, we write the manifest as it is and let cargo prune the
+    // lock file.
     write_text(&root.join("Cargo.toml"), &manifest.to_string())?;
     if !root.join("Cargo.lock").is_file() {
         return Ok(());

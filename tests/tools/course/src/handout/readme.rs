@@ -1,10 +1,12 @@
-//! The README of a handout. The release's README describes labs and commands that students do not get.
+//! Generates a handout's README. We can't reuse the release's, because it describes labs and
+//! commands that students don't get.
 
 use lab_core::workbook::assignments::Assignments;
 use lab_core::workbook::manifest::Lab;
 use std::path::Path;
 
-/// The README of the handout at `root`.
+/// Returns the README for the handout at `root`. Its examples use the lab that's due, or else the
+/// first of `labs`.
 pub fn text(root: &Path, labs: &[&Lab], assignments: &Assignments) -> String {
     let due = assignments.due.as_ref();
     let lab_name = match due {

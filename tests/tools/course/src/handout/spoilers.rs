@@ -1,5 +1,8 @@
-//! Removes from the pages of a handout what would give an answer away: later hints, and lines of a reference without the mark
-//! `<!-- may stay -->`. On our own pages, `cargo lab check files` allows such lines only in text that is marked as a solution.
+//! Searches a handout's pages for text that would give an answer away, and removes it.
+//!
+//! That's any hint that students don't get, and any line of a reference solution that isn't marked
+//! `<!-- may stay -->`. On our own pages, `cargo lab check files` only allows such lines in text
+//! that's marked as a solution.
 
 use super::{read_text, write_text};
 use lab::error::Error;
@@ -11,10 +14,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 const LEFT_OUT: &str = "// Left out in this copy of the workbook.";
-/// A hint with fewer characters gives nothing away.
+/// A shorter hint doesn't give anything away.
 const MIN_HINT_BYTES: usize = 20;
 
-/// Rewrites the Markdown files of the handout at `to`. The references of the labs in `kept` are handed out anyway.
+/// Removes the spoilers from the handout at `dest`, and prints what it removed. Students get the
+/// solutions of the labs in `with_reference`, and the first `max_hints` hints of each stage.
 pub fn remove(
     workbook: &Workbook,
     dest: &Path,

@@ -1,4 +1,8 @@
-//! Removes the marked text from the pages of a handout.
+//! Removes the text that the book's authors marked as unsuitable for a handout.
+//!
+//! Marked text looks like `<!-- NAME -->text<!-- /NAME -->`. [`REFERENCE`] text needs the reference
+//! solution, so it's always removed. [`DESIGN`] text and the collapsed "Our solution" sections
+//! describe that solution, and only stay with `--designs`.
 
 use super::pages::files_used_by;
 use super::{read_text, write_text};
@@ -42,7 +46,8 @@ pub fn remove(dest: &Path, keeps_designs: bool, absent_labs: &[&str]) -> Result<
     Ok(())
 }
 
-/// Removes the text with this marker. `note` replaces whole paragraphs.
+/// Removes the text that has the marker `name`. If it starts on its own line, `note` takes its
+/// place.
 fn without_marked(page: &str, name: &str, note: &str) -> String {
     let edits = marks::marked(page, name).map(|range| {
         let is_paragraph = page[..range.start].ends_with('\n');

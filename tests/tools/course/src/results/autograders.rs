@@ -1,7 +1,8 @@
-//! A student's result in the formats of two autograder platforms.
+//! Exports a student's result for the autograder platforms, as `--report gradescope` and
+//! `--report classroom50` ask for.
 //!
-//! Gradescope: <https://gradescope-autograders.readthedocs.io/en/latest/specs/>. Classroom 50:
-//! <https://github.com/foundation50/classroom50/wiki/Advanced-Autograding>.
+//! - Gradescope: <https://gradescope-autograders.readthedocs.io/en/latest/specs/>
+//! - Classroom 50: <https://github.com/foundation50/classroom50/wiki/Advanced-Autograding>
 
 use super::feedback::{describe_verdict, score};
 use super::record::{Record, Status};
@@ -9,10 +10,10 @@ use lab_core::workbook::points::Points;
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use serde_json::{Value, json};
 
-/// `results.json` for Gradescope: one entry for each test. A row that needs a look has one entry with the reason. The
-/// format demands a score, so it is 0, and the text says that this is no grade.
+/// Returns Gradescope's `results.json`, with an entry for each test.
 pub fn gradescope(record: &Record) -> String {
     if !record.has_points() {
+        // The format requires a score, so we report 0 and explain that it isn't a grade.
         return json!({
             "score": 0,
             "extra_data": { "needs_a_look": true },
@@ -63,8 +64,8 @@ fn failure_text(test: &TestResult) -> String {
     }
 }
 
-/// `result.json` for Classroom 50, with one entry for each stage, because it takes only whole points. The platform
-/// describes the submission in environment variables.
+/// Returns Classroom 50's `result.json`. The platform only accepts whole points, so there's an
+/// entry for each stage instead of each test.
 pub fn classroom50(record: &Record) -> String {
     let round_down = |points: Points| score(points) as u64;
     let tests: Vec<Value> = record

@@ -1,5 +1,9 @@
-//! What decides a class's points, apart from the lab, the stages and the seed key. It is the same on every machine that has the same
-//! workbook, so `merge` can compare it.
+//! A fingerprint of what determines a class's points, apart from the lab, the stages and the seed
+//! key.
+//!
+//! It's the same on every machine that has the same workbook, compiler and options. `merge` uses it
+//! to check that its parts were graded alike, and `grade` to notice that a stored result is
+//! outdated.
 
 use crate::options::Grade;
 use lab::archive;
@@ -14,7 +18,7 @@ use std::path::{Path, PathBuf};
 const RELEASE: &str = "the release";
 const COMPILER: &str = "the compiler";
 
-/// The code that runs and judges the tests.
+/// The code that runs and grades the tests. Any edit to it changes the conditions.
 const GRADER_SOURCES: [&str; 6] = [
     "labs/node",
     "labs/services",
@@ -24,13 +28,18 @@ const GRADER_SOURCES: [&str; 6] = [
     "tests/tools/course/src",
 ];
 
-/// The name of each condition, and its value or a hash of its files.
+/// Maps the name of each condition to its value or to a hash of its files, as in
+/// `"--tries": "last"`. The names are both stored and shown to the instructor.
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Conditions(BTreeMap<String, String>);
 
 impl Conditions {
-    /// The time limit is no condition, because a student who reaches it gets no points but a look.
+    /// Computes this run's conditions. `dependencies` are the other labs whose references the lab
+    /// is compiled with.
+    ///
+    /// The time limit isn't a condition, because it can't cost points. A student who reaches it
+    /// needs a look.
     pub fn new(
         workbook: &Workbook,
         options: &Grade,
@@ -73,7 +82,8 @@ impl Conditions {
         ))
     }
 
-    /// A hash of all conditions and the seed key's id. Results of release 0.1.0 have none.
+    /// Returns a short hash of the conditions and the seed key's ID, or `None` for results of
+    /// release 0.1.0, which have no conditions.
     pub fn id(&self, seed_key_id: &str) -> Option<String> {
         if self.0.is_empty() {
             return None;
@@ -87,7 +97,7 @@ impl Conditions {
         Some(short_hash(&text))
     }
 
-    /// As [`Conditions::id`], without the options that only say who a student is.
+    /// Returns an [`id`](Self::id) that ignores the options that only identify students.
     pub fn id_of_tests(&self, seed_key_id: &str) -> Option<String> {
         let mut tests = self.clone();
         tests
@@ -96,18 +106,19 @@ impl Conditions {
         tests.id(seed_key_id)
     }
 
-    /// The value of an option, if it had one.
+    /// Returns the value of an option such as `--names`, if it was set.
     pub fn option(&self, name: &str) -> Option<&String> {
         self.0.get(name).filter(|value| *value != "none")
     }
 
-    /// The output of `rustc --version`. Results of release 0.1.0 don't have it.
+    /// Returns the output of `rustc --version`. Results of release 0.1.0 don't have it.
     pub fn compiler(&self) -> Option<&str> {
         self.0.get(COMPILER).map(String::as_str)
     }
 
-    /// Each condition that differs, with both values. If the release differs, most others do too,
-    /// so only the instructor's choices are named with it: the options and the compiler.
+    /// Describes each condition that differs, with both values. If the release differs, most other
+    /// conditions do too, so we then only add the instructor's own choices: the options and the
+    /// compiler.
     pub fn differences(&self, other: &Conditions) -> Vec<String> {
         let difference = |name: &str| {
             let unknown = if name == RELEASE { "0.1.0" } else { "unknown" };
@@ -133,7 +144,7 @@ impl Conditions {
     }
 }
 
-/// A hash of the files' names and contents, which does not depend on the operating system.
+/// Hashes the files' names and contents, in a way that doesn't depend on the operating system.
 fn hash(root: &Path, files: Vec<PathBuf>) -> Result<String, Error> {
     let mut lines = Vec::new();
     for file in files {

@@ -1,4 +1,5 @@
-//! The tests that at least half of the class has failed: what the next lecture should take up.
+//! Lists the tests that at least half of the graded students failed, so that the instructor knows
+//! what to go over in the next lecture.
 
 use super::Course;
 use super::record::{Record, Status};
@@ -9,12 +10,15 @@ use std::collections::BTreeMap;
 
 const MAX_TESTS_PER_STAGE: usize = 5;
 
+/// Returns the text for the end of a run, with the most often failed tests of each stage first.
+/// It's empty if there are no such tests.
 pub fn summary(course: &Course, records: &[Record]) -> String {
     let graded: Vec<&Record> = records
         .iter()
         .filter(|record| record.status == Status::Graded && record.report.is_some())
         .collect();
 
+    // How many students failed each test, by stage.
     let mut by_stage: BTreeMap<_, BTreeMap<&str, usize>> = BTreeMap::new();
     for stage in graded.iter().flat_map(|record| record.stage_results()) {
         let failures = by_stage.entry((stage.stage, &stage.title)).or_default();

@@ -1,4 +1,5 @@
-//! `feedback.html`: what a student reads about their own work. It is one file without scripts, to be opened or attached.
+//! Renders `feedback.html`, which tells a student their points and which tests failed. It's a
+//! single file without scripts, so it can be sent as an attachment.
 
 use super::record::{Record, Status, is_hidden};
 use crate::text::shortened;
@@ -22,7 +23,7 @@ li { margin: .5rem 0; }
 </style>
 "#;
 
-/// The most characters of one message. The replay shows the rest.
+/// Longer messages are truncated. The student can see the rest by replaying the test.
 const MAX_MESSAGE_CHARS: usize = 1_500;
 
 pub fn page(record: &Record) -> String {
@@ -40,6 +41,7 @@ pub fn page(record: &Record) -> String {
     page
 }
 
+/// Renders the opening paragraphs, which give the points or explain why there are none.
 fn summary(record: &Record) -> String {
     let block = |text: &str| match text {
         "" => String::new(),
@@ -67,6 +69,7 @@ fn summary(record: &Record) -> String {
         Status::DoesNotCompile => {
             let first_test = record.stage_results().flat_map(|stage| &stage.tests).next();
             let error = first_test.map_or(record.note.as_str(), |test| &test.message);
+            // We show the compiler's error separately, so we cut it from the end of the note.
             let notes = record.note.strip_suffix(error).unwrap_or(&record.note);
             format!(
                 "{}<p>Your code doesn't compile, so none of the tests could run. The compiler's \
@@ -188,7 +191,7 @@ fn write_failure(page: &mut String, test: &TestResult) {
     page.push_str("</li>\n");
 }
 
-/// The verdict of a test as a sentence for the student who wrote the code.
+/// Describes a test's result to the student who wrote the code.
 pub fn describe_verdict(test: &TestResult) -> &'static str {
     match test.verdict {
         _ if test.untried => "not tried.",
@@ -206,12 +209,12 @@ pub fn describe_verdict(test: &TestResult) -> &'static str {
     }
 }
 
-/// Points as a floating-point number.
+/// Converts points to a floating-point number.
 pub fn score(points: Points) -> f64 {
     points.to_string().parse().unwrap_or_default()
 }
 
-/// The [`page`] as plain text.
+/// Renders the [`page`] as plain text, by dropping the tags and everything before the heading.
 pub fn text(record: &Record) -> String {
     let page = page(record).replace("pre>", "pre>\n");
     page.split('<')

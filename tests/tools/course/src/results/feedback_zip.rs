@@ -1,4 +1,9 @@
-//! The feedback of a class as one zip file. Canvas and Moodle find each student by the numbers in a file's name.
+//! Packs the whole class's feedback into one zip file, which the instructor uploads to Canvas or
+//! Moodle.
+//!
+//! Both systems route each file to a student by the numbers in its name. For Canvas, we reuse the
+//! name of the student's own upload, such as `leeann_4711_98765_lock.zip`. For Moodle, it's a name
+//! such as `Ann Lee_4711_assignsubmission_file_feedback.html`.
 
 use super::record::{self, Record};
 use super::{Course, feedback};
@@ -14,10 +19,11 @@ use std::path::Path;
 use zip::write::{SimpleFileOptions, ZipWriter};
 
 const PAGE: &str = "feedback.html";
-/// The kinds of a student's files whose names can carry feedback.
+/// The file types that [`content`] can put feedback into for Canvas.
 const EXTENSIONS: [&str; 5] = [".zip", ".gz", ".tgz", ".rs", ".txt"];
 
-/// Writes the file for Canvas or for Moodle. It has the students who have handed in, and whose points are decided.
+/// Writes the zip file for `kind`, which is Canvas or Moodle. It covers the students who submitted
+/// something and don't need a look. If nobody is left, this removes the file of an earlier run.
 pub fn write(
     course: &Course,
     records: &[Record],
@@ -26,7 +32,7 @@ pub fn write(
 ) -> Result<(), Error> {
     let path = results.join(format!("{kind:?}-feedback.zip").to_lowercase());
 
-    // The members of a group share one name.
+    // The members of a group share a file name, so they get a single entry.
     let mut files = BTreeMap::new();
     let mut left_out = Vec::new();
     for record in records.iter().filter(|record| !record.uploads.is_empty()) {
@@ -66,7 +72,8 @@ fn file_names(record: &Record) -> impl Iterator<Item = &str> {
         .filter_map(|label| label.rsplit('/').next())
 }
 
-/// Canvas takes only the name of a file of the latest attempt (`app/models/abstract_assignment.rb`).
+/// Picks the upload whose name the feedback gets. Canvas only accepts a name from the latest
+/// attempt (see its `app/models/abstract_assignment.rb`).
 fn canvas_name(record: &Record) -> Option<String> {
     file_names(record)
         .filter(|name| matches!(Sequence::from_label(name), Sequence::FileId(_)))
@@ -79,8 +86,11 @@ fn canvas_name(record: &Record) -> Option<String> {
         .map(str::to_string)
 }
 
-/// Moodle reads the number behind the first `_` (`mod/assign/feedback/file/importziplib.php`). Where groups submit, it is the
-/// group's, which only the download has. A participant's number would then reach another group.
+/// Builds the name for Moodle, which reads the number after the first `_` (see its
+/// `mod/assign/feedback/file/importziplib.php`).
+///
+/// For group work, that must be the group's number, which only the download has. Without it we
+/// return `None`, because the student's own number would send the feedback to some other group.
 fn moodle_name(record: &Record, student: &Identity) -> Option<String> {
     let sender = file_names(record)
         .filter_map(download::parse)
@@ -97,7 +107,8 @@ fn moodle_name(record: &Record, student: &Identity) -> Option<String> {
     (!id.is_empty()).then(|| format!("{name}_{id}_assignsubmission_file_{PAGE}"))
 }
 
-/// The feedback in the format that `name` promises, because Canvas shows it under the name of the student's own file.
+/// Renders the feedback in the format that the extension of `name` calls for, because Canvas shows
+/// it under that name.
 fn content(name: &str, record: &Record) -> io::Result<Vec<u8>> {
     let page = feedback::page(record).into_bytes();
     match name.to_lowercase().rsplit('.').next() {

@@ -1,6 +1,9 @@
-//! The points of a class as the gradebooks of Canvas and Moodle import them.
+//! Exports a class's points as CSV files for the gradebooks of Canvas and Moodle.
 //!
-//! Canvas takes an empty cell for a change (`lib/gradebook_importer.rb`), so a student whose grade must stay has no row.
+//! If the roster is an export of the same gradebook, it tells us the assignment's maximum, who is
+//! excused, and which grades an import would overwrite. Canvas treats an empty cell as a change
+//! (see its `lib/gradebook_importer.rb`), so we omit the whole row of a student whose grade must
+//! stay as it is.
 
 use super::Course;
 use super::feedback::score;
@@ -13,26 +16,32 @@ use lab::error::Error;
 use lab_core::workbook::points::Points;
 use std::collections::BTreeSet;
 
+/// A file to import, and what the instructor should know about it.
 pub struct Gradebook {
     pub csv: Vec<u8>,
-    /// The students who are not in the file, because no id of theirs is known.
+    /// The students who were omitted because we don't know any of their IDs.
     pub without_id: Vec<String>,
-    /// The students whose entry in the gradebook stays as it is, each with the reason.
+    /// The students who were omitted on purpose, as `name (reason)`.
     pub untouched: Vec<String>,
     pub warnings: Vec<String>,
 }
 
 /// The assignment's column in the gradebook, as far as the roster shows it.
 struct Column<'a> {
-    /// The roster's spelling, because Canvas takes any other one for a new assignment.
+    /// The title in the roster's spelling, because Canvas would treat any other spelling as a new
+    /// assignment.
     title: &'a str,
-    /// Its keys in [`Identity::grades`]. Canvas allows two assignments with one title.
+    /// The column's keys in [`Identity::grades`]. There can be several, because Canvas allows two
+    /// assignments with the same title.
     keys: Vec<&'a String>,
-    /// Whether the roster has only other assignments. One of them may be this one, under another title.
+    /// Whether the roster only has other assignments. One of them may be this one under a different
+    /// title.
     is_missing: bool,
 }
 
 impl<'a> Column<'a> {
+    /// Looks for `title` among the roster's columns. `Lab 1` matches `Lab 1 (551)` exactly. If
+    /// there's no exact match, it also matches `lab-1 (551)`.
     fn find(course: &'a Course, title: &'a str) -> Column<'a> {
         let assignments = course.roster.iter().flat_map(|roster| &roster.assignments);
         let grades = || {
@@ -73,13 +82,13 @@ impl<'a> Column<'a> {
         self.keys.iter().filter_map(|key| identity.grades.get(*key))
     }
 
-    /// The student's entry, unless it is empty or 0.
+    /// Returns the student's existing entry, unless it's empty or 0.
     fn entry(&self, identity: &'a Identity) -> Option<&'a String> {
         self.cells(identity)
             .find(|cell| !cell.chars().all(|c| "0.,-".contains(c)))
     }
 
-    /// Why the student's entry must stay as it is.
+    /// Returns the reason why the import must not touch the student's entry, if there is one.
     fn reason_to_skip(&self, record: &Record, identity: &'a Identity) -> Option<&'static str> {
         let is_excuse = |cell: &String| roster::is_excuse(cell);
         match record.status {
@@ -98,7 +107,7 @@ impl<'a> Column<'a> {
     }
 }
 
-/// The points that the roster allows for the assignment, if it says so.
+/// Returns the assignment's maximum in the gradebook, if the roster has it.
 pub fn maximum(course: &Course) -> Option<f64> {
     let roster = course.roster.as_ref()?;
     let in_canvas = match Column::find(course, course.column_title()).keys[..] {
@@ -109,7 +118,8 @@ pub fn maximum(course: &Course) -> Option<f64> {
     roster::parse_number(in_moodle.or(in_canvas)?)
 }
 
-/// What the instructor must know if the assignment has `max` points. Fails if there is nothing to scale to.
+/// Compares our maximum with the gradebook's, and returns a note if they differ or can't be
+/// compared. Fails if `--scale` has nothing to scale to.
 pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Error> {
     let title = course.column_title();
     let roster = course.roster.as_ref();
@@ -144,7 +154,7 @@ pub fn compare_maxima(course: &Course, max: Points) -> Result<Option<String>, Er
     })
 }
 
-/// The gradebook's entry for `points` of `max`, if it is scaled to `target`.
+/// Scales `points` out of `max` to `target`, if there is one, rounding to two decimals.
 fn scaled(points: Points, max: Points, target: Option<f64>) -> f64 {
     match target.filter(|_| max > Points::default()) {
         Some(target) => (100.0 * target * score(points) / score(max)).round() / 100.0,
@@ -170,7 +180,8 @@ fn has_same_id(a: &str, b: &str) -> bool {
     id(a).is_some() && id(a) == id(b)
 }
 
-/// Canvas wants these five columns in this order. It finds a student by any of the three ids, and the assignment by its title.
+/// Builds `canvas.csv`. Canvas expects the first five columns in this order. It finds a student by
+/// any of the three IDs, and the assignment by its title.
 pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
     let title = course.column_title();
     let target = maximum(course).filter(|_| course.is_scaled);
@@ -229,8 +240,9 @@ pub fn canvas(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
     Ok(book)
 }
 
-/// One file for both of Moodle's imports. The upload of a grading worksheet needs the columns `Identifier`, `Grade` and
-/// `Last modified (grade)`. The gradebook's import lets the instructor choose a column that identifies the students.
+/// Builds `moodle.csv`, which works with both of Moodle's imports. Uploading it as a grading
+/// worksheet needs the columns `Identifier`, `Grade` and `Last modified (grade)`. The gradebook's
+/// import lets the instructor choose which column identifies the students.
 pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
     let labels = course
         .roster
@@ -239,7 +251,8 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
         .unwrap_or_default();
     let column = Column::find(course, &labels.grade);
 
-    // A download has either groups or students, and a group's id would be read as some student's number.
+    // A download has either groups or students, and Moodle would mistake a group's ID for some
+    // student's.
     let unchecked = unchecked_participants(course);
     let has_groups = unchecked.iter().any(|name| may_be_group(name));
 
@@ -289,9 +302,10 @@ pub fn moodle(course: &Course, records: &[Record]) -> Result<Gradebook, Error> {
     Ok(book)
 }
 
-/// The names that have a number from Moodle's download, and that no roster confirms as students.
+/// Returns the names that have a number from Moodle's download, but that no roster confirms as
+/// students.
 fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
-    // Results of release 0.2.0 were checked against their roster, but do not store it.
+    // Results of release 0.2.0 were checked against their roster, but don't store it.
     if course.roster.is_none() && course.has_roster() {
         return BTreeSet::new();
     }
@@ -316,7 +330,8 @@ fn unchecked_participants(course: &Course) -> BTreeSet<&String> {
         .collect()
 }
 
-/// Whether a name is unlike a person's: it is one word, or has a digit, a final single letter or a word for "group".
+/// Returns true if `name` doesn't look like a person's: it's a single word, or it has a digit, a
+/// final single letter or a word for "group".
 fn may_be_group(name: &str) -> bool {
     let words: Vec<String> = name.split_whitespace().map(folded).collect();
     let means_group = |word: &String| {
@@ -330,12 +345,13 @@ fn may_be_group(name: &str) -> bool {
         || words.iter().any(means_group)
 }
 
-/// Whether a gradebook's cell has this grade. The gradebooks show two decimals.
+/// Returns true if `cell` shows `grade`, to the two decimals that gradebooks display.
 fn has_grade(cell: &str, grade: f64) -> bool {
     roster::parse_number(cell).is_some_and(|entry| (entry - grade).abs() < 0.01)
 }
 
-/// `row` returns the cells of a student with this grade, or `None` if the system could not find the student.
+/// Builds either gradebook. `make_row` takes a student and a grade, and returns the row's cells, or
+/// `None` if the student has no usable ID.
 fn build(
     course: &Course,
     records: &[Record],

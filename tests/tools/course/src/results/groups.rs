@@ -1,4 +1,7 @@
-//! Checks that results from different runs still fit the roster's groups, which may have changed in between.
+//! Checks that the results kept from earlier runs still match the roster's groups.
+//!
+//! For example, Ann and Ben were graded as a group, and then a new roster moves Ben to Eve's group.
+//! We can't tell which submission should count for whom, so their rows need a look.
 
 use super::Course;
 use super::record::{Record, Status};
@@ -9,7 +12,8 @@ use std::collections::{BTreeMap, BTreeSet};
 pub const DOUBT: &str = "an earlier run's results do not match the roster's groups: grade the \
                          group's latest submission again";
 
-/// The positions of the records that may not be their group's result.
+/// Returns the indices of the records that may not be their group's result, except for those that
+/// already need a look.
 pub fn in_doubt(course: &Course, records: &[Record]) -> BTreeSet<usize> {
     let identities: Vec<Identity> = records
         .iter()
@@ -36,6 +40,7 @@ pub fn in_doubt(course: &Course, records: &[Record]) -> BTreeSet<usize> {
             .any(|i| course.kept.contains(&records[*i].student))
     };
 
+    // Once a group has a submission, each member should have one, with the same result.
     let mut doubts = BTreeSet::new();
     for members in by_group.values().filter(has_kept) {
         let (without_uploads, with_uploads): (Vec<usize>, Vec<usize>) = members

@@ -1,4 +1,8 @@
-//! `cargo lab course merge`: puts the results of several shards together.
+//! `cargo lab course merge`: combines several results directories, called *parts*, into one.
+//!
+//! A part is usually the output of `grade --shard`, but it can also be one section of a class. We
+//! check that the parts were graded alike before we write anything. If the destination already has
+//! results, the parts add to them under the same [`Store`] rules as another `grade` run.
 
 use super::record::{self, Record, Status};
 use super::store::{Arrival, REASSIGNED, Store, copy_files, is_same_dir};
@@ -10,7 +14,8 @@ use lab::style;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// Returns true if every student of every shard has a result, and none needs a look.
+/// Merges the parts. Returns true if no part, result or student ID is missing, and no row needs a
+/// look.
 pub fn command(mut options: Merge) -> Result<bool, Error> {
     let (courses, earlier) = read_courses(&mut options)?;
     let output = &options.output;
@@ -79,7 +84,7 @@ fn import_rows(
         rows::join(earlier, &mut class, merged.roster.as_ref())
     });
     merged.set_rows(class.iter().chain(&absent));
-    // If this merge is stopped, the next run must know the class.
+    // If this merge is interrupted, the next run must know the class.
     if earlier.is_none() {
         merged.write(out)?;
     }
@@ -119,7 +124,8 @@ fn import_rows(
     Ok(missing)
 }
 
-/// Chooses the folder of the results. Returns the parts, and what is stored in that folder.
+/// Chooses the destination. Returns the course of each part, and the one already in the
+/// destination.
 fn read_courses(options: &mut Merge) -> Result<(Vec<Course>, Option<Course>), Error> {
     let mut courses: Vec<Course> = options
         .parts
@@ -140,7 +146,8 @@ fn read_courses(options: &mut Merge) -> Result<(Vec<Course>, Option<Course>), Er
     Ok((courses, earlier))
 }
 
-/// A part that is merged again must not bring back a roster that a later run has replaced.
+/// Updates the part's roster if a later run has replaced it in the destination. Otherwise merging
+/// an old part again would bring the old roster back.
 fn refresh_roster(part: &mut Course, dir: &Path, stored: &Course) {
     let (Some(roster), Some(newer)) = (&mut part.roster, &stored.roster) else {
         return;
@@ -168,7 +175,7 @@ fn refresh_roster(part: &mut Course, dir: &Path, stored: &Course) {
     }
 }
 
-/// Adds to `whole` what only the stored results know. Fails if the parts cannot be added to them.
+/// Fails if the parts can't be added to the `earlier` results in the destination.
 fn check_can_extend(
     earlier: &Course,
     merged: &Course,
@@ -292,10 +299,10 @@ fn combine(parts: &[Part], output: &Output) -> Result<Course, Error> {
     Ok(merged)
 }
 
-/// The results of one shard.
 struct Part<'a> {
     dir: &'a Path,
     course: &'a Course,
+    /// Each student's record, or the reason why there is none.
     records: BTreeMap<&'a str, Result<Record, String>>,
 }
 
@@ -316,7 +323,8 @@ impl<'a> Part<'a> {
         self.records.get(student)?.as_ref().ok()
     }
 
-    /// The names and the points of the graded tests. Results of release 0.1.0 tell no more about their conditions.
+    /// Returns the name and the maximum of each test. That's all that results of release 0.1.0 tell
+    /// us about their conditions.
     fn tests(&self) -> Option<Vec<(&str, String)>> {
         let record = self
             .records
@@ -331,7 +339,8 @@ impl<'a> Part<'a> {
         )
     }
 
-    /// Fails if the two parts were graded in different ways, or have different results for one student.
+    /// Fails if the two parts were graded in different ways, or have different results for one
+    /// student.
     fn check_compatible(&self, other: &Part) -> Result<(), Error> {
         let mut differences = course_differences(self.course, other.course);
         if differences.is_empty() && self.tests().zip(other.tests()).is_some_and(|(a, b)| a != b) {
@@ -412,7 +421,8 @@ fn course_differences(ours: &Course, theirs: &Course) -> Vec<String> {
     differences
 }
 
-/// Copies the result of `student` in `part` to the `row` of the merged results. Returns false if the row keeps its result.
+/// Copies the result of `student` in `part` to `row` in the destination. Returns false if the row
+/// keeps its stored result instead.
 fn import_result(
     store: &mut Store,
     part: &Path,
@@ -466,7 +476,8 @@ fn import_result(
     Ok(true)
 }
 
-/// The sources of an earlier merge go, because the student may have renamed a file.
+/// Replaces the sources in `to`. The old ones are deleted first, because the student may have
+/// renamed a file.
 fn copy_sources(from: &Path, to: &Path) -> Result<(), Error> {
     if !is_same_dir(from, to) {
         sources::remove(to)?;

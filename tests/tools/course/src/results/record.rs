@@ -1,4 +1,12 @@
-//! The result of one student: `result.json` in the student's folder, and the files beside it.
+//! One student's result, and the files in `students/NAME`.
+//!
+//! `result.json` is a serialized [`Record`]. The feedback page, `junit.xml` and the autograders'
+//! reports are generated from it.
+//!
+//! A row can need a look only because of the roster, which may change between runs. Such a doubt is
+//! therefore reversible. [`Record::set_doubt`] saves the status that grading gave, and
+//! [`Record::read`] restores it. The doubt is then *open* until the end of the run, which calls
+//! `set_doubt` again.
 
 use super::{autograders, feedback};
 use crate::options::{Output, ReportKind};
@@ -34,7 +42,7 @@ pub enum Status {
     Graded,
     DoesNotCompile,
     NothingHandedIn,
-    /// The grader cannot decide. The note says why.
+    /// The instructor has to decide. The note says why.
     NeedsALook,
 }
 
@@ -49,7 +57,7 @@ impl Status {
     }
 }
 
-/// The content of `result.json`. Readers ignore fields that they do not know.
+/// The contents of `result.json`. Unknown fields are ignored.
 #[derive(Serialize, Deserialize)]
 pub struct Record {
     version: u32,
@@ -60,47 +68,51 @@ pub struct Record {
     pub points: Points,
     pub max: Points,
     pub stages: Vec<StagePoints>,
-    /// The entries of the class's folder that belong to this student.
+    /// The labels of the student's uploads.
     #[serde(default)]
     pub uploads: Vec<String>,
-    /// Each copy of the lab that was found in them.
+    /// The name of each copy of the lab that was found in the uploads.
     pub tries: Vec<String>,
     /// The copy whose points count.
     pub counted: Option<String>,
+    /// How long grading the counted copy took.
     pub seconds: f64,
-    /// A hash of everything that decides the result. While it is the same, the student is not graded again.
+    /// A hash of everything that determines the result. If it's unchanged, we don't regrade.
     pub inputs: String,
-    /// A hash of the conditions and of the uploads' digests. While it is the same, the uploads are not even unpacked.
+    /// A hash of the conditions and the uploads' digests. If it's unchanged, we don't even unpack
+    /// the uploads.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stamp: Option<String>,
-    /// The id of the [`Conditions`](super::conditions::Conditions) under which the student was graded.
+    /// The [ID](super::conditions::Conditions::id) of the conditions that the student was graded
+    /// under.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub conditions: Option<String>,
-    /// The id of those conditions that decide what the same files earn.
+    /// The [ID](super::conditions::Conditions::id_of_tests) of only those conditions that affect
+    /// the points.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tests: Option<String>,
-    /// The course system's number of the latest upload.
+    /// The sequence number of the latest upload. Read it with [`Record::latest`].
     #[serde(default)]
     pub sequence: Sequence,
-    /// A hash of the counted code, without comments and white space.
+    /// A hash of the counted code, ignoring comments and whitespace.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub code: Option<String>,
     /// The label of another row's upload that may be this student's work.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub waits_for: Option<String>,
-    /// Whether this row needs a look, and has replaced a result for work.
+    /// Whether this record needs a look and replaced one that had graded work.
     #[serde(default)]
     pub had_work: bool,
-    /// The status and the note that grading gave, if the row needs a look only because the roster has changed.
+    /// The status and the note from before [`Record::set_doubt`] changed them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     before_doubt: Option<(Status, String)>,
     /// False if the machine may have caused the result. The next run then grades the student again.
     #[serde(default)]
     pub is_final: bool,
-    /// The time limit in seconds, if a try has reached it.
+    /// The time limit in seconds, if grading was stopped by it.
     #[serde(default)]
     pub stopped_after: Option<u64>,
-    /// As `cargo lab grade --format json` writes it.
+    /// The output of `cargo lab grade --format json`.
     pub report: Option<Report>,
 }
 
@@ -113,7 +125,7 @@ pub struct StagePoints {
 }
 
 impl Record {
-    /// A record without a student's name and without points.
+    /// Creates a record with 0 points. The caller fills in the student.
     pub fn new(lab: &str, stages: Vec<StagePoints>, status: Status, note: String) -> Record {
         Record {
             version: 1,
@@ -143,7 +155,7 @@ impl Record {
         }
     }
 
-    /// Takes the points of a report.
+    /// Stores `report`, and copies its points into the record.
     pub fn set_report(&mut self, report: Report) {
         for result in report.labs.iter().flat_map(|lab| &lab.stages) {
             if let Some(stage) = self
@@ -166,7 +178,7 @@ impl Record {
             .flat_map(|lab| &lab.stages)
     }
 
-    /// Whether grading the same files again with this time limit would give the same result.
+    /// Returns true if regrading the same files with this time limit would give the same result.
     pub fn is_settled(&self, time_limit: Duration) -> bool {
         let has_more_time = self
             .stopped_after
@@ -174,17 +186,20 @@ impl Record {
         self.is_final && !has_more_time
     }
 
-    /// False if the row needs a look. No table or gradebook gets a number for such a row.
+    /// Returns false if the row needs a look. Such a row has no points in the table or the
+    /// gradebooks.
     pub fn has_points(&self) -> bool {
         self.status != Status::NeedsALook
     }
 
-    /// Whether work of this student has been graded, now or before the row needed a look.
+    /// Returns true if this student's work was graded, either in this record or before the row came
+    /// to need a look.
     pub fn has_work(&self) -> bool {
         self.had_work || matches!(self.status, Status::Graded | Status::DoesNotCompile)
     }
 
-    /// The number of the latest upload. Results up to release 0.2.0 have it only in the uploads' names.
+    /// Returns the sequence number of the latest upload. Results up to release 0.2.0 have neither
+    /// `tests` nor `sequence`, so we then parse the uploads' names.
     pub fn latest(&self) -> Sequence {
         match self.tests {
             Some(_) => self.sequence,
@@ -197,7 +212,7 @@ impl Record {
         }
     }
 
-    /// The points, or else the status.
+    /// Describes the result in a few words, such as "25 of 30 points" or "does not compile".
     pub fn outcome(&self) -> String {
         match self.status {
             _ if self.has_open_doubt() => Status::NeedsALook.label().to_string(),
@@ -218,7 +233,7 @@ impl Record {
         self.note += &format!("{separator}{note}");
     }
 
-    /// The student's record in `results`, or why there is none. It comes without the roster's doubt, which each run decides again.
+    /// Reads a student's record, or explains why there is none. A stored doubt is left open.
     pub fn read(results: &Path, student: &str) -> Result<Record, String> {
         Record::read_in(&dir(results, student))
     }
@@ -236,12 +251,14 @@ impl Record {
         Ok(record)
     }
 
-    /// Whether the student's files have a doubt that this run has not decided yet. They stay as they are until then.
+    /// Returns true if the student's files have a doubt that this run hasn't decided yet. They must
+    /// stay as they are until then.
     pub fn has_open_doubt(&self) -> bool {
         self.before_doubt.is_some() && self.has_points()
     }
 
-    /// Says why the roster puts this result in doubt, or that it does not. Returns true if the student's files must be written again.
+    /// Sets or clears the roster's doubt about this result. Returns true if the student's files
+    /// have to be rewritten.
     pub fn set_doubt(&mut self, reason: Option<&str>) -> bool {
         let had_doubt = self.before_doubt.take().is_some();
         if let Some(reason) = reason {
@@ -252,7 +269,8 @@ impl Record {
         had_doubt || reason.is_some()
     }
 
-    /// Writes the student's files but the log. `result.json` comes last, because it marks the student as done.
+    /// Writes all of the student's files except the log. `result.json` comes last, because it marks
+    /// the student as done.
     pub fn write_files(&self, output: &Output) -> Result<(), Error> {
         let dir = dir(&output.dir, &self.student);
         write_in(&dir, "feedback.html", &feedback::page(self))?;
@@ -284,7 +302,7 @@ impl Record {
                 ReportKind::Gradescope => {
                     write_in(&dir, GRADESCOPE, &autograders::gradescope(self))?
                 }
-                // Its format has no result without a score.
+                // Its format can't express a result without a score.
                 ReportKind::Classroom50 if !self.has_points() => {
                     remove_if_exists(&dir.join(CLASSROOM50))?
                 }
@@ -302,7 +320,8 @@ impl Record {
 pub struct Graded {
     pub record: Record,
     pub log: String,
-    /// Whether the log can reveal hidden tests. It is then kept out of the student's folder.
+    /// Whether the log can reveal hidden tests, in which case it stays out of the student's
+    /// directory.
     pub is_log_private: bool,
 }
 
@@ -327,7 +346,7 @@ impl Graded {
         })
     }
 
-    /// Writes all files of the student.
+    /// Writes all of the student's files, including the log.
     pub fn write(&self, output: &Output) -> Result<(), Error> {
         let student = &self.record.student;
         let dir = dir(&output.dir, student);
@@ -341,7 +360,7 @@ impl Graded {
                  log in the `private` directory.\n",
             )?;
         } else {
-            // An earlier run may have left one.
+            // An earlier run may have left a private log.
             remove_if_exists(&private.join(LOG))?;
             write_in(&dir, LOG, &self.log)?;
         }
@@ -355,13 +374,13 @@ fn write_in(dir: &Path, name: &str, text: &str) -> Result<(), Error> {
     fs::write(&path, text).map_err(Error::file("write", &path))
 }
 
-/// Removes the autograders' files of an earlier run from a student's folder, because their points may no longer hold.
+/// Removes the autograders' reports from a student's directory, because their points may be
+/// outdated.
 pub fn remove_reports(dir: &Path) -> Result<(), Error> {
     remove_if_exists(&dir.join(GRADESCOPE))?;
     remove_if_exists(&dir.join(CLASSROOM50))
 }
 
-/// Removes a file of an earlier run, if there is one.
 pub fn remove_if_exists(path: &Path) -> Result<(), Error> {
     match fs::remove_file(path) {
         Err(error) if error.kind() != ErrorKind::NotFound => {
@@ -371,8 +390,8 @@ pub fn remove_if_exists(path: &Path) -> Result<(), Error> {
     }
 }
 
-/// The better of two tries, or the later one if they are equal. If either try must be graded again, so must the result. A try that
-/// needs a look may be the better one, unless the other has all points.
+/// Returns the better of two tries, or the later one if they're tied. If either has to be regraded,
+/// so does the result.
 pub fn better(earlier: Graded, later: Graded) -> Graded {
     let rank = |graded: &Graded| (graded.record.points, graded.record.status == Status::Graded);
     let is_final = earlier.record.is_final && later.record.is_final;
@@ -383,6 +402,7 @@ pub fn better(earlier: Graded, later: Graded) -> Graded {
         (earlier, later.record)
     };
 
+    // A try that needs a look could turn out better, unless we already have full points.
     let record = &mut best.record;
     if !other.has_points() && record.has_points() && record.points < record.max {
         record.status = Status::NeedsALook;
@@ -394,12 +414,12 @@ pub fn better(earlier: Graded, later: Graded) -> Graded {
     best
 }
 
-/// The folder for files about a student that only the instructor may read.
+/// Returns the directory for the files about a student that only the instructor may read.
 pub fn private_dir(results: &Path, student: &str) -> PathBuf {
     dir_in(&results.join("private"), student)
 }
 
-/// The folder of the files that a student may read.
+/// Returns the directory for the files that a student may read.
 pub fn dir(results: &Path, student: &str) -> PathBuf {
     dir_in(&results.join("students"), student)
 }

@@ -1,4 +1,8 @@
-//! Finds the students of a run among the rows that the results have already. A row keeps its name, because that names its folders.
+//! Pairs this run's students with the rows of earlier runs.
+//!
+//! A row keeps its name forever, because its directories are named after it. But a student can look
+//! different in a later run, for example as `Ann Lee` from a roster instead of `leeann` from a
+//! download. We therefore pair by IDs first, and by the row's name only as a last resort.
 
 use super::Course;
 use crate::roster::index::{Index, have_different_ids};
@@ -6,10 +10,11 @@ use crate::roster::{Roster, without_assignment_id};
 use crate::submissions::{Identity, Student};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Something that only one student has. It is empty if it is not known.
+/// Extracts something that should identify a student. It's empty if it's unknown.
 type Key = fn(&Student) -> String;
 
-/// The strongest evidence comes first. Moodle's number alone is none, because it may be a group's.
+/// The keys to pair by, strongest first. Moodle's number isn't one on its own, because it may be a
+/// group's.
 const KEYS: [Key; 6] = [
     name_and_ids,
     |student| id_key(student, &student.identity.canvas_id),
@@ -28,6 +33,7 @@ fn name_and_ids(student: &Student) -> String {
     }
 }
 
+/// Normalizes `id`. We ignore the IDs of an unmatched sender, which may be someone else's.
 fn id_key(student: &Student, id: &str) -> String {
     if student.identity.is_unmatched {
         String::new()
@@ -36,7 +42,8 @@ fn id_key(student: &Student, id: &str) -> String {
     }
 }
 
-/// Gives each student of `class` the name of the earlier row, or else a free name. Returns the earlier rows that no student has.
+/// Gives each student in `class` the name of their earlier row, or an unused name if they're new.
+/// Returns the earlier rows that are left over.
 pub fn join(earlier: &Course, class: &mut [Student], roster: Option<&Roster>) -> Vec<Student> {
     let mut pairs = Pairs {
         unpaired: earlier.rows(),
@@ -95,13 +102,15 @@ fn merge_identity(identity: &mut Identity, old: Identity, roster: Option<&Roster
 }
 
 struct Pairs {
-    /// The earlier rows that have no student yet.
+    /// The earlier rows that don't have a student yet.
     unpaired: Vec<Student>,
-    /// The others, by the student's position in the class.
+    /// The other earlier rows, by their student's index in the class.
     paired: BTreeMap<usize, Student>,
 }
 
 impl Pairs {
+    /// Pairs each remaining row with the student whose index `find` returns, unless that student is
+    /// taken.
     fn pair_by(&mut self, find: impl Fn(&Student) -> Option<usize>) {
         for old in std::mem::take(&mut self.unpaired) {
             match find(&old).filter(|i| !self.paired.contains_key(i)) {
@@ -148,7 +157,9 @@ impl Pairs {
     }
 }
 
-/// A name or one id may have been corrected. But a student number that was typed in may be a placeholder that two students share.
+/// Returns true if the two identities can be the same person, allowing for a corrected name or ID.
+/// An equal student number doesn't prove that on its own, because it may be a placeholder that two
+/// students typed in.
 pub fn may_be_same(old: &Identity, new: &Identity) -> bool {
     let is_same = |a: &str, b: &str| !a.is_empty() && a.eq_ignore_ascii_case(b);
     let has_same_name_and_id = is_same(&old.name, &new.name)

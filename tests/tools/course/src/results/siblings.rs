@@ -1,4 +1,7 @@
-//! Finds the results of earlier runs, wherever in the workbook they are. New results in their place would give their students 0 points.
+//! Finds other results directories, anywhere in the workbook.
+//!
+//! If an instructor grades a few late submissions into a new directory by mistake, everyone else
+//! gets 0 points there. Before starting new results, we therefore look for existing ones.
 
 use super::Course;
 use super::store::is_same_dir;
@@ -9,7 +12,8 @@ use lab_core::workbook::stage_set::StageSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-/// Chooses the folder of a run without `--out`: in the workbook's top folder, unless the current folder has the results.
+/// Sets `output.dir`, unless `--out` did. The results go in the workbook's root, unless the current
+/// directory already has them. Fails if the same lab has results under the same name elsewhere.
 pub fn choose_dir(output: &mut Output, assignment: Option<&str>, lab: &str) -> Result<(), Error> {
     if output.is_dir_explicit {
         return Ok(());
@@ -38,14 +42,15 @@ pub fn choose_dir(output: &mut Output, assignment: Option<&str>, lab: &str) -> R
     Ok(())
 }
 
-/// The results at any depth in a folder. A workbook inside it is a student's, and is left out.
+/// Returns the results at any depth under `parent`. Skips nested workbooks, which belong to
+/// students.
 pub fn find_under(parent: &Path) -> Vec<(PathBuf, Course)> {
     let mut found = Vec::new();
     for entry in fs::read_dir(parent).into_iter().flatten().flatten() {
         let dir = entry.path();
         let name = entry.file_name();
         let is_skipped = name == "target" || name == ".git" || root::is_workbook(&dir);
-        // Another program's `course.json` is no reason to stop.
+        // We ignore errors, because a `course.json` may belong to some other program.
         if let Ok(Some(course)) = Course::read_if_exists(&dir) {
             found.push((dir, course));
         } else if !is_skipped && entry.file_type().is_ok_and(|kind| kind.is_dir()) {
@@ -55,7 +60,8 @@ pub fn find_under(parent: &Path) -> Vec<(PathBuf, Course)> {
     found
 }
 
-/// The folders in the workbook or beside `out` that have a whole class's results of these stages.
+/// Returns the directories, in the workbook or next to `out`, that have a whole class's results for
+/// these stages.
 pub fn find(out: &Path, lab: &str, stages: Option<&StageSet>) -> Vec<(PathBuf, Course)> {
     let mut found = root::find().map_or(Vec::new(), |workbook| find_under(&workbook));
 

@@ -1,6 +1,8 @@
-//! The sources whose points count, for programs that look for plagiarism: `sources/STUDENT`, and `skeleton` as the given code.
+//! Saves the graded source code for plagiarism checkers, and finds identical submissions.
 //!
-//! A student's folder is flat, because MOSS takes each folder as one program.
+//! Each student's code goes in `sources/NAME`, and the starter code in `skeleton`. These
+//! directories are flat, because MOSS treats each directory as one program: `src/table.rs` becomes
+//! `src+table.rs`.
 
 use super::record::{self, Record};
 use lab::error::Error;
@@ -13,17 +15,15 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-/// The folder of a student's counted sources.
 pub fn dir(results: &Path, student: &str) -> PathBuf {
     record::dir_in(&results.join("sources"), student)
 }
 
-/// The folder of the code that all students were given.
 pub fn skeleton_dir(results: &Path) -> PathBuf {
     results.join("skeleton")
 }
 
-/// The files that [`write`] has put into the folder, by name.
+/// Returns the files that [`write()`] put in `dir`, sorted by name.
 fn list_files(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     let entries = match fs::read_dir(dir) {
         Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
@@ -42,7 +42,7 @@ fn list_files(dir: &Path) -> Result<Vec<PathBuf>, Error> {
     Ok(paths)
 }
 
-/// Removes the files of an earlier run, and the folder unless it holds other files.
+/// Removes the files that we wrote, and `dir` itself if that leaves it empty.
 pub fn remove(dir: &Path) -> Result<(), Error> {
     for path in list_files(dir)? {
         fs::remove_file(&path).map_err(Error::file("remove", &path))?;
@@ -57,7 +57,7 @@ pub fn remove(dir: &Path) -> Result<(), Error> {
     }
 }
 
-/// Replaces the folder's content with the Rust files among `files`.
+/// Replaces the sources in `dir` with the Rust files among `files`.
 pub fn write(dir: &Path, files: &Files) -> Result<(), Error> {
     remove(dir)?;
     let is_rust = |path: &Path| path.extension().is_some_and(|extension| extension == "rs");
@@ -69,7 +69,7 @@ pub fn write(dir: &Path, files: &Files) -> Result<(), Error> {
     Ok(())
 }
 
-/// `src+table.rs` for `src/table.rs`. A hash replaces a name that some file system would refuse.
+/// Flattens `path` into a file name, or into a hash if some file system would reject that name.
 fn flat_name(path: &Path) -> String {
     let parts: Vec<_> = path.iter().map(|part| part.to_string_lossy()).collect();
     let name = parts.join("+");
@@ -81,8 +81,8 @@ fn flat_name(path: &Path) -> String {
     }
 }
 
-/// The groups of students whose `src` is equal, apart from comments and white space. The members of a team, who share their upload,
-/// are no such group.
+/// Returns the sets of students whose `src` is identical, ignoring comments and whitespace. A team
+/// that shares an upload doesn't count.
 pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<String>>, Error> {
     let mut by_code: BTreeMap<String, Vec<&Record>> = BTreeMap::new();
     for record in records {
@@ -104,7 +104,7 @@ pub fn find_identical(results: &Path, records: &[Record]) -> Result<Vec<Vec<Stri
     Ok(groups)
 }
 
-/// [`Record::code`], which results up to release 0.2.0 lack.
+/// Returns [`Record::code`], or computes it for results up to release 0.2.0, which don't have it.
 pub fn code_of(results: &Path, record: &Record) -> Result<Option<String>, Error> {
     match &record.code {
         Some(hash) => Ok(Some(hash.clone())),
@@ -112,7 +112,7 @@ pub fn code_of(results: &Path, record: &Record) -> Result<Option<String>, Error>
     }
 }
 
-/// A hash of the tokens of the files from `src`. `None` if the student has no counted sources.
+/// Hashes the tokens of the files that came from `src`. Returns `None` if there aren't any.
 pub fn hash_of_code(dir: &Path) -> Result<Option<String>, Error> {
     let is_source = |name: &OsStr| name.to_string_lossy().starts_with("src+");
     let mut paths = list_files(dir)?;

@@ -1,6 +1,8 @@
-//! Adds a run to the results of its assignment. `grade` and `merge` follow the same rules here on what may replace a result.
+//! The rules for replacing a stored result, which `grade` and `merge` share.
 //!
-//! A replaced result moves to `history/STUDENT/N`, with its feedback and its sources.
+//! A later run shouldn't lose a grade by accident. By default, graded work therefore isn't replaced
+//! by a submission that's missing, empty or older. When a result does change, we copy the old one
+//! to `history/STUDENT/N`, with its feedback and its sources.
 
 use super::record::{self, Record, Status};
 use super::{Course, sources};
@@ -19,29 +21,33 @@ use std::path::Path;
 pub const REASSIGNED: &str = "the submission that was graded for this student now belongs to \
                               another row; use --student with --replace to confirm";
 
-/// The changes that no summary has listed yet. A run that is stopped leaves them for the next one.
+/// The changes that no summary has listed yet. They're in a file so that they survive an
+/// interrupted run.
 const CHANGES: &str = ".changes";
 
-/// What a run has found for one student.
+/// What this run found for one student.
 pub struct Arrival {
+    /// The labels of the student's uploads.
     pub uploads: Vec<String>,
+    /// The sequence number of the latest upload.
     pub sequence: Sequence,
-    /// Whether its status is "nothing handed in".
+    /// Whether the uploads are missing, or have no work on the lab.
     pub is_nothing: bool,
 }
 
 pub struct Store<'a> {
     dir: &'a Path,
-    /// The labels of the uploads whose owners this run decides.
+    /// The labels of all uploads that this run has accounted for.
     uploads: BTreeSet<String>,
-    /// [`Record::code`] of the results that this run has written for known students.
+    /// The [`Record::code`] of each result that newly earned points in this run.
     new_code: BTreeSet<String>,
     is_first_run: bool,
     _lock: Option<File>,
 }
 
 impl<'a> Store<'a> {
-    /// Locks the folder. `earlier` is what the caller has read from it.
+    /// Locks `dir`. `earlier` is what the caller read from it before that. Fails if another command
+    /// has the lock, or has changed the list of students in the meantime.
     pub fn open(
         dir: &'a Path,
         earlier: Option<&Course>,
@@ -73,7 +79,7 @@ impl<'a> Store<'a> {
         })
     }
 
-    /// For a dry run, which writes nothing.
+    /// Creates a store for a dry run, which doesn't write anything.
     pub fn unlocked(dir: &'a Path, uploads: BTreeSet<String>) -> Store<'a> {
         Store {
             dir,
@@ -84,7 +90,7 @@ impl<'a> Store<'a> {
         }
     }
 
-    /// Why the stored result stays. `None` if the arrival replaces it.
+    /// Returns the reason to keep `stored`, or `None` if `new` should replace it.
     pub fn reason_to_keep(&self, stored: &Record, new: &Arrival) -> Option<&'static str> {
         if stored.status == Status::NothingHandedIn {
             let still_owns_uploads = !stored.uploads.is_empty() && !self.has_uploads_of(stored);
@@ -101,7 +107,8 @@ impl<'a> Store<'a> {
             return (stored.has_work() || !is_resolved).then_some("no submission in this run");
         }
 
-        // The instructor settles a row by deleting the file that must not count.
+        // The instructor settles a doubt by deleting the upload that shouldn't count, even if it's
+        // the newest.
         let is_settled = !stored.has_points()
             && new
                 .uploads
@@ -119,12 +126,12 @@ impl<'a> Store<'a> {
         }
     }
 
-    /// Whether the work that the stored result was given for now belongs to another row.
+    /// Returns true if the work behind `stored` now belongs to another row.
     pub fn is_reassigned(&self, stored: &Record, new: &Arrival) -> bool {
         new.uploads.is_empty() && stored.has_work() && self.has_uploads_of(stored)
     }
 
-    /// Whether this run has all uploads that the result was given for.
+    /// Returns true if this run has seen all the uploads behind `stored`.
     fn has_uploads_of(&self, stored: &Record) -> bool {
         !stored.uploads.is_empty()
             && stored
@@ -133,7 +140,8 @@ impl<'a> Store<'a> {
                 .all(|label| self.uploads.contains(label))
     }
 
-    /// Keeps the stored result in the history, and notes the change. The caller then writes `new`.
+    /// Logs the change and archives `stored`, if `new` differs from it, and updates
+    /// [`Record::had_work`]. The caller then writes `new`.
     pub fn prepare_to_replace(
         &mut self,
         stored: Option<&Record>,
@@ -154,14 +162,15 @@ impl<'a> Store<'a> {
         Ok(())
     }
 
-    /// Notes that this code now counts for a student.
+    /// Remembers that this record's code now counts for a student, for [`Self::is_superseded`].
     pub fn note_counted(&mut self, record: &Record) {
         self.new_code
             .extend(record.code.clone().filter(|_| record.has_points()));
     }
 
-    /// Whether an earlier row without a student in this run was only a placeholder: its uploads now belong to other rows, or its
-    /// sender was not known and its code has arrived under a student's name.
+    /// Returns true if `row`, which this run has no student for, was only a placeholder. Either its
+    /// uploads now belong to other rows, or its sender was unknown and the same code has arrived
+    /// under a student's name.
     pub fn is_superseded(&self, row: &Student, stored: &Record) -> bool {
         let is_renamed = stored
             .code
@@ -198,7 +207,8 @@ impl<'a> Store<'a> {
             .map_err(Error::file("write", &path))
     }
 
-    /// Whether a later run has replaced this very result by the stored one. The times in a result tell it from a new one for the same files.
+    /// Returns true if `result` is in the student's history and differs from `stored`, which means
+    /// that a later run replaced it.
     pub fn has_replaced(&self, stored: &Record, result: &Record) -> bool {
         // The timings distinguish a result from a regrade of the same files.
         let fingerprint =
@@ -230,7 +240,7 @@ impl<'a> Store<'a> {
         copy_files(&sources::dir(self.dir, student), &to.join("sources"))
     }
 
-    /// Lists whose points have changed since the last summary.
+    /// Prints whose points have changed since the last summary, and clears that list.
     pub fn print_changes(&self) -> Result<(), Error> {
         let path = self.dir.join(CHANGES);
         if path.exists() {
@@ -247,7 +257,7 @@ pub fn is_same_dir(a: &Path, b: &Path) -> bool {
     matches!((fs::canonicalize(a), fs::canonicalize(b)), (Ok(a), Ok(b)) if a == b)
 }
 
-/// Copies the files of a folder, if it exists.
+/// Copies the files in `from`, but not its subdirectories. Does nothing if `from` doesn't exist.
 pub fn copy_files(from: &Path, to: &Path) -> Result<(), Error> {
     if is_same_dir(from, to) || !from.try_exists().map_err(Error::file("read", from))? {
         return Ok(());

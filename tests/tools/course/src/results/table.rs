@@ -1,4 +1,12 @@
-//! `course.csv`: a line for each student, for a spreadsheet.
+//! Renders `course.csv`, the instructor's spreadsheet, which has a line for each student:
+//!
+//! ```text
+//! student,status,points,max,stage 1,stage 2,tries,counted,note,id
+//! "Ann Lee",graded,25,30,10,15,1,"ann.zip/lock","late","4711"
+//! ```
+//!
+//! Students control their file names and parts of the notes, so we escape anything that could run
+//! as a formula.
 
 use super::record::Record;
 use crate::submissions::Identity;
@@ -7,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 type Field = fn(&Identity) -> &String;
 
-/// The last columns. The table has those that are known for some student.
+/// The last columns. Each only appears if it has a value for some student.
 const ID_COLUMNS: [(&str, Field); 6] = [
     ("id", |identity| &identity.number),
     ("canvas id", |identity| &identity.canvas_id),
@@ -23,7 +31,7 @@ const ID_COLUMNS: [(&str, Field); 6] = [
     ("group", |identity| &identity.group),
 ];
 
-/// The table of these students. It begins with a byte order mark, so that spreadsheets read it as UTF-8.
+/// Renders the table. It starts with a byte order mark, so that spreadsheets read it as UTF-8.
 pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> String {
     let stages: BTreeSet<u32> = records
         .iter()
@@ -45,6 +53,7 @@ pub fn csv(records: &[Record], identities: &BTreeMap<String, Identity>) -> Strin
 
     for record in records {
         let mut cells = result_cells(record, &stages);
+        // An unmatched sender's IDs may be another student's.
         let identity = identities
             .get(&record.student)
             .filter(|identity| !identity.is_unmatched);
@@ -87,13 +96,13 @@ fn result_cells(record: &Record, stages: &BTreeSet<u32>) -> Vec<String> {
     cells
 }
 
-/// A text cell. It is always quoted, and numbers never are.
+/// Formats a cell of free text. Those are always quoted, while numbers never are.
 fn quote(text: &str) -> String {
     format!("\"{}\"", escape_formulas(text).replace('"', "\"\""))
 }
 
-/// Puts an apostrophe before each sign that could begin a formula. This includes signs behind other separators than the comma,
-/// because a spreadsheet may split the line there.
+/// Puts an apostrophe before each character that could start a formula. That includes one after a
+/// separator such as `;`, because a spreadsheet may split the line there.
 pub fn escape_formulas(text: &str) -> String {
     let mut safe = String::with_capacity(text.len() + 2);
     let mut at_cell_start = true;

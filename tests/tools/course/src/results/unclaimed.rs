@@ -1,4 +1,8 @@
-//! Finds the students who have joined the roster or a group after a hand-in was stored.
+//! Finds students without a submission who may own one that's already stored.
+//!
+//! For example, Ann's upload was graded as "not on the roster". A later run has Ann on its roster,
+//! but doesn't have her upload, so she would get a silent 0. The same goes for a student who joins
+//! a group after its work was graded.
 
 use super::Course;
 use super::record::{Record, Status};
@@ -6,7 +10,8 @@ use crate::roster::index::Index;
 use crate::submissions::Identity;
 use std::collections::BTreeMap;
 
-/// The positions of the records that say "nothing handed in", each with the label of a stored upload that may be the student's.
+/// Returns the label of a stored upload that may be the student's, by the index of each such
+/// "nothing handed in" record.
 pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, String> {
     let Some(roster) = &course.roster else {
         return BTreeMap::new();
@@ -37,6 +42,7 @@ pub fn possible_owners(course: &Course, records: &[Record]) -> BTreeMap<usize, S
         }
     }
 
+    // An upload may belong to anyone who is in a group with one of its possible senders.
     let index = Index::new(&enrolled, &course.lab, participant);
     let mut upload_by_group = BTreeMap::new();
     for (i, sender, is_enrolled, label) in stored_work {

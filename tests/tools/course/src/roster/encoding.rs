@@ -1,16 +1,20 @@
-//! The encodings in which spreadsheets save text: UTF-8, UTF-16 and Windows-1252.
+//! Decodes a text file that an instructor saved, such as a roster. Spreadsheets write UTF-8, UTF-16
+//! or Windows-1252, so we detect the encoding from the bytes.
 
 use unicode_normalization::UnicodeNormalization;
 
-/// Windows-1252 from 0x80 to 0x9f. Its other bytes are those of Latin-1.
+/// The characters for the bytes 0x80 to 0x9f. All other bytes mean the same as in Latin-1.
 const WINDOWS_1252: &str = "€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ";
 
-/// The text in Unicode's composed form, with `\n` as its line end and without invisible marks.
+/// Returns the text in Unicode's composed form (NFC), with Unix line endings and without invisible
+/// marks. Fails for a binary spreadsheet.
 pub fn decode(bytes: &[u8]) -> Result<String, String> {
     let text = match bytes {
+        // The signatures of `.xlsx` (a zip archive) and `.xls`.
         [b'P', b'K', 3, 4, ..] | [0xd0, 0xcf, 0x11, 0xe0, ..] => {
             return Err("it is in a spreadsheet format: save it as CSV".into());
         }
+        // UTF-16 starts with a byte order mark, or with a character that has one zero byte.
         [0xff, 0xfe, ..] | [1..=255, 0, ..] => utf16(bytes, u16::from_le_bytes),
         [0xfe, 0xff, ..] | [0, 1..=255, ..] => utf16(bytes, u16::from_be_bytes),
         _ => utf8_or_windows(bytes),
@@ -32,6 +36,7 @@ fn utf16(bytes: &[u8], to_code_unit: fn([u8; 2]) -> u16) -> String {
     String::from_utf16_lossy(&units)
 }
 
+/// Decodes UTF-8, and falls back on Windows-1252 for each invalid byte.
 fn utf8_or_windows(bytes: &[u8]) -> String {
     let mut text = String::new();
     for chunk in bytes.utf8_chunks() {

@@ -1,16 +1,20 @@
-//! Looks up who a sender is: by group, by id, or else by name. A lookup does not get slower with the size of the class.
+//! Looks up the sender of an upload on the roster, without scanning the whole class.
+//!
+//! We try the sender's name as a group's name first, then the IDs, and finally the name as a
+//! student's. For example, `leeann`, `Lee, Ann` and `ann_lee_4711_lock` all find Ann Lee, whose
+//! student number is 4711. Her number together with another student's name is a conflict.
 
 use crate::submissions::Identity;
 use crate::text::folded;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Positions in the roster.
+/// Indices into the roster's students.
 pub type Rows = BTreeSet<usize>;
 
 pub struct Index<'a> {
     students: &'a [Identity],
-    /// By each id, and by the e-mail address without its domain.
+    /// Has every ID, and also the part of the email address before the `@`.
     by_id: Lookup,
     by_name: Lookup,
     by_group: Lookup,
@@ -18,7 +22,7 @@ pub struct Index<'a> {
     groups: Vec<usize>,
     /// The words of the lab's name, which a student may have added to a file's name.
     lab_words: Vec<String>,
-    /// What Moodle writes in place of a name with blind marking.
+    /// The word that Moodle writes instead of a name with blind marking.
     participant: String,
 }
 
@@ -37,7 +41,7 @@ impl Lookup {
     }
 }
 
-/// The students of the roster who may be the sender.
+/// The students who may be the sender, and how we found them.
 pub struct Match {
     pub rows: Rows,
     pub evidence: Evidence,
@@ -49,7 +53,7 @@ pub enum Evidence {
     Name,
     /// The rows are the members of the group that has the sender's name.
     Group,
-    /// The name does not fit the id.
+    /// The clues point to different students or groups, or the name doesn't fit the ID.
     Conflict,
 }
 
@@ -58,7 +62,7 @@ impl Match {
         Match { rows, evidence }
     }
 
-    /// The one student who is the sender.
+    /// Returns the sender's row, if the match is exactly one student.
     pub fn student(&self) -> Option<usize> {
         let is_unique =
             self.rows.len() == 1 && matches!(self.evidence, Evidence::Id | Evidence::Name);
@@ -67,6 +71,8 @@ impl Match {
 }
 
 impl<'a> Index<'a> {
+    /// Indexes `students`. `lab` and `participant` only help with interpreting a sender's name, and
+    /// may be empty.
     pub fn new(students: &'a [Identity], lab: &str, participant: &str) -> Index<'a> {
         let mut index = Index {
             students,
@@ -102,12 +108,13 @@ impl<'a> Index<'a> {
             .unwrap_or_else(|| self.find_by_name(sender))
     }
 
-    /// The student's group, as the row of its first member. A student without a group is a group of one.
+    /// Returns the student's group, as the row of its first member. A student without a group is a
+    /// group of one.
     pub fn group_of(&self, row: usize) -> usize {
         self.groups[row]
     }
 
-    /// The student, and the other members of the student's group.
+    /// Returns everyone in the student's group, including the student.
     pub fn members(&self, row: usize) -> Rows {
         let mut rows = self.by_group.get(&folded(&self.students[row].group));
         rows.retain(|other| self.groups[*other] == self.groups[row]);
@@ -119,14 +126,15 @@ impl<'a> Index<'a> {
         self.by_id.get(&normalize_id(id))
     }
 
-    /// The students who have the sender's value in this field.
+    /// Returns the students who have the same value as the sender in `field`.
     fn with_same(&self, sender: &Identity, field: fn(&Identity) -> &String) -> Rows {
         let mut rows = self.with_id(field(sender));
         rows.retain(|row| normalize_id(field(&self.students[*row])) == normalize_id(field(sender)));
         rows
     }
 
-    /// Canvas names a group's file by the group and one member's id, and Moodle by the group and the group's id.
+    /// Matches the sender's name against the groups. Canvas names a group's file after the group
+    /// and one member's ID, while Moodle uses the group's own ID.
     fn find_group(&self, sender: &Identity) -> Option<Match> {
         let names = [sender.name.clone(), self.name_words(sender).concat()];
         let named = names
@@ -159,7 +167,8 @@ impl<'a> Index<'a> {
             rows.extend(self.with_id(&sender.name));
         }
 
-        // A spreadsheet may have the course system's id as a student number. The two can also be equal by chance, which is no conflict.
+        // A spreadsheet may list the Canvas or Moodle ID as a student number. The two can also be
+        // equal by chance, so this never causes a conflict.
         let mut by_number = &self.with_id(&sender.canvas_id) | &self.with_id(&sender.moodle_id);
         by_number
             .retain(|row| rows.is_empty() && !have_different_ids(&self.students[*row], sender));
@@ -176,7 +185,8 @@ impl<'a> Index<'a> {
         (!rows.is_empty()).then(|| Match::new(Evidence::Conflict, &rows | &named))
     }
 
-    /// Whether `name` can be this student's. A name that is exactly another student's cannot.
+    /// Returns true if `name` can belong to the student in `row`. It can't if it's exactly another
+    /// student's name.
     fn may_have_name(&self, row: usize, name: &str) -> bool {
         let roster_name = &self.students[row].name;
         let letters = folded(name);
@@ -195,7 +205,8 @@ impl<'a> Index<'a> {
         is_made_of(&letters, roster_name) || is_made_of(&letters, &ascii)
     }
 
-    /// The words of the sender's name. A file that a student has named may hold the lab's name too: `ann_lee_4711_lock`.
+    /// Splits the sender's name into words, without the lab's name. A student may have added that
+    /// to a file name, as in `ann_lee_4711_lock`.
     fn name_words(&self, sender: &Identity) -> Vec<String> {
         let mut parts = words(&sender.name);
         if !sender.has_id() && parts.len() > 1 {
@@ -218,7 +229,7 @@ impl<'a> Index<'a> {
         let named = self.with_name(&name.concat(), sender);
         let mut rows: Rows = ids.iter().flat_map(|id| self.with_id(id)).collect();
 
-        // User names, as in `alee` or `alee+bkim`.
+        // The words may also be usernames, as in `alee` or `alee+bkim`.
         if rows.is_empty()
             && named.is_empty()
             && is_free_form
@@ -236,7 +247,8 @@ impl<'a> Index<'a> {
         }
     }
 
-    /// The students of this name. Accents tell two students apart only if the sender's name has some.
+    /// Returns the students with this name whose IDs don't contradict the sender's. Accents only
+    /// distinguish two students if `name` has any.
     fn with_name(&self, name: &str, sender: &Identity) -> Rows {
         let mut rows = self.by_name.get(&folded(name));
         rows.retain(|row| !have_different_ids(&self.students[*row], sender));
@@ -252,7 +264,8 @@ impl<'a> Index<'a> {
     }
 }
 
-/// Whether `letters` consist of words of `name`, or contain two of them. One word proves nothing: `teamleeway` contains `lee`.
+/// Returns true if `letters` only consists of words of `name`, or contains at least two of them. A
+/// single word proves nothing, because `teamleeway` contains `lee`.
 fn is_made_of(letters: &str, name: &str) -> bool {
     let mut name_words: Vec<String> = words(name).iter().map(|word| folded(word)).collect();
     name_words.sort_by_key(|word| Reverse(word.len()));
@@ -267,7 +280,8 @@ fn is_made_of(letters: &str, name: &str) -> bool {
     rest.trim().is_empty() || found >= 2
 }
 
-/// The name with each of its words in front, since systems differ in whether the family name comes first.
+/// Returns `annlee` and `leeann` for `Ann Lee`, since systems disagree on whether the family name
+/// comes first.
 fn rotations(name: &str) -> Vec<String> {
     let words = words(name);
     (0..words.len())
@@ -290,7 +304,7 @@ pub fn have_different_ids(a: &Identity, b: &Identity) -> bool {
     pairs.iter().any(differ)
 }
 
-/// An id in lower case and without leading zeros, which spreadsheets drop.
+/// Lowercases an ID and strips its leading zeros, which spreadsheets drop.
 fn normalize_id(id: &str) -> String {
     id.trim_start_matches('0').to_lowercase()
 }

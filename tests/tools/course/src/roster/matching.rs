@@ -1,4 +1,8 @@
-//! Assigns submissions to the students of the roster. If an upload may be a student's work, that student never gets a silent 0.
+//! Assigns uploads to the students on the roster.
+//!
+//! Nobody gets a silent 0 while there's an upload that may be theirs. For example, if the roster
+//! has two students named Ann Lee, then `ann_lee.zip` gets a row of its own. That row needs a look,
+//! and so does each Ann Lee who has no other upload.
 
 use super::Roster;
 use super::index::{Evidence, Index, Match, Rows, have_different_ids};
@@ -12,8 +16,8 @@ const SAME_GROUP_ADVICE: &str = ", because they are in the same group. If it is,
 const UNKNOWN_GROUP_ADVICE: &str =
     ", if it comes from a group. Name the groups in the roster's column `Group`";
 
-/// One row for each student of the roster, and one for each sender who is not clearly one of them. With `is_group_work`, an upload
-/// under a member's own name counts for the whole group.
+/// Returns a row for each student on the roster, in order, followed by a row for each sender who
+/// isn't clearly one of them. With `is_group_work`, a member's upload counts for the whole group.
 pub fn assign_uploads(
     roster: &Roster,
     senders: Vec<Student>,
@@ -35,7 +39,7 @@ pub fn assign_uploads(
         })
         .collect();
 
-    // By group: an upload that may be its members' work, and why.
+    // For each group, the label of an upload that may be its members' work, and our advice.
     let mut suspected: BTreeMap<usize, (String, &str)> = BTreeMap::new();
     let mut unknown_group_upload = None;
     let has_canvas_ids = roster
@@ -88,7 +92,8 @@ pub fn assign_uploads(
     class
 }
 
-/// For each sender, whether another one has the same name and another id. They are two, even if the roster has only one of that name.
+/// Returns, for each sender, whether another one matched the same name with a different ID. They're
+/// then two different senders, even if the roster only has one of that name.
 fn find_namesakes(senders: &[Student], matches: &[Match]) -> Vec<bool> {
     let mut by_rows: BTreeMap<&Rows, Vec<&Identity>> = BTreeMap::new();
     for (sender, found) in senders.iter().zip(matches) {
@@ -101,7 +106,7 @@ fn find_namesakes(senders: &[Student], matches: &[Match]) -> Vec<bool> {
     let has_namesake = |(sender, found): (&Student, &Match)| {
         let is_by_name = match found.evidence {
             Evidence::Name => !found.rows.is_empty(),
-            // Canvas may name one group by the ids of two members.
+            // Canvas may label one group's files with the IDs of different members.
             Evidence::Group => sender.identity.canvas_id.is_empty(),
             Evidence::Id | Evidence::Conflict => false,
         };
@@ -113,10 +118,12 @@ fn find_namesakes(senders: &[Student], matches: &[Match]) -> Vec<bool> {
     senders.iter().zip(matches).map(has_namesake).collect()
 }
 
-/// Whether a course system has named the upload, and not by the name of a student.
+/// Returns true if an unmatched upload from Canvas or Moodle may come from a group that the roster
+/// doesn't list.
 fn may_be_group(sender: &Identity, found: &Match, has_canvas_ids: bool) -> bool {
     let is_from_system = !sender.canvas_id.is_empty() || !sender.moodle_id.is_empty();
-    // A group's file has a member's id in Canvas, so an unknown id belongs to a student who has left the course.
+    // In Canvas, a group's file has a member's ID. If the roster has such IDs, an unknown one must
+    // belong to a student who left the course.
     let is_unknown = found.rows.is_empty() && !has_canvas_ids;
     is_from_system && (is_unknown || found.evidence == Evidence::Conflict)
 }

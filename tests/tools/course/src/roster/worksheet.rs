@@ -1,14 +1,19 @@
-//! Moodle's grading worksheet in any language.
+//! Recognizes Moodle's grading worksheet in any language.
 //!
-//! Moodle translates the titles, but the order of the columns is fixed (`mod/assign/gradingtable.php`). Its import looks for the
-//! translated words again (`mod/assign/feedback/offline/importgradeslib.php`), so the roster keeps them.
+//! Moodle translates the titles, but the order of the columns is fixed (see its
+//! `mod/assign/gradingtable.php`), so we can identify them by position and content. The ones we
+//! need are, in order: the identifier (`Participant 4711`), the name, the email address, the grade,
+//! the maximum, "Last modified (submission)" and "Last modified (grade)".
+//!
+//! Moodle's import expects the translated words (see
+//! `mod/assign/feedback/offline/importgradeslib.php`), so we keep them with the roster.
 
 use super::parse_number;
 use super::table::{Column, Row, Table};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// The words that Moodle's import expects.
+/// The labels that Moodle's import expects. All but `participant` are column titles.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Worksheet {
     /// The text before each participant's number.
@@ -29,7 +34,8 @@ impl Default for Worksheet {
     }
 }
 
-/// If the table is a worksheet, names the columns whose titles are not known.
+/// If `table` is a worksheet, fills in the meanings of its translated columns and returns its
+/// labels.
 pub(super) fn recognize(table: &mut Table) -> Option<Worksheet> {
     let identifier = table
         .columns
@@ -97,13 +103,14 @@ fn guess_columns(table: &Table) -> [(Column, Option<usize>); 6] {
     ]
 }
 
-/// Whether the student has submitted. In any language, the time of the submission is a hyphen until there is one.
+/// Returns whether the student has submitted, if the table says so.
 pub(super) fn has_submitted(table: &Table, row: &Row) -> Option<bool> {
     let status = table.cell(row, Column::Status).to_lowercase();
     let time = table.cell(row, Column::SubmittedAt);
     match status.split_whitespace().next() {
         Some("submitted") => Some(true),
         Some("no" | "draft") => Some(false),
+        // In any language, the time is a hyphen until there's a submission.
         _ => (!time.is_empty()).then(|| time.contains(char::is_numeric)),
     }
 }
@@ -157,7 +164,7 @@ fn count_distinct(cells: &[&str]) -> usize {
     cells.iter().collect::<BTreeSet<_>>().len()
 }
 
-/// Whether the cell looks like the maximum grade, which follows the grade: `60.00` or `60,00`.
+/// Returns true for a cell such as `60.00` or `60,00`, which is how Moodle writes the maximum.
 fn is_decimal(cell: &str) -> bool {
     cell.contains(['.', ',']) && parse_number(cell).is_some()
 }

@@ -1,5 +1,9 @@
-//! Reads the files of a zip, tar or gzip archive as streams. Checksums are verified. A link, or a path that leads out of the
-//! archive, becomes an empty file whose name ends with the reason, so that it is accounted for.
+//! Streams the files of an untrusted zip, tar or gzip archive to a [`Visitor`], verifying
+//! checksums.
+//!
+//! We never follow a link, or a path that leads out of the archive. So that such an entry doesn't
+//! vanish silently, the visitor gets a *placeholder* for it: an empty file with a name such as
+//! `table.rs (a link, which is not followed)`.
 
 use super::decode_name;
 use flate2::read::MultiGzDecoder;
@@ -8,12 +12,12 @@ use std::io::{self, Read, Seek};
 use zip::ZipArchive;
 use zip::result::ZipError;
 
-/// The folders and the name of a file.
+/// The components of a relative path.
 pub type PathParts = Vec<String>;
 
 /// Receives the regular files of an archive.
 pub trait Visitor {
-    /// Whether [`Visitor::file`] should be called for this file.
+    /// Returns true if [`Visitor::file`] should be called for this file.
     fn wants(&mut self, path: &[String]) -> bool;
     /// Receives one file. `size` is the size that the archive declares. An error ends the visit.
     fn file(&mut self, path: PathParts, size: u64, content: &mut dyn Read) -> Result<(), String>;
@@ -22,25 +26,25 @@ pub trait Visitor {
 /// A tar archive has no index, so skipped files are decompressed too. These limits include them.
 const MAX_TAR_BYTES: u64 = 4 << 30;
 const MAX_TAR_ENTRIES: usize = 1_000_000;
-/// The most bytes of headers and padding between two files of a tar archive.
+/// The limit on the headers and padding between two files of a tar archive.
 const MAX_TAR_HEADER_BYTES: u64 = 1 << 20;
 
 /// The number of bytes that [`has_signature`] needs.
 pub const SIGNATURE_BYTES: u64 = 262;
 
-/// The ends of the names of entries that are not read.
+/// The suffixes of the placeholders' names.
 pub const LINK: &str = " (a link, which is not followed)";
 pub const OUTSIDE: &str = " (its path leads out of the archive)";
 
 const DAMAGED: &str = "the archive is damaged";
 
-/// The endings of archives, including the formats that cannot be read.
+/// The extensions of archives, including the formats that we can't read.
 const EXTENSIONS: [&str; 14] = [
     ".tar.gz", ".tgz", ".tar", ".zip", ".tar.xz", ".txz", ".tar.bz2", ".tbz2", ".tbz", ".tar.zst",
     ".tzst", ".7z", ".rar", ".gz",
 ];
 
-/// The name without its ending, if the ending is that of an archive.
+/// Strips an archive's extension from `name`, or returns `None` if it doesn't have one.
 pub fn stem(name: &str) -> Option<&str> {
     let lower = name.to_ascii_lowercase();
     let extension = EXTENSIONS
@@ -64,19 +68,20 @@ fn format_of(head: &[u8]) -> Option<Format> {
     }
 }
 
-/// Whether a file that begins with these bytes is an archive that can be read.
+/// Returns true if `head` is the start of an archive in a supported format.
 pub fn has_signature(head: &[u8]) -> bool {
     format_of(head).is_some()
 }
 
-/// The first bytes of a file, or fewer if it cannot be read.
+/// Reads up to [`SIGNATURE_BYTES`] bytes, ignoring errors.
 pub fn head(content: impl Read) -> Vec<u8> {
     let mut head = Vec::new();
     let _ = content.take(SIGNATURE_BYTES).read_to_end(&mut head);
     head
 }
 
-/// Shows each file to the visitor. The error says what is wrong with the archive.
+/// Passes each file to `visitor`. The format is detected from the contents, and `name` is only used
+/// to name a single gzipped file.
 pub fn visit(
     mut archive: impl Read + Seek,
     name: &str,
@@ -93,7 +98,7 @@ pub fn visit(
     }
 }
 
-/// The paths in a zip archive, from its index. Other files have none.
+/// Lists the paths in a zip archive without decompressing it. The list is empty for any other file.
 pub fn zip_index(archive: impl Read + Seek) -> Vec<PathParts> {
     let Ok(archive) = ZipArchive::new(archive) else {
         return Vec::new();
@@ -104,8 +109,9 @@ pub fn zip_index(archive: impl Read + Seek) -> Vec<PathParts> {
         .collect()
 }
 
-/// Copies a file of the declared size. Reading to its end verifies the checksum.
+/// Copies a file, and fails unless it has its declared `size`.
 pub fn copy(content: &mut dyn Read, size: u64, to: &mut dyn io::Write) -> Result<(), String> {
+    // Asking for one more byte makes the reader reach the end, where it verifies the checksum.
     match io::copy(&mut content.take(size + 1), to) {
         Ok(copied) if copied == size => Ok(()),
         Ok(_) => Err(DAMAGED.into()),
@@ -113,7 +119,7 @@ pub fn copy(content: &mut dyn Read, size: u64, to: &mut dyn io::Write) -> Result
     }
 }
 
-/// The message for a failed read or write. An error of the operating system, such as a full disk, does not blame the archive.
+/// Blames the archive for `error`, unless it comes from the operating system, like a full disk.
 fn describe_io_error(error: io::Error) -> String {
     match error.raw_os_error() {
         Some(_) => error.to_string(),
@@ -153,7 +159,8 @@ fn visit_zip(archive: impl Read + Seek, visitor: &mut dyn Visitor) -> Result<(),
     Ok(())
 }
 
-/// A reader that fails when its allowance is used up. The crate `tar` reads a header of any length into memory.
+/// A reader that fails when its allowance is used up. Without it, the `tar` crate would read a
+/// header of any length into memory.
 struct Limited<'a, R> {
     inner: R,
     allowance: &'a Cell<u64>,
@@ -169,7 +176,7 @@ impl<R: Read> Read for Limited<'_, R> {
     }
 }
 
-/// A gzip file holds a tar archive, or a single file such as `run.log`.
+/// Visits a gzip file, which holds either a tar archive or a single file such as `run.log`.
 fn visit_gzip(
     mut archive: impl Read + Seek,
     name: &str,
@@ -181,6 +188,7 @@ fn visit_gzip(
         return visit_tar(MultiGzDecoder::new(archive), visitor);
     }
 
+    // The visitor needs the size up front, so we decompress twice.
     let mut content = MultiGzDecoder::new(&mut archive).take(MAX_TAR_BYTES);
     let size = io::copy(&mut content, &mut io::sink()).map_err(describe_io_error)?;
     if size == MAX_TAR_BYTES {
@@ -203,7 +211,8 @@ fn starts_with_tar_header(mut content: impl Read) -> bool {
     declared == header.cksum().ok()
 }
 
-/// The path, if the visitor wants the entry's content. An entry that is not read is shown to the visitor as an empty file.
+/// Offers an entry to the visitor, and returns its path if the caller should deliver the contents.
+/// A placeholder is delivered right here.
 fn offer(path: Option<PathParts>, visitor: &mut dyn Visitor) -> Result<Option<PathParts>, String> {
     let Some(path) = path.filter(|path| visitor.wants(path)) else {
         return Ok(None);
@@ -217,7 +226,7 @@ fn offer(path: Option<PathParts>, visitor: &mut dyn Visitor) -> Result<Option<Pa
     Ok(Some(path))
 }
 
-/// The name of an entry that is not read, and the reason.
+/// Splits a placeholder's name into the original name and the reason why we didn't read it.
 pub fn parse_placeholder(name: &str) -> Option<(&str, &str)> {
     let split = |suffix: &'static str| {
         Some((
@@ -251,12 +260,14 @@ fn visit_tar(inner: impl Read, visitor: &mut dyn Visitor) -> Result<(), String> 
         }
     }
 
-    // The checksum of gzip is at the end of the stream.
+    // Read to the end of the stream, where gzip has its checksum.
     io::copy(&mut archive.into_inner(), &mut io::sink()).map_err(damaged)?;
     Ok(())
 }
 
-/// The parts of a path, none of which leads out of its folder. A colon is replaced, because it would name a drive on Windows.
+/// Splits a path into components that can't escape their directory, and marks a placeholder's name.
+/// Colons are replaced, because they could name a drive on Windows. Returns `None` if nothing is
+/// left.
 fn split_path(name: &str, is_link: bool) -> Option<PathParts> {
     let components = || name.split(['/', '\\']);
     let mut parts: PathParts = components()
@@ -294,7 +305,7 @@ mod tests {
         visit(Cursor::new(bytes), "a.gz", &mut ReadAll)
     }
 
-    /// A tar archive with one entry, whose header declares `size` bytes.
+    /// Builds a tar archive with one entry, whose header declares `size` bytes.
     fn tar(kind: tar::EntryType, size: u64, content: &[u8]) -> Vec<u8> {
         let mut header = tar::Header::new_gnu();
         header.set_entry_type(kind);

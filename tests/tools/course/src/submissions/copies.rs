@@ -1,4 +1,9 @@
 //! Finds every copy of the lab in a student's uploads.
+//!
+//! An upload can hold the lab at any depth and under any name, next to backups and unrelated code.
+//! Each directory with a `src` is a candidate, and so is each set of [`loose`] files. We rate how
+//! much a candidate [looks like the lab](Likeness). For example, `ann.zip` may yield the copies
+//! `ann.zip/lock` and `ann.zip/old/lock`, while `ann.zip/raft` is unrelated.
 
 use super::archive::PathParts;
 use super::left_out::{self, Kind, LeftOut};
@@ -11,14 +16,15 @@ use lab_core::source::learner_sources::Files;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// A place that holds the lab, or that may hold it and cannot be read.
+/// A copy of the lab, or something unreadable that may hold one.
 pub struct LabCopy {
-    /// Its path below the folder of the class.
+    /// The path relative to the submissions directory.
     pub name: String,
     pub position: Position,
-    /// The files, or why they cannot be read.
+    /// The files, or the reason why we can't use them.
     pub work: Result<Work, String>,
-    /// An unreadable archive inside an upload. It may have nothing to do with the lab.
+    /// Whether this is an unreadable archive inside an upload. It may have nothing to do with the
+    /// lab.
     pub is_inner_archive: bool,
 }
 
@@ -34,19 +40,20 @@ impl LabCopy {
 pub struct Found {
     pub copies: Vec<LabCopy>,
     pub left_out: Vec<LeftOut>,
-    /// Archives and packages that hold something else than the lab.
+    /// The archives and packages that hold something other than the lab.
     pub unrelated: Vec<String>,
-    /// A few names of the submission's other files, which are not source code.
+    /// The names of some of the remaining files, to list if we don't find any work.
     pub others: Vec<String>,
 }
 
 pub fn find(uploads: &[Upload], skeleton: &Skeleton) -> Found {
     let mut found = Found::default();
-    // Rust files that were uploaded one by one make one copy for each attempt.
+    // Rust files that were uploaded individually form one copy for each attempt.
     let mut attempts: BTreeMap<Sequence, Vec<&Upload>> = BTreeMap::new();
     for upload in uploads {
         if tree::is_rust(&upload.file_name) && !upload.path.is_dir() {
             let attempt = match upload.sequence {
+                // File IDs don't say which files were uploaded together.
                 Sequence::FileId(_) => Sequence::Unknown,
                 other => other,
             };
@@ -77,6 +84,7 @@ pub fn find(uploads: &[Upload], skeleton: &Skeleton) -> Found {
 }
 
 impl Found {
+    /// Sorts everything in one upload into our four lists.
     fn add(&mut self, upload: &Upload, mut tree: Tree, skeleton: &Skeleton) {
         tree.sources.sort_by(|a, b| a.path.cmp(&b.path));
         let (packages, loose_files) = by_package(&tree.sources);
@@ -197,21 +205,22 @@ fn position(upload: &Upload, path: &[String]) -> Position {
     }
 }
 
-/// How much a folder with Rust code looks like the lab.
+/// How much a candidate looks like the lab, from least to most.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Likeness {
     None,
-    /// It has a `lib.rs`, as any package has.
+    /// It has a `lib.rs`, like any library.
     FileName,
     /// One of its files has the name or the functions of one of the lab's.
     Code,
-    /// It has the lab's name and none of its files, or the lab's functions among mostly other files.
+    /// It has the lab's name but none of its files, or the lab's functions among mostly other
+    /// files.
     Likely,
     Certain,
 }
 
 fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -> Likeness {
-    // The reason why it cannot be read makes the row need a look.
+    // We keep an unreadable candidate, so that its error makes the row need a look.
     let Ok(work) = work else {
         return Likeness::Certain;
     };
@@ -249,7 +258,8 @@ fn likeness(root: &[String], work: &Result<Work, String>, skeleton: &Skeleton) -
 
 type Packages<'a> = BTreeMap<&'a [String], Vec<&'a SourceFile>>;
 
-/// Groups files by their package, which is the folder above `src`. Also returns the Rust files outside of all packages.
+/// Groups files by their package, which is the directory above `src`. Also returns the Rust files
+/// that aren't in any package.
 fn by_package(sources: &[SourceFile]) -> (Packages<'_>, Vec<&SourceFile>) {
     let mut packages = Packages::new();
     let mut outside_src = Vec::new();
@@ -347,7 +357,8 @@ fn check_numbered_duplicates(files: &Files, skeleton: &Skeleton) -> Result<(), S
     Ok(())
 }
 
-/// Whether a file in `tests` has tests, and is not named like a stage's graded tests (`s1_table.rs`).
+/// Returns true if a file in `tests` may contain tests, and isn't named like a stage's graded tests
+/// (`s1_table.rs`).
 fn may_be_own_tests(file: &SourceFile) -> bool {
     let name = file.path.last().map_or("", String::as_str);
     let has_tests = |bytes: &Vec<u8>| String::from_utf8_lossy(bytes).contains("#[test]");

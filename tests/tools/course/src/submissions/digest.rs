@@ -1,7 +1,8 @@
-//! Recognises an upload that an earlier run has seen, without unpacking it.
+//! Hashes an upload, so that a later run can recognize it without unpacking it.
 //!
-//! The digest covers every byte that [`tree`] may read. File times are no part of it, so it is the same after another download or
-//! clone, and it changes with a file that has kept its time and its size.
+//! The digest covers every byte that [`tree`] may read, and ignores modification times. It
+//! therefore survives a fresh download or clone, but catches an edit that preserves a file's time
+//! and size.
 
 use super::skeleton::Skeleton;
 use super::tree::{self, EntryKind};
@@ -10,7 +11,8 @@ use std::io::{self, BufRead, BufReader};
 use std::path::Path;
 use xxhash_rust::xxh3::Xxh3;
 
-/// The digest of the file or folder at `path`. `None` if a part cannot be read; the student's row then says why.
+/// Returns the digest of the file or directory at `path`, or `None` if any of it is unreadable.
+/// That error is reported later, when [`tree::read`] runs into it.
 pub fn compute(path: &Path, label: &str, skeleton: &Skeleton) -> Option<String> {
     let mut hasher = Xxh3::new();
     // The provided directories determine which files `tree` skips.

@@ -1,18 +1,21 @@
-//! The file names in the downloads of Canvas, Moodle and Blackboard.
+//! Parses the file names in a bulk download from Canvas, Moodle or Blackboard. Each system adds a
+//! prefix that says who uploaded the file, and sometimes when.
 
 use super::{Identity, Sender, Sequence};
 
-/// What a course system has written into a file name.
+/// The information in such a file name.
 pub struct Name {
     pub sender: Sender,
-    /// The name that the student gave the file. It is empty for Moodle's folders and Blackboard's receipts.
+    /// The name that the student gave the file. It's empty for Moodle's directories and
+    /// Blackboard's receipts.
     pub file_name: String,
     pub sequence: Sequence,
     pub is_late: bool,
 }
 
 impl Name {
-    /// Whether the name has Canvas's format. Canvas adds only numbers, so a student's own file name can look the same.
+    /// Returns true if the name has Canvas's format. That's weak evidence, because Canvas only adds
+    /// numbers, so a name that a student chose can look the same.
     pub fn is_canvas(&self) -> bool {
         self.sender.key.starts_with("canvas ")
     }
@@ -29,7 +32,8 @@ fn is_database_id(text: &str) -> bool {
     !text.is_empty() && !text.starts_with('0') && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Parses Moodle's names: `Ann Lee_4711_assignsubmission_file` or `…_onlinetext`, with or without a final `_` or `_table.rs`.
+/// Parses Moodle's names: `Ann Lee_4711_assignsubmission_file` or `…_onlinetext`, with or without a
+/// final `_` or `_table.rs`.
 fn moodle(name: &str) -> Option<Name> {
     let (before, after) = name.split_once("_assignsubmission_")?;
     let numbered = before.rsplit_once('_').filter(|(_, id)| is_database_id(id));
@@ -39,7 +43,8 @@ fn moodle(name: &str) -> Option<Name> {
 
     Some(Name {
         sender: Sender {
-            // The number of a group can equal that of a participant.
+            // The key includes the name, because a group and a participant can have the same
+            // number.
             key: format!("moodle {before}"),
             identity: Identity {
                 name: student.to_string(),
@@ -53,7 +58,8 @@ fn moodle(name: &str) -> Option<Name> {
     })
 }
 
-/// Parses Blackboard's names: `Lab 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
+/// Parses Blackboard's names: `Lab
+/// 1_alee_attempt_2026-03-01-22-29-43_lock.zip`. A receipt has `.txt` directly after the time.
 fn blackboard(name: &str) -> Option<Name> {
     const TIME_LEN: usize = "2026-03-01-22-29-43".len();
     let is_time = |text: &str| text.split('-').map(str::len).eq([4, 2, 2, 2, 2, 2]);
@@ -77,7 +83,8 @@ fn blackboard(name: &str) -> Option<Name> {
 
     Some(Name {
         sender: Sender {
-            // With the assignment's title, because a user name can contain `_` too.
+            // The key includes the assignment's title. A username can contain `_` too, so we don't
+            // know where it starts.
             key: format!("blackboard {before}"),
             identity: Identity {
                 name: login.to_string(),
@@ -91,14 +98,16 @@ fn blackboard(name: &str) -> Option<Name> {
     })
 }
 
-/// The name and the user name in the line `Name: Ann Lee (alee)`, with which Blackboard's receipt begins.
+/// Returns the name and the username from a Blackboard receipt, whose first line looks like
+/// `Name: Ann Lee (alee)`.
 pub fn receipt(text: &str) -> Option<(&str, &str)> {
     let (_, student) = text.lines().next()?.split_once(": ")?;
     student.trim().strip_suffix(')')?.rsplit_once(" (")
 }
 
-/// `leeann_4711_98765_lock.zip`, `leeann_LATE_4711_98766_lock-1.zip`, `leeann_4711_text.html`, and for anonymous grading
-/// `anon_Ab3xZ_98765_lock.zip`.
+/// Parses Canvas's names, which have the student, the user ID, the file ID and the original name:
+/// `leeann_4711_98765_lock.zip`. Variations are `leeann_LATE_4711_98766_lock-1.zip`,
+/// `leeann_4711_text.html`, and `anon_Ab3xZ_98765_lock.zip` for anonymous grading.
 fn canvas(name: &str) -> Option<Name> {
     let words: Vec<&str> = name.split('_').collect();
     let is_anonymous = matches!(words[..], ["anon", ..] | ["LATE", "anon", ..]);

@@ -1,4 +1,13 @@
-//! Gradescope's export: a folder `submission_N` for each submission, and one YAML file that names the submitters.
+//! Reads Gradescope's export, which has a directory `submission_N` for each submission. A YAML file
+//! says who the submitters are:
+//!
+//! ```yaml
+//! submission_98765:
+//!   :submitters:
+//!   - :name: Ann Lee
+//!     :sid: 0042
+//!     :email: ann@example.edu
+//! ```
 
 use super::{Identity, decode_name};
 use std::collections::BTreeMap;
@@ -8,12 +17,12 @@ use yaml_rust2::{Event, Yaml, YamlLoader};
 
 pub const METADATA: &str = "submission_metadata.yml";
 
-/// The number in the name of a submission's folder.
+/// Returns the N of `submission_N`.
 pub fn number(name: &str) -> Option<u64> {
     name.strip_prefix("submission_")?.parse().ok()
 }
 
-/// The submitters of each folder, or what is wrong with the file.
+/// Parses the [`METADATA`] file, and returns the submitters by directory name.
 pub fn submitters(metadata: &str) -> Result<BTreeMap<String, Vec<Identity>>, String> {
     let mut by_dir = BTreeMap::new();
     for (dir, submission) in load(metadata)?.into_hash().unwrap_or_default() {
@@ -30,7 +39,8 @@ pub fn submitters(metadata: &str) -> Result<BTreeMap<String, Vec<Identity>>, Str
     Ok(by_dir)
 }
 
-/// Reads each scalar as text, so that a student number keeps its leading zeros.
+/// Parses the first YAML document, treating every non-null scalar as a quoted string. Otherwise a
+/// student number would lose its leading zeros.
 fn load(yaml: &str) -> Result<Yaml, String> {
     let mut parser = Parser::new_from_str(yaml.trim_start_matches('\u{feff}'));
     let mut loader = YamlLoader::default();
@@ -48,7 +58,7 @@ fn load(yaml: &str) -> Result<Yaml, String> {
     Ok(loader.documents()[0].clone())
 }
 
-/// A key may lack the colon with which Ruby begins it.
+/// Looks up `key`, with or without the leading colon of a Ruby symbol.
 fn field<'y>(map: &'y Yaml, key: &'y str) -> &'y Yaml {
     map[key].borrowed_or(&map[key.trim_start_matches(':')])
 }

@@ -1,4 +1,9 @@
-//! Accounts for every entry in the folder of a class: the entry belongs to a student, or it is skipped for a stated reason.
+//! Scans the submissions directory. Each entry either becomes a student's upload, or is skipped for
+//! a reason that we report.
+//!
+//! An entry can also be a course system's download of the whole class, such as Canvas's
+//! `submissions.zip`. We then unpack it and scan its entries instead. If no naming scheme applies
+//! to an entry, its name is the student's, so `ann.zip` belongs to `ann`.
 
 use super::archive::{self, PathParts, Visitor};
 use super::pattern::Pattern;
@@ -14,13 +19,13 @@ use std::fs::{self, File};
 use std::io::{BufReader, Read};
 use std::path::{Path, PathBuf};
 
-/// Limits for a download of a whole class, which is unpacked into a temporary folder.
+/// Limits for the download of a whole class, which we unpack into a temporary directory.
 const MAX_DOWNLOAD_BYTES: u64 = 16 << 30;
 const MAX_DOWNLOAD_FILES: usize = 1_000_000;
-/// The most folders and archives that may be around a download.
+/// How many levels of directories and archives may be wrapped around a download.
 const MAX_WRAPPERS: usize = 4;
 
-/// An entry that belongs to no student.
+/// An entry that doesn't belong to any student.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Skipped {
     pub entry: String,
@@ -30,12 +35,13 @@ pub struct Skipped {
 pub struct Inventory {
     pub students: Vec<Student>,
     pub skipped: Vec<Skipped>,
-    /// The unpacked downloads. The students' uploads point into them.
+    /// The unpacked downloads, which are deleted on drop. The uploads point into them, so the
+    /// inventory has to outlive `students`.
     _unpacked: Vec<PrivateFolder>,
 }
 
-/// Reads `source`, which is a folder or an archive. `own_files` are the instructor's files that may lie in it, each with a
-/// description. `known` are the digests of the uploads that earlier runs have found.
+/// Scans `source`, which is a directory or an archive. `instructor_files` are paths to skip, each
+/// with the reason. `known_digests` identify the uploads that earlier runs found.
 pub fn take(
     source: &Path,
     pattern: Option<&Pattern>,
@@ -93,6 +99,8 @@ struct Scan<'a> {
 }
 
 impl Scan<'_> {
+    /// Adds the entries of `dir`. Their labels start with `prefix`, and `depth` counts the
+    /// downloads around them.
     fn scan_dir(&mut self, dir: &Path, prefix: &str, depth: usize) -> Result<(), Error> {
         let entries = entries(dir)?;
         let submitters = read_submitters(dir, prefix)?;
@@ -164,7 +172,7 @@ impl Scan<'_> {
         Some(reason.to_string())
     }
 
-    /// Adds a submission of Gradescope's export to the row of each of its submitters.
+    /// Adds a Gradescope submission to each of its submitters.
     fn add_submitters(&mut self, people: &[Identity], mut upload: Upload) {
         let number = gradescope::number(&upload.file_name);
         upload.sequence = number.map_or(Sequence::Unknown, Sequence::Attempt);
@@ -185,11 +193,13 @@ impl Scan<'_> {
         }
     }
 
-    /// A course system's id tells students apart. A pattern that fits gives the name and the number of the try.
+    /// Works out who sent `upload`. A course system's ID is what tells students apart, but if
+    /// `--names` matches, it provides the name and the attempt.
     fn add(&mut self, parsed: Option<download::Name>, mut upload: Upload) {
         let stem = stem(&upload).to_string();
         let captures = self.pattern.and_then(|pattern| pattern.captures(&stem));
-        // In `hw_1_4711_ann.zip`, the pattern can show that `hw` is no student of Canvas.
+        // `hw_1_4711_ann.zip` looks like a Canvas name, but the pattern can show that `hw` isn't
+        // the student.
         let contradicts = |parsed: &download::Name| {
             let identity = &parsed.sender.identity;
             let is_other = |name: &String| !stem.starts_with(name) && *name != identity.canvas_id;
@@ -221,6 +231,7 @@ impl Scan<'_> {
         self.uploads.push((sender, upload));
     }
 
+    /// Unpacks a download into a temporary directory, and returns that directory.
     fn unpack(&mut self, path: &Path) -> Result<PathBuf, Error> {
         let private = PrivateFolder::new()?;
         let mut unpacker = Unpacker {
@@ -256,14 +267,14 @@ fn read_submitters(dir: &Path, prefix: &str) -> Result<BTreeMap<String, Vec<Iden
         .map_err(|reason| Error::Usage(format!("fix {label}, or export it again: {reason}")))
 }
 
-/// The name of an upload without its ending. A folder has no ending.
+/// Returns the name of an upload without its extension. A directory doesn't have one.
 fn stem(upload: &Upload) -> &str {
     let name = upload.file_name.as_str();
     if upload.path.is_dir() {
         return name;
     }
 
-    // `ann.lee`, a zip file without an ending, keeps its dot.
+    // A zip file named `ann.lee` has no extension to strip. Office documents are zip files too.
     let is_archive =
         File::open(&upload.path).is_ok_and(|file| archive::has_signature(&archive::head(file)));
     let is_office = [".docx", ".odt", ".xlsx", ".pptx"]
@@ -278,7 +289,8 @@ fn stem(upload: &Upload) -> &str {
     }
 }
 
-/// Takes a student's name from Blackboard's receipt. Only the receipt tells where the user name begins.
+/// Takes the student's name and username from Blackboard's receipt, if there is one. The file names
+/// alone don't show where the username starts.
 fn read_receipt(student: &mut Student) {
     let is_receipt = |upload: &&Upload| upload.file_name.is_empty() && upload.path.is_file();
     let Some(receipt) = student.uploads.iter().find(is_receipt) else {
@@ -304,7 +316,7 @@ fn is_system_file(name: &str) -> bool {
     name.starts_with('.') || ["__MACOSX", "Thumbs.db", "desktop.ini"].contains(&name)
 }
 
-/// The names and paths in a folder, sorted by name.
+/// Returns the name and path of each entry, sorted by name.
 fn entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
     let mut entries = Vec::new();
     for entry in fs::read_dir(dir).map_err(Error::file("read", dir))? {
@@ -318,7 +330,8 @@ fn entries(dir: &Path) -> Result<Vec<(String, PathBuf)>, Error> {
     Ok(entries)
 }
 
-/// The content of an archive that was made of one folder: that folder, unless it is a student's.
+/// Steps into the only directory of an unpacked archive, unless a course system named it after a
+/// student.
 fn without_wrapper(dir: PathBuf) -> Result<PathBuf, Error> {
     let mut entries = entries(&dir)?;
     entries.retain(|(name, _)| !is_system_file(name));
@@ -328,8 +341,11 @@ fn without_wrapper(dir: PathBuf) -> Result<PathBuf, Error> {
     })
 }
 
-/// Numbers that only look like Canvas's user ids. A real one belongs to one name, and no two of its files have the same file id. The
-/// year in `ann_2026_10_lock.zip` and `ben_2026_10_lock.zip`, or in `lock_2026_10_ann` and `lock_2026_10_ben`, fails this test.
+/// Returns the numbers that only look like Canvas user IDs.
+///
+/// A real ID belongs to a single name, unlike the year in `ann_2026_10_lock.zip` and
+/// `ben_2026_10_lock.zip`. Its files also have different file IDs, unlike `lock_2026_10_ann` and
+/// `lock_2026_10_ben`.
 fn false_canvas_ids(entries: &[(String, PathBuf)]) -> BTreeSet<String> {
     let visible = entries.iter().filter(|(name, _)| !is_system_file(name));
     let mut keys = BTreeMap::new();
@@ -338,7 +354,7 @@ fn false_canvas_ids(entries: &[(String, PathBuf)]) -> BTreeSet<String> {
     for name in visible.filter_map(|(name, _)| download::parse(name)) {
         let Sender { key, identity } = name.sender;
         let id = identity.canvas_id;
-        // An instructor may have unpacked an archive beside itself.
+        // The instructor may have unpacked an archive next to the original.
         let file = archive::stem(&name.file_name).unwrap_or(&name.file_name);
         let other_key = keys.insert(id.clone(), key.clone());
         let other_file = files.insert((id.clone(), name.sequence), file.to_string());
@@ -351,7 +367,7 @@ fn false_canvas_ids(entries: &[(String, PathBuf)]) -> BTreeSet<String> {
     false_ids
 }
 
-/// Whether a folder or a zip archive holds a course system's download of a whole class.
+/// Returns true if a directory or a zip archive holds a course system's download of a whole class.
 fn is_download(name: &str, path: &Path) -> bool {
     let mut paths = if path.is_dir() {
         wrapped_entries(path, 0)
@@ -401,7 +417,8 @@ fn has_download_names(outer_name: &str, names: &BTreeSet<&String>) -> bool {
     is_canvas || is_gradescope || !moodle_or_blackboard.is_empty()
 }
 
-/// The entries of a folder as paths. Where a folder is the only entry, its entries are listed instead.
+/// Lists the entries of `dir` as relative paths. If the only entry is a directory, lists its
+/// entries instead.
 fn wrapped_entries(dir: &Path, depth: usize) -> Vec<PathParts> {
     let mut entries = entries(dir).unwrap_or_default();
     entries.retain(|(name, path)| !is_system_file(name) && !path.is_symlink());
@@ -422,7 +439,7 @@ struct Unpacker {
 
 impl Visitor for Unpacker {
     fn wants(&mut self, path: &[String]) -> bool {
-        // Entries at the top are all unpacked, so that each is accounted for.
+        // We unpack everything near the top, so that each entry gets accounted for.
         path.len() <= 2 || !tree::is_generated(&path[1..])
     }
 

@@ -1,4 +1,7 @@
-//! What was handed in and is not compiled. If it may hold a part of the student's work, the row needs a look.
+//! Keeps track of submitted files that we don't compile.
+//!
+//! If such a file may hold part of the student's work, the row needs a look. For example, a student
+//! might put their solution in `table.txt`, or in a `src/table_final.rs` that no `mod` declares.
 
 use super::order::Position;
 use super::skeleton::{Skeleton, Work, is_same_text};
@@ -8,7 +11,7 @@ use lab::rust_text;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
 
-/// A file outside of all copies, or one that was not read.
+/// A file that isn't part of any copy, or that we didn't read.
 pub struct LeftOut {
     pub name: String,
     pub position: Position,
@@ -16,16 +19,16 @@ pub struct LeftOut {
 }
 
 pub enum Kind {
-    /// Rust code whose place in the lab is not known, with its content if that was read.
+    /// Rust code that we can't place in the lab, with its contents if we have them.
     Source(Option<Vec<u8>>),
-    /// A file that may be meant as this file of the lab, as `table.txt` may be meant as `src/table.rs`.
+    /// A file that may be meant as this file of the lab, like `table.txt` for `src/table.rs`.
     InPlaceOf(PathBuf),
-    /// An archive or a link, with the reason.
+    /// An archive or a link that we didn't read, with the reason.
     Unread(String),
 }
 
 impl LeftOut {
-    /// Whether `work` may lack something because the file is left out.
+    /// Returns true if this file may have something that `work` lacks.
     pub fn may_add_to(&self, work: &Work, skeleton: &Skeleton) -> bool {
         match &self.kind {
             Kind::Source(Some(bytes)) => {
@@ -47,7 +50,8 @@ impl LeftOut {
     }
 }
 
-/// Whether a Rust file is a program of the student's own, such as a build script, which has none of the lab's code.
+/// Returns true if a Rust file is a separate program, such as a build script, without any of the
+/// lab's code.
 pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> bool {
     let names = [
         "main.rs", "build.rs", "mine.rs", "bin", "examples", "benches",
@@ -57,7 +61,7 @@ pub fn is_own_program(path: &[String], bytes: &[u8], skeleton: &Skeleton) -> boo
     is_program && !skeleton.may_be_work(bytes)
 }
 
-/// Why the row needs a look if `work` has Rust files that the compiler would not read, such as `src/vouchers_final.rs`.
+/// Returns a doubt if `work` has new Rust code in `src` that the compiler would never read.
 pub fn undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
     let is_left_out = |path: &Path, bytes: &[u8]| {
         let parts: Vec<String> = path
@@ -93,7 +97,8 @@ pub fn undeclared(work: &Work, skeleton: &Skeleton) -> Option<String> {
     ))
 }
 
-/// Whether a module above `path` has a `mod` for it, or a string names the file, as in `#[path]` and `include!`.
+/// Returns true if another file declares `path` with `mod`, or names it in a string, as `#[path]`
+/// and `include!` do.
 fn is_declared(work: &Work, path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let quoted = [format!("\"{name}\""), format!("/{name}\"")];
@@ -128,7 +133,7 @@ fn declares_module(ancestor: &Path, tokens: &[&str], path: &Path) -> bool {
         })
 }
 
-/// `src/a` for `src/a.rs` and `src/a/mod.rs`, and `src` for `src/lib.rs`.
+/// Returns `src/a` for both `src/a.rs` and `src/a/mod.rs`, and `src` for `src/lib.rs`.
 fn module_of(path: &Path) -> PathBuf {
     if path.ends_with("mod.rs") || path == Path::new("src/lib.rs") {
         path.parent().unwrap_or(path).to_path_buf()

@@ -1,4 +1,9 @@
-//! Rust files outside of a folder `src`: the student has packed the content of `src`, or has uploaded the files one by one.
+//! Rebuilds the lab from Rust files that aren't in a `src` directory, because the student zipped
+//! the contents of `src` or uploaded the files individually.
+//!
+//! We place each file by its name. For example, `table (1).rs` and `table.rs.txt` both become
+//! `src/table.rs`. A file that the skeleton doesn't have is placed relative to the nearest `lib.rs`
+//! above it.
 
 use super::archive::PathParts;
 use super::order::split_counter;
@@ -8,10 +13,11 @@ use super::{Sequence, Upload};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-/// The copies that the files make, by their folder.
+/// The directory of each copy, and its files or the reason why we can't use them.
 type Copies = Vec<(PathParts, Result<Work, String>)>;
 
-/// `("table.rs", Some(1))` for `table-1.rs`, and `("table.rs", None)` for `table.rs` and `table.rs.txt`.
+/// Returns a file's original name, and the counter that was added to it. That's
+/// `("table.rs", Some(1))` for `table-1.rs`, and `("table.rs", None)` for `table.rs.txt`.
 pub fn base_name(name: &str) -> (String, Option<u64>) {
     let name = name.strip_suffix(".txt").unwrap_or(name);
     match name.strip_suffix(".rs").and_then(split_counter) {
@@ -24,7 +30,8 @@ pub fn conflict(a: &str, b: &str) -> String {
     format!("{a} and {b} differ, and it is unclear which is newer")
 }
 
-/// Reads files that were uploaded one by one, as if they were in one folder. They are sorted by their [`Sequence`].
+/// Reads individually uploaded files as if they were in one directory. `uploads` must be sorted by
+/// [`Sequence`].
 pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
     let mut merged = Tree::default();
     for (i, upload) in uploads.iter().enumerate() {
@@ -45,7 +52,8 @@ pub fn read_uploads(uploads: &[&Upload], skeleton: &Skeleton) -> Tree {
     merged
 }
 
-/// `table.rs` for `ann_4711_table.rs`: the longest end of `name` that is the name of one of the lab's files.
+/// Turns `ann_4711_table.rs` into `table.rs`, by finding the longest suffix that names one of the
+/// lab's files.
 fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
     let suffixes = name
         .match_indices(|c: char| !c.is_alphanumeric())
@@ -57,7 +65,8 @@ fn without_prefix<'n>(name: &'n str, skeleton: &Skeleton) -> &'n str {
         .unwrap_or(name)
 }
 
-/// One copy for each folder that has files of the lab. Also returns the files that belong to no copy.
+/// Returns a copy for each directory that has files of the lab, and the files that we couldn't
+/// place.
 pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec<&'f SourceFile>) {
     let name = |file: &SourceFile| base_name(file.path.last().map_or("", String::as_str)).0;
     let lib_dirs: Vec<&[String]> = files
@@ -75,7 +84,8 @@ pub fn copies<'f>(files: &[&'f SourceFile], skeleton: &Skeleton) -> (Copies, Vec
             .max_by_key(|dir| dir.len());
         let known = locate(parent(file), &name(file), skeleton);
         let (root, path) = match (lib_dir, known) {
-            // A file of the lab goes back into its module's folder, unless another file is there.
+            // A file of the lab goes back into its module's directory, unless another file is
+            // already there.
             (Some(root), Some((known_root, path))) if known_root == *root => {
                 let is_at_path = |other: &&SourceFile| {
                     let relative = other.path.strip_prefix(*root).unwrap_or_default();
@@ -114,7 +124,8 @@ fn in_src(path: &[String]) -> PathBuf {
     path.with_file_name(base_name(&name).0)
 }
 
-/// The folder of the copy and the path in the lab, if the skeleton has exactly one best match for the file.
+/// Finds the skeleton's file that best matches `dir/name`. Returns the root directory of the copy
+/// and the file's path in the lab, or `None` if there's no single best match.
 fn locate<'f>(
     dir: &'f [String],
     name: &str,
@@ -138,8 +149,11 @@ fn locate<'f>(
     Some((&dir[..dir.len() - depth], (*path).clone()))
 }
 
-/// Of two different files for one place, the one with the higher counter is the later one. A name without a counter says nothing,
-/// because the student may have renamed either file.
+/// Builds a copy from files and their paths in the lab.
+///
+/// If two files compete for a path, an edited one beats an unchanged one, and then the higher
+/// counter wins. It's an error if either has no counter, because the student may have renamed
+/// either file.
 fn assemble(files: Vec<(PathBuf, &SourceFile)>, skeleton: &Skeleton) -> Result<Work, String> {
     let mut chosen: BTreeMap<PathBuf, (&str, Vec<u8>)> = BTreeMap::new();
     for (path, file) in files {

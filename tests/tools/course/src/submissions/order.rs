@@ -1,13 +1,16 @@
-//! Decides which of two copies is the later one. Only a course system's numbers order two uploads. Inside one upload, the student's
-//! own names can say it. File times are not used: downloading, unpacking and copying change them.
+//! Decides which of two copies of the lab is newer, if we can tell.
+//!
+//! Between uploads, we only trust a course system's numbers. Within one upload, the student's own
+//! names can decide: `v2` comes before `v10`, but `draft` and `final` have no order. We ignore
+//! modification times, because downloading, unpacking and copying change them.
 
 use super::{Sequence, archive};
 use std::cmp::Ordering;
 
-/// Numbers behind these words count people, not versions.
+/// A number after one of these words counts people, not versions.
 const PEOPLE: [&str; 5] = ["student", "group", "team", "user", "member"];
 
-/// Everything that is known about the time of a copy.
+/// Everything we know about when a copy was submitted.
 #[derive(Clone)]
 pub struct Position {
     pub sequence: Sequence,
@@ -16,11 +19,12 @@ pub struct Position {
     pub download: String,
     /// The upload's own file name.
     pub upload: String,
-    /// The download that holds the upload, the upload's own file name, and the path inside the upload.
+    /// The path inside the upload.
     pub path: Vec<String>,
 }
 
 impl Position {
+    /// Returns true if this copy is known to be newer than `other`.
     pub fn is_after(&self, other: &Position) -> bool {
         self.compare(other) == Some(Ordering::Greater)
     }
@@ -28,17 +32,19 @@ impl Position {
     fn compare(&self, other: &Position) -> Option<Ordering> {
         match (self.sequence, other.sequence) {
             (Sequence::Attempt(a), Sequence::Attempt(b)) if a != b => Some(a.cmp(&b)),
-            // These are two attempts. After an extension, the one with `LATE` is the earlier one.
+            // These are different attempts. We can't go by `LATE`, because after an extension the
+            // late one is the earlier one.
             (Sequence::FileId(a), Sequence::FileId(b)) if self.is_late != other.is_late => {
                 Some(a.cmp(&b))
             }
-            // Two files of one name cannot belong to the same attempt.
+            // Two files with the same name can't belong to the same attempt.
             (Sequence::FileId(a), Sequence::FileId(b))
                 if a != b && is_same_name(&self.upload, &other.upload) =>
             {
                 Some(a.cmp(&b))
             }
-            // Both files may belong to one attempt, so the student's numbers must agree with Canvas's.
+            // Both files may belong to one attempt, so the student's numbers must agree with
+            // Canvas's.
             (Sequence::FileId(a), Sequence::FileId(b)) if a != b => {
                 compare_names(&self.upload, &other.upload).filter(|order| *order == a.cmp(&b))
             }
@@ -61,8 +67,8 @@ fn is_same_name(a: &str, b: &str) -> bool {
     base_a == base_b
 }
 
-/// `("table", 1)` for `table-1`, `table (1)` and `table 1`. Course systems and browsers add such a counter to a name that they have
-/// seen before.
+/// Splits `table-1`, `table (1)` or `table 1` into `("table", 1)`. Course systems and browsers add
+/// such a counter to a name that they've seen before.
 pub fn split_counter(stem: &str) -> Option<(&str, u64)> {
     let numbered = stem.strip_suffix(')').unwrap_or(stem);
     let before = numbered.trim_end_matches(|c: char| c.is_ascii_digit());
@@ -71,7 +77,7 @@ pub fn split_counter(stem: &str) -> Option<(&str, u64)> {
     (base.len() < before.len() && !base.is_empty()).then_some((base, counter))
 }
 
-/// The letters of a name, without its ending.
+/// Returns the letters of `name` in lowercase, ignoring an archive's extension.
 fn letters(name: &str) -> String {
     let stem = archive::stem(name).unwrap_or(name).to_lowercase();
     stem.chars().filter(|c| c.is_alphabetic()).collect()
@@ -84,14 +90,14 @@ fn numbers(name: &str) -> Vec<&str> {
         .collect()
 }
 
-/// On such a clock, 12:45 comes before 1:30.
 fn has_twelve_hour_time(name: &str) -> bool {
     let name = name.to_lowercase().replace(".m", "m");
     name.split(|c: char| !c.is_alphabetic())
         .any(|word| word == "am" || word == "pm")
 }
 
-/// Whether the numbers begin with a year, a month and a day.
+/// Returns true if `numbers` start with a year, a month and a day, as in `2026-01-03` or
+/// `20260103`.
 fn begins_with_date(numbers: &[&str]) -> bool {
     let is_up_to = |digits: &str, max: u8| digits.parse().is_ok_and(|number: u8| number <= max);
     match numbers {
@@ -105,11 +111,13 @@ fn begins_with_date(numbers: &[&str]) -> bool {
     }
 }
 
-/// Orders two names if they differ only in a version number, or in a date that begins with the year.
+/// Orders two names if they differ only in a version number, or in a date that begins with the
+/// year.
 fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     if letters(a) != letters(b) || PEOPLE.iter().any(|word| letters(a).ends_with(word)) {
         return None;
     }
+    // On a twelve-hour clock, 12:45 comes before 1:30.
     if has_twelve_hour_time(a) {
         return None;
     }
@@ -117,7 +125,7 @@ fn compare_names(a: &str, b: &str) -> Option<Ordering> {
     let are_archives = archive::stem(a).and(archive::stem(b)).is_some();
     let mut a = numbers(a);
     let mut b = numbers(b);
-    // `lock.zip` comes before `lock (1).zip`. A folder `lock 2` beside `lock` may be a backup.
+    // `lock.zip` comes before `lock (1).zip`, but a directory `lock 2` may be a backup of `lock`.
     if are_archives && a.len().abs_diff(b.len()) == 1 {
         let shorter = if a.len() < b.len() { &mut a } else { &mut b };
         shorter.push("0");

@@ -1,16 +1,19 @@
-//! The pattern of `--names`, such as `{student}_{}_{try}`.
+//! The pattern of `--names`, which lets an instructor describe a naming scheme that we don't know.
+//!
+//! `{student}` captures the student, `{try}` captures the number of the attempt, and `{}` matches
+//! any text. For example, `{student}_{}_{try}` reads `mary-ann_LATE_7_3` as attempt 3 of
+//! `mary-ann`.
 
 use lab::error::Error;
 
 pub struct Pattern {
-    /// As the instructor has written it.
+    /// The pattern as the instructor wrote it.
     pub text: String,
     parts: Vec<Part>,
 }
 
 enum Part {
     Student,
-    /// A number.
     Try,
     Any,
     Text(String),
@@ -56,7 +59,7 @@ impl Pattern {
         })
     }
 
-    /// The student and the number of the try, if the name fits the pattern.
+    /// If all of `name` matches, returns the student and the number of the attempt.
     pub(super) fn captures(&self, name: &str) -> Option<(String, Option<u64>)> {
         match_parts(&self.parts, name)
     }

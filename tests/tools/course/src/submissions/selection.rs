@@ -1,4 +1,8 @@
-//! Decides which of a student's copies counts. Where the names do not decide it, the row needs a look.
+//! Decides which of a student's copies of the lab to grade.
+//!
+//! Copies that are unchanged from the handout never count. Among the others, we pick the newest, or
+//! all of them with `--tries best`. The row needs a look if we can't tell which is newest, as with
+//! `lock` and `lock-final`, or if our choice may miss some of the student's work.
 
 use super::Student;
 use super::copies::{self, Found, LabCopy};
@@ -17,7 +21,7 @@ pub enum Tries {
 
 pub struct Selection {
     pub outcome: Outcome,
-    /// The names of all copies, the later ones last.
+    /// The names of all copies, oldest first as far as we know.
     pub copies: Vec<String>,
     pub notes: Vec<String>,
     /// Why the row needs a look, whatever its points are.
@@ -27,10 +31,10 @@ pub struct Selection {
 pub enum Outcome {
     /// These copies are graded, and the best one counts.
     Grade(Vec<(String, Work)>),
-    /// The named copy is the skeleton.
+    /// The named copy is still the starter code.
     Unchanged(String),
     NoFiles,
-    /// There is nothing to grade until the instructor has looked. [`Selection::doubt`] says why.
+    /// There's nothing to grade until the instructor has resolved [`Selection::doubt`].
     Undecided,
 }
 
@@ -41,6 +45,7 @@ struct Remarks {
     doubts: Vec<String>,
 }
 
+/// Reads the student's uploads, and decides what to grade.
 pub fn select(student: &Student, skeleton: &Skeleton, tries: Tries) -> Selection {
     let mut found = copies::find(&student.uploads, skeleton);
     attach_own_tests(&mut found.copies, skeleton);
@@ -122,7 +127,7 @@ fn list_names(copies: &[LabCopy]) -> String {
     listed(&copies.iter().map(|copy| &copy.name).collect::<Vec<_>>())
 }
 
-/// The files of the lab that the student has changed in any copy.
+/// Returns the lab's files that the student changed in any copy.
 fn changed_files<'s>(copies: &[LabCopy], skeleton: &'s Skeleton) -> Vec<&'s PathBuf> {
     let works = || copies.iter().filter_map(|copy| copy.work.as_ref().ok());
     let is_changed = |path: &&PathBuf| {
@@ -131,7 +136,7 @@ fn changed_files<'s>(copies: &[LabCopy], skeleton: &'s Skeleton) -> Vec<&'s Path
     skeleton.files.keys().filter(is_changed).collect()
 }
 
-/// Why the graded copies may not be all of the student's work.
+/// Returns the reasons why the chosen `copies` may not be all of the student's work.
 fn doubts_about(
     copies: &[(String, Work)],
     left_out: &[LeftOut],
@@ -150,7 +155,7 @@ fn doubts_about(
         doubts.push(format!("left out: {}", listed(&missed)));
     }
 
-    // A later upload of single files may be meant as an addition to the earlier one.
+    // A later upload of a few files may be meant as an addition to an earlier one.
     let lacking = |work: &Work| -> Vec<String> {
         changed
             .iter()
@@ -168,7 +173,8 @@ fn doubts_about(
     doubts
 }
 
-/// A `mine.rs` that was handed in alone belongs to each try, if no try has own tests.
+/// Adds a `mine.rs` that was submitted on its own to every other copy, unless one of them has its
+/// own tests.
 fn attach_own_tests(copies: &mut Vec<LabCopy>, skeleton: &Skeleton) {
     let own_tests = PathBuf::from(OWN_TESTS);
     let (tests_only, tries): (Vec<_>, Vec<_>) = copies
@@ -193,7 +199,7 @@ fn attach_own_tests(copies: &mut Vec<LabCopy>, skeleton: &Skeleton) {
     }
 }
 
-/// Moves unreadable inner archives to `left_out`, so that the work beside them is still graded.
+/// Moves unreadable inner archives to `left_out`, so that the work next to them still gets graded.
 fn leave_out_inner_archives(found: &mut Found) {
     for copy in found.copies.extract_if(.., |copy| copy.is_inner_archive) {
         found.left_out.extend(copy.work.err().map(|reason| LeftOut {
@@ -204,7 +210,8 @@ fn leave_out_inner_archives(found: &mut Found) {
     }
 }
 
-/// Sorts by the number of copies that come before each. The order is partial, so it cannot be the sort key itself.
+/// Sorts copies from oldest to newest. Their order is only partial, so we sort by how many copies
+/// come before each.
 fn sort(copies: &mut [LabCopy]) {
     let positions: Vec<_> = copies.iter().map(|copy| copy.position.clone()).collect();
     copies.sort_by_cached_key(|copy| {
@@ -250,7 +257,7 @@ fn without_work(
         .map_or(Outcome::NoFiles, |copy| Outcome::Unchanged(copy.name))
 }
 
-/// Whether `other` needs no grading beside `copy`.
+/// Returns true if `copy` is newer than `other`, or has everything that `other` has.
 fn supersedes(copy: &LabCopy, other: &LabCopy) -> bool {
     let covers = match (&copy.work, &other.work) {
         (Ok(work), Ok(other)) => work.covers(other),
@@ -307,7 +314,7 @@ fn choose_all(copies: Vec<LabCopy>, remarks: &mut Remarks) -> Outcome {
     }
 }
 
-/// The remark on a copy that is graded.
+/// Returns a note that lists the submitted files, if they aren't a complete copy.
 pub fn partial_note(work: &Work) -> Option<String> {
     let names: Vec<String> = work
         .handed_in

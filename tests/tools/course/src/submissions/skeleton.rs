@@ -1,4 +1,7 @@
-//! The lab as students received it, with which their files are compared.
+//! The lab's starter code, as a baseline for submissions.
+//!
+//! Comparing a student's files with it tells us whether they belong to this lab, and whether the
+//! student changed them. It also supplies the files that the student didn't submit.
 
 use crate::text::folded;
 use lab::error::Error;
@@ -11,13 +14,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+/// The file in which students write their own tests.
 pub const OWN_TESTS: &str = "tests/mine.rs";
 
-/// Each folder in one of these belongs to the workbook, except the lab's own folder in `labs`.
+/// Every subdirectory of these counts as provided code, except for the lab's own in `labs`.
 const TOP_DIRS: [&str; 4] = ["tests", "labs", "solutions", "book"];
 
-/// Folders that a hand-in can have although the grader's workbook lacks them: those of release 0.1.0, those that no handout has, and
-/// the built book.
+/// Provided directories that a submission can have even if the grader's workbook doesn't: those of
+/// release 0.1.0, those that handouts leave out, and the built book.
 const EXTRA_PROVIDED_DIRS: [&str; 6] = [
     "tests/real",
     "tests/bench",
@@ -29,17 +33,18 @@ const EXTRA_PROVIDED_DIRS: [&str; 6] = [
 
 pub struct Skeleton {
     pub lab: String,
-    /// By their path in `labs/LAB`.
+    /// The starter files, by their path in `labs/LAB`.
     pub files: Files,
     other_labs: Vec<String>,
-    /// The workbook's folders that hold no work on this lab, such as `tests/sim`.
+    /// The workbook's directories that can't hold work on this lab, such as `tests/sim`.
     pub provided_dirs: BTreeSet<String>,
     /// The names of the functions in each file.
     functions: BTreeMap<PathBuf, BTreeSet<String>>,
+    /// The hashes of the starter files of earlier releases.
     earlier_releases: Earlier,
 }
 
-/// One copy of the lab, completed with the skeleton's files that the student has not handed in.
+/// One copy of the lab, with any files that the student didn't submit taken from the skeleton.
 pub struct Work {
     pub files: Files,
     /// The files that come from the student.
@@ -76,15 +81,16 @@ impl Skeleton {
         self.other_labs.iter().any(|lab| lab == name)
     }
 
-    /// Whether a path leads into a part of a workbook that is not this lab: the tools, the references, or another lab.
+    /// Returns true if `path` leads into a part of a workbook other than this lab, such as the
+    /// tools, the solutions or another lab.
     pub fn is_provided(&self, path: &[String]) -> bool {
         path.windows(2).any(|pair| {
             TOP_DIRS.contains(&pair[0].as_str()) && self.provided_dirs.contains(&pair.join("/"))
         })
     }
 
-    /// Whether the student's files define at least half of the functions that the skeleton has in the same files. This tells a
-    /// renamed copy of the lab from other Rust code.
+    /// Returns true if the student's files define at least half of the functions that the skeleton
+    /// has in the same files. This distinguishes a renamed copy of the lab from other Rust code.
     pub fn resembles(&self, work: &Work) -> bool {
         let mut expected = 0;
         let mut found = 0;
@@ -98,7 +104,8 @@ impl Skeleton {
         found > 0 && 2 * found >= expected
     }
 
-    /// Whether a file of any name defines at least half of the functions of one of the lab's files.
+    /// Returns true if a file, whatever its name, defines at least half of the functions of one of
+    /// the lab's files.
     pub fn may_be_work(&self, bytes: &[u8]) -> bool {
         let defined = function_names(&String::from_utf8_lossy(bytes));
         self.functions.values().any(|starter| {
@@ -107,7 +114,8 @@ impl Skeleton {
         })
     }
 
-    /// The file with tasks that a text file may be meant as: `src/table.rs` for `Table.txt` and `table.rs.bak`.
+    /// Returns the file that a misnamed one may be meant as, such as `src/table.rs` for `Table.txt`
+    /// or `table.rs.bak`. Only files that students are supposed to edit qualify.
     pub fn intended_file(&self, name: &str) -> Option<&PathBuf> {
         let name = name.to_lowercase();
         let (stem, extension) = name.split_once('.').unwrap_or((&name, ""));
@@ -124,7 +132,8 @@ impl Skeleton {
         self.files.iter().find(is_meant).map(|(path, _)| path)
     }
 
-    /// Whether the student has changed more than white space in this file of the lab. An earlier release's file is no change.
+    /// Returns true if the student changed more than whitespace in this file. The starter file of
+    /// an earlier release counts as unchanged.
     pub fn is_changed(&self, work: &Work, path: &Path) -> bool {
         let is_earlier = |bytes: &Vec<u8>| {
             let workbook_path = format!("labs/{}/{}", self.lab, path.display()).replace('\\', "/");
@@ -135,7 +144,7 @@ impl Skeleton {
             && !work.files.get(path).is_some_and(is_earlier)
     }
 
-    /// Whether the student has changed nothing but white space.
+    /// Returns true if none of the Rust files [is changed](Self::is_changed).
     pub fn is_unchanged(&self, work: &Work) -> bool {
         work.files
             .keys()
@@ -143,7 +152,7 @@ impl Skeleton {
             .all(|path| !self.is_changed(work, path))
     }
 
-    /// The skeleton's files with this name. Two modules may each have a `mod.rs`.
+    /// Returns the skeleton's files with this name. There can be several, as with `mod.rs`.
     pub fn files_named(&self, name: &str) -> Vec<&PathBuf> {
         self.files
             .keys()
@@ -151,7 +160,7 @@ impl Skeleton {
             .collect()
     }
 
-    /// Adds the skeleton's files that are missing in `files`.
+    /// Completes a student's `files` with the skeleton's.
     pub fn complete(&self, mut files: Files) -> Work {
         let handed_in: BTreeSet<PathBuf> = files.keys().cloned().collect();
         for (path, bytes) in &self.files {
@@ -174,12 +183,14 @@ impl Skeleton {
 }
 
 impl Work {
-    /// Whether only single files were handed in.
+    /// Returns true if the student only submitted individual files, which we assume if `lib.rs` is
+    /// missing.
     pub fn is_partial(&self) -> bool {
         !self.handed_in.contains(Path::new("src/lib.rs"))
     }
 
-    /// Whether `other` adds nothing to this copy: the two are equal, or `other` consists of single files that this copy has too.
+    /// Returns true if `other` adds nothing to this copy. Either they have the same code, or
+    /// `other` is partial and this copy has the same versions of its files.
     pub fn covers(&self, other: &Work) -> bool {
         let is_same = |path: &PathBuf| is_same_file(&self.files, &other.files, path);
         let paths = self.files.keys().chain(other.files.keys());

@@ -1,6 +1,9 @@
-//! Reads the source files of one upload into memory, from folders and from archives at any depth.
+//! Reads the source files of one upload into memory, descending into directories and nested
+//! archives.
 //!
-//! Build folders, the workbook's own code and unrelated files are not read, so they count for no limit.
+//! Uploads are untrusted, so there are limits on their size and nesting. Students may submit a
+//! whole workbook, though, so we skip build output, provided code and unrelated files without
+//! counting them toward those limits.
 
 use super::archive::{self, PathParts, Visitor};
 use super::decode_name;
@@ -13,30 +16,32 @@ use std::path::{Path, PathBuf};
 const MAX_FILE_BYTES: u64 = 4 << 20;
 const MAX_SOURCE_BYTES: u64 = 64 << 20;
 const MAX_SOURCE_FILES: usize = 50_000;
-/// An archive inside an archive is held in memory. These limits apply to one such archive, and to all of them in an upload.
+/// A nested archive is held in memory, so we limit both its size and the total for an upload.
 const MAX_INNER_BYTES: u64 = 256 << 20;
 const MAX_INNER_TOTAL_BYTES: u64 = 1 << 30;
 const MAX_INNER_COUNT: usize = 1_000;
 const MAX_NESTING: usize = 8;
+/// How many unread files we remember for messages.
 const MAX_OTHERS: usize = 100;
 
-/// Folders that tools and operating systems create.
+/// Directories that tools and operating systems create.
 const GENERATED: [&str; 4] = ["target", "node_modules", "vendor", "__MACOSX"];
 
-/// A source file. An archive counts as a folder in its path.
+/// A source file. In its path, an archive counts as a directory.
 #[derive(Clone)]
 pub struct SourceFile {
     pub path: PathParts,
-    /// The content, or why it was not read.
+    /// The contents, or the reason why we didn't read them.
     pub content: Result<Vec<u8>, String>,
 }
 
+/// What we found in an upload. Paths are relative to the upload, whose own path is empty.
 #[derive(Default)]
 pub struct Tree {
     pub sources: Vec<SourceFile>,
-    /// Archives and folders that cannot be read, with the reason. The path of the upload itself is empty.
+    /// The archives and directories that we couldn't read, with the reason.
     pub unreadable: Vec<(PathParts, String)>,
-    /// Files that are not read, although they may be a part of the lab.
+    /// The files that we can't use, even though they may be part of the lab.
     pub left_out: Vec<(PathParts, Kind)>,
     /// Archives without source code.
     pub without_code: Vec<PathParts>,
@@ -44,36 +49,38 @@ pub struct Tree {
     pub others: Vec<PathParts>,
 }
 
-/// Whether the file is hidden, or lies in a folder that a tool has created.
+/// Returns true if the file is hidden, or is in a directory that a tool created.
 pub fn is_generated(path: &[String]) -> bool {
     let mut outside_src = path.iter().take_while(|part| *part != "src");
     path.iter().any(|part| part.starts_with('.'))
         || outside_src.any(|part| GENERATED.contains(&part.as_str()))
 }
 
-/// Whether the name is that of a Rust file. Some course systems accept one only as `table.rs.txt`.
+/// Returns true for the name of a Rust file. Some course systems only accept those as
+/// `table.rs.txt`.
 pub fn is_rust(name: &str) -> bool {
     let name = name.to_ascii_lowercase();
     name.ends_with(".rs") || name.ends_with(".rs.txt")
 }
 
-/// Something in a folder that was handed in.
+/// An entry of a submitted directory.
 pub struct Entry {
     pub on_disk: PathBuf,
     pub path: PathParts,
     pub kind: EntryKind,
 }
 
+/// The `Debug` text of this type goes into stored digests.
 #[derive(Debug, PartialEq, Eq)]
 pub enum EntryKind {
     File,
-    /// One of the workbook's own folders.
+    /// One of the [provided directories](Skeleton::is_provided), which we don't enter.
     Kit,
-    /// A link or a device. It is not followed, because it could lead to the instructor's own files.
+    /// A link or a device. We don't follow it, because it could lead to the instructor's own files.
     Link,
 }
 
-/// The entries at any depth below `root`, sorted, and without the generated ones.
+/// Lists everything under `root` that isn't generated, sorted by path.
 pub fn entries(root: &Path, skeleton: &Skeleton) -> Result<Vec<Entry>, String> {
     let mut entries = Vec::new();
     let mut pending = vec![(root.to_path_buf(), PathParts::new())];
@@ -115,7 +122,8 @@ pub fn entries(root: &Path, skeleton: &Skeleton) -> Result<Vec<Entry>, String> {
     Ok(entries)
 }
 
-/// Reads a folder or a file. A Rust file is read under the name `file_name`.
+/// Reads the upload at `path`, treating it as if its name were `file_name`. Errors end up in
+/// [`Tree::unreadable`].
 pub fn read(path: &Path, file_name: &str, skeleton: &Skeleton) -> Tree {
     let mut reader = Reader {
         skeleton,
@@ -148,7 +156,7 @@ pub fn read(path: &Path, file_name: &str, skeleton: &Skeleton) -> Tree {
 struct Reader<'a> {
     skeleton: &'a Skeleton,
     tree: Tree,
-    /// The path of the archive that is being read.
+    /// The path of the archive that we're currently in.
     prefix: PathParts,
     nesting: usize,
     source_bytes: u64,
@@ -207,7 +215,7 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Reads the files of an archive. If the archive is damaged, none of its sources is kept.
+    /// Reads the files of an archive. If it turns out to be damaged, we discard all of its sources.
     fn read_archive(&mut self, content: impl Read + Seek, name: &str, path: PathParts) {
         let problem_count = |tree: &Tree| tree.unreadable.len() + tree.left_out.len();
         let problems_before = problem_count(&self.tree);
@@ -266,7 +274,8 @@ impl Reader<'_> {
         Ok(())
     }
 
-    /// Records a file that is not read. The path of the upload itself is empty, so the name is given too.
+    /// Records a file that we don't read, and flags it as left out if it may be part of the lab.
+    /// `name` is separate because the upload's own path is empty.
     fn note_unread(&mut self, name: &str, path: PathParts) {
         if !self.skeleton.is_provided(&path) && self.tree.left_out.len() < MAX_OTHERS {
             if let Some((name, reason)) = archive::parse_placeholder(name) {
@@ -288,7 +297,7 @@ impl Reader<'_> {
     }
 }
 
-/// Rust files, and the files beside them in `src`, which they may include.
+/// Returns true for Rust files, and for other files in `src`, which the code may include.
 fn is_source(path: &[String]) -> bool {
     path.split_last().is_some_and(|(name, dirs)| {
         let is_in_src = dirs.iter().any(|dir| dir == "src");
