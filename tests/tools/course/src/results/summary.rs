@@ -24,14 +24,19 @@ impl Course {
         self.update_doubts(store, output, &mut records)?;
         store.print_changes()?;
 
-        // The students' own files are written by now, so these notes only reach the table and the
-        // feedback zip.
         for names in &identical {
             print_escaped(&format!("identical submissions: {}\n", names.join(", ")));
         }
+
+        // Only the instructor's table gets the extra notes. We take them out again, because the
+        // feedback zip is rendered from the same records.
+        let student_notes: Vec<String> = records.iter().map(|record| record.note.clone()).collect();
         note_identical(&mut records, &identical);
         self.note_outdated(&mut records);
         self.write_table(&output.dir, &records)?;
+        for (record, note) in records.iter_mut().zip(student_notes) {
+            record.note = note;
+        }
 
         print_escaped(&failures::summary(self, &records));
         style::put(&format!(
@@ -184,4 +189,46 @@ fn totals(records: &[Record]) -> String {
     });
     let students = style::count(records.len(), "student");
     format!("{students}: {}", counts.join(", "))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use lab_core::run::process::PrivateFolder;
+    use std::collections::BTreeSet;
+    use std::{fs, io};
+
+    #[test]
+    fn only_the_instructor_learns_whose_code_is_identical() {
+        let temp = PrivateFolder::new().unwrap();
+        let output = Output {
+            dir: temp.join("results"),
+            is_dir_explicit: true,
+            scale: false,
+            reports: vec![ReportKind::Canvas],
+            title: None,
+        };
+        let records =
+            [("ann", "ann_1_10_lib.rs"), ("ben", "ben_2_11_lib.rs")].map(|(student, upload)| {
+                let mut record = Record::new("toy", Vec::new(), Status::Graded, "late".into());
+                record.student = student.into();
+                record.uploads = vec![upload.into()];
+                record.code = Some("same hash".into());
+                record
+            });
+
+        let store = Store::open(&output.dir, None, BTreeSet::new()).unwrap();
+        Course::default()
+            .finish(&store, &output, records.into())
+            .unwrap();
+
+        let table = fs::read_to_string(output.dir.join("course.csv")).unwrap();
+        assert!(table.contains("late; the same code as ben"), "{table}");
+
+        let file = fs::File::open(output.dir.join("canvas-feedback.zip")).unwrap();
+        let mut archive = zip::ZipArchive::new(file).unwrap();
+        let feedback = io::read_to_string(archive.by_name("ann_1_10_lib.rs").unwrap()).unwrap();
+        assert!(feedback.contains("late"), "{feedback}");
+        assert!(!feedback.contains("same code"), "{feedback}");
+    }
 }
