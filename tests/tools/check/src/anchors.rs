@@ -4,31 +4,32 @@ use lab_pages::markdown::{self, Event, Tag, TagEnd};
 use std::collections::BTreeSet;
 
 /// All ids of a page.
-pub fn of_page(text: &str) -> BTreeSet<String> {
+pub fn page_ids(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     let mut events = markdown::events(text).map(|(event, _)| event);
     while let Some(event) = events.next() {
         if let Event::Start(Tag::Heading { id, .. }) = event {
-            let id = id.map_or_else(|| id_of(&mut events), String::from);
-            let mut all = std::iter::once(id.clone()).chain((1..).map(|n| format!("{id}-{n}")));
-            anchors.extend(all.find(|id| !anchors.contains(id)));
+            let id = id.map_or_else(|| heading_id(&mut events), String::from);
+            let mut candidates =
+                std::iter::once(id.clone()).chain((1..).map(|n| format!("{id}-{n}")));
+            anchors.extend(candidates.find(|id| !anchors.contains(id)));
         }
     }
-    let of_elements = markdown::attributes(text, &["id", "name"]);
-    anchors.extend(of_elements.into_iter().map(|(_, id)| id));
+    let element_ids = markdown::attributes(text, &["id", "name"]);
+    anchors.extend(element_ids.into_iter().map(|(_, id)| id));
     anchors
 }
 
 /// The id that mdBook gives a heading: in lower case, with `-` for white space, and without punctuation except `_` and `-`.
-fn id_of<'t>(heading: impl Iterator<Item = Event<'t>>) -> String {
+fn heading_id<'t>(heading: impl Iterator<Item = Event<'t>>) -> String {
     let mut text = String::new();
-    for event in heading.take_while(|it| !matches!(it, Event::End(TagEnd::Heading(_)))) {
-        if let Event::Text(words) | Event::Code(words) = event {
-            text.push_str(&words);
+    for event in heading.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_)))) {
+        if let Event::Text(part) | Event::Code(part) = event {
+            text.push_str(&part);
         }
     }
     let id = text.trim().to_lowercase().replace(char::is_whitespace, "-");
-    id.replace(|it: char| !it.is_alphanumeric() && !"_-".contains(it), "")
+    id.replace(|c: char| !c.is_alphanumeric() && !"_-".contains(c), "")
 }
 
 #[cfg(test)]
@@ -38,7 +39,7 @@ mod tests {
     #[test]
     fn headings_become_ids_as_in_mdbook() {
         let page = "# D1: `DEL` without a question?\n## Again\n## Again\n### [A link](x.md) here\n## Own {#mine}\n```\n# not this\n```\n<a id=\"spot\"></a>";
-        let anchors = of_page(page);
+        let anchors = page_ids(page);
         for id in [
             "d1-del-without-a-question",
             "again",

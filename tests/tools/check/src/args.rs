@@ -57,7 +57,7 @@ pub struct Labs {
 }
 
 impl Check {
-    pub fn of(line: &CommandLine) -> Result<Check, Error> {
+    pub fn parse(line: &CommandLine) -> Result<Check, Error> {
         let words = line.words.iter().skip(1).cloned().collect();
         let seeds = || line.number("seeds");
         let check = match line.word(0).as_deref() {

@@ -12,37 +12,40 @@ pub struct Chosen<'a> {
 }
 
 impl<'a> Chosen<'a> {
-    pub fn of(workbook: &'a Workbook, words: &[String]) -> Result<Self, Error> {
-        let labs = match words.first() {
+    pub fn new(workbook: &'a Workbook, args: &[String]) -> Result<Self, Error> {
+        let labs = match args.first() {
             Some(name) => vec![names::find(workbook, name)?.whole_lab()],
             None => workbook.labs.iter().collect(),
         };
-        let ids = words.iter().skip(1).cloned().collect();
+        let ids = args.iter().skip(1).cloned().collect();
         Ok(Chosen { labs, ids })
     }
 
     /// For words that name a lab and its stages. The ids are the stages' numbers.
-    pub fn of_stages(workbook: &'a Workbook, words: &[String]) -> Result<Self, Error> {
-        let Some((first, rest)) = words.split_first() else {
-            return Chosen::of(workbook, words);
+    pub fn with_stages(workbook: &'a Workbook, args: &[String]) -> Result<Self, Error> {
+        let Some((first, rest)) = args.split_first() else {
+            return Chosen::new(workbook, args);
         };
         let named = names::find(workbook, first)?;
         let mut stages = Vec::from_iter(named.stage);
-        for word in rest {
-            stages.push(names::stage(named.lab, word)?);
+        for arg in rest {
+            stages.push(names::stage(named.lab, arg)?);
         }
         Ok(Chosen {
             labs: vec![named.lab],
-            ids: stages.iter().map(|it| it.number().to_string()).collect(),
+            ids: stages
+                .iter()
+                .map(|stage| stage.number().to_string())
+                .collect(),
         })
     }
 
-    pub fn takes(&self, id: &str) -> bool {
+    pub fn includes(&self, id: &str) -> bool {
         self.ids.is_empty() || self.ids.iter().any(|chosen| chosen == id)
     }
 
     /// Refuses ids that were not found, because a check of nothing would pass.
-    pub fn all_found(&self, found: &[&str]) -> Result<(), Error> {
+    pub fn require_found(&self, found: &[&str]) -> Result<(), Error> {
         let unknown = self.ids.iter().filter(|id| !found.contains(&id.as_str()));
         let unknown: Vec<String> = unknown.map(|id| format!("`{id}`")).collect();
         match unknown.is_empty() {

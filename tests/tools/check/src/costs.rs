@@ -3,7 +3,7 @@
 //! A design that needs other crates than the lab cannot be a variant. It is a file `tests/proofs/labs/<lab>/designs/NAME.rs`
 //! with a test of the graded test's name, and the program `<lab>-NAME` of that package.
 
-use super::say;
+use super::report;
 use lab::error::Error;
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::protocol::Cost;
@@ -16,7 +16,7 @@ use lab_core::workbook::{Workbook, durable};
 use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
-const HEAD: &str = "# What each design costs with the public seeds. `cargo lab check LAB --write` measures it and writes this file.";
+const FILE_HEADER: &str = "# What each design costs with the public seeds. `cargo lab check LAB --write` measures it and writes this file.";
 
 /// The figures of the designs that have run so far.
 pub struct Measured<'l> {
@@ -34,7 +34,7 @@ impl<'l> Measured<'l> {
             costs,
             designs,
         };
-        measured.note(REFERENCE, results);
+        measured.record(REFERENCE, results);
         measured
     }
 
@@ -57,7 +57,7 @@ impl<'l> Measured<'l> {
                         &never,
                         |_| (),
                     )?;
-                    self.note(id, &results);
+                    self.record(id, &results);
                 }
             }
         }
@@ -65,7 +65,7 @@ impl<'l> Measured<'l> {
     }
 
     /// Measures the designs that are test programs.
-    fn add_programs(&mut self, workbook: &Workbook) -> Result<(), Error> {
+    fn measure_standalone_designs(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let (lab, never) = (self.lab, AtomicBool::new(false));
         let stages: Vec<&Stage> = lab.stages.iter().collect();
         let package = testing::proofs(workbook, lab);
@@ -82,18 +82,18 @@ impl<'l> Measured<'l> {
         Ok(())
     }
 
-    fn note(&mut self, design: &str, results: &[StageResult]) {
+    fn record(&mut self, design: &str, results: &[StageResult]) {
         self.designs.insert(design.into());
         for test in results.iter().flat_map(|stage| &stage.tests) {
             let rounded = |cost: &Cost| (cost.name.clone(), (cost.seen * 1e3).round() / 1e3);
             let figures: Figures = test.costs.iter().map(rounded).collect();
-            let known = self
+            let reference = self
                 .costs
                 .0
                 .get(&test.name)
                 .and_then(|designs| designs.get(REFERENCE));
             // A variant that changes nothing in this test is no second design.
-            if !figures.is_empty() && known != Some(&figures) {
+            if !figures.is_empty() && reference != Some(&figures) {
                 let designs = self.costs.0.entry(test.name.clone()).or_default();
                 designs.insert(design.into(), figures);
             }
@@ -102,26 +102,26 @@ impl<'l> Measured<'l> {
 
     /// Whether the file has these figures.
     pub fn check(mut self, workbook: &Workbook, write: bool) -> Result<bool, Error> {
-        self.add_programs(workbook)?;
+        self.measure_standalone_designs(workbook)?;
         let name = &self.lab.name;
         let stored = self.lab.costs.clone();
         let file = workbook.graded_folder(name).join(FILE);
         if write && stored != self.costs {
             let text = toml::to_string(&self.costs)
                 .map_err(|error| Error::Environment(format!("cannot write {FILE}: {error}")))?;
-            durable::replace(&file, format!("{HEAD}\n\n{text}").as_bytes())?;
+            durable::replace(&file, format!("{FILE_HEADER}\n\n{text}").as_bytes())?;
         } else if !file.is_file() {
             // The lab has no costs, or its tests bring their own figures.
             return Ok(true);
         }
         let is_current = write || stored == self.costs;
         let designs = Vec::from_iter(self.designs).join(", ");
-        let text = match is_current {
+        let message = match is_current {
             true => format!("{name}: {FILE} matches the measurements for {designs}"),
             false => format!(
                 "{name}: {FILE} differs from the measurements for {designs}; run `cargo lab check {name} --write` to update it"
             ),
         };
-        Ok(say(is_current, "costs", &text))
+        Ok(report(is_current, "costs", &message))
     }
 }

@@ -1,7 +1,7 @@
 //! The diff that a page shows is the one that is run. It still applies when only comments have changed around it; then its page is
 //! out of date, and `--write` writes the diff again.
 
-use super::{read_page, say};
+use super::{read_text, report};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::source::bugs::{self, Change};
@@ -20,20 +20,20 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
         bugs::read_bugs(&graded, lab)?,
         bugs::read_variants(workbook, lab)?,
     );
-    let bugs = bugs.iter().map(|bug| (&bug.file, &bug.patch));
-    let variants = variants.iter().filter_map(|variant| match &variant.change {
+    let bug_diffs = bugs.iter().map(|bug| (&bug.file, &bug.patch));
+    let variant_diffs = variants.iter().filter_map(|variant| match &variant.change {
         Change::Diff(patch) => Some((&variant.file, patch)),
         Change::Files(_) => None,
     });
     let mut outdated = Vec::new();
-    for (file, patch) in bugs.chain(variants) {
+    for (file, patch) in bug_diffs.chain(variant_diffs) {
         let mut changed = reference.clone();
         // A diff that does not apply is reported by the check that runs it.
         if patch.is_true(&reference) || patch.apply(&mut changed).is_err() {
             continue;
         }
         match write {
-            true => replace(file, &diff(lab, patch, &reference, &changed))?,
+            true => replace_diff(file, &render_diff(lab, patch, &reference, &changed))?,
             false => outdated.push(file.file_name().unwrap_or_default().to_string_lossy()),
         }
     }
@@ -42,10 +42,10 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
         lab.name,
         outdated.join(", ")
     );
-    Ok(outdated.is_empty() || say(false, "diffs", &text))
+    Ok(outdated.is_empty() || report(false, "diffs", &text))
 }
 
-fn diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources) -> String {
+fn render_diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources) -> String {
     let files = patch.paths().map(|path| {
         let name = format!("solutions/{}/{}", lab.name, path.display());
         let hunks = unified(&reference[path], &changed[path]);
@@ -55,8 +55,8 @@ fn diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources) -> Str
 }
 
 /// Puts `diff` into the page's one block.
-fn replace(page: &Path, diff: &str) -> Result<(), Error> {
-    let text = read_page(page)?;
+fn replace_diff(page: &Path, diff: &str) -> Result<(), Error> {
+    let text = read_text(page)?;
     let edits = lab::fences::diffs(&text).map(|block| (block.code, diff));
     fs::write(page, lab_pages::markdown::replaced(&text, edits)).map_err(Error::file("write", page))
 }

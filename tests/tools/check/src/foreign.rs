@@ -6,8 +6,8 @@ mod probe;
 mod reports;
 
 use super::kills::{self, Mutant};
-use super::wrong::Wrong;
-use super::{Chosen, further, say};
+use super::wrong::WrongSolution;
+use super::{Chosen, further, report};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab::style;
@@ -27,20 +27,20 @@ use std::slice;
 use std::sync::atomic::AtomicBool;
 
 /// The id that means the solution without a mistake.
-const RIGHT: &str = "right";
+const UNMODIFIED_ID: &str = "right";
 /// The percentage of the mistakes that the default run must catch.
-const TARGET: usize = 95;
+const MIN_CAUGHT_PERCENT: usize = 95;
 
 /// The files that replace those of the reference, and the mistakes in them.
-struct Foreign {
+struct ForeignSolution {
     /// The name of its directory.
     name: String,
     files: Sources,
-    mistakes: Vec<Wrong>,
+    mistakes: Vec<WrongSolution>,
 }
 
 /// The lab's solutions in `foreign` and in each `foreign-NAME`.
-fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<Foreign>, Error> {
+fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<ForeignSolution>, Error> {
     let proofs = workbook.proofs_folder(&lab.name);
     if !proofs.is_dir() {
         return Ok(Vec::new());
@@ -58,18 +58,18 @@ fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<Foreign>, Error> {
     all.collect()
 }
 
-fn read(proofs: &Path, name: String, lab: &Lab) -> Result<Foreign, Error> {
-    let folder = proofs.join(&name);
+fn read(proofs: &Path, name: String, lab: &Lab) -> Result<ForeignSolution, Error> {
+    let dir = proofs.join(&name);
     let (mut files, mut mistakes) = (Sources::new(), Vec::new());
-    for (path, text) in skeleton::read_as_sources(&folder)? {
-        if path.extension().is_some_and(|ending| ending == "md") {
-            let file = folder.join(path.file_name().unwrap_or_default());
-            mistakes.extend(further::read(&text, &file, lab)?);
+    for (path, text) in skeleton::read_as_sources(&dir)? {
+        if path.extension().is_some_and(|ext| ext == "md") {
+            let file = dir.join(path.file_name().unwrap_or_default());
+            mistakes.extend(further::parse(&text, &file, lab)?);
         } else {
             files.insert(path, text);
         }
     }
-    Ok(Foreign {
+    Ok(ForeignSolution {
         name,
         files,
         mistakes,
@@ -78,20 +78,21 @@ fn read(proofs: &Path, name: String, lab: &Lab) -> Result<Foreign, Error> {
 
 /// Whether each mistake still applies to its solution. This builds nothing.
 pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for foreign in read_all(workbook, lab)? {
         let (name, files, mistakes) = (&foreign.name, &foreign.files, &foreign.mistakes);
-        let unfit = |wrong: &Wrong| Some(format!("{}: {}", wrong.id, wrong.apply(files).err()?));
-        good &= match mistakes.iter().find_map(unfit) {
-            Some(why) => say(false, name, &why),
-            None => say(
+        let unfit =
+            |wrong: &WrongSolution| Some(format!("{}: {}", wrong.id, wrong.apply(files).err()?));
+        ok &= match mistakes.iter().find_map(unfit) {
+            Some(err) => report(false, name, &err),
+            None => report(
                 true,
                 name,
                 &format!("{}: {} mistakes apply", lab.name, mistakes.len()),
             ),
         };
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// Whether the foreign solutions of the chosen labs pass, and enough of their mistakes are caught. The folder `screens` gets what a
@@ -111,43 +112,51 @@ pub fn check(
         until_one_fails: screens.is_none(),
         ..Settings::default()
     };
-    let mut good = true;
+    let mut ok = true;
     for lab in &chosen.labs {
-        let all = read_all(workbook, lab)?;
-        if all.is_empty() {
+        let solutions = read_all(workbook, lab)?;
+        if solutions.is_empty() {
             style::put(&format!("{}: there is no foreign solution\n", lab.name));
             continue;
         }
-        let mistakes = all.iter().flat_map(|it| &it.mistakes);
-        let found: Vec<&str> = mistakes.map(|wrong| &*wrong.id).chain([RIGHT]).collect();
-        chosen.all_found(&found)?;
+        let mistakes = solutions.iter().flat_map(|item| &item.mistakes);
+        let found: Vec<&str> = mistakes
+            .map(|wrong| &*wrong.id)
+            .chain([UNMODIFIED_ID])
+            .collect();
+        chosen.require_found(&found)?;
         let mut tally = Tally {
-            reports: Reports::new(screens.map(|folder| folder.join(&lab.name))),
+            reports: Reports::new(screens.map(|dir| dir.join(&lab.name))),
             ..Tally::default()
         };
-        for foreign in all {
-            if chosen.takes(RIGHT) || foreign.mistakes.iter().any(|it| chosen.takes(&it.id)) {
-                good &= check_one(workbook, lab, foreign, chosen, &settings, &mut tally)?;
+        for foreign in solutions {
+            if chosen.includes(UNMODIFIED_ID)
+                || foreign
+                    .mistakes
+                    .iter()
+                    .any(|item| chosen.includes(&item.id))
+            {
+                ok &= check_one(workbook, lab, foreign, chosen, &settings, &mut tally)?;
             }
         }
-        good &= tally.say(lab);
+        ok &= tally.report(lab);
         style::put(&tally.reports.summary());
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// Whether the solution passes and its mistakes compile. `tally` learns which of them are caught.
 fn check_one(
     workbook: &Workbook,
     lab: &Lab,
-    foreign: Foreign,
+    solution: ForeignSolution,
     chosen: &Chosen<'_>,
     settings: &Settings,
     tally: &mut Tally,
 ) -> Result<bool, Error> {
-    let scratch = Scratch::of(workbook, &lab.name)?.replacing(foreign.files);
+    let scratch = Scratch::of(workbook, &lab.name)?.replacing(solution.files);
     // All are compiled, so that another choice needs no further build.
-    let changed = (foreign.mistakes.iter())
+    let changed = (solution.mistakes.iter())
         .map(|wrong| wrong.apply(scratch.reference()))
         .map(|copy| Ok(probe::with_probes(scratch.reference(), copy?)));
     let copies = kills::copies(
@@ -155,36 +164,36 @@ fn check_one(
         lab,
         once(Ok(scratch.reference().clone())).chain(changed),
     )?;
-    let mut good = true;
-    if chosen.takes(RIGHT) {
-        let right = (&*foreign.name, None);
-        good &= kills::check_right(copies.program(0)?, lab, right, settings.seeds)?;
+    let mut ok = true;
+    if chosen.includes(UNMODIFIED_ID) {
+        let right = (&*solution.name, None);
+        ok &= kills::check_right(copies.program(0)?, lab, right, settings.seeds)?;
     }
-    for (index, wrong) in (1..)
-        .zip(&foreign.mistakes)
-        .filter(|(_, it)| chosen.takes(&it.id))
+    for (index, mistake) in (1..)
+        .zip(&solution.mistakes)
+        .filter(|(_, item)| chosen.includes(&item.id))
     {
-        let how = match copies.program(index)? {
+        let outcome = match copies.program(index)? {
             Ok((package, built)) => tally.try_to_catch(
                 workbook,
-                &Mutant::new(lab, wrong.stage, package, built),
-                wrong,
+                &Mutant::new(lab, mistake.stage, package, built),
+                mistake,
                 settings,
             )?,
-            Err(why) => {
-                good = false;
-                format!("DOES NOT APPLY OR COMPILE ({why})")
+            Err(err) => {
+                ok = false;
+                format!("DOES NOT APPLY OR COMPILE ({err})")
             }
         };
-        style::put(&format!("{} {how}: {}\n", wrong.id, wrong.title));
+        style::put(&format!("{} {outcome}: {}\n", mistake.id, mistake.title));
     }
-    Ok(good)
+    Ok(ok)
 }
 
 #[derive(Default)]
 struct Tally {
-    for_points: usize,
-    for_stars: Vec<String>,
+    caught_for_points: usize,
+    caught_for_stars: Vec<String>,
     survivors: Vec<String>,
     reports: Reports,
 }
@@ -195,11 +204,11 @@ impl Tally {
         &mut self,
         workbook: &Workbook,
         mutant: &Mutant<'_>,
-        wrong: &Wrong,
+        mistake: &WrongSolution,
         settings: &Settings,
     ) -> Result<String, Error> {
         // A test that is missing, cannot tell or was stopped has noticed nothing.
-        let notices =
+        let caught_it =
             |test: &&TestResult| matches!(test.verdict, Verdict::Failed | Verdict::Panicked);
         for stage in mutant.stages.iter().rev().copied() {
             let replayer = Replayer {
@@ -212,41 +221,46 @@ impl Tally {
             };
             let result = replayer.run(settings)?;
             let failure = most_telling(slice::from_ref(&result)).map(|(_, test)| test);
-            let Some(test) = failure.filter(notices) else {
+            let Some(test) = failure.filter(caught_it) else {
                 continue;
             };
             let cost = if is_star(stage, test) {
-                self.for_stars.push(wrong.id.clone());
+                self.caught_for_stars.push(mistake.id.clone());
                 "only a star"
             } else {
-                self.for_points += 1;
+                self.caught_for_points += 1;
                 "points"
             };
             let (name, invariant, seconds) = (&test.name, &test.invariant, test.seconds);
             let faults = style::count(regressions::faults(test), "fault");
-            let how =
+            let outcome =
                 format!("caught by {name} ({invariant}, {faults}, {seconds:.1} s), costs {cost}");
-            self.reports.add(&wrong.id, &replayer, result, settings)?;
-            return Ok(how);
+            self.reports.add(&mistake.id, &replayer, result, settings)?;
+            return Ok(outcome);
         }
-        self.survivors.push(wrong.id.clone());
+        self.survivors.push(mistake.id.clone());
         Ok("SURVIVED".into())
     }
 
-    fn say(&self, lab: &Lab) -> bool {
-        let caught = self.for_points + self.for_stars.len();
-        let all = caught + self.survivors.len();
-        let mut text = format!(
-            "{}: {caught} of {all} mistakes are caught, {} without the steps for stars",
-            lab.name, self.for_points
+    fn report(&self, lab: &Lab) -> bool {
+        let caught = self.caught_for_points + self.caught_for_stars.len();
+        let total = caught + self.survivors.len();
+        let mut message = format!(
+            "{}: {caught} of {total} mistakes are caught, {} without the steps for stars",
+            lab.name, self.caught_for_points
         );
-        if !self.for_stars.is_empty() {
-            text += &format!("; only for a star: {}", self.for_stars.join(", "));
+        if !self.caught_for_stars.is_empty() {
+            message += &format!("; only for a star: {}", self.caught_for_stars.join(", "));
         }
-        if caught < all {
-            text += &format!("; not caught: {}", self.survivors.join(", "));
+        if caught < total {
+            message += &format!("; not caught: {}", self.survivors.join(", "));
         }
-        all == 0 || say(100 * caught >= TARGET * all, "foreign", &text)
+        total == 0
+            || report(
+                100 * caught >= MIN_CAUGHT_PERCENT * total,
+                "foreign",
+                &message,
+            )
     }
 }
 

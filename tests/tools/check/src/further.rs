@@ -1,8 +1,8 @@
 //! Further wrong solutions, in one file of a lab: each must be killed, and not by a lucky seed.
 
 use super::kills::{self, Mutant};
-use super::wrong::{self, Wrong};
-use super::{Chosen, say};
+use super::wrong::{self, WrongSolution};
+use super::{Chosen, report};
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo::{Built, Package};
@@ -24,13 +24,13 @@ static NEVER: AtomicBool = AtomicBool::new(false);
 /// Checks the wrong solutions of every chosen lab, and returns whether all are killed. With `seeds`, each swarm also runs with
 /// that many seeds. Its hit rate is printed, but does not count as a kill.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for lab in &chosen.labs {
-        let mut all = of_lab(workbook, lab)?;
+        let mut all = read(workbook, lab)?;
         let has_none = all.is_empty();
-        all.retain(|wrong| chosen.takes(&wrong.id));
+        all.retain(|wrong| chosen.includes(&wrong.id));
         let found: Vec<&str> = all.iter().map(|wrong| &*wrong.id).collect();
-        chosen.all_found(&found)?;
+        chosen.require_found(&found)?;
         if has_none {
             style::put(&format!("{}: there is no further.md\n", lab.name));
             continue;
@@ -38,39 +38,39 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
         let scratch = Scratch::of(workbook, &lab.name)?;
         let changed = all.iter().map(|wrong| wrong.apply(scratch.reference()));
         let copies = kills::copies(&scratch, lab, changed)?;
-        good &= kill(lab, &all, &scratch, (&copies, 0), seeds)?;
+        ok &= kill(lab, &all, &scratch, (&copies, 0), seeds)?;
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// The tenth of a lab's wrong solutions that the commit chooses; all of them where there is no commit.
-pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
-    let mut all = of_lab(workbook, lab)?;
+pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
+    let mut solutions = read(workbook, lab)?;
     if let Some(commit) = grade::commit(workbook) {
-        let chosen = tenth(&commit, all.iter().map(|wrong| &*wrong.id));
-        all.retain(|wrong| chosen.contains(&wrong.id));
+        let chosen = pick_tenth(&commit, solutions.iter().map(|wrong| &*wrong.id));
+        solutions.retain(|wrong| chosen.contains(&wrong.id));
     }
-    Ok(all)
+    Ok(solutions)
 }
 
 /// The tenth of `ids` that this commit chooses.
-fn tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
+fn pick_tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
     let mut ids: Vec<&str> = ids.collect();
     ids.sort_by_cached_key(|id| hash_of(format!("{commit} {id}").as_bytes()));
     ids.truncate(ids.len().div_ceil(10));
     ids.into_iter().map(str::to_string).collect()
 }
 
-pub fn of_lab(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
+pub fn read(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
     let mut all = Vec::new();
     for file in workbook.proofs(&lab.name, "further.md") {
         let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
-        all.extend(read(&text, &file, lab)?);
+        all.extend(parse(&text, &file, lab)?);
     }
     Ok(all)
 }
 
-pub fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
+pub fn parse(text: &str, file: &Path, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
     let complain = |(line, message)| Error::Manifest {
         file: file.to_path_buf(),
         line,
@@ -89,7 +89,7 @@ pub fn read(text: &str, file: &Path, lab: &Lab) -> Result<Vec<Wrong>, Error> {
 /// Whether all of these are killed. `first` is the index of the first one's copy.
 pub fn kill(
     lab: &Lab,
-    all: &[Wrong],
+    all: &[WrongSolution],
     scratch: &Scratch,
     (copies, first): (&Copies<'_>, usize),
     seeds: Option<u64>,
@@ -101,10 +101,10 @@ pub fn kill(
                 let mutant = Mutant::new(lab, wrong.stage, package, built);
                 outcome(&mutant, wrong.stage, seeds)?
             }
-            Err(why) if wrong.apply(scratch.reference()).is_ok() => {
-                (false, format!("DOES NOT COMPILE: {why}"))
+            Err(err) if wrong.apply(scratch.reference()).is_ok() => {
+                (false, format!("DOES NOT COMPILE: {err}"))
             }
-            Err(why) => (false, format!("DOES NOT APPLY: {why}")),
+            Err(err) => (false, format!("DOES NOT APPLY: {err}")),
         };
         style::put(&format!("{} {how}: {}\n", wrong.id, wrong.title));
         if !killed {
@@ -119,7 +119,7 @@ pub fn kill(
         ),
         false => format!("{}: not caught: {}", lab.name, alive.join(", ")),
     };
-    Ok(say(alive.is_empty(), "further", &text))
+    Ok(report(alive.is_empty(), "further", &text))
 }
 
 /// Whether a wrong solution is killed, and by what.
@@ -136,7 +136,7 @@ fn outcome(mutant: &Mutant<'_>, own: u32, seeds: Option<u64>) -> Result<(bool, S
     };
     Ok(match killer {
         Some(test) => {
-            let kind = mutant.kind_of(&test.name).map_or("test", word);
+            let kind = mutant.kind_of(&test.name).map_or("test", kind_label);
             let events = test
                 .events
                 .map_or_else(String::new, |count| format!("; {count} events"));
@@ -153,7 +153,7 @@ fn outcome(mutant: &Mutant<'_>, own: u32, seeds: Option<u64>) -> Result<(bool, S
     })
 }
 
-fn word(kind: Kind) -> &'static str {
+fn kind_label(kind: Kind) -> &'static str {
     match kind {
         Kind::Unit => "vector",
         Kind::Scripted => "script",
@@ -204,11 +204,11 @@ mod tests {
     #[test]
     fn each_commit_chooses_a_tenth_and_in_time_all_are_chosen() {
         let ids: Vec<String> = (1..=24).map(|number| format!("D{number}")).collect();
-        let of = |commit: &str| tenth(commit, ids.iter().map(String::as_str));
-        assert_eq!(of("a").len(), 3);
-        assert_eq!(of("a"), of("a"));
-        assert_ne!(of("a"), of("b"));
-        let some: BTreeSet<String> = (0..100).flat_map(|n| of(&n.to_string())).collect();
-        assert_eq!(some.len(), 24);
+        let pick = |commit: &str| pick_tenth(commit, ids.iter().map(String::as_str));
+        assert_eq!(pick("a").len(), 3);
+        assert_eq!(pick("a"), pick("a"));
+        assert_ne!(pick("a"), pick("b"));
+        let ever_picked: BTreeSet<String> = (0..100).flat_map(|n| pick(&n.to_string())).collect();
+        assert_eq!(ever_picked.len(), 24);
     }
 }

@@ -1,6 +1,6 @@
 //! The files that follow from `lab.toml` have not drifted: manifests, lists of stages, READMEs and the book's contents.
 
-use super::say;
+use super::report;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, contents, lock_file};
@@ -8,11 +8,11 @@ use lab_core::workbook::manifest::Lab;
 
 /// `cargo lab check generated`; true if the files of all labs are current, or were written.
 pub fn check_all(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for lab in &workbook.labs {
-        good &= check(workbook, lab, write)?;
+        ok &= check(workbook, lab, write)?;
     }
-    Ok(good)
+    Ok(ok)
 }
 
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
@@ -25,20 +25,20 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
             .iter()
             .try_for_each(|file| generated::write(root, file))?;
     }
-    let mut drifted: Vec<String> = files.into_iter().map(|(path, _)| path).collect();
+    let mut stale: Vec<String> = files.into_iter().map(|(path, _)| path).collect();
     if lock_file::is_missing(workbook, name) {
-        drifted.push(format!("labs/{name}/Cargo.lock"));
+        stale.push(format!("labs/{name}/Cargo.lock"));
         if write {
             lock_file::write(workbook, name)?;
         }
     }
-    let paths = drifted.join(", ");
-    let text = match (drifted.is_empty(), write) {
+    let paths = stale.join(", ");
+    let message = match (stale.is_empty(), write) {
         (true, _) => format!("{name}: manifests, README and contents match lab.toml"),
         (false, true) => format!("{name}: wrote {paths}"),
         (false, false) => format!(
             "{name}: out of date: {paths}. Edit lab.toml or solutions/{name}/Cargo.toml instead, and run `cargo lab check generated --write`"
         ),
     };
-    Ok(say(drifted.is_empty() || write, "generated", &text))
+    Ok(report(stale.is_empty() || write, "generated", &message))
 }

@@ -1,6 +1,6 @@
 //! Each hunt fails as it is given, shows nothing but its behaviour, and is solved by our fix.
 
-use super::{Chosen, ends, say};
+use super::{Chosen, ends, report};
 use lab::error::Error;
 use lab::skeleton;
 use lab_core::hunt::{self, Hunt, sources};
@@ -14,65 +14,65 @@ use std::sync::atomic::AtomicBool;
 use std::{fs, mem};
 
 /// Each hunt is checked under this name, so that the author's own hunts stay as they are, and those of a lab share a build.
-const NAME: &str = "under-check";
+const SCRATCH_NAME: &str = "under-check";
 
 /// Whether the code of each hunt can be derived, and its name means nothing else. It compiles nothing.
 pub fn check_files(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
-    let (all, mut good) = (hunt::all(workbook)?, true);
-    for hunt in all.iter().filter(|hunt| hunt.lab == lab.name) {
+    let (hunts, mut ok) = (hunt::all(workbook)?, true);
+    for hunt in hunts.iter().filter(|hunt| hunt.lab == lab.name) {
         sources::with_bug(workbook, hunt)?;
         let name = &hunt.name;
-        let namesakes = all.iter().filter(|other| other.name == *name).count();
-        if namesakes > 1 || names::find(workbook, name).is_ok() {
-            let text = format!("{name}: a lab, a stage or another hunt already has this name");
-            good = say(false, "hunt", &text);
+        let with_same_name = hunts.iter().filter(|other| other.name == *name).count();
+        if with_same_name > 1 || names::find(workbook, name).is_ok() {
+            let message = format!("{name}: a lab, a stage or another hunt already has this name");
+            ok = report(false, "hunt", &message);
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let _lock = durable::lock_for_long(&workbook.root.join(hunt::CODE))?;
-    let mut good = true;
+    let mut ok = true;
     for lab in &chosen.labs {
         let hunts = hunt::of_lab(workbook, lab)?;
-        chosen.all_found(&Vec::from_iter(hunts.iter().map(|it| it.name.as_str())))?;
-        for mut hunt in hunts.into_iter().filter(|it| chosen.takes(&it.name)) {
-            let name = mem::replace(&mut hunt.name, NAME.into());
-            remove_folders(workbook, &hunt)?;
-            let entered = hunt.enter(workbook)?;
-            let hunt = entered.hunt.as_ref().expect("a hunt was entered");
-            let given = as_given(&entered, hunt)?;
-            for (is_good, text) in [given, when_fixed(workbook, &entered, hunt)?] {
-                good &= say(is_good, "hunt", &format!("{name}: {text}"));
+        chosen.require_found(&Vec::from_iter(hunts.iter().map(|hunt| hunt.name.as_str())))?;
+        for mut hunt in hunts.into_iter().filter(|hunt| chosen.includes(&hunt.name)) {
+            let name = mem::replace(&mut hunt.name, SCRATCH_NAME.into());
+            remove_dirs(workbook, &hunt)?;
+            let hunt_workbook = hunt.enter(workbook)?;
+            let hunt = hunt_workbook.hunt.as_ref().expect("a hunt was entered");
+            let given = check_with_bug(&hunt_workbook, hunt)?;
+            for (is_good, text) in [given, check_with_fix(workbook, &hunt_workbook, hunt)?] {
+                ok &= report(is_good, "hunt", &format!("{name}: {text}"));
             }
-            remove_folders(workbook, hunt)?;
+            remove_dirs(workbook, hunt)?;
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
-fn remove_folders(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
+fn remove_dirs(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     let root = &workbook.root;
-    for folder in [root.join(hunt.code_folder()), hunt.runs_folder(root)] {
-        if folder.exists() {
-            fs::remove_dir_all(&folder).map_err(Error::file("remove", &folder))?;
+    for dir in [root.join(hunt.code_folder()), hunt.runs_folder(root)] {
+        if dir.exists() {
+            fs::remove_dir_all(&dir).map_err(Error::file("remove", &dir))?;
         }
     }
     Ok(())
 }
 
-fn as_given(entered: &Workbook, hunt: &Hunt) -> Result<(bool, String), Error> {
-    let (results, built) = lab_learn::judge_hunt(entered, false, &AtomicBool::new(false))?;
-    let is_complaint = |line: &&str| line.starts_with("warning") || line.starts_with("error");
-    if let Some(line) = built.said.lines().find(is_complaint) {
+fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<(bool, String), Error> {
+    let (results, built) = lab_learn::judge_hunt(hunt_workbook, false, &AtomicBool::new(false))?;
+    let is_diagnostic = |line: &&str| line.starts_with("warning") || line.starts_with("error");
+    if let Some(line) = built.said.lines().find(is_diagnostic) {
         return Ok((false, format!("its build says: {line}")));
     }
     let Some((_, failure)) = most_telling(&results[..1]) else {
         return Ok((false, "no test in the bug's stage fails".into()));
     };
-    let shown = screen::stage(NAME, &results[0]) + &hunt.report;
-    if let Some(secret) = given_away(entered, hunt, shown)? {
+    let visible = screen::stage(SCRATCH_NAME, &results[0]) + &hunt.report;
+    if let Some(secret) = find_spoiler(hunt_workbook, hunt, visible)? {
         return Ok((false, format!("the learner can read `{secret}`")));
     }
     let verdict = screen::what_broke(failure);
@@ -80,32 +80,40 @@ fn as_given(entered: &Workbook, hunt: &Hunt) -> Result<(bool, String), Error> {
     Ok((true, format!("fails as given, with no warning: {verdict}")))
 }
 
-/// The bug's id, name or title, or a test's name or file, if the code or the text that is `shown` has it.
-fn given_away(entered: &Workbook, hunt: &Hunt, mut shown: String) -> Result<Option<String>, Error> {
+/// The bug's id, name or title, or a test's name or file, if the code or the text that is `visible` has it.
+fn find_spoiler(
+    hunt_workbook: &Workbook,
+    hunt: &Hunt,
+    mut visible: String,
+) -> Result<Option<String>, Error> {
     let graded = format!("tests/graded/{}/", hunt.lab);
-    if shown.contains(&graded) {
+    if visible.contains(&graded) {
         return Ok(Some(graded));
     }
-    shown.extend(skeleton::read_sources(&entered.lab_folder(NAME))?.into_values());
+    visible.extend(skeleton::read_sources(&hunt_workbook.lab_folder(SCRATCH_NAME))?.into_values());
     let mut phrases = hunt.bug.name.iter().chain([&hunt.bug.title]);
-    if let Some(phrase) = phrases.find(|phrase| shown.contains(*phrase)) {
+    if let Some(phrase) = phrases.find(|phrase| visible.contains(*phrase)) {
         return Ok(Some(phrase.clone()));
     }
-    let tests = entered.lab(NAME)?.stages.iter().flat_map(Stage::tests);
-    let mut secrets = Vec::from_iter(tests.map(|test| test.function()));
-    secrets.push(&hunt.bug.id);
-    let mut words = shown.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-    Ok(words.find(|word| secrets.contains(word)).map(String::from))
+    let tests = hunt_workbook
+        .lab(SCRATCH_NAME)?
+        .stages
+        .iter()
+        .flat_map(Stage::tests);
+    let mut spoilers = Vec::from_iter(tests.map(|test| test.function()));
+    spoilers.push(&hunt.bug.id);
+    let mut words = visible.split(|c: char| !c.is_alphanumeric() && c != '_');
+    Ok(words.find(|word| spoilers.contains(word)).map(String::from))
 }
 
-fn when_fixed(
+fn check_with_fix(
     workbook: &Workbook,
-    entered: &Workbook,
+    hunt_workbook: &Workbook,
     hunt: &Hunt,
 ) -> Result<(bool, String), Error> {
     let fixed = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
-    skeleton::lay(&entered.lab_folder(NAME), &fixed)?;
-    let (results, _) = lab_learn::judge_hunt(entered, false, &AtomicBool::new(false))?;
+    skeleton::lay(&hunt_workbook.lab_folder(SCRATCH_NAME), &fixed)?;
+    let (results, _) = lab_learn::judge_hunt(hunt_workbook, false, &AtomicBool::new(false))?;
     let tests = results.iter().flat_map(StageResult::all);
     let (passed, failed): (Vec<_>, _) = tests.partition(|test| test.verdict == Verdict::Passed);
     Ok(match failed.is_empty() {

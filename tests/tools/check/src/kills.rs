@@ -3,7 +3,7 @@
 
 use super::costs::Measured;
 use super::traces::Traces;
-use super::{Chosen, say};
+use super::{Chosen, report};
 use lab::error::Error;
 use lab::skeleton::Sources;
 use lab::style;
@@ -67,28 +67,28 @@ pub fn check(
     seeds: Seeds,
 ) -> Result<bool, Error> {
     let Pages { bugs, variants } = pages;
-    let mut good = true;
+    let mut ok = true;
     for (index, bug) in bugs.iter().enumerate() {
         let (killed, line) = match copies.program(first + index)? {
             Ok((package, built)) => {
                 let mutant = Mutant::new(lab, bug.stage, package, built);
                 mutant.try_to_kill(bug, seeds.rates.unwrap_or(SWARM_SEEDS), &mut traces)?
             }
-            Err(why) => (
+            Err(err) => (
                 false,
-                format!("{} DOES NOT APPLY: {why} ({})", bug.id, bug.file.display()),
+                format!("{} DOES NOT APPLY: {err} ({})", bug.id, bug.file.display()),
             ),
         };
-        good &= killed;
+        ok &= killed;
         style::put(&format!("{line}\n"));
     }
-    good &= traces.finish()?;
+    ok &= traces.finish()?;
     for (index, variant) in variants.iter().enumerate() {
         let program = copies.program(first + bugs.len() + index)?;
         if let Ok(program) = &program {
             costs.add(&variant.id, program)?;
         }
-        good &= check_variant(program, lab, variant, seeds.variants)?;
+        ok &= check_variant(program, lab, variant, seeds.variants)?;
     }
     let text = format!(
         "{}: {} bugs, {} correct variants",
@@ -96,7 +96,7 @@ pub fn check(
         bugs.len(),
         variants.len()
     );
-    Ok(say(good, "bugs", &text))
+    Ok(report(ok, "bugs", &text))
 }
 
 /// Checks only the right variants of the chosen labs. `--seeds` sets the number of seeds for each swarm.
@@ -105,22 +105,22 @@ pub fn check_variants(
     chosen: &Chosen<'_>,
     seeds: Option<u64>,
 ) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for lab in &chosen.labs {
         let mut variants = bugs::read_variants(workbook, lab)?;
-        variants.retain(|variant| chosen.takes(&variant.id));
+        variants.retain(|variant| chosen.includes(&variant.id));
         let found: Vec<&str> = variants.iter().map(|variant| &*variant.id).collect();
-        chosen.all_found(&found)?;
+        chosen.require_found(&found)?;
         let scratch = Scratch::of(workbook, &lab.name)?;
         let patched = variants
             .iter()
             .map(|variant| variant.sources(scratch.reference()));
         let copies = copies(&scratch, lab, patched)?;
         for (index, variant) in variants.iter().enumerate() {
-            good &= check_variant(copies.program(index)?, lab, variant, seeds)?;
+            ok &= check_variant(copies.program(index)?, lab, variant, seeds)?;
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// The test program of all stages.
@@ -154,9 +154,9 @@ pub fn copies<'a>(
     sources: impl Iterator<Item = Result<Sources, String>>,
 ) -> Result<Copies<'a>, Error> {
     let copies = Copies::new(scratch, sources, Box::new(|package| build(package, lab)))?;
-    if let Some(why) = &copies.spoiled {
+    if let Some(err) = &copies.spoiled {
         style::put(&format!(
-            "compiling each one separately, because together they fail: {why}\n"
+            "compiling each one separately, because together they fail: {err}\n"
         ));
     }
     Ok(copies)
@@ -217,7 +217,7 @@ impl<'a> Mutant<'a> {
         let swarm = self.swarm_rate(&own, seeds)?;
         let names_it = |test: &&TestResult| {
             let is_told = bug.test.as_ref().is_none_or(|told| *told == test.name);
-            is_told && names(&bug.invariant, &test.invariant)
+            is_told && lists_invariant(&bug.invariant, &test.invariant)
         };
         let mut failed = self.failing(&own, Filter::CountsAsKill)?;
         if !failed.iter().any(|test| names_it(&test)) {
@@ -279,7 +279,7 @@ impl<'a> Mutant<'a> {
 }
 
 /// Whether the reported invariant is one that the bug names. The report "D-I2 Fencing" matches D-I2.
-fn names(bug: &str, reported: &str) -> bool {
+fn lists_invariant(bug: &str, reported: &str) -> bool {
     bug.split([',', ' '])
         .any(|one| !one.is_empty() && one == label(reported))
 }
@@ -295,7 +295,7 @@ fn check_variant(
     variant: &Variant,
     seeds: Option<u64>,
 ) -> Result<bool, Error> {
-    let program = program.map_err(|why| format!("{why} ({})", variant.file.display()));
+    let program = program.map_err(|err| format!("{err} ({})", variant.file.display()));
     check_right(program, lab, (&variant.id, variant.last_stage), seeds)
 }
 
@@ -308,7 +308,7 @@ pub fn check_right(
 ) -> Result<bool, Error> {
     let (package, built) = match program {
         Ok(program) => program,
-        Err(why) => return Ok(say(false, "variant", &format!("{id}: {why}"))),
+        Err(err) => return Ok(report(false, "variant", &format!("{id}: {err}"))),
     };
     let solves = |stage: &&Stage| last_stage.is_none_or(|last| stage.number() <= last);
     let stages: Vec<&Stage> = lab.stages.iter().filter(solves).collect();
@@ -328,18 +328,18 @@ pub fn check_right(
         true => format!("{id}: another correct solution passes every stage{up_to}{over}"),
         false => format!("{id}: a correct solution fails: {}", super::ends(&failed)),
     };
-    Ok(say(failed.is_empty(), "variant", &text))
+    Ok(report(failed.is_empty(), "variant", &text))
 }
 
 #[cfg(test)]
 mod tests {
-    use super::names;
+    use super::lists_invariant;
 
     #[test]
     fn a_kill_counts_only_if_it_names_the_bugs_invariant() {
-        assert!(names("D-I2", "D-I2 Fencing"));
-        assert!(names("D-I3, D-I1", "D-I1"));
-        assert!(!names("D-I1", "D-I11"));
-        assert!(!names("D-I1", ""));
+        assert!(lists_invariant("D-I2", "D-I2 Fencing"));
+        assert!(lists_invariant("D-I3, D-I1", "D-I1"));
+        assert!(!lists_invariant("D-I1", "D-I11"));
+        assert!(!lists_invariant("D-I1", ""));
     }
 }

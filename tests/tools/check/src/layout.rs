@@ -1,6 +1,6 @@
 //! A skeleton is laid out as rustfmt would do it, so that a learner's first `cargo fmt` changes nothing.
 
-use super::say;
+use super::report;
 use lab::error::Error;
 use lab::{markers, skeleton};
 use lab_core::workbook::Workbook;
@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let solution = workbook.solution_folder(&lab.name);
     let skeletons = skeleton::derive(&solution)?;
-    let mut good = true;
+    let mut ok = true;
     for (path, reference) in skeleton::read_sources(&solution)? {
         let Some(skeleton) = skeletons.get(&path).filter(|_| markers::any(&reference)) else {
             continue;
@@ -24,25 +24,29 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
             && rustfmt(&solution, &reference).is_some_and(|formatted| formatted == reference)
         {
             let pairs = skeleton.lines().zip(formatted.lines());
-            let same = pairs.take_while(|(old, new)| old == new).count();
-            let text = format!(
+            let first_difference = pairs.take_while(|(old, new)| old == new).count();
+            let message = format!(
                 "labs/{}/{}:{}: rustfmt would write `{}` here: mark the whole expression as `yours`, and give its formatted form as `starter`",
                 lab.name,
                 path.display(),
-                same + 1,
-                formatted.lines().nth(same).unwrap_or_default().trim()
+                first_difference + 1,
+                formatted
+                    .lines()
+                    .nth(first_difference)
+                    .unwrap_or_default()
+                    .trim()
             );
-            good &= say(false, "layout", &text);
+            ok &= report(false, "layout", &message);
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// The formatted text; `None` if rustfmt is missing or cannot parse the text.
-fn rustfmt(folder: &Path, text: &str) -> Option<String> {
+fn rustfmt(dir: &Path, text: &str) -> Option<String> {
     let mut rustfmt = Command::new("rustfmt")
         .args(["--edition", "2024"])
-        .current_dir(folder)
+        .current_dir(dir)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::null())

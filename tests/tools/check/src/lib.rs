@@ -54,7 +54,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     if line.command.name == "release" {
         return release::make::command(workbook, line).map(lab::error::code);
     }
-    let good = match line.read(Check::of)? {
+    let ok = match line.read(Check::parse)? {
         Check::Labs(_)
         | Check::Files { .. }
         | Check::Stages { .. }
@@ -77,13 +77,13 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
         Check::Links => links::check(workbook),
         Check::Generated { write } => generated::check_all(workbook, write),
         Check::Release { write } => release::check(workbook, write),
-        Check::Stages { words } => stages::check(workbook, &Chosen::of_stages(workbook, &words)?),
-        Check::Tasks { words } => tasks::check(workbook, &Chosen::of_stages(workbook, &words)?),
-        Check::Short { words } => short::check(workbook, &Chosen::of(workbook, &words)?),
-        Check::Hunts { words } => hunts::check(workbook, &Chosen::of(workbook, &words)?),
-        Check::Mutants { words } => mutants::check(workbook, &Chosen::of(workbook, &words)?),
+        Check::Stages { words } => stages::check(workbook, &Chosen::with_stages(workbook, &words)?),
+        Check::Tasks { words } => tasks::check(workbook, &Chosen::with_stages(workbook, &words)?),
+        Check::Short { words } => short::check(workbook, &Chosen::new(workbook, &words)?),
+        Check::Hunts { words } => hunts::check(workbook, &Chosen::new(workbook, &words)?),
+        Check::Mutants { words } => mutants::check(workbook, &Chosen::new(workbook, &words)?),
         Check::Further { words, seeds } => {
-            further::check(workbook, &Chosen::of(workbook, &words)?, seeds)
+            further::check(workbook, &Chosen::new(workbook, &words)?, seeds)
         }
         Check::Foreign {
             words,
@@ -91,15 +91,15 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             screens,
         } => foreign::check(
             workbook,
-            &Chosen::of(workbook, &words)?,
+            &Chosen::new(workbook, &words)?,
             seeds,
             screens.as_deref(),
         ),
         Check::Variants { words, seeds } => {
-            kills::check_variants(workbook, &Chosen::of(workbook, &words)?, seeds)
+            kills::check_variants(workbook, &Chosen::new(workbook, &words)?, seeds)
         }
     };
-    good.map(lab::error::code)
+    ok.map(lab::error::code)
 }
 
 /// Every check of every lab, or of one; true if nothing is wrong.
@@ -109,60 +109,60 @@ fn check_labs(workbook: &Workbook, args: &Labs) -> Result<bool, Error> {
         .as_ref()
         .map(|name| names::find(workbook, name).map(Named::whole_lab))
         .transpose()?;
-    let mut good = true;
+    let mut ok = true;
     for lab in &workbook.labs {
         if only.is_none_or(|only| only.name == lab.name) {
             let start = Instant::now();
             let lab_good = check_lab(workbook, lab, args)?;
             let text = format!("{}: {:.0} s", lab.name, start.elapsed().as_secs_f64());
-            good &= say(lab_good, "lab", &text);
+            ok &= report(lab_good, "lab", &text);
         }
     }
     if only.is_none() {
-        good &= links::check(workbook)?;
-        good &= spoilers::check(workbook)?;
-        good &= release::check_between_releases(workbook)?;
+        ok &= links::check(workbook)?;
+        ok &= spoilers::check(workbook)?;
+        ok &= release::check_between_releases(workbook)?;
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// Every check that compiles nothing.
 fn check_files(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for lab in &workbook.labs {
-        good &= check_lab_files(workbook, lab, write)?;
-        good &= check_skeleton(workbook, lab, write)?;
+        ok &= check_lab_files(workbook, lab, write)?;
+        ok &= check_skeleton(workbook, lab, write)?;
     }
-    good &= links::check(workbook)?;
-    good &= spoilers::check(workbook)?;
-    good &= release::check_between_releases(workbook)?;
-    Ok(good)
+    ok &= links::check(workbook)?;
+    ok &= spoilers::check(workbook)?;
+    ok &= release::check_between_releases(workbook)?;
+    Ok(ok)
 }
 
 /// Whether the lab's diffs apply, and its manifests, points and tasks agree with each other.
 fn check_lab_files(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
-    let mut good = diffs::check(workbook, lab, write)?;
-    good &= generated::check(workbook, lab, write)?;
-    good &= foreign::check_diffs(workbook, lab)?;
-    good &= hunts::check_files(workbook, lab)?;
+    let mut ok = diffs::check(workbook, lab, write)?;
+    ok &= generated::check(workbook, lab, write)?;
+    ok &= foreign::check_diffs(workbook, lab)?;
+    ok &= hunts::check_files(workbook, lab)?;
     tasks::check_diffs(workbook, lab)?;
-    good &= check_points(workbook, lab);
-    good &= check_tasks(workbook, lab)?;
-    good &= check_own_tests(workbook, lab);
-    good &= layout::check(workbook, lab)?;
-    Ok(good)
+    ok &= check_points(workbook, lab);
+    ok &= check_tasks(workbook, lab)?;
+    ok &= check_own_tests(workbook, lab);
+    ok &= layout::check(workbook, lab)?;
+    Ok(ok)
 }
 
 fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error> {
     // What cannot be read is told before anything is built.
-    let mut good = check_lab_files(workbook, lab, args.write)?;
+    let mut ok = check_lab_files(workbook, lab, args.write)?;
     let pages = kills::read(workbook, lab)?;
     let further = match args.sample {
         true => further::sample(workbook, lab)?,
         false => Vec::new(),
     };
     let in_sync = check_skeleton(workbook, lab, args.write)?;
-    good &= in_sync;
+    ok &= in_sync;
     let scratch = Scratch::of(workbook, &lab.name)?;
     let skeleton = skeleton::derive(&workbook.solution_folder(&lab.name))?;
     let untouched = [skeleton, scratch.reference().clone()].map(Ok);
@@ -171,14 +171,14 @@ fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error>
     let changed = changed.chain(further.iter().map(|wrong| wrong.apply(scratch.reference())));
     let copies = kills::copies(&scratch, lab, changed)?;
     if in_sync {
-        good &= check_red(copies.program(0)?, lab)?;
+        ok &= check_red(copies.program(0)?, lab)?;
     }
     let reference = kills::reference(workbook, lab, &copies, 1)?;
     let results = run_stages(&reference.0, &reference.1, lab)?;
     let green = check_green(&results, lab);
-    good &= green;
+    ok &= green;
     if green {
-        good &= scopes::check(workbook, lab)?;
+        ok &= scopes::check(workbook, lab)?;
         let traces = Traces::of(workbook, lab, reference, args.write);
         let mut costs = Measured::of_reference(lab, &results);
         let seeds = kills::Seeds {
@@ -186,34 +186,34 @@ fn check_lab(workbook: &Workbook, lab: &Lab, args: &Labs) -> Result<bool, Error>
             // These two forms prove that each variant passes the runs that a learner gets.
             variants: args.seeds.filter(|_| !args.write && !args.sample),
         };
-        good &= kills::check(lab, &pages, (&copies, 2), traces, &mut costs, seeds)?;
-        good &= costs.check(workbook, args.write)?;
+        ok &= kills::check(lab, &pages, (&copies, 2), traces, &mut costs, seeds)?;
+        ok &= costs.check(workbook, args.write)?;
         if !further.is_empty() {
-            good &= further::kill(lab, &further, &scratch, (&copies, first_further), None)?;
+            ok &= further::kill(lab, &further, &scratch, (&copies, first_further), None)?;
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// Prints one line with the check's name and its result, and returns the result.
-pub fn say(good: bool, what: &str, text: &str) -> bool {
-    let word = match good {
+pub fn report(ok: bool, what: &str, text: &str) -> bool {
+    let word = match ok {
         true => style::paint(style::Color::Green, "ok    "),
         false => style::paint(style::Color::Red, "FAILED"),
     };
     style::put(&format!("{word}  {what:<10} {text}\n"));
-    good
+    ok
 }
 
 fn check_points(workbook: &Workbook, lab: &Lab) -> bool {
     let file = workbook.graded_folder(&lab.name).join("lab.toml");
     match manifest::check_points(&file) {
-        Ok(()) => say(
+        Ok(()) => report(
             true,
             "points",
             &format!("{}: {} points", lab.name, lab.points()),
         ),
-        Err(error) => say(false, "points", &error.to_string()),
+        Err(error) => report(false, "points", &error.to_string()),
     }
 }
 
@@ -254,7 +254,7 @@ fn check_tasks(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
             differing.join(", ")
         ),
     };
-    Ok(say(differing.is_empty(), "tasks", &text))
+    Ok(report(differing.is_empty(), "tasks", &text))
 }
 
 /// The number in a heading such as "### Task 2.1: vote".
@@ -268,7 +268,7 @@ fn check_own_tests(workbook: &Workbook, lab: &Lab) -> bool {
     let shown = fs::read(workbook.graded_folder(&lab.name).join("mine.rs"));
     let given = fs::read(workbook.lab_folder(&lab.name).join("tests/mine.rs"));
     match (shown, given) {
-        (Ok(shown), given) if !given.as_ref().is_ok_and(|given| *given == shown) => say(
+        (Ok(shown), given) if !given.as_ref().is_ok_and(|given| *given == shown) => report(
             false,
             "own tests",
             &format!(
@@ -312,14 +312,14 @@ fn check_skeleton(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, E
             differing.join(", ")
         ),
     };
-    Ok(say(differing.is_empty(), "skeleton", &text))
+    Ok(report(differing.is_empty(), "skeleton", &text))
 }
 
 /// Whether the skeleton compiles and passes no test.
 fn check_red(skeleton: Result<(Package, Built), String>, lab: &Lab) -> Result<bool, Error> {
     let (package, built) = match skeleton {
         Ok(program) => program,
-        Err(why) => return Ok(say(false, "red", &format!("{}: {why}", lab.name))),
+        Err(err) => return Ok(report(false, "red", &format!("{}: {err}", lab.name))),
     };
     let results = run_stages(&package, &built, lab)?;
     let all: Vec<&TestResult> = results.iter().flat_map(|stage| &stage.tests).collect();
@@ -337,7 +337,7 @@ fn check_red(skeleton: Result<(Package, Built), String>, lab: &Lab) -> Result<bo
         ),
         false => format!("{}: on the skeleton {}", lab.name, ends(&untouched)),
     };
-    Ok(say(untouched.is_empty(), "red", &text))
+    Ok(report(untouched.is_empty(), "red", &text))
 }
 
 fn check_green(results: &[StageResult], lab: &Lab) -> bool {
@@ -356,7 +356,7 @@ fn check_green(results: &[StageResult], lab: &Lab) -> bool {
         ),
         false => format!("{}: on the reference {}", lab.name, ends(&failed)),
     };
-    say(failed.is_empty(), "green", &text)
+    report(failed.is_empty(), "green", &text)
 }
 
 fn run_stages(package: &Package, built: &Built, lab: &Lab) -> Result<Vec<StageResult>, Error> {
@@ -382,11 +382,11 @@ fn ends(tests: &[&TestResult]) -> String {
 /// A stage's chapter and the pages that continue it, as one text.
 pub fn read_chapter(workbook: &Workbook, lab: &Lab, stage: &Stage) -> Result<String, Error> {
     let pages = standing::pages(lab, stage).into_iter();
-    let texts = pages.map(|page| read_page(&workbook.root.join(page)));
+    let texts = pages.map(|page| read_text(&workbook.root.join(page)));
     Ok(texts.collect::<Result<Vec<_>, _>>()?.join("\n"))
 }
 
 /// A page's text, for the checks that read the book.
-fn read_page(path: &std::path::Path) -> Result<String, Error> {
+fn read_text(path: &std::path::Path) -> Result<String, Error> {
     fs::read_to_string(path).map_err(Error::file("read", path))
 }

@@ -1,6 +1,6 @@
 //! Links inside of the book and the code that its pages include: each target is there, with its anchor.
 
-use super::{anchors, raw_markdown, read_page, say};
+use super::{anchors, raw_markdown, read_text, report};
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::manifest::line_of;
@@ -12,50 +12,54 @@ use std::path::{Path, PathBuf};
 /// Looks at every page; prints each target that is missing, and Markdown that would not be rendered.
 pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let source = workbook.root.join("book/src");
-    let places = ["book/src", "README.md", "tests/README.md"];
-    let pages = markdown::pages(&workbook.root, &places)?;
+    let paths = ["book/src", "README.md", "tests/README.md"];
+    let pages = markdown::pages(&workbook.root, &paths)?;
     let summary = source.join("SUMMARY.md");
     let mut count = 0;
-    let mut wrong = Vec::new();
+    let mut problems = Vec::new();
     for page in &pages {
-        let shown = workbook.shown(page);
-        let text = read_page(page)?;
-        for (line, complaint) in problems(page, &text, &mut count)? {
-            wrong.push(format!("{shown}:{line}: {complaint}"));
+        let path = workbook.shown(page);
+        let text = read_text(page)?;
+        for (line, problem) in page_problems(page, &text, &mut count)? {
+            problems.push(format!("{path}:{line}: {problem}"));
         }
     }
     if summary.is_file() {
-        wrong.extend(left_out(&source, &read_page(&summary)?, &pages));
+        problems.extend(unlisted_pages(&source, &read_text(&summary)?, &pages));
     }
-    for line in &wrong {
+    for line in &problems {
         style::put(&format!("        {line}\n"));
     }
-    let text = match wrong.len() {
+    let message = match problems.len() {
         0 => format!("{count} links and snippets in {} pages", pages.len()),
-        bad => format!("{bad} of {count} links and snippets are broken"),
+        broken => format!("{broken} of {count} links and snippets are broken"),
     };
-    let links_are_whole = say(wrong.is_empty(), "links", &text);
-    Ok(raw_markdown::check(workbook)? && links_are_whole)
+    let links_ok = report(problems.is_empty(), "links", &message);
+    Ok(raw_markdown::check(workbook)? && links_ok)
 }
 
-fn problems(page: &Path, text: &str, count: &mut usize) -> Result<Vec<(usize, String)>, Error> {
-    let mut wrong = Vec::new();
+fn page_problems(
+    page: &Path,
+    text: &str,
+    count: &mut usize,
+) -> Result<Vec<(usize, String)>, Error> {
+    let mut problems = Vec::new();
     for (line, number) in text.lines().zip(1..) {
-        let of_figures = markdown::directive_file(line);
-        for include in includes(line).into_iter().chain(of_figures) {
+        let directive_file = markdown::directive_file(line);
+        for include in includes(line).into_iter().chain(directive_file) {
             *count += 1;
-            wrong.extend(include_problem(page, include)?.map(|why| (number, why)));
+            problems.extend(include_problem(page, include)?.map(|err| (number, err)));
         }
     }
     let mut targets = markdown::attributes(text, &["href", "src"]);
     let links = markdown::links(text).into_iter();
     targets.extend(links.map(|link| (link.place.start, link.target)));
-    for (at, target) in targets {
+    for (offset, target) in targets {
         *count += 1;
-        wrong.extend(link_problem(page, &target)?.map(|why| (line_of(text, at), why)));
+        problems.extend(link_problem(page, &target)?.map(|err| (line_of(text, offset), err)));
     }
-    wrong.sort();
-    Ok(wrong)
+    problems.sort();
+    Ok(problems)
 }
 
 fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> {
@@ -68,7 +72,7 @@ fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> 
     if !file.is_file() {
         return Ok(Some(format!("includes {path}, which doesn't exist")));
     }
-    let text = read_page(&file)?;
+    let text = read_text(&file)?;
     let Some(part) = part else {
         return Ok(None);
     };
@@ -98,18 +102,18 @@ fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> 
 }
 
 fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
-    let elsewhere = target.contains("://") || target.starts_with("mailto:");
-    if elsewhere || target.is_empty() || target.starts_with('/') {
+    let is_external = target.contains("://") || target.starts_with("mailto:");
+    if is_external || target.is_empty() || target.starts_with('/') {
         return Ok(None);
     }
     let (path, anchor) = match target.split_once('#') {
         Some((path, anchor)) => (path, Some(anchor)),
         None => (target, None),
     };
-    let folder = page.parent().unwrap_or(page);
+    let dir = page.parent().unwrap_or(page);
     let file = match path {
         "" => page.to_path_buf(),
-        path => folder.join(path.replace(".html", ".md")),
+        path => dir.join(path.replace(".html", ".md")),
     };
     if !file.exists() {
         return Ok(Some(format!("links to {path}, which doesn't exist")));
@@ -127,30 +131,37 @@ fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
 
 /// The anchors of a page, including those of the pages that it includes.
 pub fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
-    let mut whole = read_page(page)?;
-    for include in includes(&whole.clone()) {
+    let mut expanded = read_text(page)?;
+    for include in includes(&expanded.clone()) {
         let mut parts = include.split(':');
         let path = parts.next().unwrap_or(include);
         // A bug's page is included from a line below its front matter, which Markdown would take for a heading.
-        let first: usize = parts.next().and_then(|it| it.parse().ok()).unwrap_or(1);
-        let last = parts.next().and_then(|it| it.parse().ok());
+        let first: usize = parts
+            .next()
+            .and_then(|number| number.parse().ok())
+            .unwrap_or(1);
+        let last = parts.next().and_then(|number| number.parse().ok());
         let file = page.parent().unwrap_or(page).join(path);
         if path.ends_with(".md") && file.is_file() {
-            whole.push('\n');
-            let text = read_page(&file)?;
+            expanded.push('\n');
+            let text = read_text(&file)?;
             let lines = text.split_inclusive('\n').take(last.unwrap_or(usize::MAX));
-            whole.extend(lines.skip(first.saturating_sub(1)));
+            expanded.extend(lines.skip(first.saturating_sub(1)));
         }
     }
-    Ok(anchors::of_page(&whole))
+    Ok(anchors::page_ids(&expanded))
 }
 
 /// A message for each page that `SUMMARY.md` does not name, because mdBook never renders such a page.
-fn left_out(source: &Path, summary: &str, pages: &[PathBuf]) -> Vec<String> {
-    let named = markdown::links(summary);
+fn unlisted_pages(source: &Path, summary: &str, pages: &[PathBuf]) -> Vec<String> {
+    let listed = markdown::links(summary);
     pages
         .iter()
-        .filter(|page| !named.iter().any(|link| source.join(&link.target) == **page))
+        .filter(|page| {
+            !listed
+                .iter()
+                .any(|link| source.join(&link.target) == **page)
+        })
         .filter_map(|page| page.strip_prefix(source).ok())
         .map(|page| page.display().to_string().replace('\\', "/"))
         // What stands under assets is included by pages.

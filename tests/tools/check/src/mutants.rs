@@ -3,7 +3,7 @@
 //!
 //! cargo-mutants finds the changes; they are compiled as one program and run here, in minutes instead of hours.
 
-use super::{Chosen, further, kills, say};
+use super::{Chosen, further, kills, report};
 use lab::error::Error;
 use lab::skeleton;
 use lab::style;
@@ -17,7 +17,7 @@ use std::path::Path;
 
 /// A change, as `cargo mutants --list --json` reports it.
 #[derive(Deserialize)]
-struct Mutant {
+struct Mutation {
     /// The place and the change, such as `src/log.rs:7:9: replace > with >= in Log::append`.
     name: String,
     span: Span,
@@ -44,26 +44,26 @@ impl LineColumn {
         let start = before.map(str::len).sum::<usize>();
         let mut line = text[start..].char_indices();
         line.nth(self.column - 1)
-            .map_or(text.len(), |(inside, _)| start + inside)
+            .map_or(text.len(), |(in_line, _)| start + in_line)
     }
 }
 
-impl Mutant {
+impl Mutation {
     /// The mutant's name without its line and column, which change when the file grows.
-    fn what(&self) -> &str {
+    fn description(&self) -> &str {
         self.name
             .split_once(": ")
-            .map_or(&self.name, |(_, what)| what)
+            .map_or(&self.name, |(_, description)| description)
     }
 }
 
 /// `cargo lab check mutants [LAB [FILE…]]`, a file as `src/log.rs`; true if every change is noticed or accounted for.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for lab in &chosen.labs {
         let mut files: Vec<(&Stage, &str)> = Vec::new();
         for stage in &lab.stages {
-            for file in stage.files.iter().filter(|file| chosen.takes(file)) {
+            for file in stage.files.iter().filter(|file| chosen.includes(file)) {
                 // The first stage that has a file notices most.
                 if !files.iter().any(|(_, other)| other == file) {
                     files.push((stage, file));
@@ -71,66 +71,69 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
             }
         }
         let found: Vec<&str> = files.iter().map(|(_, file)| *file).collect();
-        chosen.all_found(&found)?;
-        good &= check_lab(workbook, lab, &files)?;
+        chosen.require_found(&found)?;
+        ok &= check_lab(workbook, lab, &files)?;
     }
-    Ok(good)
+    Ok(ok)
 }
 
 fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result<bool, Error> {
     let scratch = Scratch::of(workbook, &lab.name)?;
-    let mut known = String::new();
+    let mut known_survivors = String::new();
     for file in workbook.proofs(&lab.name, "survivors.md") {
-        known += &fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+        known_survivors += &fs::read_to_string(&file).map_err(Error::file("read", &file))?;
     }
-    let (mut mutants, mut changed) = (Vec::new(), Vec::new());
+    let (mut mutations, mut changed) = (Vec::new(), Vec::new());
     for (stage, file) in files {
         let path = Path::new(file);
         let Some(text) = scratch.reference().get(path) else {
             continue;
         };
         let is_learners = skeleton::is_learners(text);
-        for mutant in list(workbook, lab, file)? {
-            let (from, to) = (mutant.span.start.offset(text), mutant.span.end.offset(text));
+        for mutation in list_mutations(workbook, lab, file)? {
+            let (from, to) = (
+                mutation.span.start.offset(text),
+                mutation.span.end.offset(text),
+            );
             if is_learners(from) {
                 let mut sources = scratch.reference().clone();
-                let text = [&text[..from], &mutant.replacement, &text[to..]].concat();
+                let text = [&text[..from], &mutation.replacement, &text[to..]].concat();
                 sources.insert(path.to_path_buf(), text);
                 changed.push(Ok(sources));
-                mutants.push((stage.number(), mutant));
+                mutations.push((stage.number(), mutation));
             }
         }
     }
     let copies = kills::copies(&scratch, lab, changed.into_iter())?;
-    let (mut noticed, mut not_built, mut accounted, mut alive) = (0, 0, 0, 0);
-    for (index, (stage, mutant)) in mutants.iter().enumerate() {
+    let (mut caught, mut not_built, mut explained, mut unexplained) = (0, 0, 0, 0);
+    for (index, (stage, mutation)) in mutations.iter().enumerate() {
         let Ok((package, built)) = copies.program(index)? else {
             not_built += 1;
             continue;
         };
         let stages = lab.stages.iter();
         if further::who_notices(&package, &built, lab, stages, *stage)?.is_some() {
-            noticed += 1;
-        } else if known.contains(&format!("- `{}`", mutant.what())) {
-            accounted += 1;
+            caught += 1;
+        } else if known_survivors.contains(&format!("- `{}`", mutation.description())) {
+            explained += 1;
         } else {
-            alive += 1;
-            style::put(&format!("SURVIVED {}\n", mutant.name));
+            unexplained += 1;
+            style::put(&format!("SURVIVED {}\n", mutation.name));
         }
     }
-    let text = format!(
-        "{}: of {} small changes, {noticed} are caught, {not_built} don't compile, {accounted} survive for a known reason, {alive} survive without one",
+    let message = format!(
+        "{}: of {} small changes, {caught} are caught, {not_built} don't compile, {explained} survive for a known reason, {unexplained} survive without one",
         lab.name,
-        mutants.len()
+        mutations.len()
     );
     // If no mutant was killed, the check has proved nothing.
-    Ok(say(alive == 0 && noticed > 0, "mutants", &text))
+    Ok(report(unexplained == 0 && caught > 0, "mutants", &message))
 }
 
-fn list(workbook: &Workbook, lab: &Lab, file: &str) -> Result<Vec<Mutant>, Error> {
-    let missing = |why: &str| {
+fn list_mutations(workbook: &Workbook, lab: &Lab, file: &str) -> Result<Vec<Mutation>, Error> {
+    let listing_error = |err: &str| {
         Error::Environment(format!(
-            "cargo-mutants didn't list any changes ({why}). If it isn't installed, `cargo jobs --missing mutants` shows how to install it"
+            "cargo-mutants didn't list any changes ({err}). If it isn't installed, `cargo jobs --missing mutants` shows how to install it"
         ))
     };
     let output = cargo::cargo()
@@ -140,8 +143,8 @@ fn list(workbook: &Workbook, lab: &Lab, file: &str) -> Result<Vec<Mutant>, Error
         .arg("--file")
         .arg(format!("solutions/{}/{file}", lab.name))
         .output()
-        .map_err(|error| missing(&error.to_string()))?;
-    let said = String::from_utf8_lossy(&output.stderr);
+        .map_err(|error| listing_error(&error.to_string()))?;
+    let stderr = String::from_utf8_lossy(&output.stderr);
     serde_json::from_slice(&output.stdout)
-        .map_err(|_| missing(said.lines().next().unwrap_or("it printed nothing")))
+        .map_err(|_| listing_error(stderr.lines().next().unwrap_or("it printed nothing")))
 }

@@ -1,6 +1,6 @@
 //! Markdown inside of an HTML block, which the book would show raw. In CommonMark, such a block lasts until the next blank line.
 
-use super::{read_page, say};
+use super::{read_text, report};
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::line_of;
@@ -9,7 +9,7 @@ use lab_pages::markdown::{self, Event, Tag};
 const ADVICE: &str = "this Markdown is part of an HTML block, so the book shows it raw. Put a blank line between the HTML and the Markdown, or write HTML such as <b> and <code>";
 
 /// The start and the end of what is no text for the reader. The plain tag comes last, because it begins as the others do.
-const NO_TEXT: [(&str, &str); 6] = [
+const NON_TEXT: [(&str, &str); 6] = [
     ("<!--", "-->"),
     ("<script", "</script>"),
     ("<style", "</style>"),
@@ -19,14 +19,14 @@ const NO_TEXT: [(&str, &str); 6] = [
 ];
 
 pub fn check(workbook: &Workbook) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for page in markdown::pages(&workbook.root, &["book/src", "tests/graded", "README.md"])? {
-        for line in raw_lines(&read_page(&page)?) {
-            let place = format!("{}:{line}", workbook.shown(&page));
-            good = say(false, "markdown", &format!("{place}: {ADVICE}"));
+        for line in raw_lines(&read_text(&page)?) {
+            let location = format!("{}:{line}", workbook.shown(&page));
+            ok = report(false, "markdown", &format!("{location}: {ADVICE}"));
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// For each HTML block that contains Markdown, the number of the first such line.
@@ -34,18 +34,23 @@ fn raw_lines(page: &str) -> Vec<usize> {
     let blocks = markdown::events(page).filter(|(it, _)| *it == Event::Start(Tag::HtmlBlock));
     let lines = blocks.filter_map(|(_, place)| {
         let first = line_of(page, place.start);
-        Some(first + text_of(&page[place]).lines().position(is_markdown)?)
+        Some(
+            first
+                + strip_non_text(&page[place])
+                    .lines()
+                    .position(looks_like_markdown)?,
+        )
     });
     lines.collect()
 }
 
-/// The same lines, with a dot in the place of each piece of [`NO_TEXT`].
-fn text_of(mut html: &str) -> String {
+/// The same lines, with a dot in the place of each piece of [`NON_TEXT`].
+fn strip_non_text(mut html: &str) -> String {
     let mut text = String::new();
     while let Some(at) = html.find('<') {
         let (before, rest) = html.split_at(at);
-        let kind = NO_TEXT.iter().find(|(start, _)| rest.starts_with(start));
-        let parts = kind.and_then(|(_, end)| rest.split_once(end));
+        let delimiters = NON_TEXT.iter().find(|(start, _)| rest.starts_with(start));
+        let parts = delimiters.and_then(|(_, end)| rest.split_once(end));
         let (inside, after) = parts.unwrap_or((rest, ""));
         text.extend([before, "."]);
         text.extend(inside.matches('\n'));
@@ -54,11 +59,12 @@ fn text_of(mut html: &str) -> String {
     text + html
 }
 
-fn is_markdown(line: &str) -> bool {
+fn looks_like_markdown(line: &str) -> bool {
     // In a quotation, each line of the block begins with `>`.
     let line = line.trim_start_matches([' ', '>']);
     // The parser would need more than one line to recognise these.
-    let has_mark = line.starts_with('|') || ["**", "`", "]("].iter().any(|it| line.contains(it));
+    let has_mark =
+        line.starts_with('|') || ["**", "`", "]("].iter().any(|mark| line.contains(mark));
     has_mark
         || markdown::events(line).any(|(event, _)| {
             use Tag::{Emphasis, Heading, Item, Strong};

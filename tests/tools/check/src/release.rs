@@ -5,7 +5,7 @@
 
 pub mod make;
 
-use super::say;
+use super::report;
 use lab::error::Error;
 use lab::style;
 use lab_core::report::grade;
@@ -17,14 +17,14 @@ use std::path::Path;
 /// The only place that names the released commits.
 const RELEASES: &str = "tests/releases.txt";
 
-struct Released {
+struct Release {
     commit: String,
     version: Version,
 }
 
-impl Released {
+impl Release {
     /// Whether the repository at `root` has this commit.
-    fn is_in(&self, root: &Path) -> bool {
+    fn exists_in(&self, root: &Path) -> bool {
         let tree = format!("{}^{{tree}}", self.commit);
         git::run(root, &["cat-file", "-e", &tree]).is_ok()
     }
@@ -33,26 +33,26 @@ impl Released {
 /// `cargo lab check release`; true if nothing is wrong.
 pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     // First, because `tests/release.sha256` has the hash of what this writes.
-    let good = check_earlier_releases(workbook, write)?;
+    let ok = check_earlier_releases(workbook, write)?;
     if write {
         checksums::write(workbook)?;
     }
     if !workbook.root.join(checksums::LIST).is_file()
         && workbook.root.join(checksums::LAST_RELEASE).is_file()
     {
-        return Ok(good
-            & say(
+        return Ok(ok
+            & report(
                 true,
                 "release",
                 "a commit between releases doesn't need a list of its files",
             ));
     }
     let changed = checksums::differing_from_list(workbook)?;
-    let text = match changed.is_empty() {
+    let message = match changed.is_empty() {
         true => "the list of released files is up to date".to_string(),
-        false => differing_from_release(&changed),
+        false => stale_list_message(&changed),
     };
-    Ok(good & say(changed.is_empty(), "release", &text))
+    Ok(ok & report(changed.is_empty(), "release", &message))
 }
 
 /// The part of `cargo lab check`. A stale `tests/release.sha256` is only noted, because an instructor writes it when a lab is finished.
@@ -60,18 +60,18 @@ pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
     if workbook.root.join(checksums::LIST).is_file() {
         let changed = checksums::differing_from_list(workbook)?;
         if !changed.is_empty() {
-            note("stale", &differing_from_release(&changed));
+            warn("stale", &stale_list_message(&changed));
         }
     }
     check_earlier_releases(workbook, false)
 }
 
-fn note(word: &str, text: &str) {
-    let word = style::paint(style::Color::Yellow, &format!("{word:<8}"));
-    style::put(&format!("{word}{:<10} {text}\n", "release"));
+fn warn(status: &str, message: &str) {
+    let status = style::paint(style::Color::Yellow, &format!("{status:<8}"));
+    style::put(&format!("{status}{:<10} {message}\n", "release"));
 }
 
-fn differing_from_release(changed: &[String]) -> String {
+fn stale_list_message(changed: &[String]) -> String {
     let first: Vec<&str> = changed.iter().take(3).map(String::as_str).collect();
     format!(
         "{} files differ from tests/release.sha256 ({}); run `cargo lab check release --write` to update the list",
@@ -81,46 +81,48 @@ fn differing_from_release(changed: &[String]) -> String {
 }
 
 fn check_earlier_releases(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    let releases = releases(workbook)?;
+    let releases = read_releases(workbook)?;
     match releases.iter().max_by_key(|release| &release.version) {
-        Some(last) => Ok(check_number(workbook, last) & check_history(workbook, &releases, write)?),
+        Some(last) => {
+            Ok(check_version(workbook, last) & check_history(workbook, &releases, write)?)
+        }
         None => Ok(true),
     }
 }
 
 /// Whether the version is higher than the last release's. No commit can list itself as released, so the files here always differ.
-fn check_number(workbook: &Workbook, last: &Released) -> bool {
-    let (here, Released { commit, version }) = (workbook.version(), last);
-    let is_new = Version::parse(&here).is_some_and(|here| here > *version);
-    let text = match is_new {
-        true => format!("{here} follows release {version}"),
+fn check_version(workbook: &Workbook, last: &Release) -> bool {
+    let (current, Release { commit, version }) = (workbook.version(), last);
+    let is_new = Version::parse(&current).is_some_and(|current| current > *version);
+    let message = match is_new {
+        true => format!("{current} follows release {version}"),
         false => format!(
-            "the version is {here}, but commit {commit} was released as {version} with different files: raise the version in Cargo.toml"
+            "the version is {current}, but commit {commit} was released as {version} with different files: raise the version in Cargo.toml"
         ),
     };
-    say(is_new, "release", &text)
+    report(is_new, "release", &message)
 }
 
-fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Result<bool, Error> {
-    let is_there = |release: &&Released| release.is_in(&workbook.root);
+fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Result<bool, Error> {
+    let is_there = |release: &&Release| release.exists_in(&workbook.root);
     let (there, missing): (Vec<_>, Vec<_>) = releases.iter().partition(is_there);
     let is_clone = grade::commit(workbook).is_some();
-    if let Some(Released { commit, .. }) = missing.first().filter(|_| is_clone && !there.is_empty())
+    if let Some(Release { commit, .. }) = missing.first().filter(|_| is_clone && !there.is_empty())
         && git::run(&workbook.root, &["rev-parse", "--is-shallow-repository"])? == "false"
     {
-        let text = format!("{RELEASES} names {commit}, which isn't a commit in this repository");
-        return Ok(say(false, "release", &text));
+        let message = format!("{RELEASES} names {commit}, which isn't a commit in this repository");
+        return Ok(report(false, "release", &message));
     }
     if !is_clone || !missing.is_empty() {
-        let why = "this workbook doesn't have the git history of all released commits";
-        note(
+        let err = "this workbook doesn't have the git history of all released commits";
+        warn(
             "NOT RUN",
-            &format!("{} wasn't verified or written: {why}", earlier::FILE),
+            &format!("{} wasn't verified or written: {err}", earlier::FILE),
         );
         return Ok(true);
     }
     let (mut unlisted, mut skeletons) = (Earlier::default(), Earlier::default());
-    for Released { commit, version } in releases {
+    for Release { commit, version } in releases {
         let files = git::files(&workbook.root, commit, |_| true)?;
         let manifest = files.get("Cargo.toml");
         if manifest
@@ -128,8 +130,8 @@ fn check_history(workbook: &Workbook, releases: &[Released], write: bool) -> Res
             .as_ref()
             != Some(version)
         {
-            let text = format!("{RELEASES}: commit {commit} doesn't have version {version}");
-            return Ok(say(false, "release", &text));
+            let message = format!("{RELEASES}: commit {commit} doesn't have version {version}");
+            return Ok(report(false, "release", &message));
         }
         unlisted.add(&files)?;
         skeletons.add_skeletons(&files);
@@ -149,16 +151,16 @@ fn check_list(
         durable::replace(&path, expected.text().as_bytes())?;
     }
     let is_current = Earlier::read_file(&path)? == *expected;
-    let text = match is_current {
+    let message = match is_current {
         true => "matches the released commits",
         false => {
             "differs from the released commits; run `cargo lab check release --write` to update it"
         }
     };
-    Ok(say(is_current, "release", &format!("{file} {text}")))
+    Ok(report(is_current, "release", &format!("{file} {message}")))
 }
 
-fn releases(workbook: &Workbook) -> Result<Vec<Released>, Error> {
+fn read_releases(workbook: &Workbook) -> Result<Vec<Release>, Error> {
     let file = workbook.root.join(RELEASES);
     let mut releases = Vec::new();
     for (index, line) in checksums::read_if_there(&file)?.lines().enumerate() {
@@ -171,7 +173,7 @@ fn releases(workbook: &Workbook) -> Result<Vec<Released>, Error> {
             .and_then(|(commit, version)| {
                 let version = Version::parse(version.trim())?;
                 let is_hash = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
-                is_hash.then(|| Released {
+                is_hash.then(|| Release {
                     commit: commit.to_string(),
                     version,
                 })

@@ -1,6 +1,6 @@
 //! Explores the lab's full scopes on the reference, and prints the size of each. They are too large for the graded tests.
 
-use super::say;
+use super::report;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo;
@@ -24,10 +24,10 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let (package, never) = (testing::proofs(workbook, lab), AtomicBool::new(false));
     let built = cargo::build_tests(&package, std::slice::from_ref(&lab.name), &never)?;
     let Some(program) = built.program(&lab.name) else {
-        let text = format!("{}: {}", lab.name, built.first_error());
-        return Ok(say(false, "scopes", &text));
+        let message = format!("{}: {}", lab.name, built.first_error());
+        return Ok(report(false, "scopes", &message));
     };
-    let one = TestProcess {
+    let test = TestProcess {
         program,
         folder: &package.folder,
         lab: &lab.name,
@@ -35,10 +35,10 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         test: "full_scopes",
     };
     let limits = Limits::default().for_many_seeds();
-    let evidence = one.run(&limits, &never, |command| {
+    let evidence = test.run(&limits, &never, |command| {
         command.arg("--ignored");
     })?;
-    let (verdict, message) = evidence.verdict();
+    let (verdict, details) = evidence.verdict();
     let printed = evidence.printed();
     let scopes: Vec<&str> = printed
         .lines()
@@ -47,14 +47,14 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     for scope in &scopes {
         style::put(&format!("        {scope}\n"));
     }
-    let good = verdict == Verdict::Passed && !scopes.is_empty();
-    let text = match good {
+    let ok = verdict == Verdict::Passed && !scopes.is_empty();
+    let message = match ok {
         true => format!(
             "{}: {} explored, nothing goes wrong",
             lab.name,
             style::count(scopes.len(), "full scope")
         ),
-        false => format!("{}: {} {message}", lab.name, verdict.name()),
+        false => format!("{}: {} {details}", lab.name, verdict.name()),
     };
-    Ok(say(good, "scopes", &text))
+    Ok(report(ok, "scopes", &message))
 }

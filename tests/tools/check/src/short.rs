@@ -7,7 +7,7 @@
 
 mod states;
 
-use super::{Chosen, ends, kills, read_page, say};
+use super::{Chosen, ends, kills, read_text, report};
 use lab::error::Error;
 use lab_core::report::screen;
 use lab_core::run::regressions;
@@ -22,29 +22,29 @@ use std::slice;
 use std::sync::atomic::AtomicBool;
 
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
-    let (all, mut good) = (short::steps(&workbook.root)?, true);
+    let (course, mut ok) = (short::steps(&workbook.root)?, true);
     for lab in &chosen.labs {
-        let steps = Vec::from_iter(all.iter().filter(|step| step.lab == lab.name).cloned());
+        let steps = Vec::from_iter(course.iter().filter(|step| step.lab == lab.name).cloned());
         if !steps.is_empty() {
-            good &= check_lab(workbook, &lab.name, &steps)?;
+            ok &= check_lab(workbook, &lab.name, &steps)?;
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Error> {
     let mut lab = manifest::read_lab(&workbook.graded_folder(name).join("lab.toml"))?;
-    let mut good = borrows_no_random_runs(&lab, steps);
+    let mut ok = check_borrowed_tests(&lab, steps);
     steps.iter().for_each(|step| lab.add_extra_tests(step));
     let (lab, scratch) = (&lab, Scratch::of(workbook, name)?);
-    let states = states::of(workbook, lab, steps, scratch.reference())?;
+    let states = states::derive(workbook, lab, steps, scratch.reference())?;
     let copies = kills::copies(&scratch, lab, states.iter().map(|it| it.sources.clone()))?;
     let mut shown_before = None;
     for (index, state) in states.iter().enumerate() {
         let stage = workbook.stage(lab, &state.step.stage.to_string())?;
-        let page = read_page(&workbook.root.join(standing::page(lab, stage)))?;
+        let page = read_text(&workbook.root.join(standing::page(lab, stage)))?;
         let (is_right, text) = match copies.program(index)? {
-            Err(why) => (false, format!("a state does not compile: {why}")),
+            Err(err) => (false, format!("a state does not compile: {err}")),
             Ok((package, built)) => {
                 let (settings, never) = (settings(stage, &state.expected), AtomicBool::new(false));
                 let ran =
@@ -52,36 +52,42 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
                 let judged = match &state.expected {
                     Expected::ToDo(task) => is_open(&ran[0], task),
                     Expected::Failure(task) => fails(&ran[0], state.step, task, &page),
-                    Expected::Failures => fails_earlier(&ran[0], state.step, &page, shown_before),
-                    Expected::Green => is_green(&ran[0]),
+                    Expected::DifferentFailure => {
+                        fails_earlier(&ran[0], state.step, &page, shown_before)
+                    }
+                    Expected::Pass => is_green(&ran[0]),
                     Expected::Caught(mistake) => catches(&ran[0], mistake),
                 };
-                shown_before = shown(&ran[0]).map(|test| test.name.clone());
+                shown_before = shown_failure(&ran[0]).map(|test| test.name.clone());
                 judged
             }
         };
-        good &= say(
+        ok &= report(
             is_right,
             "short",
             &format!("{name} {}: {text}", stage.number()),
         );
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// Random runs would slow down a save, and their failures have no room for the step's note.
-fn borrows_no_random_runs(lab: &Lab, steps: &[Step]) -> bool {
-    let mut good = true;
+fn check_borrowed_tests(lab: &Lab, steps: &[Step]) -> bool {
+    let mut ok = true;
     for test in lab.stages.iter().flat_map(Stage::tests) {
-        if is_random(test) && steps.iter().any(|it| it.borrows.contains_key(&test.name)) {
-            let text = format!(
+        if is_random(test)
+            && steps
+                .iter()
+                .any(|step| step.borrows.contains_key(&test.name))
+        {
+            let message = format!(
                 "{}: {} has random runs: borrow another test",
                 lab.name, test.name
             );
-            good &= say(false, "short", &text);
+            ok &= report(false, "short", &message);
         }
     }
-    good
+    ok
 }
 
 fn is_random(test: &Test) -> bool {
@@ -106,13 +112,13 @@ fn settings(stage: &Stage, expected: &Expected<'_>) -> Settings {
 type Judged = (bool, String);
 
 /// The failure that the window shows.
-fn shown(result: &StageResult) -> Option<&TestResult> {
+fn shown_failure(result: &StageResult) -> Option<&TestResult> {
     regressions::most_telling(slice::from_ref(result)).map(|(_, test)| test)
 }
 
 fn is_open(result: &StageResult, task: &str) -> Judged {
     let open = result.count(Verdict::Todo);
-    match shown(result) {
+    match shown_failure(result) {
         Some(test) => (false, format!("correct code fails: {}", ends(&[test]))),
         None => (open > 0, format!("{open} tests are to do before {task}")),
     }
@@ -147,7 +153,7 @@ fn fails(result: &StageResult, step: &Step, task: &str, page: &str) -> Judged {
         .iter()
         .rfind(|it| step.obvious.contains_key(*it))
         .is_some_and(|it| it == task);
-    match shown(result) {
+    match shown_failure(result) {
         Some(test) => is_explained(test, step, is_last && !step.why.is_empty(), page, &what),
         None => (false, format!("{what} doesn't fail any test")),
     }
@@ -162,7 +168,7 @@ fn fails_earlier(
     last_alone: Option<String>,
 ) -> Judged {
     let what = "all obvious versions at once";
-    match shown(result).filter(|test| last_alone.as_ref() != Some(&test.name)) {
+    match shown_failure(result).filter(|test| last_alone.as_ref() != Some(&test.name)) {
         Some(test) => is_explained(test, step, !step.why.is_empty(), page, what),
         None => (
             false,
@@ -190,7 +196,7 @@ fn is_explained(test: &TestResult, step: &Step, needs_why: bool, page: &str, wha
 fn catches(result: &StageResult, mistake: &str) -> Judged {
     let has_noticed =
         |test: &&TestResult| test.verdict != Verdict::Unknown && !test.was_machine_busy();
-    match shown(result).filter(has_noticed) {
+    match shown_failure(result).filter(has_noticed) {
         Some(test) => (true, format!("{} catches {mistake}", test.name)),
         None => (false, format!("no test catches {mistake}")),
     }

@@ -1,6 +1,6 @@
 //! Each line of a reference on a page has a mark, so that a handout removes only what is marked.
 
-use super::{read_page, say};
+use super::{read_text, report};
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::line_of;
@@ -10,23 +10,23 @@ use std::collections::BTreeSet;
 const ADVICE: &str = "this line is from a reference solution. Move it into a collapsed section called \"Our solution\", or write `<!-- may stay -->` above its code block";
 
 pub fn check(workbook: &Workbook) -> Result<bool, Error> {
-    let mut secret = BTreeSet::new();
+    let mut reference_lines = BTreeSet::new();
     for lab in &workbook.labs {
         let solution = workbook.solution_folder(&lab.name);
-        secret.extend(quotes::reference_lines(&solution)?);
+        reference_lines.extend(quotes::reference_lines(&solution)?);
     }
-    let mut good = true;
+    let mut ok = true;
     for page in markdown::pages(&workbook.root, &["book/src", "labs"])? {
-        let text = read_page(&page)?;
-        for line in quotes::suspects(&text, &secret) {
+        let text = read_text(&page)?;
+        for line in quotes::suspects(&text, &reference_lines) {
             let mut withheld = marks::solution_folds(&text)
                 .chain(marks::marked(&text, marks::DESIGN))
                 .chain(marks::marked(&text, marks::REFERENCE));
-            if !marks::is_for_authors(&text) && !withheld.any(|it| it.contains(&line.start)) {
-                let place = format!("{}:{}", workbook.shown(&page), line_of(&text, line.start));
-                good = say(false, "spoilers", &format!("{place}: {ADVICE}"));
+            if !marks::is_for_authors(&text) && !withheld.any(|range| range.contains(&line.start)) {
+                let location = format!("{}:{}", workbook.shown(&page), line_of(&text, line.start));
+                ok = report(false, "spoilers", &format!("{location}: {ADVICE}"));
             }
         }
     }
-    Ok(good)
+    Ok(ok)
 }

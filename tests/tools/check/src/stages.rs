@@ -1,6 +1,6 @@
 //! A stage can be completed with its own tasks and those before it: no learner is asked for what only comes later.
 
-use super::{Chosen, ends, kills, say};
+use super::{Chosen, ends, kills, report};
 use lab::error::Error;
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::testing::{self, Settings};
@@ -13,10 +13,10 @@ use std::sync::atomic::AtomicBool;
 
 /// Every stage of the chosen labs, on the reference without the tasks of the later stages; true if all pass.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     for lab in &chosen.labs {
-        let takes = |stage: &&Stage| chosen.takes(&stage.number().to_string());
-        let stages: Vec<&Stage> = lab.stages.iter().filter(takes).collect();
+        let includes = |stage: &&Stage| chosen.includes(&stage.number().to_string());
+        let stages: Vec<&Stage> = lab.stages.iter().filter(includes).collect();
         let scratch = Scratch::of(workbook, &lab.name)?;
         let changed = stages.iter().map(|stage| {
             Ok(later_stages::remove(
@@ -27,10 +27,10 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
         });
         let copies = kills::copies(&scratch, lab, changed)?;
         for (index, stage) in stages.iter().enumerate() {
-            good &= check_stage(copies.program(index)?, lab, stage)?;
+            ok &= check_stage(copies.program(index)?, lab, stage)?;
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 fn check_stage(
@@ -40,9 +40,9 @@ fn check_stage(
 ) -> Result<bool, Error> {
     let (package, built) = match program {
         Ok(program) => program,
-        Err(why) => {
-            let text = format!("{} {}: {why}", lab.name, stage.number());
-            return Ok(say(false, "stage", &text));
+        Err(err) => {
+            let text = format!("{} {}: {err}", lab.name, stage.number());
+            return Ok(report(false, "stage", &text));
         }
     };
     let (settings, never) = (Settings::default(), AtomicBool::new(false));
@@ -57,5 +57,5 @@ fn check_stage(
         false => format!("without the tasks of later stages: {}", ends(&failed)),
     };
     let text = format!("{} {}: {text}", lab.name, stage.number());
-    Ok(say(failed.is_empty(), "stage", &text))
+    Ok(report(failed.is_empty(), "stage", &text))
 }

@@ -3,7 +3,7 @@
 mod checkpoints;
 mod states;
 
-use super::{Chosen, ends, kills, read_chapter, say};
+use super::{Chosen, ends, kills, read_chapter, report};
 use lab::error::Error;
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::source::schemata::Copies;
@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::AtomicBool;
 
 /// The most tasks in a row that don't make any test pass.
-const MAX_GROUNDWORK: usize = 2;
+const MAX_GROUNDWORK_TASKS: usize = 2;
 
 /// What a learner sees after one task.
 struct Step<'l> {
@@ -24,39 +24,43 @@ struct Step<'l> {
     /// How many tests of the stage pass.
     passing: usize,
     /// Whether a test passes that did not pass before the task.
-    has_new_green: bool,
+    passes_new_test: bool,
 }
 
 /// Checks the chosen stages. Without a choice, it leaves out the labs of independent stages, where a task is a whole design.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
-    let mut good = true;
+    let mut ok = true;
     let is_wanted = |lab: &&&Lab| !lab.independent || chosen.labs.len() == 1;
     for lab in chosen.labs.iter().filter(is_wanted) {
         let scratch = Scratch::of(workbook, &lab.name)?;
-        let states = states::of(workbook, lab, scratch.reference())?;
+        let states = states::derive(workbook, lab, scratch.reference())?;
         let sources = states.iter().map(|state| Ok(state.sources.clone()));
         let copies = kills::copies(&scratch, lab, sources)?;
         for stage in &lab.stages {
-            if !chosen.takes(&stage.number().to_string()) {
+            if !chosen.includes(&stage.number().to_string()) {
                 continue;
             }
-            let page = read_chapter(workbook, lab, stage)?;
+            let chapter = read_chapter(workbook, lab, stage)?;
             let name = format!("{} {}", lab.name, stage.number());
-            let problems = match walk(lab, stage, &states, &copies)? {
+            let problems = match test_each_task(lab, stage, &states, &copies)? {
                 Ok(steps) => {
-                    say(true, "passing", &format!("{name}: {}", counts(&steps)));
+                    report(
+                        true,
+                        "passing",
+                        &format!("{name}: {}", describe_progress(&steps)),
+                    );
                     let mut problems = groundwork_problems(stage, &steps);
-                    problems.extend(checkpoints::problems(&page, stage, &steps));
+                    problems.extend(checkpoints::problems(&chapter, stage, &steps));
                     problems
                 }
                 Err(problem) => vec![problem],
             };
             for problem in problems {
-                good &= say(false, "tasks", &format!("{name}: {problem}"));
+                ok &= report(false, "tasks", &format!("{name}: {problem}"));
             }
         }
     }
-    Ok(good)
+    Ok(ok)
 }
 
 /// Whether each task can be taken out of the reference. This compiles nothing.
@@ -66,17 +70,17 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
         return Ok(());
     }
     let reference = lab::skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
-    states::of(workbook, lab, &reference).map(drop)
+    states::derive(workbook, lab, &reference).map(drop)
 }
 
 /// Runs the stage's tests before its first task and after each task. The inner error says why the stage cannot be finished.
-fn walk<'l>(
+fn test_each_task<'l>(
     lab: &Lab,
     stage: &Stage,
     states: &[State<'l>],
     copies: &Copies<'_>,
 ) -> Result<Result<Vec<Step<'l>>, String>, Error> {
-    let is_in_stage = |state: &State<'_>| stage.tasks.iter().any(|task| task == state.after);
+    let is_in_stage = |state: &State<'_>| stage.tasks.iter().any(|task| task == state.last_task);
     let Some(first) = states.iter().position(is_in_stage) else {
         return Ok(Err("the stage has no task that changes code".into()));
     };
@@ -86,7 +90,7 @@ fn walk<'l>(
     for (index, state) in states.iter().enumerate().skip(first - 1).take(count + 1) {
         let (package, built) = match copies.program(index)? {
             Ok(program) => program,
-            Err(why) => return Ok(Err(format!("a state does not compile: {why}"))),
+            Err(err) => return Ok(Err(format!("a state does not compile: {err}"))),
         };
         let were_open: BTreeSet<String> = open.iter().map(|it| it.name.clone()).collect();
         // A test that has passed has reached no `todo!`, so code in the place of one cannot change its run.
@@ -103,7 +107,7 @@ fn walk<'l>(
             testing::run_built(&package, lab, &[stage], &built, &settings, &never, |_| ())?;
         let tests = ran.remove(0).tests;
         let has_passed = |test: &TestResult| test.verdict == Verdict::Passed;
-        let has_new_green = tests
+        let passes_new_test = tests
             .iter()
             .any(|test| has_passed(test) && were_open.contains(&test.name));
         open = tests.into_iter().filter(|it| !has_passed(it)).collect();
@@ -120,9 +124,9 @@ fn walk<'l>(
         }
         if index >= first {
             steps.push(Step {
-                task: state.after,
+                task: state.last_task,
                 passing: all.len() - open.len(),
-                has_new_green,
+                passes_new_test,
             });
         }
     }
@@ -136,7 +140,7 @@ fn walk<'l>(
 }
 
 /// "0 after 1.1, 4 after 1.2"
-fn counts(steps: &[Step<'_>]) -> String {
+fn describe_progress(steps: &[Step<'_>]) -> String {
     let counts = steps
         .iter()
         .map(|step| format!("{} after {}", step.passing, step.task));
@@ -146,9 +150,9 @@ fn counts(steps: &[Step<'_>]) -> String {
 fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut groundwork = Vec::new();
-    for row in steps.split(|step| step.has_new_green) {
-        let tasks: Vec<&str> = row.iter().map(|step| step.task).collect();
-        if tasks.len() > MAX_GROUNDWORK {
+    for streak in steps.split(|step| step.passes_new_test) {
+        let tasks: Vec<&str> = streak.iter().map(|step| step.task).collect();
+        if tasks.len() > MAX_GROUNDWORK_TASKS {
             let tasks = tasks.join(", ");
             problems.push(format!(
                 "tasks {tasks} don't make any test pass: add a small test with `points = 0`"
@@ -156,7 +160,7 @@ fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
         }
         groundwork.extend(tasks);
     }
-    if let Some(last) = steps.last().filter(|step| !step.has_new_green) {
+    if let Some(last) = steps.last().filter(|step| !step.passes_new_test) {
         problems.push(format!("no test needs task {}: add one", last.task));
     }
     if stage.groundwork != groundwork {

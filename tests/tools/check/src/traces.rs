@@ -3,7 +3,7 @@
 //! A bug's killing schedule is played on the mutant (`d4-bug.json`) and, if a page includes that too, on the reference
 //! (`d4.json`). A lab's own figures (`[[figure]]` in `lab.toml`) are tests played on the reference.
 
-use super::say;
+use super::report;
 use lab::error::Error;
 use lab_core::build::cargo::{Built, Package};
 use lab_core::run::process::PrivateFolder;
@@ -20,7 +20,7 @@ static NEVER: AtomicBool = AtomicBool::new(false);
 /// The traces of one lab, compared with those in the book or written there.
 pub struct Traces<'a> {
     lab: &'a Lab,
-    folder: PathBuf,
+    dir: PathBuf,
     root: PathBuf,
     write: bool,
     package: Package,
@@ -40,7 +40,7 @@ impl<'a> Traces<'a> {
     ) -> Self {
         Traces {
             lab,
-            folder: workbook.root.join("book/src/assets/traces").join(&lab.name),
+            dir: workbook.root.join("book/src/assets/traces").join(&lab.name),
             root: workbook.root.clone(),
             write,
             package,
@@ -60,16 +60,16 @@ impl<'a> Traces<'a> {
         mutant: (&Package, &Built),
     ) -> Result<(), Error> {
         let name = bug.id.to_lowercase();
-        let in_title = match &bug.name {
+        let title = match &bug.name {
             Some(name) => format!("“{name}”"),
             None => bug.id.clone(),
         };
         let titled = Settings {
-            bug: Some(in_title),
+            bug: Some(title),
             ..Settings::default()
         };
-        let with = self.play(mutant, stage, test, titled)?;
-        self.keep(&format!("{name}-bug"), with)?;
+        let with_bug = self.record(mutant, stage, test, titled)?;
+        self.compare(&format!("{name}-bug"), with_bug)?;
         if !self.is_included(&name)? {
             return Ok(());
         }
@@ -78,8 +78,9 @@ impl<'a> Traces<'a> {
             part: self.failing_part(mutant, stage, test)?,
             ..Settings::default()
         };
-        let without = self.play((&self.package, &self.reference), stage, test, same_script)?;
-        self.keep(&name, without)
+        let without_bug =
+            self.record((&self.package, &self.reference), stage, test, same_script)?;
+        self.compare(&name, without_bug)
     }
 
     /// The number of the script at which `test` stops. Only a trace for the debugger has this number.
@@ -94,11 +95,11 @@ impl<'a> Traces<'a> {
             failures: Some(failures.join("")),
             ..Settings::default()
         };
-        let Some(json) = self.play(mutant, stage, test, for_debugger)? else {
+        let Some(json) = self.record(mutant, stage, test, for_debugger)? else {
             return Ok(None);
         };
         let trace: serde_json::Value = serde_json::from_slice(&json)
-            .map_err(|why| Error::Environment(format!("the trace of {test}: {why}")))?;
+            .map_err(|err| Error::Environment(format!("the trace of {test}: {err}")))?;
         Ok(trace["part"].as_u64().map(|part| part as usize))
     }
 
@@ -119,16 +120,16 @@ impl<'a> Traces<'a> {
             });
             let reference = (&self.package, &self.reference);
             let trace = match stage {
-                Some(stage) => self.play(reference, stage, test, Settings::default())?,
+                Some(stage) => self.record(reference, stage, test, Settings::default())?,
                 None => None,
             };
-            self.keep(name, trace)?;
+            self.compare(name, trace)?;
         }
         let lab = &self.lab.name;
         // A new lab has no traces until its author writes them. A page that needs one fails the check of the links.
-        let may_differ = self.write || !self.folder.exists();
-        let good = self.missing.is_empty() && (self.differing.is_empty() || may_differ);
-        let text = if !self.missing.is_empty() {
+        let may_differ = self.write || !self.dir.exists();
+        let ok = self.missing.is_empty() && (self.differing.is_empty() || may_differ);
+        let message = if !self.missing.is_empty() {
             format!("{lab}: no test wrote {}", self.missing.join(", "))
         } else if self.differing.is_empty() {
             let count = self.compared;
@@ -145,18 +146,18 @@ impl<'a> Traces<'a> {
                 self.differing.join(", ")
             )
         };
-        Ok(say(good, "traces", &text))
+        Ok(report(ok, "traces", &message))
     }
 
-    fn play(
+    fn record(
         &self,
         (package, built): (&Package, &Built),
         stage: &Stage,
         test: &str,
         settings: Settings,
     ) -> Result<Option<Vec<u8>>, Error> {
-        let place = PrivateFolder::new()?;
-        let file = place.join("trace.json");
+        let temp_dir = PrivateFolder::new()?;
+        let file = temp_dir.join("trace.json");
         let settings = Settings {
             trace: Some(file.clone()),
             filter: Filter::Named(test.to_string()),
@@ -174,19 +175,19 @@ impl<'a> Traces<'a> {
         Ok(fs::read(&file).ok())
     }
 
-    fn keep(&mut self, name: &str, trace: Option<Vec<u8>>) -> Result<(), Error> {
+    fn compare(&mut self, name: &str, trace: Option<Vec<u8>>) -> Result<(), Error> {
         self.compared += 1;
-        let path = self.folder.join(format!("{name}.json"));
+        let path = self.dir.join(format!("{name}.json"));
         let Some(trace) = trace else {
             self.missing.push(name.to_string());
             return Ok(());
         };
-        if fs::read(&path).is_ok_and(|there| there == trace) {
+        if fs::read(&path).is_ok_and(|stored| stored == trace) {
             return Ok(());
         }
         self.differing.push(name.to_string());
         if self.write {
-            fs::create_dir_all(&self.folder).map_err(Error::file("create", &self.folder))?;
+            fs::create_dir_all(&self.dir).map_err(Error::file("create", &self.dir))?;
             fs::write(&path, trace).map_err(Error::file("write", &path))?;
         }
         Ok(())

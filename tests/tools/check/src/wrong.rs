@@ -19,7 +19,7 @@ use lab_core::source::edit::{Edit, Mark, Tokens};
 use lab_core::source::function_path;
 use std::path::{Path, PathBuf};
 
-pub struct Wrong {
+pub struct WrongSolution {
     pub id: String,
     pub stage: u32,
     pub title: String,
@@ -38,76 +38,85 @@ struct Change {
 type ParseError = (usize, String);
 
 /// All sections of a `further.md`, in order.
-pub fn parse(text: &str) -> Result<Vec<Wrong>, ParseError> {
-    let mut all: Vec<Wrong> = Vec::new();
+pub fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
+    let mut solutions: Vec<WrongSolution> = Vec::new();
     let mut diffs = lab::fences::diffs(text);
-    for ((place, line), at) in lab::fences::lines(text).zip(1..) {
-        let Some(head) = line.trim_end().strip_prefix("## ") else {
+    for ((range, line), line_number) in lab::fences::lines(text).zip(1..) {
+        let Some(heading) = line.trim_end().strip_prefix("## ") else {
             continue;
         };
-        let Some((id, stage, title)) = heading(head) else {
-            return Err((at, "expected `## ID (stage N): title`".into()));
+        let Some((id, stage, title)) = parse_heading(heading) else {
+            return Err((line_number, "expected `## ID (stage N): title`".into()));
         };
-        if all.iter().any(|wrong| wrong.id == id) {
-            return Err((at, format!("{id} is taken: choose another ID")));
+        if solutions.iter().any(|wrong| wrong.id == id) {
+            return Err((line_number, format!("{id} is taken: choose another ID")));
         }
-        let Some(diff) = diffs.find(|diff| diff.place.start == place.end) else {
+        let Some(diff) = diffs.find(|diff| diff.place.start == range.end) else {
             return Err((
-                at + 1,
+                line_number + 1,
                 format!("{id}: expected a ```diff block below the heading"),
             ));
         };
-        let block = text[diff.code].lines().zip(at + 2..);
-        let changes = changes(block).map_err(|(line, why)| (line, format!("{id}: {why}")))?;
+        let block = text[diff.code].lines().zip(line_number + 2..);
+        let changes = parse_changes(block).map_err(|(line, err)| (line, format!("{id}: {err}")))?;
         if changes.is_empty() {
-            return Err((at, format!("{id} changes nothing")));
+            return Err((line_number, format!("{id} changes nothing")));
         }
-        all.push(Wrong {
+        solutions.push(WrongSolution {
             id: id.to_string(),
             stage,
             title: title.to_string(),
-            line: at,
+            line: line_number,
             changes,
         });
     }
-    Ok(all)
+    Ok(solutions)
 }
 
-fn heading(head: &str) -> Option<(&str, u32, &str)> {
-    let (id, rest) = head.split_once(" (stage ")?;
+fn parse_heading(heading: &str) -> Option<(&str, u32, &str)> {
+    let (id, rest) = heading.split_once(" (stage ")?;
     let (stage, title) = rest.split_once("): ")?;
     Some((id, stage.parse().ok()?, title))
 }
 
-fn changes<'t>(block: impl Iterator<Item = (&'t str, usize)>) -> Result<Vec<Change>, ParseError> {
+fn parse_changes<'t>(
+    block: impl Iterator<Item = (&'t str, usize)>,
+) -> Result<Vec<Change>, ParseError> {
     let lines: Vec<(&str, usize)> = block.collect();
     let mut changes = Vec::new();
-    let mut place = None;
+    let mut location = None;
     for group in lines.split_inclusive(|(line, _)| line.is_empty()) {
-        for part in group.chunk_by(|_, (next, _)| !next.starts_with("@@ ")) {
-            let mut part = part.iter().filter(|(line, _)| !line.is_empty()).peekable();
-            if let Some((line, _)) = part.next_if(|(line, _)| line.starts_with("@@ ")) {
+        for hunk in group.chunk_by(|_, (next, _)| !next.starts_with("@@ ")) {
+            let mut hunk = hunk.iter().filter(|(line, _)| !line.is_empty()).peekable();
+            if let Some((line, _)) = hunk.next_if(|(line, _)| line.starts_with("@@ ")) {
                 let mut words = line.split_whitespace().skip(1);
-                place = words
+                location = words
                     .next()
                     .map(|file| (Path::new("src").join(file), words.next()));
             }
-            let Some((_, at)) = part.peek().copied() else {
+            let Some((_, line_number)) = hunk.peek().copied() else {
                 continue;
             };
-            let Some((file, function)) = &place else {
+            let Some((file, function)) = &location else {
                 return Err((
-                    *at,
+                    *line_number,
                     "expected `@@ FILE FUNCTION` above the changed lines".into(),
                 ));
             };
-            let marked = part.map(|(line, at)| Mark::split(line).ok_or(*at));
+            let marked = hunk.map(|(line, line_number)| Mark::split(line).ok_or(*line_number));
             let marked = marked.collect::<Result<Vec<_>, usize>>();
-            let marked =
-                marked.map_err(|at| (at, "each line must start with a space, - or +".into()))?;
+            let marked = marked.map_err(|line_number| {
+                (
+                    line_number,
+                    "each line must start with a space, - or +".into(),
+                )
+            })?;
             let edit = Edit::new(marked);
             if edit.has_no_place() {
-                return Err((*at, "added lines need an existing line next to them".into()));
+                return Err((
+                    *line_number,
+                    "added lines need an existing line next to them".into(),
+                ));
             }
             changes.push(Change {
                 file: file.clone(),
@@ -119,7 +128,7 @@ fn changes<'t>(block: impl Iterator<Item = (&'t str, usize)>) -> Result<Vec<Chan
     Ok(changes)
 }
 
-impl Wrong {
+impl WrongSolution {
     /// Returns `reference` with this mistake, or names the place that was not found.
     pub fn apply(&self, reference: &Sources) -> Result<Sources, String> {
         let mut sources = reference.clone();
@@ -136,28 +145,28 @@ impl Wrong {
 impl Change {
     fn apply(&self, text: &str) -> Result<String, String> {
         let file = slashed(&self.file);
-        let (place, parts) = match &self.function {
+        let (location, scopes) = match &self.function {
             None => (file.to_string(), std::iter::once(0..text.len()).collect()),
             Some(path) => (
                 format!("`{path}` in {file}"),
                 function_path::named(text, path),
             ),
         };
-        if parts.is_empty() {
-            return Err(format!("there is no {place}"));
+        if scopes.is_empty() {
+            return Err(format!("there is no {location}"));
         }
         let tokens = Tokens::of(text);
-        let places = parts
+        let matches = scopes
             .iter()
-            .flat_map(|part| self.edit.places(&tokens, part));
-        match places.collect::<Vec<usize>>()[..] {
+            .flat_map(|scope| self.edit.places(&tokens, scope));
+        match matches.collect::<Vec<usize>>()[..] {
             [only] => Ok(self.edit.apply(&tokens, only)),
-            [] => Err(match self.edit.missing_line(&tokens, &parts) {
-                Some(line) => format!("{place} has no `{line}`"),
-                None => format!("{place} has these lines, but not consecutively"),
+            [] => Err(match self.edit.missing_line(&tokens, &scopes) {
+                Some(line) => format!("{location} has no `{line}`"),
+                None => format!("{location} has these lines, but not consecutively"),
             }),
             ref several => Err(format!(
-                "{place} has these lines {} times: add a neighboring line as context",
+                "{location} has these lines {} times: add a neighboring line as context",
                 several.len()
             )),
         }
@@ -186,9 +195,9 @@ fn other() -> u8 {
     fn apply(block: &str) -> Result<String, String> {
         let text =
             format!("# Title\n\n## T1 (stage 1): One (or two): more\n```diff\n{block}\n```\n");
-        let all = parse(&text).map_err(|(line, why)| format!("{line}: {why}"))?;
+        let solutions = parse(&text).map_err(|(line, err)| format!("{line}: {err}"))?;
         let reference = Sources::from([(PathBuf::from("src/a.rs"), SOURCE.to_string())]);
-        let mut sources = all[0].apply(&reference)?;
+        let mut sources = solutions[0].apply(&reference)?;
         Ok(sources.remove(Path::new("src/a.rs")).unwrap())
     }
 
@@ -245,8 +254,8 @@ fn other() -> u8 {
             ),
             ("@@ a.rs other", "3: T1 changes nothing"),
         ];
-        for (block, why) in errors {
-            assert_eq!(apply(block).unwrap_err(), why);
+        for (block, expected) in errors {
+            assert_eq!(apply(block).unwrap_err(), expected);
         }
     }
 

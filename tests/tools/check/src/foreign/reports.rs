@@ -16,9 +16,9 @@ use std::{fs, slice};
 #[derive(Default)]
 pub struct Reports {
     /// Where they are saved.
-    folder: Option<PathBuf>,
+    dir: Option<PathBuf>,
     /// The number of lines of each default replay.
-    lines: Vec<usize>,
+    line_counts: Vec<usize>,
     /// One for each failure in which a probe has run.
     hits: Vec<Hits>,
 }
@@ -33,23 +33,23 @@ struct Hits {
 }
 
 impl Hits {
-    /// `changed` are those of the run's `length` steps that run the changed code.
-    fn of(pointed: &[usize], changed: &BTreeSet<usize>, length: usize) -> Hits {
-        let others = length - changed.len();
-        let misses = |drawn| others.saturating_sub(drawn) as f64 / (length - drawn) as f64;
+    /// `changed` are those of the run's `step_count` steps that run the changed code.
+    fn new(suggested: &[usize], changed: &BTreeSet<usize>, step_count: usize) -> Hits {
+        let others = step_count - changed.len();
+        let miss_chance = |drawn| others.saturating_sub(drawn) as f64 / (step_count - drawn) as f64;
         Hits {
-            first: pointed.first().is_some_and(|step| changed.contains(step)),
-            any: pointed.iter().any(|step| changed.contains(step)),
-            first_by_chance: 1.0 - misses(0),
-            any_by_chance: 1.0 - (0..pointed.len()).map(misses).product::<f64>(),
+            first: suggested.first().is_some_and(|step| changed.contains(step)),
+            any: suggested.iter().any(|step| changed.contains(step)),
+            first_by_chance: 1.0 - miss_chance(0),
+            any_by_chance: 1.0 - (0..suggested.len()).map(miss_chance).product::<f64>(),
         }
     }
 }
 
 impl Reports {
-    pub fn new(folder: Option<PathBuf>) -> Reports {
+    pub fn new(dir: Option<PathBuf>) -> Reports {
         Reports {
-            folder,
+            dir,
             ..Reports::default()
         }
     }
@@ -76,38 +76,42 @@ impl Reports {
                 explain(&mut result, &run);
             }
             let story = Story::of(&run, None, &Selection::default());
-            self.measure(&story.opening, &steps_of(&marked, &run), run.length());
+            self.measure(
+                &story.opening,
+                &steps_containing(&marked, &run),
+                run.length(),
+            );
             let replay = story.text();
-            self.lines.push(replay.lines().count());
+            self.line_counts.push(replay.lines().count());
             self.save(&format!("{id}.replay.txt"), &replay)?;
         }
         if let Some((_, test)) = most_telling(slice::from_ref(&result)) {
-            let window = failure_screen(replayer.lab, replayer.stage, &result, test);
-            self.save(&format!("{id}.window.txt"), &window)?;
+            let screen = failure_screen(replayer.lab, replayer.stage, &result, test);
+            self.save(&format!("{id}.window.txt"), &screen)?;
         }
         Ok(())
     }
 
-    fn measure(&mut self, opening: &Opening, changed: &BTreeSet<usize>, length: usize) {
-        let pointed = Vec::from_iter(opening.look_at.iter().map(|pointer| pointer.number));
+    fn measure(&mut self, opening: &Opening, changed: &BTreeSet<usize>, step_count: usize) {
+        let suggested = Vec::from_iter(opening.look_at.iter().map(|pointer| pointer.number));
         if !changed.is_empty() {
-            self.hits.push(Hits::of(&pointed, changed, length));
+            self.hits.push(Hits::new(&suggested, changed, step_count));
         }
     }
 
     fn save(&self, name: &str, text: &str) -> Result<(), Error> {
-        let Some(folder) = &self.folder else {
+        let Some(dir) = &self.dir else {
             return Ok(());
         };
-        fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-        let path = folder.join(name);
+        fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+        let path = dir.join(name);
         fs::write(&path, text).map_err(Error::file("write", &path))
     }
 
     /// The figures. It is empty if no failure has a replay.
     pub fn summary(mut self) -> String {
-        self.lines.sort_unstable();
-        let Some(median) = self.lines.get(self.lines.len() / 2) else {
+        self.line_counts.sort_unstable();
+        let Some(median) = self.line_counts.get(self.line_counts.len() / 2) else {
             return String::new();
         };
         let percent = |share: fn(&Hits) -> f64| {
@@ -118,7 +122,7 @@ impl Reports {
             "replays: {}, with a median of {median} lines; changed code runs in {} of them\n  \
              in the first step to look at: {}% (a random step: {}%)\n  \
              in any step to look at: {}% (as many random steps: {}%)\n",
-            self.lines.len(),
+            self.line_counts.len(),
             self.hits.len(),
             percent(|hits| hits.first.into()),
             percent(|hits| hits.first_by_chance),
@@ -138,27 +142,29 @@ fn take_marks(events: &mut Vec<Event>) -> BTreeSet<usize> {
             events.push(event);
         }
     }
-    let neighbour = |(next, mark): (usize, Event)| {
-        let is_own = |index: &usize| {
+    let neighbor = |(next, mark): (usize, Event)| {
+        let is_same_handler = |index: &usize| {
             events
                 .get(*index)
-                .is_some_and(|it| (it.t, it.n) == (mark.t, mark.n))
+                .is_some_and(|event| (event.t, event.n) == (mark.t, mark.n))
         };
-        [next.saturating_sub(1), next].into_iter().find(is_own)
+        [next.saturating_sub(1), next]
+            .into_iter()
+            .find(is_same_handler)
     };
-    marks.into_iter().filter_map(neighbour).collect()
+    marks.into_iter().filter_map(neighbor).collect()
 }
 
 /// The numbers of the steps that have one of these events.
-fn steps_of(events: &BTreeSet<usize>, run: &Run) -> BTreeSet<usize> {
+fn steps_containing(events: &BTreeSet<usize>, run: &Run) -> BTreeSet<usize> {
     let until = |number| run.events_until(number).unwrap_or(0);
-    let has_one = |number: &usize| {
+    let has_event = |number: &usize| {
         events
             .range(until(number - 1)..until(*number))
             .next()
             .is_some()
     };
-    (1..=run.length()).filter(has_one).collect()
+    (1..=run.length()).filter(has_event).collect()
 }
 
 #[cfg(test)]
@@ -173,6 +179,6 @@ mod tests {
             first_by_chance: 0.25,
             any_by_chance: 0.5,
         };
-        assert_eq!(Hits::of(&[1, 3], &[3].into(), 4), expected);
+        assert_eq!(Hits::new(&[1, 3], &[3].into(), 4), expected);
     }
 }

@@ -3,7 +3,7 @@
 //! The first commit is the release, and only it has `tests/release.sha256`. The second begins the next version, so that no later
 //! change meets a list that it would make stale.
 
-use super::{RELEASES, check_earlier_releases, releases};
+use super::{RELEASES, check_earlier_releases, read_releases};
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use lab::{archive, file_list, style};
@@ -16,19 +16,19 @@ use std::path::Path;
 /// Returns whether the release was made.
 pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let root = &workbook.root;
-    let version = line.read(version)?;
-    let start = clean_commit(root)?;
+    let version = line.read(parse_version)?;
+    let start = require_clean_head(root)?;
     check_can_release(workbook, &version)?;
-    if !check_earlier_releases(workbook, false)? || !jobs(root, "--release")? {
+    if !check_earlier_releases(workbook, false)? || !run_jobs(root, "--release")? {
         style::put("no release was made: every release job has to pass first\n");
         return Ok(false);
     }
-    if clean_commit(root)? != start {
+    if require_clean_head(root)? != start {
         return Err(Error::Usage(
             "the commit changed while the jobs were running: run the command again".into(),
         ));
     }
-    commit_both(workbook, &version).map_err(|error| {
+    commit_and_tag(workbook, &version).map_err(|error| {
         Error::Environment(format!(
             "{error}\nThe release is incomplete. To undo it, run `git add --all` and `git reset --hard {start}`"
         ))
@@ -40,7 +40,7 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     Ok(true)
 }
 
-fn version(line: &CommandLine) -> Result<Version, Error> {
+fn parse_version(line: &CommandLine) -> Result<Version, Error> {
     line.at_most(1)?;
     let word = line.word(0).unwrap_or_default();
     Version::parse(&word)
@@ -53,7 +53,7 @@ fn version(line: &CommandLine) -> Result<Version, Error> {
 }
 
 /// The commit that is checked out, if the files are exactly its files.
-fn clean_commit(root: &Path) -> Result<String, Error> {
+fn require_clean_head(root: &Path) -> Result<String, Error> {
     if !git::is_repository(root) || checksums::is_handed_out(root) {
         return Err(Error::Usage(
             "you can only make a release in a clone of the workbook's repository".into(),
@@ -71,10 +71,10 @@ fn clean_commit(root: &Path) -> Result<String, Error> {
 /// Finds what would stop the release, before the jobs take their hours.
 fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let root = &workbook.root;
-    let here = workbook.version();
-    if Version::parse(&here).is_some_and(|here| here > *version) {
+    let current = workbook.version();
+    if Version::parse(&current).is_some_and(|current| current > *version) {
         return Err(Error::Usage(format!(
-            "the workbook is already at version {here}: choose this version or a higher one"
+            "the workbook is already at version {current}: choose this version or a higher one"
         )));
     }
     if !git::run(root, &["tag", "--list", &format!("v{version}")])?.is_empty() {
@@ -82,9 +82,9 @@ fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error
             "the tag v{version} already exists: choose a higher version"
         )));
     }
-    if let Some(missing) = releases(workbook)?
+    if let Some(missing) = read_releases(workbook)?
         .iter()
-        .find(|release| !release.is_in(root))
+        .find(|release| !release.exists_in(root))
     {
         return Err(Error::Usage(format!(
             "this clone doesn't have the released commit {}: if it's a shallow clone, run `git fetch --unshallow`",
@@ -95,7 +95,7 @@ fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error
 }
 
 /// Whether `cargo jobs` succeeds with this option.
-fn jobs(root: &Path, option: &str) -> Result<bool, Error> {
+fn run_jobs(root: &Path, option: &str) -> Result<bool, Error> {
     let mut cargo = lab::cargo::command();
     cargo.current_dir(root).args(["jobs", option]);
     let status = cargo
@@ -104,9 +104,9 @@ fn jobs(root: &Path, option: &str) -> Result<bool, Error> {
     Ok(status.success())
 }
 
-fn commit_both(workbook: &Workbook, version: &Version) -> Result<(), Error> {
+fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let root = &workbook.root;
-    if !jobs(root, "--write-times")? {
+    if !run_jobs(root, "--write-times")? {
         return Err(Error::Environment("can't write the jobs' times".into()));
     }
     write_version(workbook, version)?;
@@ -121,8 +121,8 @@ fn commit_both(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     write_version(workbook, &next)?;
     git::run(root, &["mv", "--force", LIST, LAST_RELEASE])?;
     let earlier = checksums::read_if_there(&root.join(RELEASES))?;
-    let all = format!("{}\n{released} {version}\n", earlier.trim_end());
-    durable::replace(&root.join(RELEASES), all.trim_start().as_bytes())?;
+    let releases = format!("{}\n{released} {version}\n", earlier.trim_end());
+    durable::replace(&root.join(RELEASES), releases.trim_start().as_bytes())?;
     if !check_earlier_releases(workbook, true)? {
         return Err(Error::Environment(format!(
             "{RELEASES} doesn't match the git history"

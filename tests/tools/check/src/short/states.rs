@@ -1,8 +1,8 @@
 //! The learner's code at each moment of a lab's steps, and with each mistake that they could make
 //! there.
 
-use crate::wrong::Wrong;
-use crate::{further, read_page};
+use crate::wrong::WrongSolution;
+use crate::{further, read_text};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::short::{self, Step};
@@ -10,11 +10,11 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 
 /// Each obvious version, in the format of [`crate::wrong`] and with its task as the id.
-const OBVIOUS: &str = "obvious.md";
+const OBVIOUS_FILE: &str = "obvious.md";
 
 /// Mistakes in the steps' tasks, in the same format. The full course doesn't have to catch them in
 /// that stage.
-const MISTAKES: &str = "short.md";
+const MISTAKES_FILE: &str = "short.md";
 
 pub struct State<'s> {
     pub step: &'s Step,
@@ -28,27 +28,27 @@ pub enum Expected<'s> {
     /// This task has its obvious version, and the later ones are open.
     Failure(&'s str),
     /// Several tasks have their obvious versions. The previous state had only the last of them.
-    Failures,
-    Green,
+    DifferentFailure,
+    Pass,
     /// The step is written, but with the mistake that this text names.
     Caught(String),
 }
 
 /// `steps` are those of `lab`.
-pub fn of<'s>(
+pub fn derive<'s>(
     workbook: &Workbook,
     lab: &Lab,
     steps: &'s [Step],
     reference: &Sources,
 ) -> Result<Vec<State<'s>>, Error> {
     let (obvious, mistakes) = (
-        read(workbook, lab, OBVIOUS)?,
-        read(workbook, lab, MISTAKES)?,
+        read(workbook, lab, OBVIOUS_FILE)?,
+        read(workbook, lab, MISTAKES_FILE)?,
     );
     // If we fill in nothing, later stages rewrite the step's functions, and their mistakes aren't
     // the step's.
     let further = match short::own_tasks(steps, lab) {
-        Some(_) => further::of_lab(workbook, lab)?,
+        Some(_) => further::read(workbook, lab)?,
         None => Vec::new(),
     };
     let tasks = Vec::from_iter(steps.iter().flat_map(|step| step.tasks.clone()));
@@ -61,26 +61,28 @@ pub fn of<'s>(
                 sources,
             })
         };
-        let (mut written, last) = (Vec::new(), step.obvious.len());
+        let (mut attempted, obvious_count) = (Vec::new(), step.obvious.len());
         for task in &step.tasks {
-            add(Expected::ToDo(task), Ok(with_open(reference, open)));
+            add(Expected::ToDo(task), Ok(with_open_tasks(reference, open)));
             open = &open[1..];
             if !step.obvious.contains_key(task) {
                 continue;
             }
-            let with =
-                |tasks: &[&String]| with_obvious(with_open(reference, open), &obvious, tasks);
-            written.push(task);
-            add(Expected::Failure(task), with(&[task]));
-            if last > 1 && written.len() == last {
-                add(Expected::Failures, with(&written));
+            let attempt =
+                |tasks: &[&String]| with_obvious(with_open_tasks(reference, open), &obvious, tasks);
+            attempted.push(task);
+            add(Expected::Failure(task), attempt(&[task]));
+            if obvious_count > 1 && attempted.len() == obvious_count {
+                add(Expected::DifferentFailure, attempt(&attempted));
             }
         }
-        let finished = with_open(reference, open);
-        let planted = mistakes.iter().filter(|it| it.stage == step.stage);
-        let inside = further.iter().filter(|it| is_inside(it, step, reference));
-        add(Expected::Green, Ok(finished.clone()));
-        for wrong in planted.chain(inside) {
+        let finished = with_open_tasks(reference, open);
+        let planted = mistakes.iter().filter(|wrong| wrong.stage == step.stage);
+        let within_step = further
+            .iter()
+            .filter(|wrong| is_within_step(wrong, step, reference));
+        add(Expected::Pass, Ok(finished.clone()));
+        for wrong in planted.chain(within_step) {
             let name = format!("{} ({})", wrong.id, wrong.title);
             add(Expected::Caught(name), wrong.apply(&finished));
         }
@@ -89,33 +91,37 @@ pub fn of<'s>(
 }
 
 /// The sections of one of the lab's files. A lab doesn't need to have the file.
-fn read(workbook: &Workbook, lab: &Lab, name: &str) -> Result<Vec<Wrong>, Error> {
+fn read(workbook: &Workbook, lab: &Lab, name: &str) -> Result<Vec<WrongSolution>, Error> {
     let file = workbook.proofs_folder(&lab.name).join(name);
     match file.is_file() {
-        true => further::read(&read_page(&file)?, &file, lab),
+        true => further::parse(&read_text(&file)?, &file, lab),
         false => Ok(Vec::new()),
     }
 }
 
-fn with_obvious(sources: Sources, all: &[Wrong], tasks: &[&String]) -> Result<Sources, String> {
+fn with_obvious(
+    sources: Sources,
+    versions: &[WrongSolution],
+    tasks: &[&String],
+) -> Result<Sources, String> {
     tasks.iter().try_fold(sources, |sources, task| {
-        let version = all.iter().find(|version| version.id == **task);
+        let version = versions.iter().find(|version| version.id == **task);
         version
-            .ok_or(format!("{OBVIOUS} has no section {task}"))?
+            .ok_or(format!("{OBVIOUS_FILE} has no section {task}"))?
             .apply(&sources)
     })
 }
 
 /// Whether the mistake changes nothing but the step's tasks. `check further` reports one that
 /// doesn't apply.
-fn is_inside(wrong: &Wrong, step: &Step, reference: &Sources) -> bool {
-    let rest = |sources: &Sources| with_open(sources, &step.tasks);
+fn is_within_step(wrong: &WrongSolution, step: &Step, reference: &Sources) -> bool {
+    let outside_step = |sources: &Sources| with_open_tasks(sources, &step.tasks);
     wrong
         .apply(reference)
-        .is_ok_and(|changed| rest(&changed) == rest(reference))
+        .is_ok_and(|changed| outside_step(&changed) == outside_step(reference))
 }
 
-fn with_open(reference: &Sources, open: &[String]) -> Sources {
+fn with_open_tasks(reference: &Sources, open: &[String]) -> Sources {
     let mut sources = reference.clone();
     for text in sources.values_mut() {
         // `check files` reports a file whose tasks cannot be read.

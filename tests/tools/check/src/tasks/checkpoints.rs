@@ -11,23 +11,26 @@ use lab_core::workbook::manifest::Stage;
 /// The longest stretch without a checkpoint, reading included.
 const EVENING_MINUTES: f64 = 120.0;
 
-const CHECKPOINT: &str = "> **Checkpoint** after ";
+const CHECKPOINT_PREFIX: &str = "> **Checkpoint** after ";
 
 /// What is wrong with the chapter of a stage whose tasks have these results.
-pub fn problems(page: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
+pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
     let (mut tasks, mut stretches) = (Vec::new(), Vec::new());
-    for line in page.lines() {
+    for line in chapter.lines() {
         tasks.extend(task_of(line).filter(|task| !tasks.contains(task)));
-        let Some(checkpoint) = line.strip_prefix(CHECKPOINT) else {
+        let Some(checkpoint) = line.strip_prefix(CHECKPOINT_PREFIX) else {
             continue;
         };
         let (time, result) = checkpoint.split_once(": ").unwrap_or_default();
-        stretches.push(minutes(time));
+        stretches.push(parse_minutes(time));
         let Some(&task) = tasks.last() else {
             continue;
         };
-        match steps.iter().find(|it| it.task == task && it.has_new_green) {
+        match steps
+            .iter()
+            .find(|step| step.task == task && step.passes_new_test)
+        {
             Some(step) if result.starts_with(&format!("{} test", step.passing)) => {}
             Some(step) => problems.push(format!(
                 "the checkpoint after task {task} must give {} as the number of tests",
@@ -43,25 +46,25 @@ pub fn problems(page: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
             "the chapter has the tasks {tasks:?}: give lab.toml the same order"
         ));
     }
-    problems.extend(time_problem(page, stretches));
+    problems.extend(time_problem(chapter, stretches));
     problems
 }
 
 /// `stretches` has the minutes before each checkpoint. The rest of the stage's time is the last stretch.
-fn time_problem(page: &str, mut stretches: Vec<f64>) -> Option<String> {
-    let opening = page.split("\n## ").next().unwrap_or_default();
+fn time_problem(chapter: &str, mut stretches: Vec<f64>) -> Option<String> {
+    let opening = chapter.split("\n## ").next().unwrap_or_default();
     let Some(times) = opening.split('·').find(|part| part.contains(" to code")) else {
         return Some("the chapter doesn't say how long it takes to read and to code".into());
     };
-    stretches.push(minutes(times) - stretches.iter().sum::<f64>());
-    let fits = |stretch: &f64| (1.0..=EVENING_MINUTES).contains(stretch);
-    (!stretches.iter().all(fits)).then(|| {
+    stretches.push(parse_minutes(times) - stretches.iter().sum::<f64>());
+    let fits_evening = |stretch: &f64| (1.0..=EVENING_MINUTES).contains(stretch);
+    (!stretches.iter().all(fits_evening)).then(|| {
         format!("the checkpoints divide the stage into {stretches:.0?} minutes: each part must fit into an evening of {EVENING_MINUTES}")
     })
 }
 
 /// The sum of all hours and minutes in the text.
-fn minutes(text: &str) -> f64 {
+fn parse_minutes(text: &str) -> f64 {
     let words: Vec<&str> = text.split_whitespace().collect();
     let amounts = words.windows(2).map(|pair| match pair[0].parse::<f64>() {
         Ok(hours) if pair[1].starts_with("hour") => hours * 60.0,

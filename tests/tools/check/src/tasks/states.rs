@@ -3,8 +3,8 @@
 //! A task's function gets the body that it has in the skeleton. A task that changes other code has a section in `tasks.md`
 //! instead, in the format of [`wrong`].
 
-use crate::read_page;
-use crate::wrong::{self, Wrong};
+use crate::read_text;
+use crate::wrong::{self, WrongSolution};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::workbook::Workbook;
@@ -14,7 +14,7 @@ pub const FILE: &str = "tasks.md";
 
 pub struct State<'l> {
     /// The latest task that is done. It is empty in the first state.
-    pub after: &'l str,
+    pub last_task: &'l str,
     pub sources: Sources,
     pub change: Change,
 }
@@ -31,7 +31,7 @@ pub enum Change {
 }
 
 /// The state before the lab's first task, and after each task that changes code.
-pub fn of<'l>(
+pub fn derive<'l>(
     workbook: &Workbook,
     lab: &'l Lab,
     reference: &Sources,
@@ -41,26 +41,26 @@ pub fn of<'l>(
     let (mut states, mut sources) = (Vec::new(), reference.clone());
     for stage in lab.stages.iter().rev() {
         for task in stage.tasks.iter().rev() {
-            let complain =
-                |why: &str| Error::Usage(format!("{}, task {task} in {FILE}: {why}", lab.name));
+            let task_error =
+                |err: &str| Error::Usage(format!("{}, task {task} in {FILE}: {err}", lab.name));
             let (before, change) = match diffs.iter().find(|diff| diff.id == *task) {
                 Some(diff) => (
-                    diff.apply(&sources).map_err(|why| complain(&why))?,
+                    diff.apply(&sources).map_err(|err| task_error(&err))?,
                     Change::Other,
                 ),
-                None => with_first_bodies(&sources, &skeleton, task),
+                None => with_skeleton_bodies(&sources, &skeleton, task),
             };
             if before == sources {
                 let asks_for_tests = stage.own_tests && stage.tasks.last() == Some(task);
                 if asks_for_tests {
                     continue;
                 }
-                return Err(complain(
+                return Err(task_error(
                     "the task has no function of its own, so add a section that takes it out",
                 ));
             }
             states.push(State {
-                after: task,
+                last_task: task,
                 sources,
                 change,
             });
@@ -68,7 +68,7 @@ pub fn of<'l>(
         }
     }
     states.push(State {
-        after: "",
+        last_task: "",
         sources,
         change: Change::Other,
     });
@@ -76,12 +76,12 @@ pub fn of<'l>(
     Ok(states)
 }
 
-fn read_diffs(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
+fn read_diffs(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
     let file = workbook.proofs_folder(&lab.name).join(FILE);
     if !file.is_file() {
         return Ok(Vec::new());
     }
-    wrong::parse(&read_page(&file)?).map_err(|(line, message)| Error::Manifest {
+    wrong::parse(&read_text(&file)?).map_err(|(line, message)| Error::Manifest {
         file,
         line,
         message,
@@ -89,7 +89,7 @@ fn read_diffs(workbook: &Workbook, lab: &Lab) -> Result<Vec<Wrong>, Error> {
 }
 
 /// `sources` with the skeleton's body in each function of the task.
-fn with_first_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (Sources, Change) {
+fn with_skeleton_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (Sources, Change) {
     let bodies = |text: &str| {
         // `skeleton::derive` has reported a file whose tasks cannot be read.
         let tasks = skeleton::tasks(text).unwrap_or_default().into_iter().rev();
@@ -99,11 +99,11 @@ fn with_first_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (Sou
     };
     let (mut sources, mut change) = (sources.clone(), Change::Todo);
     for (path, text) in &mut sources {
-        let Some(first) = skeleton.get(path) else {
+        let Some(skeleton_text) = skeleton.get(path) else {
             continue;
         };
-        for (solved, open) in bodies(text).zip(bodies(first)) {
-            let body = &first[open];
+        for (solved, open) in bodies(text).zip(bodies(skeleton_text)) {
+            let body = &skeleton_text[open];
             change = change.max(match body.split_once("todo!") {
                 Some((before, _)) if before.trim() == "{" => Change::Todo,
                 Some(_) => Change::Starter,
