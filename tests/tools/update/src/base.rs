@@ -11,10 +11,10 @@ use lab_core::workbook::merge_base::folder;
 use std::path::Path;
 
 /// The skeleton's files, by their path in the lab's folder.
-pub fn of(root: &Path, lab: &str) -> Result<Files, Error> {
-    let kept = kept(root, lab)?;
-    if !kept.is_empty() {
-        return Ok(kept);
+pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
+    let saved = read_saved(root, lab)?;
+    if !saved.is_empty() {
+        return Ok(saved);
     }
     let skeleton = skeleton::derive(&root.join("solutions").join(lab))?;
     let files = skeleton.into_iter().map(|(path, text)| {
@@ -27,7 +27,7 @@ pub fn of(root: &Path, lab: &str) -> Result<Files, Error> {
     Ok(files.collect())
 }
 
-fn kept(root: &Path, lab: &str) -> Result<Files, Error> {
+fn read_saved(root: &Path, lab: &str) -> Result<Files, Error> {
     let folder = folder(lab);
     let place = folder.trim_end_matches('/');
     let files = archive::below(root, &[place]).map_err(Error::file("read", &root.join(place)))?;
@@ -39,8 +39,8 @@ fn kept(root: &Path, lab: &str) -> Result<Files, Error> {
 }
 
 /// Keeps `base` for the next update, because this one does not merge the lab.
-pub fn keep(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
-    if !kept(root, lab)?.is_empty() {
+pub fn save(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
+    if !read_saved(root, lab)?.is_empty() {
         return Ok(Plan::new());
     }
     let step = |(path, file): (&String, &File)| {
@@ -51,7 +51,7 @@ pub fn keep(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
 }
 
 /// Removes the kept base. From now on, the base is derived from the workbook's reference again.
-pub fn drop_kept(root: &Path, lab: &str) -> Result<Plan, Error> {
+pub fn discard_saved(root: &Path, lab: &str) -> Result<Plan, Error> {
     let step = |path: &String| (folder(lab) + path, Step::new(Action::Removed, None));
-    Ok(kept(root, lab)?.keys().map(step).collect())
+    Ok(read_saved(root, lab)?.keys().map(step).collect())
 }

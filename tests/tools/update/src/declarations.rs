@@ -5,8 +5,8 @@ use lab::rust_text::words;
 use std::collections::BTreeSet;
 
 /// The release's lines with what the learner has added to `base`; `None` if there is any other code.
-pub fn united(yours: &str, base: &str, new: &str) -> Option<String> {
-    let (yours, base, here) = (declared(yours)?, declared(base)?, declared(new)?);
+pub fn merge(yours: &str, base: &str, new: &str) -> Option<String> {
+    let (yours, base, here) = (parse(yours)?, parse(base)?, parse(new)?);
     let is_added = |one: &&String| !base.contains(*one) && !here.contains(*one);
     let added = yours.iter().filter(is_added);
     let added: String = added.map(|one| format!("{one};\n")).collect();
@@ -18,20 +18,20 @@ pub fn united(yours: &str, base: &str, new: &str) -> Option<String> {
 }
 
 /// `use a::{b, c as d}; mod e;` as `use a::b`, `use a::c as d` and `mod e`.
-fn declared(text: &str) -> Option<BTreeSet<String>> {
+fn parse(text: &str) -> Option<BTreeSet<String>> {
     let mut found = BTreeSet::new();
     let words = words(text);
     let mut rest = &words[..];
     while !rest.is_empty() {
         let end = rest.iter().position(|word| *word == ";")?;
-        let at = rest[..end]
+        let keyword = rest[..end]
             .iter()
             .position(|word| ["use", "mod"].contains(word))?;
-        let is_visibility = at == 0 || rest[0] == "pub";
-        let kind = format!("{} {}", rest[..at].concat(), rest[at]).replace("(in", "(in ");
+        let is_visibility = keyword == 0 || rest[0] == "pub";
+        let kind = format!("{} {}", rest[..keyword].concat(), rest[keyword]).replace("(in", "(in ");
         is_visibility.then(|| {
-            read(
-                &rest[at + 1..end],
+            expand_trees(
+                &rest[keyword + 1..end],
                 &(kind.trim_start().to_string() + " "),
                 &mut found,
             )
@@ -42,9 +42,9 @@ fn declared(text: &str) -> Option<BTreeSet<String>> {
 }
 
 /// Reads one path or a list of them, each below `prefix`.
-fn read(words: &[&str], prefix: &str, found: &mut BTreeSet<String>) -> Option<()> {
+fn expand_trees(words: &[&str], prefix: &str, found: &mut BTreeSet<String>) -> Option<()> {
     let mut depth = 0;
-    let ends_one = |word: &&str| {
+    let is_separator = |word: &&str| {
         match *word {
             "{" => depth += 1,
             "}" => depth -= 1,
@@ -52,20 +52,20 @@ fn read(words: &[&str], prefix: &str, found: &mut BTreeSet<String>) -> Option<()
         }
         *word == "," && depth == 0
     };
-    for one in words.split(ends_one).filter(|one| !one.is_empty()) {
-        match one.iter().position(|word| *word == "{") {
+    for tree in words.split(is_separator).filter(|tree| !tree.is_empty()) {
+        match tree.iter().position(|word| *word == "{") {
             Some(open) => {
-                let (last, inner) = one[open + 1..].split_last()?;
-                let prefix = prefix.to_string() + &one[..open].concat();
-                (*last == "}").then(|| read(inner, &prefix, found))??;
+                let (last, inner) = tree[open + 1..].split_last()?;
+                let prefix = prefix.to_string() + &tree[..open].concat();
+                (*last == "}").then(|| expand_trees(inner, &prefix, found))??;
             }
             None => {
-                let name = one.iter().position(|word| *word == "as");
-                let path = prefix.to_string() + &one[..name.unwrap_or(one.len())].concat();
+                let as_index = tree.iter().position(|word| *word == "as");
+                let path = prefix.to_string() + &tree[..as_index.unwrap_or(tree.len())].concat();
                 // Alone, `a::self` is written `a`.
                 let path = path.strip_suffix("::self").unwrap_or(&path);
-                found.insert(match name {
-                    Some(at) => format!("{path} as {}", one[at + 1..].concat()),
+                found.insert(match as_index {
+                    Some(at) => format!("{path} as {}", tree[at + 1..].concat()),
                     None => path.to_string(),
                 });
             }
@@ -81,7 +81,7 @@ mod tests {
     #[test]
     fn lists_are_read_to_their_leaves() {
         let text = "use a::{b::{self, C as D}, e};\n// A word.\npub(crate) use f::*;\nmod g;\n";
-        let found: Vec<String> = declared(text).unwrap().into_iter().collect();
+        let found: Vec<String> = parse(text).unwrap().into_iter().collect();
         let expected = [
             "mod g",
             "pub(crate) use f::*",
@@ -90,14 +90,14 @@ mod tests {
             "use a::e",
         ];
         assert_eq!(found, expected);
-        assert_eq!(declared("fn f() { use a; }"), None);
-        assert_eq!(declared("#[cfg(test)] mod a;"), None);
+        assert_eq!(parse("fn f() { use a; }"), None);
+        assert_eq!(parse("#[cfg(test)] mod a;"), None);
     }
 
     #[test]
     fn what_the_learner_added_stays_beside_the_new_lines() {
         assert_eq!(
-            united(
+            merge(
                 "use a::{B, E};\nuse a::C;\n",
                 "use a::B;\n",
                 "use a::{B, C};\n\n"
@@ -106,7 +106,7 @@ mod tests {
             "use a::{B, C};\nuse a::E;\n\n"
         );
         assert_eq!(
-            united("mod a;\nmod mine;\n", "mod a;\n", "mod a;\nmod new;\n").unwrap(),
+            merge("mod a;\nmod mine;\n", "mod a;\n", "mod a;\nmod new;\n").unwrap(),
             "mod a;\nmod new;\nmod mine;\n"
         );
     }
@@ -114,6 +114,6 @@ mod tests {
     #[test]
     fn a_visibility_keeps_its_path_apart() {
         let yours = "pub(in crate::inner) use b::C;\npub(in super::super) mod d;\n";
-        assert_eq!(united(yours, "", "").unwrap(), yours);
+        assert_eq!(merge(yours, "", "").unwrap(), yours);
     }
 }

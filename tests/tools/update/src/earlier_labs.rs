@@ -30,41 +30,41 @@ pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Er
     let mut labs = manifest::lab_names(&root.join("tests/graded"))?;
     labs.retain(|lab| !release.labs.contains(lab));
     let files = &mut release.files;
-    combine(root, files, CATALOGUE, catalogue)?;
-    let mut places = pages_of_hunts(root, files, &release.labs)?;
+    merge_file(root, files, CATALOGUE, merge_catalogue)?;
+    let mut dirs = hunt_dirs_to_keep(root, files, &release.labs)?;
     for lab in &labs {
-        places.extend(LAB_PLACES.map(|place| format!("{place}/{lab}/")));
+        dirs.extend(LAB_PLACES.map(|parent| format!("{parent}/{lab}/")));
     }
-    let is_joined = !places.is_empty();
-    let carried = match is_joined {
+    let cargo_files_merged = !dirs.is_empty();
+    let carried = match cargo_files_merged {
         false => Hashes::new(),
-        true => carry(root, files, places)?,
+        true => carry_over(root, files, dirs)?,
     };
     // A kept file keeps its listed hash, so that a report still shows whether the student has changed it.
     let mut hashes = file_list::of(files);
     hashes.extend(carried);
-    put(files, file_list::LIST, file_list::text(&hashes));
-    Ok((labs, is_joined))
+    insert_text(files, file_list::LIST, file_list::text(&hashes));
+    Ok((labs, cargo_files_merged))
 }
 
 /// The folders of bugs to keep, because the student has hunts of these labs and the new handout has none.
-fn pages_of_hunts(
+fn hunt_dirs_to_keep(
     root: &Path,
     files: &Files,
     labs: &BTreeSet<String>,
 ) -> Result<Vec<String>, Error> {
     let has_hunt = |page: &[u8]| String::from_utf8_lossy(page).contains(hunt::BEGIN);
-    let mut folders = Vec::new();
+    let mut dirs = Vec::new();
     for lab in labs {
-        let folder = format!("tests/graded/{lab}/bugs/");
+        let dir = format!("tests/graded/{lab}/bugs/");
         let (mut in_old, mut in_new) = (false, false);
-        for (path, new) in files.iter().filter(|(path, _)| path.starts_with(&folder)) {
+        for (path, new) in files.iter().filter(|(path, _)| path.starts_with(&dir)) {
             in_old |= plan::read(root, path)?.is_some_and(|old| has_hunt(&old));
             in_new |= has_hunt(&new.bytes);
         }
         if in_old && !in_new {
             match is_same_release(root, files)? {
-                true => folders.push(folder),
+                true => dirs.push(dir),
                 // The old reference may not fit the new tests.
                 false => lab::notes::say(&format!(
                     "this handout updates `{lab}` but doesn't include its hunts: ask your instructor for them. Your code is still in {}",
@@ -73,7 +73,7 @@ fn pages_of_hunts(
             }
         }
     }
-    Ok(folders)
+    Ok(dirs)
 }
 
 fn is_same_release(root: &Path, files: &Files) -> Result<bool, Error> {
@@ -83,7 +83,7 @@ fn is_same_release(root: &Path, files: &Files) -> Result<bool, Error> {
 }
 
 /// The student's files of these labs are in no list, so the plan may take an unchanged one for a leftover of an earlier release.
-pub fn leave_work(plan: &mut Plan, labs: &[String]) {
+pub fn protect_kept_labs(plan: &mut Plan, labs: &[String]) {
     plan.retain(|path, _| {
         !labs
             .iter()
@@ -93,24 +93,24 @@ pub fn leave_work(plan: &mut Plan, labs: &[String]) {
 
 /// Cargo itself rewrites a joined lock file, and that of a handout up to release 0.2.0. This is no change by the student, and no
 /// reason for another update.
-pub fn overlook_lock_file(root: &Path, plan: &mut Plan, is_joined: bool) {
+pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged: bool) {
     if checksums::is_handed_out(root)
         && let Some(step) = plan.get_mut(LOCK_FILE)
     {
         step.note = None;
     }
     let is_derived = |path: &str| [LOCK_FILE, file_list::LIST].contains(&path);
-    if is_joined
+    if cargo_files_merged
         && plan
             .iter()
-            .all(|(path, step)| step.did == Action::Kept || is_derived(path))
+            .all(|(path, step)| step.action == Action::Kept || is_derived(path))
     {
         plan.retain(|path, _| !is_derived(path));
     }
 }
 
 /// Returns the files that were added, as the workbook lists them.
-fn carry(root: &Path, files: &mut Files, mut folders: Vec<String>) -> Result<Hashes, Error> {
+fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<Hashes, Error> {
     let is_same_release = is_same_release(root, files)?;
     let mut carried = checksums::listed(root)?;
     // The references and servers that the kept labs and hunts are compiled with.
@@ -118,21 +118,22 @@ fn carry(root: &Path, files: &mut Files, mut folders: Vec<String>) -> Result<Has
         .keys()
         .filter(|path| !files.contains_key(*path))
         .filter_map(|path| path.strip_suffix("Cargo.toml"));
-    folders.extend(
+    dirs.extend(
         packages
-            .filter(|it| it.starts_with("solutions/") || it.starts_with("labs/servers/"))
+            .filter(|dir| dir.starts_with("solutions/") || dir.starts_with("labs/servers/"))
             .map(String::from),
     );
     carried.retain(|path, _| {
-        let is_of_lab = folders.iter().any(|folder| path.starts_with(folder));
+        let is_in_kept_dir = dirs.iter().any(|dir| path.starts_with(dir));
         // The new handout may have the reference where the old one has only the skeleton.
-        let is_newer = path.starts_with("solutions/") && files.contains_key(&manifest_above(path));
+        let is_newer =
+            path.starts_with("solutions/") && files.contains_key(&package_manifest(path));
         // A kept chapter may show a figure or include a file of another lab.
         let may_be_needed =
             is_same_release || path.starts_with("book/src/") || path.starts_with("tests/graded/");
         !is_newer
             && root.join(path).is_file()
-            && (is_of_lab || (may_be_needed && !files.contains_key(path)))
+            && (is_in_kept_dir || (may_be_needed && !files.contains_key(path)))
     });
     // These packages have a feature for each lab. Another release may have other targets, so its manifests stay as they are.
     let is_shared = |path: &&String| {
@@ -140,7 +141,7 @@ fn carry(root: &Path, files: &mut Files, mut folders: Vec<String>) -> Result<Has
     };
     let shared: Vec<String> = files.keys().filter(is_shared).cloned().collect();
     for path in shared {
-        combine(root, files, &path, manifests::package)?;
+        merge_file(root, files, &path, manifests::package)?;
     }
     for path in carried.keys() {
         let file = root.join(path);
@@ -152,13 +153,15 @@ fn carry(root: &Path, files: &mut Files, mut folders: Vec<String>) -> Result<Has
     let paths: Vec<String> = files.keys().cloned().collect();
     let has = |path: String| paths.binary_search(&path).is_ok();
     let inherited = inherited_dependencies(files)?;
-    combine(root, files, "Cargo.toml", |path, old, new| {
-        let is_there = |member: &str| has(format!("{member}/Cargo.toml"));
-        manifests::workspace(path, old, new, &is_there, &inherited)
+    merge_file(root, files, "Cargo.toml", |path, old, new| {
+        let member_exists = |member: &str| has(format!("{member}/Cargo.toml"));
+        manifests::workspace(path, old, new, &member_exists, &inherited)
     })?;
-    combine(root, files, LOCK_FILE, manifests::lock_file)?;
-    combine(root, files, contents::FILE, |_, old, new| {
-        Ok(summary(old, new, &|page| has(format!("book/src/{page}"))))
+    merge_file(root, files, LOCK_FILE, manifests::lock_file)?;
+    merge_file(root, files, contents::FILE, |_, old, new| {
+        Ok(merge_contents(old, new, &|page| {
+            has(format!("book/src/{page}"))
+        }))
     })?;
     Ok(carried)
 }
@@ -177,31 +180,31 @@ fn inherited_dependencies(files: &Files) -> Result<BTreeSet<String>, Error> {
 }
 
 /// `solutions/raft/Cargo.toml` for `solutions/raft/src/lib.rs`.
-fn manifest_above(path: &str) -> String {
+fn package_manifest(path: &str) -> String {
     Vec::from_iter(path.split('/').take(2).chain(["Cargo.toml"])).join("/")
 }
 
 /// Replaces the release's file with what `join` makes of the old and the new text, if both exist.
-fn combine(
+fn merge_file(
     root: &Path,
     files: &mut Files,
     path: &str,
-    join: impl Fn(&Path, &str, &str) -> Result<String, Error>,
+    merge: impl Fn(&Path, &str, &str) -> Result<String, Error>,
 ) -> Result<(), Error> {
     if let (Some(old), Some(new)) = (plan::read(root, path)?, files.get(path))
-        && !plan::is_same(&old, &new.bytes)
+        && !plan::same_contents(&old, &new.bytes)
     {
-        let text = join(
+        let text = merge(
             &root.join(path),
             &String::from_utf8_lossy(&old),
             &String::from_utf8_lossy(&new.bytes),
         )?;
-        put(files, path, text);
+        insert_text(files, path, text);
     }
     Ok(())
 }
 
-fn put(files: &mut Files, path: &str, text: String) {
+fn insert_text(files: &mut Files, path: &str, text: String) {
     files.insert(
         path.to_string(),
         File {
@@ -211,33 +214,34 @@ fn put(files: &mut Files, path: &str, text: String) {
     );
 }
 
-fn catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
+fn merge_catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut assignments: Assignments = manifest::parse(path, old)?;
     assignments.extend(manifest::parse(path, new)?);
     let delivered: Table = manifest::parse(path, new)?;
-    let mut joined = delivered.clone();
-    joined.extend(assignments.to_table()?);
-    if joined == delivered {
+    let mut merged = delivered.clone();
+    merged.extend(assignments.to_table()?);
+    if merged == delivered {
         return Ok(new.to_string());
     }
     let comment = new
         .split_inclusive('\n')
-        .take_while(|it| it.starts_with('#'));
-    Ok(comment.collect::<String>() + &joined.to_string())
+        .take_while(|line| line.starts_with('#'));
+    Ok(comment.collect::<String>() + &merged.to_string())
 }
 
 /// The new table of contents. Each heading and each kept page that it lacks follows the line that it followed in the old one.
-fn summary(old: &str, new: &str, has_page: &dyn Fn(&str) -> bool) -> String {
-    fn page(line: &str) -> Option<&str> {
+fn merge_contents(old: &str, new: &str, has_page: &dyn Fn(&str) -> bool) -> String {
+    fn link_target(line: &str) -> Option<&str> {
         line.rsplit_once("](")?.1.strip_suffix(')')
     }
     let mut lines: Vec<&str> = new.lines().collect();
     let mut next = 0;
     for line in old
         .lines()
-        .filter(|line| line.starts_with("# ") || page(line).is_some_and(has_page))
+        .filter(|line| line.starts_with("# ") || link_target(line).is_some_and(has_page))
     {
-        let is_same = |other: &&str| page(other).unwrap_or(other) == page(line).unwrap_or(line);
+        let is_same =
+            |other: &&str| link_target(other).unwrap_or(other) == link_target(line).unwrap_or(line);
         match lines.iter().position(is_same) {
             Some(at) => next = at,
             None => lines.insert(next, line),

@@ -4,7 +4,7 @@ use crate::base;
 use crate::lent_code;
 use crate::merge::{Conflict, merge};
 use crate::originals::Originals;
-use crate::plan::{self, Action, Plan, Step, is_same};
+use crate::plan::{self, Action, Plan, Step, same_contents};
 use crate::starter_code;
 use lab::archive::{self, File, Files};
 use lab::bundle::Release;
@@ -19,20 +19,19 @@ pub fn plan(
     originals: &Originals,
     lab: &str,
 ) -> Result<Plan, Error> {
-    let folder = format!("labs/{lab}");
-    if let Some(link) = link(root, release, &folder) {
-        let kept = Step::new(Action::Kept, None).because(format!(
-            "this is a symlink, so {folder} wasn't updated. Replace the link with a copy and update again"
+    let dir = format!("labs/{lab}");
+    if let Some(link) = find_symlink(root, release, &dir) {
+        let kept = Step::new(Action::Kept, None).with_note(format!(
+            "this is a symlink, so {dir} wasn't updated. Replace the link with a copy and update again"
         ));
         let mut plan = Plan::from([(link, kept)]);
-        if let Ok(base) = base::of(root, lab) {
-            plan.extend(base::keep(root, lab, &base)?);
+        if let Ok(base) = base::read(root, lab) {
+            plan.extend(base::save(root, lab, &base)?);
         }
         return Ok(plan);
     }
-    let yours =
-        archive::below(root, &[&folder]).map_err(Error::file("read", &root.join(&folder)))?;
-    let mut files = Lab {
+    let yours = archive::below(root, &[&dir]).map_err(Error::file("read", &root.join(&dir)))?;
+    let mut planner = LabPlanner {
         root,
         release,
         originals,
@@ -40,25 +39,25 @@ pub fn plan(
         plan: Plan::new(),
         yours,
     };
-    files.own_tests()?;
-    files.generated();
-    files.sources()?;
-    Ok(files.plan)
+    planner.plan_own_tests()?;
+    planner.plan_generated_files();
+    planner.plan_sources()?;
+    Ok(planner.plan)
 }
 
-/// Finds a symbolic link on the path to a file of the release in `folder`. Writing through it would change files outside the
+/// Finds a symbolic link on the path to a file of the release in `dir`. Writing through it would change files outside the
 /// workbook.
-fn link(root: &Path, release: &Release, folder: &str) -> Option<String> {
-    let inside = format!("{folder}/");
+fn find_symlink(root: &Path, release: &Release, dir: &str) -> Option<String> {
+    let prefix = format!("{dir}/");
     let files = release.files.keys();
     let mut places = files
-        .filter(|path| path.starts_with(&inside))
+        .filter(|path| path.starts_with(&prefix))
         .flat_map(|path| Path::new(path).ancestors());
     let link = places.find(|place| root.join(place).is_symlink())?;
     Some(link.display().to_string())
 }
 
-struct Lab<'u> {
+struct LabPlanner<'u> {
     root: &'u Path,
     release: &'u Release,
     originals: &'u Originals,
@@ -68,32 +67,32 @@ struct Lab<'u> {
     yours: Files,
 }
 
-impl Lab<'_> {
-    fn own_tests(&mut self) -> Result<(), Error> {
+impl LabPlanner<'_> {
+    fn plan_own_tests(&mut self) -> Result<(), Error> {
         let path = format!("labs/{}/tests/mine.rs", self.lab);
         let Some(new) = self.release.files.get(&path) else {
             return Ok(());
         };
-        let first = plan::read(self.root, &format!("tests/graded/{}/mine.rs", self.lab))?;
+        let original = plan::read(self.root, &format!("tests/graded/{}/mine.rs", self.lab))?;
         let step = match self.yours.get(&path) {
             None => Step::new(Action::Added, Some(new.clone())),
-            Some(own) if is_same(&own.bytes, &new.bytes) => return Ok(()),
-            Some(own)
-                if first
+            Some(yours) if same_contents(&yours.bytes, &new.bytes) => return Ok(()),
+            Some(yours)
+                if original
                     .as_ref()
-                    .is_some_and(|first| is_same(first, &own.bytes))
-                    || self.originals.have(&path, &own.bytes) =>
+                    .is_some_and(|original| same_contents(original, &yours.bytes))
+                    || self.originals.is_unmodified(&path, &yours.bytes) =>
             {
                 Step::new(Action::Replaced, Some(new.clone()))
             }
-            Some(_) => Step::new(Action::Kept, None).because("your own tests"),
+            Some(_) => Step::new(Action::Kept, None).with_note("your own tests"),
         };
         self.plan.insert(path, step);
         Ok(())
     }
 
     /// The manifest, the lock file and the README come from the release.
-    fn generated(&mut self) {
+    fn plan_generated_files(&mut self) {
         for name in GENERATED {
             let path = format!("labs/{}/{name}", self.lab);
             let Some(new) = self.release.files.get(&path) else {
@@ -101,20 +100,20 @@ impl Lab<'_> {
             };
             let step = match self.yours.get(&path) {
                 None => Step::new(Action::Added, Some(new.clone())),
-                Some(own) if is_same(&own.bytes, &new.bytes) => continue,
+                Some(yours) if same_contents(&yours.bytes, &new.bytes) => continue,
                 // A learner's own notes can have this name.
-                Some(own) if name == "README.md" && !own.bytes.starts_with(b"# [") => {
-                    Step::new(Action::Kept, None).because("yours")
+                Some(yours) if name == "README.md" && !yours.bytes.starts_with(b"# [") => {
+                    Step::new(Action::Kept, None).with_note("yours")
                 }
-                Some(own) => self.originals.replace(&path, &own.bytes, new),
+                Some(yours) => self.originals.replace(&path, &yours.bytes, new),
             };
             self.plan.insert(path, step);
         }
     }
 
-    fn sources(&mut self) -> Result<(), Error> {
+    fn plan_sources(&mut self) -> Result<(), Error> {
         let prefix = format!("labs/{}/", self.lab);
-        let of_sources = |files: &Files| -> Files {
+        let source_files = |files: &Files| -> Files {
             let inner = files.iter().filter_map(|(path, file)| {
                 let inner = path.strip_prefix(&prefix)?;
                 inner
@@ -123,11 +122,11 @@ impl Lab<'_> {
             });
             inner.collect()
         };
-        let (yours, new) = (of_sources(&self.yours), of_sources(&self.release.files));
-        let base = base::of(self.root, self.lab);
+        let (yours, new) = (source_files(&self.yours), source_files(&self.release.files));
+        let base = base::read(self.root, self.lab);
         let steps = match &base {
             _ if yours.is_empty() => Ok(all_added(&new)),
-            Ok(base) => fitting_steps(base, &yours, new),
+            Ok(base) => merge_without_breaking(base, &yours, new),
             Err(error) => Err(format!(
                 "can't work out your starter code from solutions/{} ({error})",
                 self.lab
@@ -136,15 +135,16 @@ impl Lab<'_> {
         let steps = match steps {
             Ok(mut steps) => {
                 lent_code::refresh(self.release, self.lab, &yours, &mut steps)?;
-                self.plan.extend(base::drop_kept(self.root, self.lab)?);
+                self.plan.extend(base::discard_saved(self.root, self.lab)?);
                 steps
             }
             // Half a lab would not compile, so it stays whole.
-            Err(why) => {
+            Err(reason) => {
                 if let Ok(base) = &base {
-                    self.plan.extend(base::keep(self.root, self.lab, base)?);
+                    self.plan.extend(base::save(self.root, self.lab, base)?);
                 }
-                let kept = Step::new(Action::Kept, None).because(format!("not updated: {why}"));
+                let kept =
+                    Step::new(Action::Kept, None).with_note(format!("not updated: {reason}"));
                 Plan::from([("src".to_string(), kept)])
             }
         };
@@ -165,9 +165,9 @@ fn all_added(new: &Files) -> Plan {
 }
 
 /// As [`steps`], but without the new code in open tasks that may not compile in this lab.
-fn fitting_steps(base: &Files, yours: &Files, mut new: Files) -> Result<Plan, String> {
+fn merge_without_breaking(base: &Files, yours: &Files, mut new: Files) -> Result<Plan, String> {
     let notes = starter_code::withhold(base, yours, &mut new);
-    let mut plan = steps(base, yours, &new)?;
+    let mut plan = merge_sources(base, yours, &new)?;
     for (path, note) in notes {
         let step = plan.entry(path).or_insert(Step::new(Action::Kept, None));
         step.note = Some(note);
@@ -176,59 +176,73 @@ fn fitting_steps(base: &Files, yours: &Files, mut new: Files) -> Result<Plan, St
 }
 
 /// An error says why the lab cannot be merged.
-fn steps(base: &Files, yours: &Files, new: &Files) -> Result<Plan, String> {
+fn merge_sources(
+    base_files: &Files,
+    your_files: &Files,
+    new_files: &Files,
+) -> Result<Plan, String> {
     let mut plan = Plan::new();
-    let paths: BTreeSet<&String> = base.keys().chain(yours.keys()).chain(new.keys()).collect();
+    let paths: BTreeSet<&String> = base_files
+        .keys()
+        .chain(your_files.keys())
+        .chain(new_files.keys())
+        .collect();
     for path in paths {
-        let (old, own, ours) = (base.get(path), yours.get(path), new.get(path));
-        let is_untouched = match (old, own) {
-            (Some(old), Some(own)) => is_same(&old.bytes, &own.bytes),
+        let (base, yours, new) = (
+            base_files.get(path),
+            your_files.get(path),
+            new_files.get(path),
+        );
+        let is_untouched = match (base, yours) {
+            (Some(base), Some(yours)) => same_contents(&base.bytes, &yours.bytes),
             _ => false,
         };
-        let step = match (old, own, ours) {
-            (_, Some(own), Some(ours)) if is_same(&own.bytes, &ours.bytes) => continue,
+        let step = match (base, yours, new) {
+            (_, Some(yours), Some(new)) if same_contents(&yours.bytes, &new.bytes) => continue,
             (_, None, None) => continue,
-            (_, Some(_), Some(ours)) if is_untouched => {
-                Step::new(Action::Replaced, Some(ours.clone()))
+            (_, Some(_), Some(new)) if is_untouched => {
+                Step::new(Action::Replaced, Some(new.clone()))
             }
             (_, Some(_), None) if is_untouched => Step::new(Action::Removed, None),
-            (Some(old), Some(_), Some(ours)) if is_same(&old.bytes, &ours.bytes) => {
-                Step::new(Action::Kept, None).because("yours")
+            (Some(base), Some(_), Some(new)) if same_contents(&base.bytes, &new.bytes) => {
+                Step::new(Action::Kept, None).with_note("yours")
             }
-            (Some(old), Some(own), Some(ours)) => merged(path, old, own, ours)?,
+            (Some(base), Some(yours), Some(new)) => merge_file(path, base, yours, new)?,
             (None, Some(_), Some(_)) => {
                 return Err(format!(
                     "you and the new release both added {path}. Rename yours and update again"
                 ));
             }
-            (Some(_), Some(_), None) => {
-                Step::new(Action::Kept, None).because("yours; the release no longer has this file")
-            }
-            (None, Some(_), None) => Step::new(Action::Kept, None).because("yours"),
+            (Some(_), Some(_), None) => Step::new(Action::Kept, None)
+                .with_note("yours; the release no longer has this file"),
+            (None, Some(_), None) => Step::new(Action::Kept, None).with_note("yours"),
             // A module may have moved to a folder of its own.
-            (Some(_), None, Some(_)) if yours.contains_key(&path.replace(".rs", "/mod.rs")) => {
+            (Some(_), None, Some(_))
+                if your_files.contains_key(&path.replace(".rs", "/mod.rs")) =>
+            {
                 continue;
             }
-            (_, None, Some(ours)) => Step::new(Action::Added, Some(ours.clone())),
+            (_, None, Some(new)) => Step::new(Action::Added, Some(new.clone())),
         };
         plan.insert(path.clone(), step);
     }
     Ok(plan)
 }
 
-fn merged(path: &str, old: &File, own: &File, ours: &File) -> Result<Step, String> {
+fn merge_file(path: &str, base: &File, yours: &File, new: &File) -> Result<Step, String> {
     let text = |file| String::from_utf8(File::clone(file).bytes).ok();
-    let (Some(base), Some(yours), Some(new)) = (text(old), text(own), text(ours)) else {
+    let (Some(base_text), Some(your_text), Some(new_text)) = (text(base), text(yours), text(new))
+    else {
         return Err(format!(
             "{path} isn't valid UTF-8. Save it as UTF-8 and update again"
         ));
     };
-    let merged = merge(&base, &yours, &new).map_err(|Conflict(line)| {
+    let merged = merge(&base_text, &your_text, &new_text).map_err(|Conflict(line)| {
         format!("you and the new release both changed the same code in {path}, at `{line}`")
     })?;
     let file = File {
         bytes: merged.into_bytes(),
-        is_program: own.is_program,
+        is_program: yours.is_program,
     };
-    Ok(Step::new(Action::Merged, Some(file)).because("your code, plus this release's changes"))
+    Ok(Step::new(Action::Merged, Some(file)).with_note("your code, plus this release's changes"))
 }

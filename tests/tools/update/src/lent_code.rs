@@ -15,34 +15,34 @@ use std::path::{Path, PathBuf};
 
 /// Adds the new lent code to `plan`. The paths of `plan` and `yours` begin with `src/`.
 pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> Result<(), Error> {
-    let mut merged = sources(yours, "");
+    let mut merged = text_files(yours, "");
     if lending::tasks(&modules::compiled(merged.clone())).is_empty() {
         return Ok(());
     }
-    let Some(own) = own_tasks(release, lab)? else {
+    let Some(own_tasks) = read_own_tasks(release, lab)? else {
         return Ok(());
     };
     let planned = plan
         .iter()
         .filter_map(|(path, step)| Some((path.clone(), step.file.clone()?)));
-    merged.extend(sources(&planned.collect(), ""));
+    merged.extend(text_files(&planned.collect(), ""));
     let originals = Originals {
-        skeleton: &sources(&release.files, &format!("labs/{lab}/")),
-        reference: &sources(&release.files, &format!("solutions/{lab}/")),
+        skeleton: &text_files(&release.files, &format!("labs/{lab}/")),
+        reference: &text_files(&release.files, &format!("solutions/{lab}/")),
     };
-    for (path, text) in lending::lend(&merged, &originals, &own) {
+    for (path, text) in lending::lend(&merged, &originals, &own_tasks) {
         let file = File {
             bytes: text.into_bytes(),
             is_program: false,
         };
         let step = Step::new(Action::Merged, Some(file))
-            .because("your code, plus new versions of the tasks we filled in");
+            .with_note("your code, plus new versions of the tasks we filled in");
         plan.insert(slashed(&path), step);
     }
     Ok(())
 }
 
-fn own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error> {
+fn read_own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error> {
     let text = |path: &str| Some(String::from_utf8_lossy(&release.files.get(path)?.bytes));
     let file = format!("tests/graded/{lab}/lab.toml");
     let (Some(course), Some(lab)) = (text(short::FILE), text(&file)) else {
@@ -52,12 +52,12 @@ fn own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error>
     Ok(short::own_tasks(&short::parse(&course)?, &lab))
 }
 
-/// The text files below `folder`, by their paths in it.
-pub fn sources(files: &Files, folder: &str) -> Sources {
+/// The text files below `prefix`, by their paths in it.
+pub fn text_files(files: &Files, prefix: &str) -> Sources {
     let source = |(path, file): (&String, &File)| {
         let text = String::from_utf8(file.bytes.clone()).ok()?;
-        Some((PathBuf::from(path.strip_prefix(folder)?), text))
+        Some((PathBuf::from(path.strip_prefix(prefix)?), text))
     };
-    let below = files.iter().filter(|(path, _)| path.starts_with(folder));
+    let below = files.iter().filter(|(path, _)| path.starts_with(prefix));
     below.filter_map(source).collect()
 }

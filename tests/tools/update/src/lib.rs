@@ -35,15 +35,15 @@ use std::path::{Path, PathBuf};
 
 /// What `update` reads from its command line.
 struct Args {
-    folder: Option<PathBuf>,
+    dir: Option<PathBuf>,
     undo: bool,
 }
 
 impl Args {
-    fn of(line: &CommandLine) -> Result<Args, Error> {
+    fn parse(line: &CommandLine) -> Result<Args, Error> {
         line.at_most(1)?;
         Ok(Args {
-            folder: line.word(0).map(PathBuf::from),
+            dir: line.word(0).map(PathBuf::from),
             undo: line.flag("undo"),
         })
     }
@@ -51,27 +51,27 @@ impl Args {
 
 /// Runs `update`, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
-    command(&line.read(Args::of)?).map(|()| lab::error::GOOD)
+    update(&line.read(Args::parse)?).map(|()| lab::error::GOOD)
 }
 
-fn command(args: &Args) -> Result<(), Error> {
-    let root = workbook(args)?;
-    let records = Records::of(&root)?;
+fn update(args: &Args) -> Result<(), Error> {
+    let root = find_workbook(args)?;
+    let records = Records::open(&root)?;
     if args.undo {
         return undo(&root, &records);
     }
     let mut release = Release::here()?;
-    refuse_older(&root, &release)?;
-    refuse_references(&root, &release)?;
+    reject_downgrade(&root, &release)?;
+    reject_full_release(&root, &release)?;
     if let Some((record, false)) = records.last()? {
-        take_back_half(&records, &record)?;
+        undo_interrupted(&records, &record)?;
     }
-    let (kept_labs, is_joined) = earlier_labs::add(&root, &mut release)?;
+    let (kept_labs, cargo_files_merged) = earlier_labs::add(&root, &mut release)?;
     let mut plan = plan::of(&root, &mut release)?;
-    earlier_labs::leave_work(&mut plan, &kept_labs);
-    earlier_labs::overlook_lock_file(&root, &mut plan, is_joined);
-    if plan.values().all(|step| step.did == plan::Action::Kept) {
-        tell_each(&plan);
+    earlier_labs::protect_kept_labs(&mut plan, &kept_labs);
+    earlier_labs::ignore_lock_file_changes(&root, &mut plan, cargo_files_merged);
+    if plan.values().all(|step| step.action == plan::Action::Kept) {
+        print_notes(&plan);
         style::put("this workbook is already up to date, so nothing was changed\n");
         return Ok(());
     }
@@ -81,22 +81,25 @@ fn command(args: &Args) -> Result<(), Error> {
         points::keep(&root, &earned)?;
         steps.keep(&root)
     })?;
-    if is_joined && plan.contains_key(manifests::LOCK_FILE) && lock_file::resolve(&root).is_err() {
+    if cargo_files_merged
+        && plan.contains_key(manifests::LOCK_FILE)
+        && lock_file::resolve(&root).is_err()
+    {
         lab::notes::say(
             "cargo couldn't check Cargo.lock offline, so it will do that the next time it runs",
         );
     }
-    tell(&root, &plan, &record);
+    print_summary(&root, &plan, &record);
     style::put(&steps.news(&root)?);
-    tell_what_is_due(&root)
+    print_due_assignment(&root)
 }
 
-fn tell_what_is_due(root: &Path) -> Result<(), Error> {
+fn print_due_assignment(root: &Path) -> Result<(), Error> {
     let assignments: Assignments = manifest::read_toml(&root.join(earlier_labs::CATALOGUE))?;
-    if let Some((words, due)) = assignments.due_in_words().zip(assignments.due) {
+    if let Some((description, due)) = assignments.due_in_words().zip(assignments.due) {
         let stage = assignments.current[&due.lab].first();
         style::put(&format!(
-            "\n{words}.\nTo start on it, run `cargo lab goto {} {stage}` in your workbook.\n",
+            "\n{description}.\nTo start on it, run `cargo lab goto {} {stage}` in your workbook.\n",
             due.lab
         ));
     }
@@ -104,8 +107,8 @@ fn tell_what_is_due(root: &Path) -> Result<(), Error> {
 }
 
 /// The workbook to update: the one that is named, or the one around the current folder.
-fn workbook(args: &Args) -> Result<PathBuf, Error> {
-    if let Some(named) = &args.folder {
+fn find_workbook(args: &Args) -> Result<PathBuf, Error> {
+    if let Some(named) = &args.dir {
         return root::named(named);
     }
     let root = root::around()?.ok_or_else(root::no_workbook)?;
@@ -118,19 +121,22 @@ fn workbook(args: &Args) -> Result<PathBuf, Error> {
 }
 
 /// Refuses a release that is older than the workbook, because it would remove files.
-fn refuse_older(root: &Path, release: &Release) -> Result<(), Error> {
-    let here = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
+fn reject_downgrade(root: &Path, release: &Release) -> Result<(), Error> {
+    let current = plan::read(root, "Cargo.toml")?.and_then(|bytes| Version::of_manifest(&bytes));
     let new = release.files.get("Cargo.toml");
-    match (here, new.and_then(|file| Version::of_manifest(&file.bytes))) {
-        (Some(here), Some(new)) if here > new => Err(Error::Usage(format!(
-            "the workbook is at release {here}, but this program contains the older release {new}: update the program first"
+    match (
+        current,
+        new.and_then(|file| Version::of_manifest(&file.bytes)),
+    ) {
+        (Some(current), Some(new)) if current > new => Err(Error::Usage(format!(
+            "the workbook is at release {current}, but this program contains the older release {new}: update the program first"
         ))),
         _ => Ok(()),
     }
 }
 
 /// Refuses to update a handout with a full release, which would add the reference solutions.
-fn refuse_references(root: &Path, release: &Release) -> Result<(), Error> {
+fn reject_full_release(root: &Path, release: &Release) -> Result<(), Error> {
     match checksums::is_handed_out(root) && !release.files.contains_key(checksums::HANDED_OUT) {
         false => Ok(()),
         true => Err(Error::Usage(
@@ -141,7 +147,7 @@ fn refuse_references(root: &Path, release: &Release) -> Result<(), Error> {
 
 /// Takes an interrupted update back, so that the next one begins with whole files. The learner may have worked on since: the lab
 /// files that they have changed stay.
-fn take_back_half(records: &Records, record: &Path) -> Result<(), Error> {
+fn undo_interrupted(records: &Records, record: &Path) -> Result<(), Error> {
     style::put("the last update was interrupted, so it's being undone first\n");
     let mut plan = records.reverse(record)?;
     for path in records.changed_since(record, &plan)? {
@@ -162,54 +168,54 @@ fn undo(root: &Path, records: &Records) -> Result<(), Error> {
         )));
     };
     let plan = records.reverse(&record)?;
-    let kept = records.apply(&plan, || Ok(()))?;
+    let backup = records.apply(&plan, || Ok(()))?;
     style::put(&format!(
         "undid the last update ({}). The files that this replaced are backed up in {}\n",
         style::count(plan.len(), "file"),
-        shown(root, &kept)
+        relative_path(root, &backup)
     ));
     Ok(())
 }
 
-fn shown(root: &Path, folder: &Path) -> String {
-    lab::portable::slashed(folder.strip_prefix(root).unwrap_or(folder))
+fn relative_path(root: &Path, dir: &Path) -> String {
+    lab::portable::slashed(dir.strip_prefix(root).unwrap_or(dir))
 }
 
 /// Names each file in which the learner has a part. The files in doubt can be hundreds, so they are counted.
-fn tell_each(plan: &plan::Plan) {
-    let mut in_doubt = 0;
+fn print_notes(plan: &plan::Plan) {
+    let mut maybe_changed = 0;
     for (path, step) in plan {
         match step.note.as_deref() {
             None => {}
-            Some(originals::MAYBE_CHANGED) => in_doubt += 1,
+            Some(originals::MAYBE_CHANGED) => maybe_changed += 1,
             Some(note) => {
-                let did = paint(Color::Bold, &format!("{:<8}", step.did.word()));
-                style::put(&format!("  {did}  {}: {note}\n", style::visible(path)));
+                let action = paint(Color::Bold, &format!("{:<8}", step.action.as_str()));
+                style::put(&format!("  {action}  {}: {note}\n", style::visible(path)));
             }
         }
     }
-    if in_doubt > 0 {
+    if maybe_changed > 0 {
         style::put(&format!(
             "  replaced or removed {} that you may have changed. The update can't tell,\n  \
              because this workbook had no list of its original files. The backup has a copy of each.\n",
-            style::count(in_doubt, "file")
+            style::count(maybe_changed, "file")
         ));
     }
 }
 
 /// Says what was done, and how to take it back.
-fn tell(root: &Path, plan: &plan::Plan, record: &Path) {
-    tell_each(plan);
+fn print_summary(root: &Path, plan: &plan::Plan, record: &Path) {
+    print_notes(plan);
     let mut others = [0_usize; 5];
     // What the runner keeps for itself is no file of the workbook.
     let is_told = |path: &str| !path.starts_with(".lab/");
     for (_, step) in plan.iter().filter(|(path, _)| is_told(path)) {
         if step.note.is_none() {
-            others[step.did as usize] += 1;
+            others[step.action as usize] += 1;
         }
     }
     let [_, _, replaced, added, removed] = others;
-    let record = shown(root, record);
+    let record = relative_path(root, record);
     style::put(&format!(
         "
   other workbook files: {replaced} replaced, {added} added, {removed} removed

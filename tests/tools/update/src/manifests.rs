@@ -9,11 +9,11 @@ use toml::{Table, Value};
 pub const LOCK_FILE: &str = "Cargo.lock";
 
 /// Adds to `new` the keys and items that only `old` has.
-fn unite(new: &mut Value, old: &Value) {
+fn add_missing(new: &mut Value, old: &Value) {
     match (new, old) {
         (Value::Table(new), Value::Table(old)) => {
             for (key, value) in old {
-                unite(new.entry(key).or_insert_with(|| value.clone()), value);
+                add_missing(new.entry(key).or_insert_with(|| value.clone()), value);
             }
         }
         (Value::Array(new), Value::Array(old)) => {
@@ -32,7 +32,7 @@ fn unite(new: &mut Value, old: &Value) {
     }
 }
 
-fn text(document: &Value) -> String {
+fn to_toml(document: &Value) -> String {
     document
         .as_table()
         .map(Table::to_string)
@@ -42,8 +42,8 @@ fn text(document: &Value) -> String {
 /// A package's manifest with the dependencies, features and targets of both.
 pub fn package(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut manifest = parse(path, new)?;
-    unite(&mut manifest, &parse(path, old)?);
-    Ok(text(&manifest))
+    add_missing(&mut manifest, &parse(path, old)?);
+    Ok(to_toml(&manifest))
 }
 
 /// The workspace's manifest with the members of both that are still there, the
@@ -52,7 +52,7 @@ pub fn workspace(
     path: &Path,
     old: &str,
     new: &str,
-    is_there: &dyn Fn(&str) -> bool,
+    member_exists: &dyn Fn(&str) -> bool,
     inherited: &BTreeSet<String>,
 ) -> Result<String, Error> {
     let mut old: Table = parse(path, old)?;
@@ -60,15 +60,15 @@ pub fn workspace(
     if let Some(Value::Table(workspace)) = old.get_mut("workspace") {
         workspace.retain(|key, _| key == "members" || key == "dependencies");
         if let Some(Value::Array(members)) = workspace.get_mut("members") {
-            members.retain(|member| member.as_str().is_some_and(is_there));
+            members.retain(|member| member.as_str().is_some_and(member_exists));
         }
         if let Some(Value::Table(dependencies)) = workspace.get_mut("dependencies") {
             dependencies.retain(|name, _| inherited.contains(name));
         }
     }
     let mut manifest = parse(path, new)?;
-    unite(&mut manifest, &Value::Table(old));
-    Ok(text(&manifest))
+    add_missing(&mut manifest, &Value::Table(old));
+    Ok(to_toml(&manifest))
 }
 
 /// A `Cargo.lock` with the packages of both, so that the kept labs keep the versions of their crates.
@@ -76,21 +76,24 @@ pub fn workspace(
 /// Cargo doesn't allow two compatible versions of a crate, such as 1.0.1 and 1.0.2, so in that case we take the one from `new`.
 pub fn lock_file(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut lock: Table = parse(path, new)?;
-    let mut all = BTreeMap::new();
+    let mut merged = BTreeMap::new();
     for file in [&lock, &parse(path, old)?] {
         let packages = file.get("package").and_then(Value::as_array);
-        add_packages(&mut all, packages.map_or(&[], Vec::as_slice));
+        add_packages(&mut merged, packages.map_or(&[], Vec::as_slice));
     }
-    lock.insert("package".into(), Value::Array(all.into_values().collect()));
+    lock.insert(
+        "package".into(),
+        Value::Array(merged.into_values().collect()),
+    );
     Ok(lock.to_string())
 }
 
-/// Adds one file's packages to `all`, by [`series`]. A package that's already there only gains dependencies.
-fn add_packages(all: &mut BTreeMap<String, Value>, packages: &[Value]) {
+/// Adds one file's packages to `merged`, by [`compatibility_key`]. A package that's already there only gains dependencies.
+fn add_packages(merged: &mut BTreeMap<String, Value>, packages: &[Value]) {
     // A file only gives a dependency's version if it has two of them, and the other file may bring a second one.
     let mut ids = BTreeMap::new();
     for package in packages {
-        let chosen = id(all.get(&series(package)).unwrap_or(package));
+        let chosen = id(merged.get(&compatibility_key(package)).unwrap_or(package));
         ids.insert(field(package, "name").to_string(), chosen.clone());
         ids.insert(id(package), chosen);
     }
@@ -104,8 +107,8 @@ fn add_packages(all: &mut BTreeMap<String, Value>, packages: &[Value]) {
                 *dependency = id.clone().into();
             }
         }
-        let entry = all.entry(series(&package));
-        unite(entry.or_insert_with(|| package.clone()), &package);
+        let entry = merged.entry(compatibility_key(&package));
+        add_missing(entry.or_insert_with(|| package.clone()), &package);
     }
 }
 
@@ -122,7 +125,7 @@ fn id(package: &Value) -> String {
 }
 
 /// What all compatible versions of this package have in common, such as `serde 1` or `rand 0.9`.
-fn series(package: &Value) -> String {
+fn compatibility_key(package: &Value) -> String {
     let id = id(package);
     let Some((name, version)) = id.split_once(' ') else {
         return id;
@@ -153,9 +156,9 @@ mod tests {
         let old = [("lz4", "0.1.5"), ("rand", "0.8.1"), ("serde", "1.0.1")];
         let new = [("rand", "0.9.0"), ("serde", "1.2.0")];
         let (old, new) = (lock("kept", &old), lock("due", &new));
-        let joined = lock_file(Path::new(LOCK_FILE), &old, &new).expect("both files are TOML");
-        let joined: Table = joined.parse().expect("the result is TOML");
-        let packages = joined["package"].as_array().expect("it has packages");
+        let merged = lock_file(Path::new(LOCK_FILE), &old, &new).expect("both files are TOML");
+        let merged: Table = merged.parse().expect("the result is TOML");
+        let packages = merged["package"].as_array().expect("it has packages");
         assert_eq!(
             Vec::from_iter(packages.iter().map(id)),
             [

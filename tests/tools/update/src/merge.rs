@@ -24,9 +24,9 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
         let body = bodies.get(function)?.clone();
         (own[body.clone()] != old[open.clone()]).then_some((function, body, &old[open.clone()]))
     });
-    let solved: Vec<(&Function, Range<usize>, &str)> = solved.collect();
+    let solved: Vec<(&FunctionId, Range<usize>, &str)> = solved.collect();
     let open = solved.iter().map(|(_, body, open)| (body.clone(), *open));
-    let mut merged = merge_lines(&old, &put(&own, open.collect()), &new)?;
+    let mut merged = merge_lines(&old, &replace_ranges(&own, open.collect()), &new)?;
     let places = functions(&merged);
     let mut back = Vec::new();
     for (function, body, _) in &solved {
@@ -37,7 +37,7 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
             .ok_or_else(|| Conflict(format!("fn {}", function.0)))?;
         back.push((place.clone(), body));
     }
-    merged = put(&merged, back);
+    merged = replace_ranges(&merged, back);
     Ok(match yours.contains("\r\n") {
         true => merged.replace('\n', "\r\n"),
         false => merged,
@@ -45,10 +45,10 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
 }
 
 /// The path of a function, and which it is of several with that path, such as the `from` of two conversions.
-pub type Function = (String, usize);
+pub type FunctionId = (String, usize);
 
 /// Where the body of each function stands.
-pub fn functions(text: &str) -> BTreeMap<Function, Range<usize>> {
+pub fn functions(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut bodies = BTreeMap::new();
     for (path, range) in function_path::all(text) {
@@ -63,7 +63,7 @@ pub fn functions(text: &str) -> BTreeMap<Function, Range<usize>> {
 }
 
 /// Those functions of a skeleton that are tasks.
-pub fn tasks(base: &str) -> BTreeMap<Function, Range<usize>> {
+pub fn tasks(base: &str) -> BTreeMap<FunctionId, Range<usize>> {
     let tasks = skeleton::tasks(base).unwrap_or_default();
     let mut functions = functions(base);
     functions.retain(|_, body| tasks.iter().any(|task| task.body.0 == body.start));
@@ -71,91 +71,99 @@ pub fn tasks(base: &str) -> BTreeMap<Function, Range<usize>> {
 }
 
 /// Replaces these ranges of `text`.
-pub fn put(text: &str, mut places: Vec<(Range<usize>, &str)>) -> String {
-    places.sort_by_key(|(place, _)| place.start);
-    let (mut changed, mut done) = (String::with_capacity(text.len()), 0);
-    for (place, words) in places {
-        changed.push_str(&text[done..place.start]);
-        changed.push_str(words);
-        done = place.end;
+pub fn replace_ranges(text: &str, mut edits: Vec<(Range<usize>, &str)>) -> String {
+    edits.sort_by_key(|(range, _)| range.start);
+    let (mut result, mut copied) = (String::with_capacity(text.len()), 0);
+    for (range, replacement) in edits {
+        result.push_str(&text[copied..range.start]);
+        result.push_str(replacement);
+        copied = range.end;
     }
-    changed + &text[done..]
+    result + &text[copied..]
 }
 
 fn merge_lines(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     // No line of a file can be taken for a mark: each mark is longer.
     let lines = [base, yours, new].into_iter().flat_map(str::lines);
-    let mark_length = 1 + lines.map(str::len).max().unwrap_or_default();
+    let marker_len = 1 + lines.map(str::len).max().unwrap_or_default();
     let mut options = MergeOptions::new();
     options
         .set_conflict_style(ConflictStyle::Diff3)
-        .set_conflict_marker_length(mark_length)
+        .set_conflict_marker_length(marker_len)
         .set_incomplete_hunk_style(IncompleteHunkStyle::Git);
     match options.merge(base, yours, new) {
         Ok(text) => Ok(text),
-        Err(marked) => settle(&marked, mark_length),
+        Err(marked) => resolve_conflicts(&marked, marker_len),
     }
 }
 
 /// Resolves each conflict that diffy has marked.
-fn settle(marked: &str, mark_length: usize) -> Result<String, Conflict> {
-    let marks = ['<', '|', '=', '>'].map(|mark| mark.to_string().repeat(mark_length));
+fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict> {
+    let markers = ['<', '|', '=', '>'].map(|marker| marker.to_string().repeat(marker_len));
     let mut text = String::with_capacity(marked.len());
-    let mut place: [String; 3] = Default::default();
+    let mut versions: [String; 3] = Default::default();
     let mut side = None;
     for line in marked.split_inclusive('\n') {
-        match (marks.iter().position(|mark| line.starts_with(mark)), side) {
+        match (
+            markers.iter().position(|marker| line.starts_with(marker)),
+            side,
+        ) {
             (Some(3), _) => {
-                text.push_str(&decide(&std::mem::take(&mut place))?);
+                text.push_str(&resolve(&std::mem::take(&mut versions))?);
                 side = None;
             }
             (Some(next), _) => side = Some(next),
-            (None, Some(side)) => place[side].push_str(line),
+            (None, Some(side)) => versions[side].push_str(line),
             (None, None) => text.push_str(line),
         }
     }
     Ok(text)
 }
 
-fn decide([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
+fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
     let (in_yours, in_base, in_new) = (words(yours), words(base), words(new));
     if in_new == in_base || in_new == in_yours {
         // The release has changed comments, or the same code in the same way.
         return Ok(yours.clone());
     }
     if in_yours == in_base {
-        return Ok(notes(yours, base) + new);
+        return Ok(added_comments(yours, base) + new);
     }
-    if let Some(all) = declarations::united(yours, base, new) {
-        return Ok(notes(yours, base) + &all);
+    if let Some(merged) = declarations::merge(yours, base, new) {
+        return Ok(added_comments(yours, base) + &merged);
     }
-    let own = yours.lines().find(|line| !base.contains(line.trim()));
-    let own = own.or(yours.lines().next()).unwrap_or_default();
-    Err(Conflict(own.trim().to_string()))
+    let your_line = yours.lines().find(|line| !base.contains(line.trim()));
+    let your_line = your_line.or(yours.lines().next()).unwrap_or_default();
+    Err(Conflict(your_line.trim().to_string()))
 }
 
 /// The learner's comments in lines whose code has changed. Doc comments become plain comments, which are valid anywhere.
-fn notes(yours: &str, base: &str) -> String {
-    let given = comments(base);
-    let note = |line: &str| {
-        let words = line.trim_start();
-        let indent = &line[..line.len() - words.len()];
-        let is_given = given.lines().any(|old| old.trim() == words.trim_end());
-        let words = words.trim_start_matches(['/', '!', '*']);
-        let words = words.trim_end().trim_end_matches("*/").trim();
-        (!is_given && !words.is_empty()).then(|| format!("{indent}// {words}\n"))
+fn added_comments(yours: &str, base: &str) -> String {
+    let base_comments = strip_code(base);
+    let as_plain_comment = |line: &str| {
+        let comment = line.trim_start();
+        let indent = &line[..line.len() - comment.len()];
+        let is_in_base = base_comments
+            .lines()
+            .any(|old| old.trim() == comment.trim_end());
+        let comment = comment.trim_start_matches(['/', '!', '*']);
+        let comment = comment.trim_end().trim_end_matches("*/").trim();
+        (!is_in_base && !comment.is_empty()).then(|| format!("{indent}// {comment}\n"))
     };
-    comments(yours).lines().filter_map(note).collect()
+    strip_code(yours)
+        .lines()
+        .filter_map(as_plain_comment)
+        .collect()
 }
 
 /// What is left of each line without its code.
-fn comments(text: &str) -> String {
+fn strip_code(text: &str) -> String {
     let code = tokens(text).into_iter().map(|token| {
         let after = &text[token.end..];
         let blanks = after.len() - after.trim_start_matches([' ', '\t']).len();
         (token.start..token.end + blanks, "")
     });
-    put(text, code.collect())
+    replace_ranges(text, code.collect())
 }
 
 #[cfg(test)]
@@ -239,8 +247,8 @@ fn given(limit: u8) -> u8 {
 
     #[test]
     fn notes_beside_imports_stay() {
-        let own = "Name;\n// For the table.\nuse std::mem; // To take a value.\n";
-        let yours = edited(BASE, &[("Name;\n", own)]);
+        let imports = "Name;\n// For the table.\nuse std::mem; // To take a value.\n";
+        let yours = edited(BASE, &[("Name;\n", imports)]);
         let new = edited(BASE, &[("name::Name;", "name::{Name, Owner};")]);
         let merged = merge(BASE, &yours, &new).unwrap();
         let expected = "// For the table.\n// To take a value.\nuse crate::name::{Name, Owner};\nuse std::mem;\n";
@@ -263,8 +271,8 @@ fn given(limit: u8) -> u8 {
     fn code_that_both_changed_is_a_clash() {
         let yours = edited(BASE, &[("limit: u8", "limit: u16")]);
         let new = edited(BASE, &[("limit: u8", "limit: u32")]);
-        let clash = merge(BASE, &yours, &new).unwrap_err();
-        assert_eq!(clash, Conflict("fn given(limit: u16) -> u8 {".into()));
+        let conflict = merge(BASE, &yours, &new).unwrap_err();
+        assert_eq!(conflict, Conflict("fn given(limit: u16) -> u8 {".into()));
     }
 
     #[test]

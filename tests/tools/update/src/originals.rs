@@ -28,7 +28,7 @@ pub struct Originals {
 }
 
 impl Originals {
-    pub fn of(root: &Path, release: &Release) -> Result<Originals, Error> {
+    pub fn read(root: &Path, release: &Release) -> Result<Originals, Error> {
         let mut baseline = Baseline::of(root)?;
         let last_release = match baseline.source {
             Source::List => Hashes::new(),
@@ -59,7 +59,7 @@ impl Originals {
     }
 
     /// Whether the workbook is known to have come with these bytes at this path.
-    pub fn have(&self, path: &str, bytes: &[u8]) -> bool {
+    pub fn is_unmodified(&self, path: &str, bytes: &[u8]) -> bool {
         let is_in = |list: &Hashes| list.get(path).is_some_and(|hash| is_hash_of(hash, bytes));
         is_in(&self.baseline.hashes)
             || is_in(&self.last_release)
@@ -76,17 +76,18 @@ impl Originals {
     pub fn replace(&self, path: &str, old: &[u8], new: &File) -> Step {
         let step = Step::new(Action::Replaced, Some(new.clone()));
         // No list has its own hash, and cargo rewrites lock files.
-        if path == LIST || Path::new(path).ends_with("Cargo.lock") || self.have(path, old) {
+        if path == LIST || Path::new(path).ends_with("Cargo.lock") || self.is_unmodified(path, old)
+        {
             step
         } else if archive::EDITOR_SETTINGS.contains(&path) {
             Step::new(Action::Kept, None)
-                .because("it may contain your settings. To get ours, delete it and update again")
+                .with_note("it may contain your settings. To get ours, delete it and update again")
         } else if self.baseline.source == Source::Unknown {
-            step.because(MAYBE_CHANGED)
+            step.with_note(MAYBE_CHANGED)
         } else if self.paths().any(|known| known == path) {
-            step.because(CHANGED)
+            step.with_note(CHANGED)
         } else {
-            step.because("the release has a file with the same name, so yours is in the backup")
+            step.with_note("the release has a file with the same name, so yours is in the backup")
         }
     }
 
@@ -95,19 +96,19 @@ impl Originals {
         let step = Step::new(Action::Removed, None);
         let was_released =
             self.last_release.contains_key(path) || self.earlier.has(path, &hash_of(old));
-        match (self.have(path, old), self.baseline.source) {
+        match (self.is_unmodified(path, old), self.baseline.source) {
             // The remote may be a fork, to which the user has pushed this file.
             (true, Source::Upstream) if !was_released => {
-                step.because("it came from the upstream commit; a copy is in the backup")
+                step.with_note("it came from the upstream commit; a copy is in the backup")
             }
             (true, _) => step,
-            (false, _) if self.baseline.hashes.contains_key(path) => step.because(CHANGED),
-            (false, Source::Unknown) if was_released => step.because(MAYBE_CHANGED),
+            (false, _) if self.baseline.hashes.contains_key(path) => step.with_note(CHANGED),
+            (false, Source::Unknown) if was_released => step.with_note(MAYBE_CHANGED),
             // A test or a module of ours that stayed behind could break the new release.
-            (false, _) if self.maybe_ours.contains(path) => step.because(MAYBE_ADDED),
+            (false, _) if self.maybe_ours.contains(path) => step.with_note(MAYBE_ADDED),
             // It may be the learner's own file, with a name that an earlier release used.
             (false, _) => {
-                Step::new(Action::Kept, None).because("yours; it isn't part of the release")
+                Step::new(Action::Kept, None).with_note("yours; it isn't part of the release")
             }
         }
     }

@@ -19,7 +19,7 @@ impl OwnLabs {
     /// students' work and results are stored under that name.
     ///
     /// `listed` are the files of the workbook's release. A handout has no added labs, because its course chooses the labs.
-    pub fn of(
+    pub fn find(
         root: &Path,
         release: &mut Release,
         listed: &BTreeMap<String, String>,
@@ -38,12 +38,12 @@ impl OwnLabs {
                 && !listed.contains_key(&path)
                 && fs::read(root.join(&path)).is_ok_and(|old| old != new.bytes);
             // An instructor lists their own lab before handing it out, so the list alone can't tell.
-            if is_added || share_no_test(root, &path, &new.bytes)? {
+            if is_added || is_different_lab(root, &path, &new.bytes)? {
                 lab::notes::say(&format!(
                     "keeping your own lab `{name}`, so the release's lab with that name isn't added. To use ours, create a second workbook with `lab new`"
                 ));
                 release.labs.remove(&name);
-                release.files.retain(|path, _| !is_of(&name, path));
+                release.files.retain(|path, _| !is_in_lab(&name, path));
                 file_list::add(&mut release.files);
                 own.0.push(name);
             }
@@ -52,8 +52,8 @@ impl OwnLabs {
     }
 
     /// Whether the file belongs to one of these labs.
-    pub fn have(&self, path: &str) -> bool {
-        self.0.iter().any(|lab| is_of(lab, path))
+    pub fn contains(&self, path: &str) -> bool {
+        self.0.iter().any(|lab| is_in_lab(lab, path))
     }
 
     /// The release's table of contents with these labs in it; `None` if there are none.
@@ -82,26 +82,26 @@ impl OwnLabs {
         file.bytes = contents::with_labs(&labs, &read)?.into_bytes();
         let note = format!("with the entries for your own labs: {}", self.0.join(", "));
         Ok(Some(match fs::read(root.join(contents::FILE)) {
-            Ok(old) if old == file.bytes => Step::new(Action::Kept, None).because(note),
-            _ => Step::new(Action::Merged, Some(file)).because(note),
+            Ok(old) if old == file.bytes => Step::new(Action::Kept, None).with_note(note),
+            _ => Step::new(Action::Merged, Some(file)).with_note(note),
         }))
     }
 }
 
-fn is_of(lab: &str, path: &str) -> bool {
+fn is_in_lab(lab: &str, path: &str) -> bool {
     let mut places = LAB_PLACES.iter();
     places.any(|place| path.starts_with(&format!("{place}/{lab}/")))
 }
 
 /// Whether the `lab.toml` at `path` and the release's describe different labs. A test's name never changes, so two versions of one lab
 /// always have some in common.
-fn share_no_test(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> {
-    let names = |lab: Lab| {
+fn is_different_lab(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> {
+    let test_names = |lab: Lab| {
         let tests = lab.stages.iter().flat_map(|stage| stage.tests());
         BTreeSet::from_iter(tests.map(|test| test.name.clone()))
     };
-    let old = names(points::read_lab(&root.join(path))?);
-    let new = names(manifest::parse(
+    let old = test_names(points::read_lab(&root.join(path))?);
+    let new = test_names(manifest::parse(
         Path::new(path),
         &String::from_utf8_lossy(new),
     )?);

@@ -27,7 +27,7 @@ pub enum Action {
 }
 
 impl Action {
-    pub fn word(self) -> &'static str {
+    pub fn as_str(self) -> &'static str {
         match self {
             Action::Kept => "kept",
             Action::Merged => "merged",
@@ -39,7 +39,7 @@ impl Action {
 }
 
 pub struct Step {
-    pub did: Action,
+    pub action: Action,
     /// The file's new content, if it changes. `None` if the file is removed.
     pub file: Option<File>,
     /// An explanation, if the learner has changed or added the file.
@@ -47,30 +47,30 @@ pub struct Step {
 }
 
 impl Step {
-    pub fn new(did: Action, file: Option<File>) -> Step {
+    pub fn new(action: Action, file: Option<File>) -> Step {
         Step {
-            did,
+            action,
             file,
             note: None,
         }
     }
 
-    pub fn because(mut self, note: impl Into<String>) -> Step {
+    pub fn with_note(mut self, note: impl Into<String>) -> Step {
         self.note = Some(note.into());
         self
     }
 }
 
 pub fn of(root: &Path, release: &mut Release) -> Result<Plan, Error> {
-    let originals = Originals::of(root, release)?;
-    let own_labs = OwnLabs::of(root, release, &originals.baseline.hashes)?;
+    let originals = Originals::read(root, release)?;
+    let own_labs = OwnLabs::find(root, release, &originals.baseline.hashes)?;
     let release = &*release;
     let mut plan = Plan::new();
-    let ours = |path: &String| !release.is_learners(path) && !own_labs.have(path);
+    let ours = |path: &String| !release.is_learners(path) && !own_labs.contains(path);
     for (path, file) in release.files.iter().filter(|(path, _)| ours(path)) {
         let step = match read(root, path)? {
             None => Step::new(Action::Added, Some(file.clone())),
-            Some(old) if is_same(&old, &file.bytes) => continue,
+            Some(old) if same_contents(&old, &file.bytes) => continue,
             Some(old) => originals.replace(path, &old, file),
         };
         plan.insert(path.clone(), step);
@@ -108,7 +108,10 @@ fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Er
                 ),
                 _ => "your code or your class may depend on the Rust that it pins".into(),
             };
-            plan.insert(old.file.into(), Step::new(Action::Kept, None).because(note));
+            plan.insert(
+                old.file.into(),
+                Step::new(Action::Kept, None).with_note(note),
+            );
         }
         (old, Some(new)) => {
             let old_version = old.as_ref().and_then(Pin::version);
@@ -138,18 +141,18 @@ pub fn read(root: &Path, path: &str) -> Result<Option<Vec<u8>>, Error> {
     let path = root.join(path);
     match fs::read(&path) {
         Ok(bytes) => Ok(Some(bytes)),
-        Err(error) if is_no_file(&error) => Ok(None),
+        Err(error) if is_missing(&error) => Ok(None),
         Err(error) => Err(Error::file("read", &path)(error)),
     }
 }
 
 /// Whether the path is missing, or is a folder that disappears with its files.
-pub fn is_no_file(error: &io::Error) -> bool {
+pub fn is_missing(error: &io::Error) -> bool {
     use ErrorKind::{IsADirectory, NotADirectory, NotFound};
     matches!(error.kind(), NotFound | NotADirectory | IsADirectory)
 }
 
 /// Compares without line ends, because git may have converted them.
-pub fn is_same(old: &[u8], new: &[u8]) -> bool {
+pub fn same_contents(old: &[u8], new: &[u8]) -> bool {
     old == new || hash_of(old) == hash_of(new)
 }

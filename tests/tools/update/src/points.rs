@@ -16,7 +16,7 @@ pub type Earned = BTreeMap<(String, u32), (Points, bool)>;
 
 /// The earned points of each stage, by the tests of the workbook's present release.
 pub fn earned(root: &Path) -> Result<Earned, Error> {
-    let workbook = workbook(root)?;
+    let workbook = read_workbook(root)?;
     let mut progress = Progress::load(&workbook)?.progress;
     for stage in progress.labs.values_mut().flat_map(BTreeMap::values_mut) {
         stage.hints_used = 0;
@@ -39,7 +39,7 @@ pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
     if earned.is_empty() {
         return Ok(());
     }
-    let workbook = workbook(root)?;
+    let workbook = read_workbook(root)?;
     Progress::update(&workbook, |progress| {
         for lab in &workbook.labs {
             for stage in &lab.stages {
@@ -54,7 +54,7 @@ pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
 }
 
 /// The workbook at `root`, whose manifests may be of an earlier release.
-pub fn workbook(root: &Path) -> Result<Workbook, Error> {
+pub fn read_workbook(root: &Path) -> Result<Workbook, Error> {
     let graded = root.join("tests/graded");
     let labs = manifest::lab_names(&graded)?.into_iter();
     let labs = labs.map(|name| read_lab(&graded.join(name).join("lab.toml")));
@@ -71,19 +71,19 @@ pub fn workbook(root: &Path) -> Result<Workbook, Error> {
 /// Reads a `lab.toml` of any release. The first release called a stage's list of tests `test`.
 pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
-    let told = |message: &str| Error::Manifest {
+    let invalid = |message: &str| Error::Manifest {
         file: file.to_path_buf(),
         line: 1,
         message: message.to_string(),
     };
     let mut lab: Table = text
         .parse()
-        .map_err(|error: toml::de::Error| told(error.message()))?;
+        .map_err(|error: toml::de::Error| invalid(error.message()))?;
     let stages = lab.get_mut("stage").and_then(Value::as_array_mut);
     for stage in stages.into_iter().flatten().filter_map(Value::as_table_mut) {
         if let Some(tests) = stage.remove("test") {
             stage.insert("tests".into(), tests);
         }
     }
-    toml::from_str(&lab.to_string()).map_err(|error| told(error.message()))
+    toml::from_str(&lab.to_string()).map_err(|error| invalid(error.message()))
 }

@@ -14,7 +14,7 @@ pub struct Earlier(Vec<(Step, bool)>);
 
 impl Earlier {
     pub fn read(root: &Path) -> Result<Earlier, Error> {
-        let view = view(root)?;
+        let view = read_short_view(root)?;
         let progress = Progress::load(&view)?.progress;
         let path = short::path(&view);
         let with_state = |step: &Step| {
@@ -30,7 +30,7 @@ impl Earlier {
         if self.0.is_empty() {
             return Ok(());
         }
-        let view = view(root)?;
+        let view = read_short_view(root)?;
         Progress::update(&view, |progress| {
             for (lab, stage) in short::path(&view) {
                 let mut steps = self.0.iter();
@@ -47,14 +47,18 @@ impl Earlier {
         if self.0.is_empty() {
             return Ok(String::new());
         }
-        let view = view(root)?;
-        Ok(self.new_steps(&view) + &self.abandoned_work(&view))
+        let view = read_short_view(root)?;
+        Ok(self.describe_new_steps(&view) + &self.describe_abandoned_work(&view))
     }
 
-    fn new_steps(&self, view: &Workbook) -> String {
+    fn describe_new_steps(&self, view: &Workbook) -> String {
         let mut names = Vec::new();
         for (number, step) in (1..).zip(&view.steps) {
-            if !self.0.iter().any(|(earlier, _)| is_same(earlier, step)) {
+            if !self
+                .0
+                .iter()
+                .any(|(earlier, _)| is_same_stage(earlier, step))
+            {
                 names.push(format!("{number} ({} {})", step.lab, step.stage));
             }
         }
@@ -65,11 +69,11 @@ impl Earlier {
     }
 
     /// The lab's other steps run the code of a dropped step, which the learner can no longer test.
-    fn abandoned_work(&self, view: &Workbook) -> String {
+    fn describe_abandoned_work(&self, view: &Workbook) -> String {
         let mut lines = String::new();
         for lab in &view.labs {
             let is_abandoned = |(step, is_done): &(Step, bool)| {
-                let is_dropped = !view.steps.iter().any(|new| is_same(new, step));
+                let is_dropped = !view.steps.iter().any(|new| is_same_stage(new, step));
                 let is_started = step.tasks.iter().any(|task| !lab.lent.contains(task));
                 step.lab == lab.name && is_dropped && is_started && !is_done
             };
@@ -85,10 +89,10 @@ impl Earlier {
     }
 }
 
-fn is_same(one: &Step, other: &Step) -> bool {
-    one.lab == other.lab && one.stage == other.stage
+fn is_same_stage(a: &Step, b: &Step) -> bool {
+    a.lab == b.lab && a.stage == b.stage
 }
 
-fn view(root: &Path) -> Result<Workbook, Error> {
-    short::view(points::workbook(root)?)
+fn read_short_view(root: &Path) -> Result<Workbook, Error> {
+    short::view(points::read_workbook(root)?)
 }

@@ -3,8 +3,8 @@
 //! A learner may add a field to a struct, or remove an unused import. New code that builds this struct or needs this import
 //! then merges without a conflict, but breaks the build. Such a task keeps the body that it has.
 
-use crate::lent_code::sources;
-use crate::merge::{functions, put, tasks};
+use crate::lent_code::text_files;
+use crate::merge::{functions, replace_ranges, tasks};
 use lab::archive::Files;
 use lab::modules;
 use lab::rust_text::words;
@@ -13,58 +13,65 @@ use std::path::Path;
 
 /// Gives such tasks in `new` their bodies from `base`. Returns a note for each file that has one.
 pub fn withhold(base: &Files, yours: &Files, new: &mut Files) -> BTreeMap<String, String> {
-    let compiled = modules::compiled(sources(yours, ""));
+    let compiled = modules::compiled(text_files(yours, ""));
     let mut in_use = yours.clone();
     in_use.retain(|path, _| compiled.contains_key(Path::new(path)));
-    let own_structs = structs(&in_use);
-    let mut changed = structs(base);
-    changed.retain(|name, fields| own_structs.get(name) != Some(fields));
+    let your_structs = structs(&in_use);
+    let mut changed_structs = structs(base);
+    changed_structs.retain(|name, fields| your_structs.get(name) != Some(fields));
     let mut notes = BTreeMap::new();
     for (path, file) in new {
-        let (Some(old), Some(own)) = (text(base, path), text(yours, path)) else {
+        let (Some(base_text), Some(your_text)) = (text(base, path), text(yours, path)) else {
             continue;
         };
-        let own_words = BTreeSet::from_iter(words(own));
-        let removed = imported(old).filter(|name| !own_words.contains(name));
-        let unfit = changed.keys().copied().chain(removed).collect();
-        let Ok(ours) = std::str::from_utf8(&file.bytes) else {
+        let your_words = BTreeSet::from_iter(words(your_text));
+        let removed_imports = imported_names(base_text).filter(|name| !your_words.contains(name));
+        let risky_names = changed_structs
+            .keys()
+            .copied()
+            .chain(removed_imports)
+            .collect();
+        let Ok(new_text) = std::str::from_utf8(&file.bytes) else {
             continue;
         };
-        if let Some((fitting, note)) = without_unfit(old, own, ours, &unfit) {
-            file.bytes = fitting.into_bytes();
+        if let Some((reverted, note)) =
+            revert_risky_tasks(base_text, your_text, new_text, &risky_names)
+        {
+            file.bytes = reverted.into_bytes();
             notes.insert(path.clone(), note);
         }
     }
     notes
 }
 
-/// `new` with the old body of each open task that would begin to use an `unfit` name, and the note for the learner.
-fn without_unfit(
+/// `new` with the old body of each open task that would begin to use an `risky_names` name, and the note for the learner.
+fn revert_risky_tasks(
     base: &str,
     yours: &str,
     new: &str,
-    unfit: &BTreeSet<&str>,
+    risky_names: &BTreeSet<&str>,
 ) -> Option<(String, String)> {
-    let (own_bodies, new_bodies) = (functions(yours), functions(new));
-    let (mut old_bodies, mut notes) = (Vec::new(), Vec::new());
-    for (function, body) in tasks(base) {
-        let (Some(own), Some(place)) = (own_bodies.get(&function), new_bodies.get(&function))
+    let (your_bodies, new_bodies) = (functions(yours), functions(new));
+    let (mut edits, mut notes) = (Vec::new(), Vec::new());
+    for (function, base_body) in tasks(base) {
+        let (Some(your_body), Some(new_body)) =
+            (your_bodies.get(&function), new_bodies.get(&function))
         else {
             continue;
         };
-        let old_words = words(&base[body.clone()]);
-        let is_open = words(&yours[own.clone()]) == old_words;
-        let mut new_words = words(&new[place.clone()]).into_iter();
-        let name = new_words.find(|word| unfit.contains(word) && !old_words.contains(word));
+        let base_words = words(&base[base_body.clone()]);
+        let is_open = words(&yours[your_body.clone()]) == base_words;
+        let mut new_words = words(&new[new_body.clone()]).into_iter();
+        let name = new_words.find(|word| risky_names.contains(word) && !base_words.contains(word));
         if let Some(name) = name.filter(|_| is_open) {
-            old_bodies.push((place.clone(), &base[body]));
+            edits.push((new_body.clone(), &base[base_body]));
             notes.push(format!(
                 "`{}` didn't get its new starter code, because that code uses `{name}`, which you changed or removed",
                 function.0
             ));
         }
     }
-    (!notes.is_empty()).then(|| (put(new, old_bodies), notes.join("; ")))
+    (!notes.is_empty()).then(|| (replace_ranges(new, edits), notes.join("; ")))
 }
 
 fn text<'f>(files: &'f Files, path: &str) -> Option<&'f str> {
@@ -72,11 +79,11 @@ fn text<'f>(files: &'f Files, path: &str) -> Option<&'f str> {
 }
 
 /// The words of all `use` declarations.
-fn imported(text: &str) -> impl Iterator<Item = &str> {
-    let mut is_inside = false;
+fn imported_names(text: &str) -> impl Iterator<Item = &str> {
+    let mut in_use_declaration = false;
     words(text).into_iter().filter(move |word| {
-        is_inside = *word == "use" || (is_inside && *word != ";");
-        is_inside && word.starts_with(char::is_alphabetic)
+        in_use_declaration = *word == "use" || (in_use_declaration && *word != ";");
+        in_use_declaration && word.starts_with(char::is_alphabetic)
     })
 }
 
@@ -88,11 +95,11 @@ fn structs(files: &Files) -> BTreeMap<&str, Vec<&str>> {
             let Some((name, rest)) = definition.split_first() else {
                 continue;
             };
-            let last = match rest.iter().find(|word| ["{", ";"].contains(word)) {
+            let terminator = match rest.iter().find(|word| ["{", ";"].contains(word)) {
                 Some(&"{") => "}",
                 _ => ";",
             };
-            let fields = rest.iter().take_while(|word| **word != last);
+            let fields = rest.iter().take_while(|word| **word != terminator);
             found.entry(name).or_default().extend(fields);
         }
     }
@@ -113,7 +120,7 @@ fn recover() -> Bank {
     todo!(\"task 1.1\")
 }
 ";
-    const GIVEN: &str = "let _ = Bank { id: [0; 4], accounts: Accounts::new() };\n    todo!";
+    const STARTER_CODE: &str = "let _ = Bank { id: [0; 4], accounts: Accounts::new() };\n    todo!";
 
     fn lab(bank: &str, recovery: &str) -> Files {
         let file = |text: &str| File {
@@ -129,7 +136,7 @@ fn recover() -> Bank {
     /// The release's `recovery.rs` for a learner with these files, and the notes.
     fn offered(bank: &str, recovery: &str) -> (String, Vec<String>) {
         let newer = RECOVERY.replace("recovers", "restarts");
-        let mut new = lab(BANK, &newer.replace("todo!", GIVEN));
+        let mut new = lab(BANK, &newer.replace("todo!", STARTER_CODE));
         let notes = withhold(&lab(BANK, RECOVERY), &lab(bank, recovery), &mut new);
         let offered = text(&new, "src/recovery.rs").unwrap();
         (offered.to_string(), notes.into_values().collect())
@@ -141,7 +148,7 @@ fn recover() -> Bank {
         let with_helper = format!("{BANK}struct Mine(u8);\nimpl Bank {{ fn mine() {{}} }}\n");
         for bank in [BANK, &noted, &with_helper, &BANK.replace('\n', "\r\n")] {
             let (file, notes) = offered(bank, RECOVERY);
-            assert!(file.contains(GIVEN) && notes.is_empty(), "{bank}");
+            assert!(file.contains(STARTER_CODE) && notes.is_empty(), "{bank}");
         }
     }
 
