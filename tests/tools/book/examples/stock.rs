@@ -5,8 +5,8 @@ use mdbook_driver::MDBook;
 use mdbook_driver::errors::Result;
 
 fn main() -> Result<()> {
-    let words: Vec<String> = std::env::args().skip(1).collect();
-    match words.iter().map(String::as_str).collect::<Vec<_>>()[..] {
+    let args: Vec<String> = std::env::args().skip(1).collect();
+    match args.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         ["build", book, "--dest-dir", out] => {
             let mut book = MDBook::load(book)?;
             book.config.build.build_dir = out.into();

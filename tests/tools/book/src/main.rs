@@ -22,7 +22,7 @@ fn main() -> ExitCode {
             eprintln!("lab-book: {message}\n\n{USAGE}");
             ExitCode::from(2)
         }
-        Err(Failure::Work(message)) => {
+        Err(Failure::Runtime(message)) => {
             eprintln!("lab-book: {message}");
             ExitCode::FAILURE
         }
@@ -31,7 +31,7 @@ fn main() -> ExitCode {
 
 enum Failure {
     Usage(String),
-    Work(String),
+    Runtime(String),
 }
 
 impl From<lexopt::Error> for Failure {
@@ -41,7 +41,7 @@ impl From<lexopt::Error> for Failure {
 }
 
 #[derive(Default)]
-struct Arguments {
+struct Args {
     words: Vec<String>,
     book: Option<PathBuf>,
     out: Option<PathBuf>,
@@ -50,33 +50,33 @@ struct Arguments {
     port: u16,
 }
 
-fn arguments() -> Result<Arguments, Failure> {
-    let mut found = Arguments {
+fn parse_args() -> Result<Args, Failure> {
+    let mut args = Args {
         port: 4173,
-        ..Arguments::default()
+        ..Args::default()
     };
     let mut parser = lexopt::Parser::from_env();
-    while let Some(argument) = parser.next()? {
-        match argument {
-            Long("book") => found.book = Some(parser.value()?.into()),
-            Long("out") => found.out = Some(parser.value()?.into()),
-            Long("results") => found.results = Some(parser.value()?.into()),
-            Long("trace") => found.trace = Some(parser.value()?.into()),
-            Long("port") => found.port = parser.value()?.parse()?,
+    while let Some(arg) = parser.next()? {
+        match arg {
+            Long("book") => args.book = Some(parser.value()?.into()),
+            Long("out") => args.out = Some(parser.value()?.into()),
+            Long("results") => args.results = Some(parser.value()?.into()),
+            Long("trace") => args.trace = Some(parser.value()?.into()),
+            Long("port") => args.port = parser.value()?.parse()?,
             Long("check") => {}
-            Long("help") | Short('h') => found.words.push("help".to_owned()),
-            Value(word) => found.words.push(word.string()?),
+            Long("help") | Short('h') => args.words.push("help".to_owned()),
+            Value(word) => args.words.push(word.string()?),
             other => return Err(other.unexpected().into()),
         }
     }
-    Ok(found)
+    Ok(args)
 }
 
 fn run() -> Result<(), Failure> {
-    let given = arguments()?;
-    let words: Vec<&str> = given.words.iter().map(String::as_str).collect();
+    let args = parse_args()?;
+    let words: Vec<&str> = args.words.iter().map(String::as_str).collect();
     if let ["figure", file, name] = words[..] {
-        let list = lab_figures::list(name, file.as_ref()).map_err(Failure::Work)?;
+        let list = lab_figures::list(name, file.as_ref()).map_err(Failure::Runtime)?;
         print!("{list}");
         return Ok(());
     }
@@ -84,29 +84,30 @@ fn run() -> Result<(), Failure> {
         println!("{USAGE}");
         return Ok(());
     }
-    let here = std::env::current_dir().map_err(|error| Failure::Work(error.to_string()))?;
-    let book = given
+    let current_dir =
+        std::env::current_dir().map_err(|error| Failure::Runtime(error.to_string()))?;
+    let book = args
         .book
-        .map_or_else(|| render::find_book(&here), Ok)
-        .map_err(Failure::Work)?;
-    let book = here.join(book);
+        .map_or_else(|| render::find_book(&current_dir), Ok)
+        .map_err(Failure::Runtime)?;
+    let book = current_dir.join(book);
     // mdBook takes a relative output folder as one inside the book.
-    let out = here.join(given.out.unwrap_or_else(|| book.join("book")));
-    let done = match words[..] {
+    let out = current_dir.join(args.out.unwrap_or_else(|| book.join("book")));
+    let result = match words[..] {
         ["build"] => {
             render::build(&book, &out).map(|()| println!("{}", out.join("index.html").display()))
         }
         ["serve"] => serve(Options {
             book,
             out,
-            port: given.port,
-            results: given.results,
-            trace: given.trace,
+            port: args.port,
+            results: args.results,
+            trace: args.trace,
         }),
         ["figures"] => render::read_traces(&book).map(|count| {
             println!("{count} traces can be read; their lists are generated when the book is built")
         }),
         _ => return Err(Failure::Usage("missing command".to_owned())),
     };
-    done.map_err(Failure::Work)
+    result.map_err(Failure::Runtime)
 }

@@ -15,7 +15,7 @@ use sim::trace::Trace;
 /// Finds the folder with `book.toml`: `book` in this folder or in one above it.
 pub fn find_book(from: &Path) -> Result<PathBuf, String> {
     from.ancestors()
-        .map(|folder| folder.join("book"))
+        .map(|dir| dir.join("book"))
         .find(|book| book.join("book.toml").is_file())
         .ok_or_else(|| {
             format!(
@@ -28,11 +28,12 @@ pub fn find_book(from: &Path) -> Result<PathBuf, String> {
 /// Builds the book at `book` into `out`. A page that names a trace or an include that is not there is an error, and the
 /// others are built all the same.
 pub fn build(book: &Path, out: &Path) -> Result<(), String> {
-    let mut faults = render(book, out).map_err(|error| format!("{}: {error:#}", book.display()))?;
-    copy_files(&book.join("src"), out)
+    let mut errors =
+        render_pages(book, out).map_err(|error| format!("{}: {error:#}", book.display()))?;
+    copy_assets(&book.join("src"), out)
         .map_err(|error| format!("{}: {error}", book.join("src").display()))?;
     let traces = book.join("src/assets/traces");
-    for page in files(out, "html")? {
+    for page in find_files(out, "html")? {
         let html =
             fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
         let name = page
@@ -40,31 +41,31 @@ pub fn build(book: &Path, out: &Path) -> Result<(), String> {
             .unwrap_or(&page)
             .display()
             .to_string();
-        match inline(&html, &traces) {
+        match embed_traces(&html, &traces) {
             Ok(Some(filled)) => {
                 fs::write(&page, filled).map_err(|error| format!("{}: {error}", page.display()))?
             }
             Ok(None) => {}
-            Err(fault) => faults.push(format!("{name}: {fault}")),
+            Err(error) => errors.push(format!("{name}: {error}")),
         }
     }
-    index_pages(book, out)?;
-    if faults.is_empty() {
+    write_index_pages(book, out)?;
+    if errors.is_empty() {
         Ok(())
     } else {
-        Err(faults.join("\n"))
+        Err(errors.join("\n"))
     }
 }
 
 /// Writes the pages, without the files beside them. Returns what is wrong with their traces.
-fn render(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
+fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let out = std::path::absolute(out)?;
     let mut config = Config::from_disk(book.join("book.toml"))?;
     config.update_from_env()?;
     // The stock mdBook starts cargo for this preprocessor. Here it is a function.
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
-    let (source, mut faults) = (driver.source_dir(), Vec::new());
+    let (source, mut errors) = (driver.source_dir(), Vec::new());
     let course = Course::read(&source).map_err(Error::msg)?;
     driver.book.for_each_chapter_mut(|page| {
         let path = page.source_path.clone().unwrap_or_default();
@@ -74,7 +75,7 @@ fn render(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
             Ok(text) => {
                 page.content = opening::arranged(&file, &page.name, &page.parent_names, &text)
             }
-            Err(fault) => faults.push(fault),
+            Err(error) => errors.push(error),
         }
     });
     let html = HtmlHandlebars::new();
@@ -89,43 +90,45 @@ fn render(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let titles = preprocessed.chapter_titles.take();
     context.chapter_titles.extend(titles);
     html.render(&context)?;
-    let site = context.config.get::<String>("output.html.site-url")?;
-    if let Some(site) = site.filter(|site| site.contains("://")) {
-        complete_previews(&context.destination, &site)?;
+    let site_url = context.config.get::<String>("output.html.site-url")?;
+    if let Some(site_url) = site_url.filter(|site_url| site_url.contains("://")) {
+        make_previews_absolute(&context.destination, &site_url)?;
     }
-    Ok(faults)
+    Ok(errors)
 }
 
 /// Gives the preview image its whole address, which most chat programs need. A theme's templates do not know the site's address.
-fn complete_previews(out: &Path, site: &str) -> Result<(), Error> {
+fn make_previews_absolute(out: &Path, site_url: &str) -> Result<(), Error> {
     const IMAGE: &str = "property=\"og:image\" content=\"";
-    let site = site.trim_end_matches('/');
-    for page in files(out, "html").map_err(Error::msg)? {
+    let site_url = site_url.trim_end_matches('/');
+    for page in find_files(out, "html").map_err(Error::msg)? {
         if let Some((before, path)) = fs::read_to_string(&page)?.split_once(IMAGE) {
             let path = path.trim_start_matches("../");
-            fs::write(&page, format!("{before}{IMAGE}{site}/{path}"))?;
+            fs::write(&page, format!("{before}{IMAGE}{site_url}/{path}"))?;
         }
     }
     Ok(())
 }
 
 /// Shows the page's own address in place of its folder's, because the sidebar finds the open page by its address.
-const OWN_ADDRESS: &str = r#"<head><script>
+const HEAD_WITH_README_URL: &str = r#"<head><script>
 if (location.protocol !== "file:") history.replaceState(null, "",
     location.pathname.replace(/\/(index(\.html)?)?$/, "") + "/README.html" + location.search + location.hash);
 </script>"#;
 
 /// Makes each folder's README its `index.html` too, so that the folder's address shows the page.
-fn index_pages(book: &Path, out: &Path) -> Result<(), String> {
-    for page in files(out, "html")? {
+fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
+    for page in find_files(out, "html")? {
         let index = page.with_file_name("index.html");
-        let inside = index.strip_prefix(out).unwrap_or(&index);
-        let source = book.join("src").join(inside).with_extension("md");
+        let relative = index.strip_prefix(out).unwrap_or(&index);
+        let source = book.join("src").join(relative).with_extension("md");
         // The book's own index is its first chapter.
-        let is_taken = inside == Path::new("index.html") || source.exists();
+        let is_taken = relative == Path::new("index.html") || source.exists();
         if page.ends_with("README.html") && !is_taken {
             fs::read_to_string(&page)
-                .and_then(|html| fs::write(&index, html.replacen("<head>", OWN_ADDRESS, 1)))
+                .and_then(|html| {
+                    fs::write(&index, html.replacen("<head>", HEAD_WITH_README_URL, 1))
+                })
                 .map_err(|error| format!("{}: {error}", index.display()))?;
         }
     }
@@ -133,18 +136,18 @@ fn index_pages(book: &Path, out: &Path) -> Result<(), String> {
 }
 
 /// Copies what pages show and link to: everything but the pages themselves and what editors leave beside them.
-fn copy_files(from: &Path, to: &Path) -> std::io::Result<()> {
+fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
         let (path, to) = (entry.path(), to.join(entry.file_name()));
         let name = entry.file_name().to_string_lossy().into_owned();
-        let is_left_over = name.starts_with(['.', '#']) || name.ends_with('~');
-        if is_left_over || name.ends_with(".md") {
+        let is_editor_file = name.starts_with(['.', '#']) || name.ends_with('~');
+        if is_editor_file || name.ends_with(".md") {
             continue;
         }
         if path.is_dir() {
             fs::create_dir_all(&to)?;
-            copy_files(&path, &to)?;
+            copy_assets(&path, &to)?;
         } else if path.is_file() {
             match fs::copy(&path, to) {
                 // An editor's file that was there for a moment.
@@ -158,22 +161,21 @@ fn copy_files(from: &Path, to: &Path) -> std::io::Result<()> {
 
 /// Reads every trace of the book, and returns their number.
 pub fn read_traces(book: &Path) -> Result<usize, String> {
-    let traces = files(&book.join("src/assets/traces"), "json")?;
+    let traces = find_files(&book.join("src/assets/traces"), "json")?;
     let read = |path: &PathBuf| lab_figures::list("", path).map(drop);
     traces.iter().try_for_each(read).map(|()| traces.len())
 }
 
 /// Every file below `out` with this ending.
-fn files(out: &Path, wanted: &str) -> Result<Vec<PathBuf>, String> {
+fn find_files(root: &Path, extension: &str) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
-    let mut open = vec![out.to_path_buf()];
-    while let Some(place) = open.pop() {
-        let entries =
-            fs::read_dir(&place).map_err(|error| format!("{}: {error}", place.display()))?;
+    let mut pending = vec![root.to_path_buf()];
+    while let Some(dir) = pending.pop() {
+        let entries = fs::read_dir(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;
         for path in entries.flatten().map(|entry| entry.path()) {
             if path.is_dir() {
-                open.push(path);
-            } else if path.extension().is_some_and(|ending| ending == wanted) {
+                pending.push(path);
+            } else if path.extension().is_some_and(|ext| ext == extension) {
                 found.push(path);
             }
         }
@@ -182,34 +184,34 @@ fn files(out: &Path, wanted: &str) -> Result<Vec<PathBuf>, String> {
     Ok(found)
 }
 
-const MARK: &str = "data-trace=\"";
+const TRACE_ATTRIBUTE: &str = "data-trace=\"";
 
 /// The page with each trace's JSON inside its figure; `None` if it has none.
-fn inline(html: &str, traces: &Path) -> Result<Option<String>, String> {
-    if let Some(at) = html.find("{{#include") {
-        let line = html[at..].lines().next().unwrap_or_default();
+fn embed_traces(html: &str, traces: &Path) -> Result<Option<String>, String> {
+    if let Some(offset) = html.find("{{#include") {
+        let line = html[offset..].lines().next().unwrap_or_default();
         return Err(format!("mdBook found no file for {line}"));
     }
-    if !html.contains(MARK) {
+    if !html.contains(TRACE_ATTRIBUTE) {
         return Ok(None);
     }
     let mut out = String::with_capacity(html.len() * 2);
     let mut rest = html;
-    while let Some(at) = rest.find(MARK) {
-        let after = &rest[at + MARK.len()..];
+    while let Some(offset) = rest.find(TRACE_ATTRIBUTE) {
+        let after = &rest[offset + TRACE_ATTRIBUTE.len()..];
         let (name, tail) = after.split_once('"').ok_or("an unterminated data-trace")?;
-        let close = tail.find('>').ok_or("an unterminated figure tag")? + 1;
-        out.push_str(&rest[..rest.len() - tail.len() + close]);
-        out.push_str(&script(&read(traces, name)?));
-        rest = &tail[close..];
+        let tag_end = tail.find('>').ok_or("an unterminated figure tag")? + 1;
+        out.push_str(&rest[..rest.len() - tail.len() + tag_end]);
+        out.push_str(&script(&read_trace(traces, name)?));
+        rest = &tail[tag_end..];
     }
     out.push_str(rest);
     Ok(Some(out))
 }
 
-fn read(traces: &Path, name: &str) -> Result<Trace, String> {
-    let plain = |letter: char| letter.is_ascii_alphanumeric() || matches!(letter, '-' | '_' | '/');
-    if !name.chars().all(plain) {
+fn read_trace(traces: &Path, name: &str) -> Result<Trace, String> {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '_' | '/');
+    if !name.chars().all(is_allowed) {
         return Err(format!(
             "{name:?} isn't a valid trace name: use only letters, digits, - and _"
         ));
@@ -232,20 +234,20 @@ mod tests {
 
     #[test]
     fn a_page_without_a_figure_is_left_alone() {
-        assert_eq!(inline("<p>hello</p>", Path::new("nowhere")), Ok(None));
+        assert_eq!(embed_traces("<p>hello</p>", Path::new("nowhere")), Ok(None));
     }
 
     #[test]
     fn a_missing_include_is_named() {
-        let fault = inline("<p>{{#include ../gone.rs:a}}</p>", Path::new("nowhere"))
+        let error = embed_traces("<p>{{#include ../gone.rs:a}}</p>", Path::new("nowhere"))
             .expect_err("it is missing");
-        assert!(fault.contains("gone.rs"), "{fault}");
+        assert!(error.contains("gone.rs"), "{error}");
     }
 
     #[test]
     fn a_name_does_not_leave_the_folder() {
-        let fault = inline("<div data-trace=\"../../secret\">", Path::new("nowhere"))
+        let error = embed_traces("<div data-trace=\"../../secret\">", Path::new("nowhere"))
             .expect_err("it leaves");
-        assert!(fault.contains("isn't a valid trace name"), "{fault}");
+        assert!(error.contains("isn't a valid trace name"), "{error}");
     }
 }

@@ -52,23 +52,23 @@ struct Site {
     engines: engines::Engines,
     shown: Shown,
     /// Held for writing while mdBook empties and fills the folder.
-    built: RwLock<()>,
+    out_lock: RwLock<()>,
 }
 
 /// Connections that are served at once; a browser holds six a host.
-const CONNECTIONS: usize = 128;
+const MAX_CONNECTIONS: usize = 128;
 /// How many ports are tried after a taken one.
-const PORTS: u16 = 50;
+const MAX_EXTRA_PORTS: u16 = 50;
 
 /// Set by who wants the server to end with its standard input.
-const ENDS_WITH_INPUT: &str = "LAB_ENDS_WITH_INPUT";
+const EXIT_ON_EOF_VAR: &str = "LAB_ENDS_WITH_INPUT";
 
 /// Set by the runner, whose waiting page holds the port until this server prints "rendered".
-const HOLDS_PORT: &str = "LAB_HOLDS_PORT";
+const HOLDS_PORT_VAR: &str = "LAB_HOLDS_PORT";
 
 /// Builds the book and serves it until the process ends.
 pub fn serve(options: Options) -> Result<(), String> {
-    if std::env::var_os(ENDS_WITH_INPUT).is_some() {
+    if std::env::var_os(EXIT_ON_EOF_VAR).is_some() {
         thread::spawn(|| {
             let _ = io::copy(&mut io::stdin(), &mut io::sink());
             std::process::exit(0);
@@ -88,18 +88,19 @@ pub fn serve(options: Options) -> Result<(), String> {
         live: Live::default(),
         engines: engines::Engines::default(),
         shown: Shown::default(),
-        built: RwLock::new(()),
+        out_lock: RwLock::new(()),
     });
-    let before = watch::stamp(&site.book);
+    let initial_stamp = watch::stamp(&site.book);
     if let Err(problem) = render::build(&site.book, &site.out) {
         // One page may be broken, or an older book may be there: both are better than none.
         if !site.out.join("index.html").is_file() {
             return Err(problem);
         }
         eprintln!("lab-book: {problem}");
-        site.live.say("problem", &problem);
+        site.live.publish("problem", &problem);
     }
-    let listener = match std::env::var_os(HOLDS_PORT).and_then(|_| take_over(options.port)) {
+    let listener = match std::env::var_os(HOLDS_PORT_VAR).and_then(|_| take_over_port(options.port))
+    {
         Some(listener) => listener,
         None => bind(options.port)?,
     };
@@ -109,13 +110,13 @@ pub fn serve(options: Options) -> Result<(), String> {
         .port();
     println!("book http://127.0.0.1:{port}/");
     let watched = Arc::clone(&site);
-    thread::spawn(move || watch::watch(&watched, before));
-    accept(&listener, &site);
+    thread::spawn(move || watch::watch(&watched, initial_stamp));
+    accept_loop(&listener, &site);
     Ok(())
 }
 
 /// Asks the runner for its port, and waits up to two seconds until the port is free.
-fn take_over(port: u16) -> Option<TcpListener> {
+fn take_over_port(port: u16) -> Option<TcpListener> {
     println!("rendered");
     (0..200).find_map(|_| {
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
@@ -125,25 +126,25 @@ fn take_over(port: u16) -> Option<TcpListener> {
     })
 }
 
-fn bind(wanted: u16) -> Result<TcpListener, String> {
-    let last = if wanted == 0 {
+fn bind(first: u16) -> Result<TcpListener, String> {
+    let last = if first == 0 {
         0
     } else {
-        wanted.saturating_add(PORTS)
+        first.saturating_add(MAX_EXTRA_PORTS)
     };
-    for port in wanted..=last {
+    for port in first..=last {
         match TcpListener::bind((Ipv4Addr::LOCALHOST, port)) {
             Ok(listener) => return Ok(listener),
             Err(error) if error.kind() == io::ErrorKind::AddrInUse => {}
-            Err(error) => return Err(refusal(port, &error)),
+            Err(error) => return Err(describe_bind_error(port, &error)),
         }
     }
     Err(format!(
-        "ports {wanted} to {last} are all in use: choose another with --port"
+        "ports {first} to {last} are all in use: choose another with --port"
     ))
 }
 
-fn refusal(port: u16, error: &io::Error) -> String {
+fn describe_bind_error(port: u16, error: &io::Error) -> String {
     match error.kind() {
         // In a container, say: no other port would help.
         io::ErrorKind::AddrNotAvailable => format!(
@@ -153,34 +154,34 @@ fn refusal(port: u16, error: &io::Error) -> String {
     }
 }
 
-fn accept(listener: &TcpListener, site: &Arc<Site>) {
-    let open = Arc::new(AtomicUsize::new(0));
+fn accept_loop(listener: &TcpListener, site: &Arc<Site>) {
+    let connections = Arc::new(AtomicUsize::new(0));
     for stream in listener.incoming().flatten() {
-        if open.fetch_add(1, Ordering::SeqCst) >= CONNECTIONS {
-            open.fetch_sub(1, Ordering::SeqCst);
+        if connections.fetch_add(1, Ordering::SeqCst) >= MAX_CONNECTIONS {
+            connections.fetch_sub(1, Ordering::SeqCst);
             http::Response::text(503, "too many connections: close some of the book's tabs")
                 .write(&stream);
             continue;
         }
-        let (site, counted) = (Arc::clone(site), Arc::clone(&open));
+        let (site, counter) = (Arc::clone(site), Arc::clone(&connections));
         let spawned = thread::Builder::new().spawn(move || {
-            talk(&stream, &site);
-            counted.fetch_sub(1, Ordering::SeqCst);
+            handle_connection(&stream, &site);
+            counter.fetch_sub(1, Ordering::SeqCst);
         });
         if spawned.is_err() {
-            open.fetch_sub(1, Ordering::SeqCst);
+            connections.fetch_sub(1, Ordering::SeqCst);
         }
     }
 }
 
 /// One request a connection: the network is this machine, and a thread that waits for a next one would be for nothing.
-fn talk(stream: &TcpStream, site: &Site) {
+fn handle_connection(stream: &TcpStream, site: &Site) {
     match http::Request::read(stream) {
         Ok(request) if request.path.starts_with("/.lab/events") && request.is_from_here() => {
             live::stream(stream, site, &request.path)
         }
-        Ok(request) => answer::answer(&request, site).write(stream),
-        Err(refused) => refused.write(stream),
+        Ok(request) => answer::respond(&request, site).write(stream),
+        Err(rejection) => rejection.write(stream),
     }
 }
 
@@ -190,9 +191,9 @@ mod tests {
 
     #[test]
     fn another_port_is_advised_only_where_it_helps() {
-        let of = |kind: io::ErrorKind| refusal(80, &kind.into());
-        assert!(of(io::ErrorKind::PermissionDenied).contains("--port"));
-        let missing = of(io::ErrorKind::AddrNotAvailable);
+        let describe = |kind: io::ErrorKind| describe_bind_error(80, &kind.into());
+        assert!(describe(io::ErrorKind::PermissionDenied).contains("--port"));
+        let missing = describe(io::ErrorKind::AddrNotAvailable);
         assert!(
             missing.contains("lo up") && !missing.contains("--port"),
             "{missing}"

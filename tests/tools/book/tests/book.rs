@@ -15,12 +15,15 @@ struct Fixture(TempDir);
 
 impl Fixture {
     fn new() -> Self {
-        let here = Path::new(env!("CARGO_MANIFEST_DIR"));
-        let folder = TempDir::new().expect("a temporary folder can be made");
-        let place = folder.path();
-        copy(&here.join("tests/fixture"), &place.join("book"));
-        copy(&here.join("../../../book/theme"), &place.join("book/theme"));
-        Self(folder)
+        let crate_dir = Path::new(env!("CARGO_MANIFEST_DIR"));
+        let dir = TempDir::new().expect("a temporary folder can be made");
+        let root = dir.path();
+        copy_dir(&crate_dir.join("tests/fixture"), &root.join("book"));
+        copy_dir(
+            &crate_dir.join("../../../book/theme"),
+            &root.join("book/theme"),
+        );
+        Self(dir)
     }
 
     fn book(&self) -> PathBuf {
@@ -28,12 +31,12 @@ impl Fixture {
     }
 }
 
-fn copy(from: &Path, to: &Path) {
+fn copy_dir(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a folder");
     for entry in fs::read_dir(from).expect("a folder").flatten() {
         let (path, to) = (entry.path(), to.join(entry.file_name()));
         if path.is_dir() {
-            copy(&path, &to);
+            copy_dir(&path, &to);
         } else {
             fs::copy(&path, &to).expect("a file");
         }
@@ -41,12 +44,12 @@ fn copy(from: &Path, to: &Path) {
 }
 
 /// The served fixture, stopped at the end.
-struct Served {
+struct Server {
     child: Child,
     port: u16,
 }
 
-impl Served {
+impl Server {
     fn start(fixture: &Fixture, port: u16) -> Self {
         let mut child = Command::new(env!("CARGO_BIN_EXE_lab-book"))
             // Relative folders, as a person types them.
@@ -61,8 +64,8 @@ impl Served {
             .spawn()
             .expect("it starts");
         let mut line = String::new();
-        let said = child.stdout.as_mut().expect("it is piped");
-        BufReader::new(said)
+        let stdout = child.stdout.as_mut().expect("it is piped");
+        BufReader::new(stdout)
             .read_line(&mut line)
             .expect("it says where");
         let port = line
@@ -75,25 +78,25 @@ impl Served {
         Self { child, port }
     }
 
-    fn send(&self, lines: &str) -> TcpStream {
+    fn send(&self, head: &str) -> TcpStream {
         let mut stream = TcpStream::connect(("127.0.0.1", self.port)).expect("it listens");
         stream
             .set_read_timeout(Some(Duration::from_secs(20)))
             .expect("a limit");
         stream
-            .write_all(format!("{lines}\r\n\r\n").as_bytes())
+            .write_all(format!("{head}\r\n\r\n").as_bytes())
             .expect("it reads");
         stream
     }
 
-    fn ask(&self, lines: &str) -> String {
+    fn request(&self, head: &str) -> String {
         let mut text = Vec::new();
-        self.send(lines).read_to_end(&mut text).expect("it answers");
+        self.send(head).read_to_end(&mut text).expect("it answers");
         String::from_utf8_lossy(&text).into_owned()
     }
 }
 
-impl Drop for Served {
+impl Drop for Server {
     fn drop(&mut self) {
         let _ = self.child.kill();
         let _ = self.child.wait();
@@ -138,11 +141,11 @@ fn a_page_that_names_no_trace_is_an_error_with_both_names() {
     let fixture = Fixture::new();
     fs::remove_file(fixture.book().join("src/assets/traces/lock/dense.json"))
         .expect("it was there");
-    let fault =
+    let error =
         render::build(&fixture.book(), &fixture.0.path().join("out")).expect_err("a trace is gone");
     assert!(
-        fault.contains("lock/1-figures.html: ") && fault.contains("traces/lock/dense"),
-        "{fault}"
+        error.contains("lock/1-figures.html: ") && error.contains("traces/lock/dense"),
+        "{error}"
     );
 }
 
@@ -169,13 +172,13 @@ fn a_page_with_an_include_that_is_gone_keeps_no_other_from_being_served() {
         "{{#include gone.rs}}",
     )
     .expect("a file");
-    let served = Served::start(&fixture, 0);
-    let page = served.ask("GET /lock/ HTTP/1.1\r\nHost: localhost");
+    let server = Server::start(&fixture, 0);
+    let page = server.request("GET /lock/ HTTP/1.1\r\nHost: localhost");
     assert!(page.starts_with("HTTP/1.1 200"), "{page}");
-    let stream = served.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
+    let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
-    let said = "data: welcome.html: mdBook found no file for {{#include gone.rs}}";
-    assert!(lines.any(|line| line.starts_with(said)));
+    let expected = "data: welcome.html: mdBook found no file for {{#include gone.rs}}";
+    assert!(lines.any(|line| line.starts_with(expected)));
 }
 
 /// The Rust listings of a page of the real book, as a reader sees them.
@@ -195,15 +198,15 @@ fn listings(page: &str) -> Vec<String> {
 }
 
 /// A file that is compiled: what stands above its first part, and its parts without their marks.
-fn compiled(file: &str) -> (String, String) {
+fn split_at_first_anchor(file: &str) -> (String, String) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let text = fs::read_to_string(root.join(file)).expect("it is there");
-    let (above, parts) = text.split_at(text.find("// ANCHOR: ").expect("a part"));
+    let (preamble, parts) = text.split_at(text.find("// ANCHOR: ").expect("a part"));
     let parts = parts.lines().filter(|line| !line.starts_with("// ANCHOR"));
-    (above.to_owned(), code(parts))
+    (preamble.to_owned(), join_lines(parts))
 }
 
-fn code<'t>(lines: impl Iterator<Item = &'t str>) -> String {
+fn join_lines<'t>(lines: impl Iterator<Item = &'t str>) -> String {
     lines.filter(|line| !line.is_empty()).collect()
 }
 
@@ -211,14 +214,14 @@ fn code<'t>(lines: impl Iterator<Item = &'t str>) -> String {
 fn the_examples_of_the_page_on_ones_own_tests_compile_as_they_are_printed() {
     let listings = listings("your-own-tests.md");
     let printed = |range: std::ops::Range<usize>| {
-        code(listings[range].iter().flat_map(|listing| listing.lines()))
+        join_lines(listings[range].iter().flat_map(|listing| listing.lines()))
     };
-    let (_, mine) = compiled("labs/lock/tests/mine.rs");
+    let (_, mine) = split_at_first_anchor("labs/lock/tests/mine.rs");
     assert_eq!(printed(0..2), mine);
     // The further ones are added to that file, which has the names that they are compiled with.
-    let (above, further) = compiled("tests/graded/lock/own_tests.rs");
-    assert_eq!(printed(2..7), further);
-    for line in above.lines().filter(|line| !line.starts_with("//")) {
+    let (preamble, extra_tests) = split_at_first_anchor("tests/graded/lock/own_tests.rs");
+    assert_eq!(printed(2..7), extra_tests);
+    for line in preamble.lines().filter(|line| !line.starts_with("//")) {
         let (start, names) = line.split_once('{').unwrap_or((line, ""));
         let names = names.trim_end_matches("};").split(", ");
         for name in [start].into_iter().chain(names) {
@@ -230,15 +233,15 @@ fn the_examples_of_the_page_on_ones_own_tests_compile_as_they_are_printed() {
 #[test]
 fn a_server_speaks_to_its_own_machine_only() {
     let fixture = Fixture::new();
-    let first = Served::start(&fixture, 0);
-    let taken = Served::start(&fixture, first.port);
-    assert_ne!(first.port, taken.port, "a taken port moves on");
-    let page = taken.ask("GET /lock/ HTTP/1.1\r\nHost: localhost:1");
+    let first = Server::start(&fixture, 0);
+    let second = Server::start(&fixture, first.port);
+    assert_ne!(first.port, second.port, "a taken port moves on");
+    let page = second.request("GET /lock/ HTTP/1.1\r\nHost: localhost:1");
     assert!(
         page.starts_with("HTTP/1.1 200") && page.contains("/.lab/live.js"),
         "{page}"
     );
-    let foreign = taken.ask("GET / HTTP/1.1\r\nHost: book.example");
+    let foreign = second.request("GET / HTTP/1.1\r\nHost: book.example");
     assert!(
         foreign.starts_with("HTTP/1.1 421") && foreign.contains("open it as 127.0.0.1"),
         "{foreign}"
@@ -249,17 +252,17 @@ fn a_server_speaks_to_its_own_machine_only() {
         "/lock/..%2f..%2fbook.toml",
         "/.git/config",
     ] {
-        let answer = taken.ask(&format!("GET {path} HTTP/1.1\r\nHost: localhost"));
-        assert!(answer.starts_with("HTTP/1.1 404"), "{path}: {answer}");
+        let response = second.request(&format!("GET {path} HTTP/1.1\r\nHost: localhost"));
+        assert!(response.starts_with("HTTP/1.1 404"), "{path}: {response}");
     }
     let post = "POST /.lab/hint HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nOrigin: http://book.example";
-    assert!(taken.ask(post).starts_with("HTTP/1.1 403"));
-    assert!(taken.ask("nonsense").starts_with("HTTP/1.1 400"));
+    assert!(second.request(post).starts_with("HTTP/1.1 403"));
+    assert!(second.request("nonsense").starts_with("HTTP/1.1 400"));
     let long = format!(
         "GET / HTTP/1.1\r\nHost: localhost\r\nX: {}",
         "x".repeat(20_000)
     );
-    assert!(taken.ask(&long).starts_with("HTTP/1.1 431"));
+    assert!(second.request(&long).starts_with("HTTP/1.1 431"));
 }
 
 #[test]
@@ -268,8 +271,8 @@ fn an_open_page_hears_results_as_they_change() {
     fs::create_dir_all(fixture.0.path().join(".lab")).expect("a folder");
     let results = fixture.0.path().join(".lab/results.json");
     fs::write(&results, "{\"labs\": [1]}").expect("a file");
-    let served = Served::start(&fixture, 0);
-    let stream = served.send("GET /.lab/events HTTP/1.1\r\nHost: 127.0.0.1");
+    let server = Server::start(&fixture, 0);
+    let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: 127.0.0.1");
     let mut lines = BufReader::new(stream)
         .lines()
         .map(|line| line.expect("within the limit"));
@@ -293,16 +296,16 @@ fn an_open_page_hears_results_as_they_change() {
 #[test]
 fn a_page_that_did_not_listen_hears_what_was_said_meanwhile() {
     let fixture = Fixture::new();
-    let served = Served::start(&fixture, 0);
-    let page = served.ask("GET /lock/ HTTP/1.1\r\nHost: localhost");
-    let known = page.split_once("data-known=\"").expect("a number").1;
-    let known = known.split('"').next().expect("its end");
+    let server = Server::start(&fixture, 0);
+    let page = server.request("GET /lock/ HTTP/1.1\r\nHost: localhost");
+    let last_event_id = page.split_once("data-known=\"").expect("a number").1;
+    let last_event_id = last_event_id.split('"').next().expect("its end");
     let source = fixture.book().join("src/welcome.md");
     fs::write(&source, "# Welcome\n\nAnother text.\n").expect("a file");
     // The first one waits for the event, so the second one comes after it.
     for when in ["while it listens", "later"] {
-        let head = format!("GET /.lab/events/{known} HTTP/1.1\r\nHost: localhost");
-        let lines = BufReader::new(served.send(&head)).lines();
+        let head = format!("GET /.lab/events/{last_event_id} HTTP/1.1\r\nHost: localhost");
+        let lines = BufReader::new(server.send(&head)).lines();
         let mut lines = lines.map_while(Result::ok).take(40);
         assert!(lines.any(|line| line == "event: reload"), "{when}");
     }
@@ -311,11 +314,11 @@ fn a_page_that_did_not_listen_hears_what_was_said_meanwhile() {
 #[test]
 fn a_server_ends_with_the_input_that_it_was_given_for_that() {
     let fixture = Fixture::new();
-    let mut served = Served::start(&fixture, 0);
-    let stream = served.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
+    let mut server = Server::start(&fixture, 0);
+    let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
     assert!(lines.any(|line| line.starts_with("retry")));
-    drop(served.child.stdin.take());
+    drop(server.child.stdin.take());
     // One that lives on says so every few seconds.
     assert_eq!(lines.filter(|line| line == ": alive").take(2).count(), 0);
 }
@@ -332,15 +335,15 @@ fn a_hint_is_asked_of_the_runner_in_the_workbook() {
     )
     .expect("a file");
     fs::set_permissions(&runner, fs::Permissions::from_mode(0o755)).expect("a mode");
-    let place = fs::canonicalize(&fixture.0).expect("it is there");
-    let served = Served::start(&fixture, 0);
+    let root = fs::canonicalize(&fixture.0).expect("it is there");
+    let server = Server::start(&fixture, 0);
     let body = "{\"lab\":\"lock\",\"stage\":3}";
-    let answer = served.ask(&format!(
+    let response = server.request(&format!(
         "POST /.lab/hint HTTP/1.1\r\nHost: localhost\r\nOrigin: http://localhost\r\nContent-Length: {}\r\n\r\n{body}",
         body.len()
     ));
-    let wanted = format!("{}: hint lock 3 --format json", place.display());
-    assert!(answer.contains(&wanted), "{answer}");
+    let expected = format!("{}: hint lock 3 --format json", root.display());
+    assert!(response.contains(&expected), "{response}");
 }
 
 #[cfg(unix)]
@@ -356,15 +359,15 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
         fs::write(&file, script).expect("a file");
         fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).expect("a mode");
     }
-    let served = Served::start(&fixture, 0);
-    let list = served.ask("GET /assets/live/engines.json HTTP/1.1\r\nHost: localhost");
-    let wanted = r#"{"lock":{"server":"/.lab/live/lock","yours":"/.lab/yours/lock"},"raft":{"yours":"/.lab/yours/raft"}}"#;
-    assert!(list.ends_with(wanted), "{list}");
+    let server = Server::start(&fixture, 0);
+    let list = server.request("GET /assets/live/engines.json HTTP/1.1\r\nHost: localhost");
+    let expected = r#"{"lock":{"server":"/.lab/live/lock","yours":"/.lab/yours/lock"},"raft":{"yours":"/.lab/yours/raft"}}"#;
+    assert!(list.ends_with(expected), "{list}");
     fs::create_dir_all(fixture.0.path().join("tests/exercises/toys")).expect("a folder");
-    let own = "Host: localhost\r\nOrigin: http://localhost";
-    for (lab, headers, wanted) in [
-        ("toys", own, "live toys 1 {}"),
-        ("lock", own, "live lock 1 {}"),
+    let same_origin = "Host: localhost\r\nOrigin: http://localhost";
+    for (lab, headers, expected) in [
+        ("toys", same_origin, "live toys 1 {}"),
+        ("lock", same_origin, "live lock 1 {}"),
         (
             "lock",
             "Host: localhost\r\nOrigin: http://book.example",
@@ -375,12 +378,12 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
             "Host: book.example\r\nOrigin: http://book.example",
             " 421 ",
         ),
-        ("lock", own, "live lock 2 {}"),
-        ("raft", own, "no reference solution for raft"),
+        ("lock", same_origin, "live lock 2 {}"),
+        ("raft", same_origin, "no reference solution for raft"),
     ] {
         let head = format!("POST /.lab/live/{lab} HTTP/1.1\r\n{headers}\r\nContent-Length: 3");
-        let answer = served.ask(&format!("{head}\r\n\r\n{{\n}}"));
-        assert!(answer.contains(wanted), "{answer}");
+        let response = server.request(&format!("{head}\r\n\r\n{{\n}}"));
+        assert!(response.contains(expected), "{response}");
     }
 }
 

@@ -7,7 +7,7 @@ use std::path::Path;
 /// The file that a directive names.
 pub struct Source {
     /// Its path in the workbook. For a file of a reference, this is the path of the learner's copy.
-    pub place: String,
+    pub path: String,
     pub text: String,
 }
 
@@ -21,28 +21,31 @@ const DIRECTIVES: [(&str, Directive); 3] = [
 ];
 
 /// The text of `page`, with each directive replaced.
-pub fn filled(page: &Path, text: &str) -> Result<String, String> {
+pub fn expand(page: &Path, text: &str) -> Result<String, String> {
     text.split_inclusive('\n')
         .map(|line| {
-            filled_line(page, line)
-                .map_err(|why| format!("{}: {}: {why}", page.display(), line.trim_end()))
+            expand_line(page, line)
+                .map_err(|err| format!("{}: {}: {err}", page.display(), line.trim_end()))
         })
         .collect()
 }
 
-fn filled_line(page: &Path, line: &str) -> Result<String, String> {
-    let Some((start, directive)) = DIRECTIVES.iter().find(|(it, _)| line.starts_with(it)) else {
+fn expand_line(page: &Path, line: &str) -> Result<String, String> {
+    let Some((prefix, directive)) = DIRECTIVES
+        .iter()
+        .find(|(prefix, _)| line.starts_with(prefix))
+    else {
         return Ok(line.to_string());
     };
-    let arguments = line[start.len()..].trim_end_matches(['}', ' ', '\r', '\n']);
-    let (path, words) = arguments
+    let arguments = line[prefix.len()..].trim_end_matches(['}', ' ', '\r', '\n']);
+    let (path, items) = arguments
         .split_once(' ')
         .ok_or("expected a file, followed by the items to show")?;
     let source = Source {
-        place: path
+        path: path
             .trim_start_matches("../")
             .replace("solutions/", "labs/"),
-        text: fs::read_to_string(page.with_file_name(path)).map_err(|it| it.to_string())?,
+        text: fs::read_to_string(page.with_file_name(path)).map_err(|err| err.to_string())?,
     };
-    directive(&source, words.trim())
+    directive(&source, items.trim())
 }

@@ -7,9 +7,9 @@ pub fn quotation(table: &Source, name: &str) -> Result<String, String> {
     for row in table.text.lines() {
         let mut cells = row.split('|').skip(1).map(str::trim);
         if cells.next() == Some(name)
-            && let Some(words) = cells.next()
+            && let Some(definition) = cells.next()
         {
-            return Ok(format!("> **{name}.** {words}\n"));
+            return Ok(format!("> **{name}.** {definition}\n"));
         }
     }
     Err(format!("the table has no invariant `{name}`"))
@@ -22,7 +22,7 @@ mod tests {
     #[test]
     fn an_invariant_is_found_by_its_whole_name() {
         let table = Source {
-            place: String::new(),
+            path: String::new(),
             text: "| WAL rules | No. | 1 |\r\n|WAL rule|Sync first.|2|\r\n".into(),
         };
         let quoted = quotation(&table, "WAL rule").unwrap();

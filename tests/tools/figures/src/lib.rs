@@ -23,16 +23,16 @@ const TRACES: &str = "assets/traces/";
 pub fn list(name: &str, path: &Path) -> Result<String, String> {
     let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     let trace = Trace::from_json(&text).map_err(|error| format!("{}: {error}", path.display()))?;
-    Ok(figure(&without_records(trace), name))
+    Ok(figure(&without_nested_fields(trace), name))
 }
 
 /// A list says what each event has changed, but a nested record is unreadable in a line of text. The player draws those fields.
-fn without_records(mut trace: Trace) -> Trace {
-    let is_simple = |value: &Value| !value.is_object() && !value.is_array();
+fn without_nested_fields(mut trace: Trace) -> Trace {
+    let is_scalar = |value: &Value| !value.is_object() && !value.is_array();
     for event in &mut trace.events {
         event.s.retain(|_, value| match value {
-            Value::Array(items) => items.iter().all(is_simple),
-            other => is_simple(other),
+            Value::Array(items) => items.iter().all(is_scalar),
+            other => is_scalar(other),
         });
     }
     trace
@@ -41,11 +41,11 @@ fn without_records(mut trace: Trace) -> Trace {
 /// The text of the page `file`, with each list in the place of its `#include`. The include of a missing trace stays, for mdBook to
 /// report. Each of our own directives is replaced, and a bug's page is included without its hunt.
 pub fn filled(file: &Path, text: &str) -> Result<String, String> {
-    let (mut done, mut rest) = (String::new(), text);
+    let (mut output, mut rest) = (String::new(), text);
     while let Some((before, after)) = rest.split_once(INCLUDE) {
-        done.push_str(before);
+        output.push_str(before);
         rest = after;
-        let (path, behind) = after.split_once("}}").unwrap_or_default();
+        let (path, after_include) = after.split_once("}}").unwrap_or_default();
         let trace = file.with_file_name(path.trim()).with_extension("json");
         let name = path
             .trim()
@@ -53,28 +53,30 @@ pub fn filled(file: &Path, text: &str) -> Result<String, String> {
             .and_then(|(_, name)| name.strip_suffix(".md"));
         match name.filter(|_| !before.ends_with('\\') && trace.is_file()) {
             Some(name) => {
-                done.push_str(list(name, &trace)?.trim_end());
-                rest = behind;
+                output.push_str(list(name, &trace)?.trim_end());
+                rest = after_include;
             }
             None => {
-                done.push_str(INCLUDE);
-                if let Some(shorter) = above_hunt(file, path.trim()) {
-                    done.push_str(&shorter);
+                output.push_str(INCLUDE);
+                if let Some(shorter) = without_hunt(file, path.trim()) {
+                    output.push_str(&shorter);
                     rest = &after[path.len()..];
                 }
             }
         }
     }
-    directives::filled(file, &(done + rest))
+    directives::expand(file, &(output + rest))
 }
 
 /// For an include that reads a bug's page to its end: the same include, but only of the lines above the hunt's name and hints.
-fn above_hunt(file: &Path, include: &str) -> Option<String> {
+fn without_hunt(file: &Path, include: &str) -> Option<String> {
     let (path, lines) = include.split_once(':').unwrap_or((include, ":"));
     let first = lines.strip_suffix(':')?;
     // mdBook reports a file that cannot be read.
     let page = fs::read_to_string(file.with_file_name(path)).ok()?;
-    let last = page.lines().position(|it| it.starts_with("<!-- hunt"))?;
+    let last = page
+        .lines()
+        .position(|line| line.starts_with("<!-- hunt"))?;
     Some(format!("{path}:{first}:{last}"))
 }
 
@@ -88,15 +90,15 @@ mod tests {
         fs::write(&file, "Title\r\nStory\r\n\r\n<!-- hunt\r\n-->\r\n").unwrap();
         let name = file.file_name().unwrap().display();
         let include = |lines| format!("{INCLUDE}{name}{lines}}}}}");
-        let seen = ["", ":2:", ":1:2"].map(|lines| filled(&file, &include(lines)).unwrap());
+        let actual = ["", ":2:", ":1:2"].map(|lines| filled(&file, &include(lines)).unwrap());
         fs::remove_file(&file).unwrap();
-        assert_eq!(seen, ["::3", ":2:3", ":1:2"].map(include));
+        assert_eq!(actual, ["::3", ":2:3", ":1:2"].map(include));
     }
 
     #[test]
     fn the_lists_of_the_book_are_those_of_its_traces() {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/lock");
-        let wanted = list("lock/d4", &folder.join("../assets/traces/lock/d4.json"));
+        let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/lock");
+        let expected = list("lock/d4", &dir.join("../assets/traces/lock/d4.json"));
         let (include, escaped) = (
             "{{#include ../assets/traces/lock/d4.md}}",
             "\\{{#include ../assets/traces/lock/d4.md}}",
@@ -104,11 +106,11 @@ mod tests {
         let others = format!(
             "{escaped} {{{{#include a.rs:b}}}} {{{{#include ../assets/traces/lock/gone.md}}}} {{{{#include "
         );
-        assert!(wanted.is_ok());
-        let seen = filled(&folder.join("page.md"), &format!("{include}\n{others}"));
+        assert!(expected.is_ok());
+        let actual = filled(&dir.join("page.md"), &format!("{include}\n{others}"));
         assert_eq!(
-            seen,
-            wanted.map(|list| format!("{}\n{others}", list.trim_end()))
+            actual,
+            expected.map(|list| format!("{}\n{others}", list.trim_end()))
         );
     }
 }

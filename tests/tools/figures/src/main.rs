@@ -16,8 +16,8 @@ fn main() -> ExitCode {
     }
     match preprocess() {
         Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("lab-figures: {why}");
+        Err(err) => {
+            eprintln!("lab-figures: {err}");
             ExitCode::FAILURE
         }
     }
@@ -28,29 +28,32 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
     let root = context["root"]
         .as_str()
         .ok_or("mdBook didn't pass the book's root directory")?;
-    let source = context["config"]["book"]["src"].as_str().unwrap_or("src");
-    let source = Path::new(root).join(source);
-    fill(&mut book, &source, &Course::read(&source)?)?;
+    let source_dir = context["config"]["book"]["src"].as_str().unwrap_or("src");
+    let source_dir = Path::new(root).join(source_dir);
+    process_chapters(&mut book, &source_dir, &Course::read(&source_dir)?)?;
     println!("{book}");
     Ok(())
 }
 
 /// Fills each chapter at any depth.
-fn fill(part: &mut Value, source: &Path, course: &Course) -> Result<(), String> {
-    if let (Some(page), Some(text)) = (part["source_path"].as_str(), part["content"].as_str()) {
+fn process_chapters(node: &mut Value, source_dir: &Path, course: &Course) -> Result<(), String> {
+    if let (Some(page), Some(text)) = (node["source_path"].as_str(), node["content"].as_str()) {
         let text = course.marked(Path::new(page), text)?;
-        let (file, name) = (source.join(page), part["name"].as_str().unwrap_or_default());
-        let parents = Vec::deserialize(&part["parent_names"]).unwrap_or_default();
+        let (file, name) = (
+            source_dir.join(page),
+            node["name"].as_str().unwrap_or_default(),
+        );
+        let parents = Vec::deserialize(&node["parent_names"]).unwrap_or_default();
         let text = lab_figures::filled(&file, &text)?;
-        part["content"] = opening::arranged(&file, name, &parents, &text).into();
+        node["content"] = opening::arranged(&file, name, &parents, &text).into();
     }
-    match part {
+    match node {
         Value::Array(parts) => parts
             .iter_mut()
-            .try_for_each(|part| fill(part, source, course)),
+            .try_for_each(|node| process_chapters(node, source_dir, course)),
         Value::Object(parts) => parts
             .values_mut()
-            .try_for_each(|part| fill(part, source, course)),
+            .try_for_each(|node| process_chapters(node, source_dir, course)),
         _ => Ok(()),
     }
 }

@@ -10,20 +10,21 @@ pub fn arranged(file: &Path, name: &str, parents: &[String], text: &str) -> Stri
     let Some(lab) = parents.first().filter(|_| has_overview) else {
         return text.to_string();
     };
-    let text = with_facts_at_tasks(&text.replace("\r\n", "\n"));
+    let text = move_facts_to_tasks(&text.replace("\r\n", "\n"));
     let title = format!("{{{{#title {name} - {lab}}}}}");
     format!("{title}\n<div class=\"lab-name\">\n\n[{lab}](README.md)\n\n</div>\n\n{text}")
 }
 
 /// Moves a stage's opening line, which is in italics and has the points, to its first task.
-fn with_facts_at_tasks(text: &str) -> String {
+fn move_facts_to_tasks(text: &str) -> String {
     let Some((lesson, tasks)) = text.split_once(FIRST_TASK) else {
         return text.to_string();
     };
-    let top = lesson.split("\n## ").next().unwrap_or(lesson);
-    let is_facts =
-        |it: &&str| it.starts_with('*') && !it.starts_with("**") && it.contains(" points");
-    let Some(line) = top.split("\n\n").map(str::trim).find(is_facts) else {
+    let introduction = lesson.split("\n## ").next().unwrap_or(lesson);
+    let is_facts = |paragraph: &&str| {
+        paragraph.starts_with('*') && !paragraph.starts_with("**") && paragraph.contains(" points")
+    };
+    let Some(line) = introduction.split("\n\n").map(str::trim).find(is_facts) else {
         return text.to_string();
     };
     let (lesson, facts) = (lesson.replacen(line, "", 1), line.trim_matches('*'));

@@ -22,8 +22,8 @@ use step::Step;
 pub const FILE: &str = "../../tests/graded/short-course.toml";
 /// The page about the course, from a chapter's folder.
 const OVERVIEW: &str = "../short-course.md";
-const LIST: &str = "{{#steps}}";
-const SWITCH: &str = "<div class=\"short-switch\"></div>";
+const STEPS_DIRECTIVE: &str = "{{#steps}}";
+const VIEW_SWITCH: &str = "<div class=\"short-switch\"></div>";
 
 /// The short course of a book.
 pub struct Course {
@@ -39,37 +39,39 @@ impl Course {
         }
         let text = fs::read_to_string(&file).map_err(|error| error.to_string());
         let steps = text.and_then(|text| step::parse(&text, source));
-        let steps = steps.map_err(|why| format!("{}: {why}", file.display()))?;
+        let steps = steps.map_err(|err| format!("{}: {err}", file.display()))?;
         Ok(Course { steps })
     }
 
     /// The text of `page`, which is a path such as `lock/1-table.md`, with its part of the course.
     pub fn marked(&self, page: &Path, text: &str) -> Result<String, String> {
-        let is_here = |step: &Step| Path::new(&step.page) == page;
-        match self.steps.iter().position(is_here) {
+        let is_this_page = |step: &Step| Path::new(&step.page) == page;
+        match self.steps.iter().position(is_this_page) {
             Some(index) => self.chapter(index, text),
-            None if text.contains(LIST) => Ok(text.replace(LIST, &self.list())),
+            None if text.contains(STEPS_DIRECTIVE) => {
+                Ok(text.replace(STEPS_DIRECTIVE, &self.steps_table()))
+            }
             None => Ok(text.to_string()),
         }
     }
 
-    fn list(&self) -> String {
-        let mut list = format!("{SWITCH}\n<div class=\"short-steps\">\n\n");
-        list += "| step | chapter | what you build | the bug you meet | minutes |\n";
-        list += "|--:|---|---|---|--:|\n";
+    fn steps_table(&self) -> String {
+        let mut table = format!("{VIEW_SWITCH}\n<div class=\"short-steps\">\n\n");
+        table += "| step | chapter | what you build | the bug you meet | minutes |\n";
+        table += "|--:|---|---|---|--:|\n";
         for (number, step) in (1..).zip(&self.steps) {
             let (link, view) = (step.link(""), &step.book);
             let (builds, bug, minutes) = (&view.builds, &view.bug, view.minutes);
-            list += &format!("| {number} | {link} | {builds} | {bug} | {minutes} |\n");
+            table += &format!("| {number} | {link} | {builds} | {bug} | {minutes} |\n");
         }
-        list + "\n</div>"
+        table + "\n</div>"
     }
 
     fn chapter(&self, index: usize, text: &str) -> Result<String, String> {
         let step = &self.steps[index];
         let (title, body) = text.split_once('\n').unwrap_or((text, ""));
         let body = Body::new(step, body);
-        let (opening, marked) = (self.opening(index), body.marked()?);
+        let (opening, marked) = (self.opening(index), body.render()?);
         let closing = self.closing(index, &body.order()?);
         Ok(format!("{title}\n\n{opening}\n{marked}\n{closing}"))
     }
@@ -81,17 +83,17 @@ impl Course {
         let text = format!(
             "**Step {number} of {count}** of [the short course]({OVERVIEW}) · about {minutes} minutes · your tasks: {tasks}\n\n{before}"
         );
-        format!("{SWITCH}\n{}", short_only("class=\"short-only\"", &text))
+        format!("{VIEW_SWITCH}\n{}", div("class=\"short-only\"", &text))
     }
 
     /// Also tells the script the `order`, and where the buttons "previous" and "next" lead.
     fn closing(&self, index: usize, order: &[String]) -> String {
         let step = &self.steps[index];
         let mut text = String::new();
-        if let Some(picture) = &step.ending {
+        if let Some(diagram) = &step.ending {
             let experiment = &step.book.experiment;
             text += &format!(
-                "**[See your code at work](../{picture})** (`cargo lab` has to be serving this book). {experiment}\n\n"
+                "**[See your code at work](../{diagram})** (`cargo lab` has to be serving this book). {experiment}\n\n"
             );
         }
         let next = self.steps.get(index + 1);
@@ -101,22 +103,22 @@ impl Course {
                 "To finish, run `cargo lab shop` and read about [the ticket shop and your next steps]({OVERVIEW}#the-end)."
             ),
         };
-        let address = |step: Option<&Step>| match step {
+        let url = |step: Option<&Step>| match step {
             Some(step) => format!("../{}", step.page).replace(".md", ".html"),
             None => OVERVIEW.replace(".md", ".html"),
         };
-        let previous = address(self.steps[..index].last());
-        let next = address(next) + if next.is_none() { "#the-end" } else { "" };
+        let previous = url(self.steps[..index].last());
+        let next = url(next) + if next.is_none() { "#the-end" } else { "" };
         let attributes = format!(
             "class=\"short-only short-end\" data-previous=\"{previous}\" data-next=\"{next}\" \
              data-order=\"{}\"",
             order.join(" ")
         );
-        short_only(&attributes, &text)
+        div(&attributes, &text)
     }
 }
 
-fn short_only(attributes: &str, markdown: &str) -> String {
+fn div(attributes: &str, markdown: &str) -> String {
     format!("<div {attributes}>\n\n{markdown}\n\n</div>\n")
 }
 

@@ -4,31 +4,31 @@
 //! skeleton is derived, because the learner changes the other copy. The source must be laid out as rustfmt does it.
 
 use crate::directives::Source;
-use crate::types::WIDTH;
+use crate::types::MAX_COLUMNS;
 
 /// A listing of the signatures that `words` name.
-pub fn listing(source: &Source, words: &str) -> Result<String, String> {
+pub fn listing(source: &Source, items: &str) -> Result<String, String> {
     let lines: Vec<&str> = source.text.lines().collect();
-    let mut shown = Vec::new();
-    for word in words.split_whitespace() {
-        let starts = starts(&lines, word);
+    let mut signatures = Vec::new();
+    for item in items.split_whitespace() {
+        let starts = find_functions(&lines, item);
         if starts.is_empty() {
-            return Err(format!("the file has no task or function `{word}`"));
+            return Err(format!("the file has no task or function `{item}`"));
         }
-        shown.extend(starts.iter().map(|start| signature(&lines[*start..])));
+        signatures.extend(starts.iter().map(|start| signature(&lines[*start..])));
     }
-    Ok(format!("```rust,ignore\n{}\n```\n", shown.join("\n")))
+    Ok(format!("```rust,ignore\n{}\n```\n", signatures.join("\n")))
 }
 
 /// The first line of each function that has this name, or belongs to the task with this number.
-fn starts(lines: &[&str], word: &str) -> Vec<usize> {
-    let label = format!("/// **Task {word}**");
+fn find_functions(lines: &[&str], item: &str) -> Vec<usize> {
+    let label = format!("/// **Task {item}**");
     let mut starts = Vec::new();
     let mut has_label = false;
     for (index, line) in lines.iter().enumerate() {
         has_label |= line.contains(&label);
         if let Some(name) = function_name(line) {
-            if has_label || name == word {
+            if has_label || name == item {
                 starts.push(index);
             }
             has_label = false;
@@ -59,28 +59,28 @@ fn signature(lines: &[&str]) -> String {
         Some((first, rest)) if first.starts_with("pub") => rest,
         _ => text.trim_end(),
     };
-    if text.contains('\n') || text.len() <= WIDTH {
+    if text.contains('\n') || text.len() <= MAX_COLUMNS {
         return text.to_string();
     }
-    one_parameter_a_line(text)
+    wrap_parameters(text)
 }
 
 /// Breaks a signature as rustfmt would on a narrower page.
-fn one_parameter_a_line(signature: &str) -> String {
+fn wrap_parameters(signature: &str) -> String {
     let mut text = String::new();
     let mut depth = 0;
-    for (at, letter) in signature.char_indices() {
-        match letter {
+    for (offset, c) in signature.char_indices() {
+        match c {
             '(' | '[' | '<' => depth += 1,
             ')' | ']' | '>' if !text.ends_with('-') => depth -= 1,
             _ => {}
         }
-        match (letter, depth) {
+        match (c, depth) {
             ('(', 1) => text += "(\n    ",
             (',', 1) if text.contains('\n') => text += ",\n   ",
             (')', 0) if text.ends_with(' ') => break,
-            (')', 0) => return format!("{text},\n{}", &signature[at..]),
-            _ => text.push(letter),
+            (')', 0) => return format!("{text},\n{}", &signature[offset..]),
+            _ => text.push(c),
         }
     }
     signature.to_string()
@@ -107,25 +107,25 @@ impl Table {
 }
 ";
 
-    fn shown(words: &str) -> Result<String, String> {
+    fn render(items: &str) -> Result<String, String> {
         let source = Source {
-            place: String::new(),
+            path: String::new(),
             text: SOURCE.replace('\n', "\r\n"),
         };
-        listing(&source, words)
+        listing(&source, items)
     }
 
     #[test]
     fn a_task_or_a_function_is_shown_without_its_body() {
-        let wanted =
+        let expected =
             "```rust,ignore\nasync fn add(&mut self, key: [u8; 4]) -> bool\nfn given(&self)\n```\n";
-        assert_eq!(shown("1.1 given").unwrap(), wanted);
-        assert!(shown("1.2").is_err());
+        assert_eq!(render("1.1 given").unwrap(), expected);
+        assert!(render("1.2").is_err());
     }
 
     #[test]
     fn a_long_signature_is_broken_between_its_parameters() {
-        let wanted = "```rust,ignore
+        let expected = "```rust,ignore
 fn keep<K, V>(
     &mut self,
     rows: Map<K, V>,
@@ -133,6 +133,6 @@ fn keep<K, V>(
 ) -> (u8, u8)
 ```
 ";
-        assert_eq!(shown("1.10").unwrap(), wanted);
+        assert_eq!(render("1.10").unwrap(), expected);
     }
 }

@@ -6,41 +6,45 @@
 use crate::directives::Source;
 
 /// The columns that a listing has on a desktop.
-pub const WIDTH: usize = 80;
+pub const MAX_COLUMNS: usize = 80;
 
 /// A listing of the types with these names.
-pub fn listing(Source { place, text }: &Source, names: &str) -> Result<String, String> {
-    let types = names.split_whitespace().map(|name| shown(text, name));
+pub fn listing(Source { path, text }: &Source, names: &str) -> Result<String, String> {
+    let types = names.split_whitespace().map(|name| render_type(text, name));
     let types = types.collect::<Result<Vec<_>, _>>()?.join("\n");
     Ok(format!(
-        "```rust,ignore\n// Provided in {place}\n\n{types}```\n"
+        "```rust,ignore\n// Provided in {path}\n\n{types}```\n"
     ))
 }
 
 /// The type `Name` or `Name:member,member`, without attributes, and with the first paragraph of each comment.
-fn shown(source: &str, wanted: &str) -> Result<String, String> {
-    let (name, chosen) = wanted.split_once(':').unwrap_or((wanted, ""));
+fn render_type(source: &str, spec: &str) -> Result<String, String> {
+    let (name, members) = spec.split_once(':').unwrap_or((spec, ""));
     let lines: Vec<&str> = source.lines().collect();
-    let item = find(&lines, "", name)?;
+    let item = find_declaration(&lines, "", name)?;
     if item.iter().any(|line| line.contains("// lab:")) {
         return Err(format!("the learner writes part of `{name}`"));
     }
-    if chosen.is_empty() {
-        return Ok(tidied(item));
+    if members.is_empty() {
+        return Ok(simplify(item));
     }
     let head = item
         .iter()
         .take_while(|line| !line.starts_with(' '))
         .count();
-    let mut text = tidied(&item[head - 1..head]);
-    for member in chosen.split(',') {
-        text += &tidied(find(item, "    ", member)?);
+    let mut text = simplify(&item[head - 1..head]);
+    for member in members.split(',') {
+        text += &simplify(find_declaration(item, "    ", member)?);
     }
     Ok(text + "    // …\n}\n")
 }
 
 /// The lines of the type or member that is declared with this indent, from its comment to its end.
-fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&'l str], String> {
+fn find_declaration<'l>(
+    lines: &'l [&'l str],
+    indent: &str,
+    name: &str,
+) -> Result<&'l [&'l str], String> {
     let code = |line: &'l str| {
         let rest = line
             .strip_prefix(indent)
@@ -50,7 +54,7 @@ fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&'l s
     let missing = || format!("the file doesn't declare `{name}`");
     let head = lines
         .iter()
-        .position(|line| declared(code(line)) == Some(name));
+        .position(|line| declared_name(code(line)) == Some(name));
     let head = head.ok_or_else(missing)?;
     let is_end = |line: &'l str| code(line).ends_with([';', ',', '}']);
     let above = lines[..head].iter().rev();
@@ -60,23 +64,23 @@ fn find<'l>(lines: &'l [&'l str], indent: &str, name: &str) -> Result<&'l [&'l s
 }
 
 /// The first word of the code that is no keyword of a declaration.
-fn declared(code: &str) -> Option<&str> {
+fn declared_name(code: &str) -> Option<&str> {
     let keywords = [
         "pub", "crate", "super", "struct", "enum", "trait", "type", "async", "fn",
     ];
-    let mut words = code.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+    let mut words = code.split(|c: char| !c.is_alphanumeric() && c != '_');
     words.find(|word| !word.is_empty() && !keywords.contains(word))
 }
 
-fn tidied(lines: &[&str]) -> String {
+fn simplify(lines: &[&str]) -> String {
     let is_comment = |line: &str| line.trim_start().starts_with("///");
-    let (mut text, mut is_attribute) = (String::new(), false);
+    let (mut text, mut in_attribute) = (String::new(), false);
     for group in lines.chunk_by(|a, b| is_comment(a) && is_comment(b)) {
         let line = group[0];
         if is_comment(line) {
             text += &first_paragraph(group);
-        } else if is_attribute || line.trim_start().starts_with("#[") {
-            is_attribute = !line.ends_with(']');
+        } else if in_attribute || line.trim_start().starts_with("#[") {
+            in_attribute = !line.ends_with(']');
         } else {
             text += &format!("{line}\n");
         }
@@ -84,7 +88,7 @@ fn tidied(lines: &[&str]) -> String {
     text
 }
 
-/// The first paragraph of a doc comment, without links, and broken at [`WIDTH`].
+/// The first paragraph of a doc comment, without links, and broken at [`MAX_COLUMNS`].
 fn first_paragraph(comment: &[&str]) -> String {
     let indent = comment[0].split("///").next().unwrap_or_default();
     let lines = comment.iter().take_while(|line| line.trim() != "///");
@@ -92,7 +96,7 @@ fn first_paragraph(comment: &[&str]) -> String {
     for word in lines.flat_map(|line| line.split_whitespace().skip(1)) {
         let word = word.replace("[`", "`").replace("`]", "`");
         match rows.last_mut() {
-            Some(row) if row.len() + word.len() < WIDTH => *row += &format!(" {word}"),
+            Some(row) if row.len() + word.len() < MAX_COLUMNS => *row += &format!(" {word}"),
             _ => rows.push(format!("{indent}/// {word}")),
         }
     }
@@ -101,7 +105,7 @@ fn first_paragraph(comment: &[&str]) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::shown;
+    use super::render_type;
 
     const SOURCE: &str = "\
 impl Row {}
@@ -131,16 +135,16 @@ struct Table {
     fn a_type_is_shown_whole_or_with_chosen_members() {
         for source in [SOURCE.to_string(), SOURCE.replace('\n', "\r\n")] {
             let whole = "/// A `Row`'s key.\npub struct RowKey(u8);\n";
-            assert_eq!(shown(&source, "RowKey").unwrap(), whole);
+            assert_eq!(render_type(&source, "RowKey").unwrap(), whole);
             let part = "pub(crate) struct Row {\n    /// Its key, or none.\n    pub key: RowKey,\n    // …\n}\n";
-            assert_eq!(shown(&source, "Row:key").unwrap(), part);
+            assert_eq!(render_type(&source, "Row:key").unwrap(), part);
         }
     }
 
     #[test]
     fn a_missing_name_and_the_learners_code_are_refused() {
-        for wanted in ["Key", "Row:rows", "Table"] {
-            assert!(shown(SOURCE, wanted).is_err(), "{wanted}");
+        for spec in ["Key", "Row:rows", "Table"] {
+            assert!(render_type(SOURCE, spec).is_err(), "{spec}");
         }
     }
 }

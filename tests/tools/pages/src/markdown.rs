@@ -9,10 +9,10 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 /// The Markdown files at these places below `root`, in order.
-pub fn pages(root: &Path, places: &[&str]) -> Result<Vec<PathBuf>, Error> {
-    let places = Vec::from_iter(places.iter().map(|place| root.join(place)));
-    let mut pages = checksums::files_below(&places)?;
-    pages.retain(|page| page.extension().is_some_and(|ending| ending == "md"));
+pub fn pages(root: &Path, paths: &[&str]) -> Result<Vec<PathBuf>, Error> {
+    let paths = Vec::from_iter(paths.iter().map(|path| root.join(path)));
+    let mut pages = checksums::files_below(&paths)?;
+    pages.retain(|page| page.extension().is_some_and(|ext| ext == "md"));
     pages.sort();
     Ok(pages)
 }
@@ -34,8 +34,10 @@ pub struct Link {
 pub fn links(page: &str) -> Vec<Link> {
     let mut links: Vec<Link> = Vec::new();
     for (event, mut place) in events(page) {
-        let around = links.iter_mut().find(|it| it.place.contains(&place.end));
-        if let Some(link) = around.filter(|it| it.place.start < place.start) {
+        let enclosing = links
+            .iter_mut()
+            .find(|link| link.place.contains(&place.end));
+        if let Some(link) = enclosing.filter(|link| link.place.start < place.start) {
             link.words.end = link.words.end.max(place.end);
         }
         let target = match event {
@@ -53,39 +55,39 @@ pub fn links(page: &str) -> Vec<Link> {
         links.push(Link {
             words: place.start + 1..place.start + 1,
             place,
-            target: decoded(&target),
+            target: percent_decode(&target),
         });
     }
     links
 }
 
-fn decoded(address: &str) -> String {
-    percent_decode_str(address).decode_utf8_lossy().into()
+fn percent_decode(url: &str) -> String {
+    percent_decode_str(url).decode_utf8_lossy().into()
 }
 
 /// The position and the value of each HTML attribute with one of these names.
 pub fn attributes(page: &str, names: &[&str]) -> Vec<(usize, String)> {
-    let html = html(page);
+    let html = searchable_html(page);
     let mut found = Vec::new();
-    for (at, _) in html.match_indices('=') {
-        let name = html[..at].rsplit([' ', '\t', '\n', ':']).next();
+    for (offset, _) in html.match_indices('=') {
+        let name = html[..offset].rsplit([' ', '\t', '\n', ':']).next();
         if name.is_some_and(|name| names.contains(&name))
-            && let Some(quote @ ("\"" | "'")) = page.get(at + 1..at + 2)
-            && let Some((value, _)) = page[at + 2..].split_once(quote)
+            && let Some(quote @ ("\"" | "'")) = page.get(offset + 1..offset + 2)
+            && let Some((value, _)) = page[offset + 2..].split_once(quote)
         {
-            found.push((at, decoded(value)));
+            found.push((offset, percent_decode(value)));
         }
     }
     found
 }
 
 /// The page in lower case, with spaces in the place of code.
-fn html(page: &str) -> String {
+fn searchable_html(page: &str) -> String {
     let mut html = page.to_ascii_lowercase();
-    for (event, place) in events(page) {
+    for (event, range) in events(page) {
         // An author who indents a tag too far still means a tag.
         if let Event::Code(_) | Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_))) = event {
-            html.replace_range(place.clone(), &" ".repeat(place.len()));
+            html.replace_range(range.clone(), &" ".repeat(range.len()));
         }
     }
     html
@@ -93,20 +95,22 @@ fn html(page: &str) -> String {
 
 /// Each `<details>` element, also a nested one. One that is not closed lasts to the page's end.
 pub fn folds(page: &str) -> Vec<Range<usize>> {
-    let html = html(page);
+    let html = searchable_html(page);
     let mut folds = Vec::new();
     let mut open = Vec::new();
     let mut open_in_comments = Vec::new();
-    for (at, _) in html.match_indices("details") {
-        let before = &html[..at];
+    for (offset, _) in html.match_indices("details") {
+        let before = &html[..offset];
         let starts = match before.rfind("<!--") > before.rfind("-->") {
             true => &mut open_in_comments,
             false => &mut open,
         };
         if before.ends_with('<') {
-            starts.push(at - 1);
+            starts.push(offset - 1);
         } else if before.ends_with("</") {
-            let end = html[at..].find('>').map_or(page.len(), |it| at + it + 1);
+            let end = html[offset..]
+                .find('>')
+                .map_or(page.len(), |len| offset + len + 1);
             folds.extend(starts.pop().map(|start| start..end));
         }
     }
@@ -117,10 +121,10 @@ pub fn folds(page: &str) -> Vec<Range<usize>> {
 /// The argument of each `{{#include path:part}}` that no backslash escapes.
 pub fn includes(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
-    for (at, start) in text.match_indices("{{#") {
+    for (offset, start) in text.match_indices("{{#") {
         if let Some(("include" | "rustdoc_include", rest)) =
-            text[at + start.len()..].split_once(' ')
-            && !text[..at].ends_with('\\')
+            text[offset + start.len()..].split_once(' ')
+            && !text[..offset].ends_with('\\')
         {
             found.extend(rest.split_once("}}").map(|(inside, _)| inside.trim()));
         }
@@ -137,14 +141,14 @@ pub fn directive_file(line: &str) -> Option<&str> {
 /// The page with new text at these places. Of two nested places, the outer one counts.
 pub fn replaced<'n>(page: &str, edits: impl Iterator<Item = (Range<usize>, &'n str)>) -> String {
     let mut edits = Vec::from_iter(edits);
-    edits.sort_by_key(|(place, _)| place.start);
-    let mut changed = String::new();
-    let mut end = 0;
-    for (place, new) in edits {
-        if place.start >= end {
-            changed.extend([&page[end..place.start], new]);
+    edits.sort_by_key(|(range, _)| range.start);
+    let mut output = String::new();
+    let mut copied = 0;
+    for (range, replacement) in edits {
+        if range.start >= copied {
+            output.extend([&page[copied..range.start], replacement]);
         }
-        end = end.max(place.end);
+        copied = copied.max(range.end);
     }
-    changed + &page[end..]
+    output + &page[copied..]
 }

@@ -16,11 +16,15 @@ pub fn is_for_authors(page: &str) -> bool {
 
 /// Each `<!-- name -->`, in any letter case.
 pub fn comments(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
-    page.match_indices("<!--").filter_map(move |(at, start)| {
-        let (words, _) = page[at + start.len()..].split_once("-->")?;
-        let end = at + start.len() + words.len() + "-->".len();
-        words.trim().eq_ignore_ascii_case(name).then_some(at..end)
-    })
+    page.match_indices("<!--")
+        .filter_map(move |(offset, opener)| {
+            let (content, _) = page[offset + opener.len()..].split_once("-->")?;
+            let end = offset + opener.len() + content.len() + "-->".len();
+            content
+                .trim()
+                .eq_ignore_ascii_case(name)
+                .then_some(offset..end)
+        })
 }
 
 /// The text from each `<!-- name -->` to `<!-- /name -->`, or else to the page's end.

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
 /// The fields of a puzzle's file that must be texts. `Puzzle` in `tests/live/src/protocol.rs` describes all fields.
-const TEXTS: [&str; 7] = [
+const STRING_FIELDS: [&str; 7] = [
     "title",
     "goal",
     "hint",
@@ -20,8 +20,8 @@ const TEXTS: [&str; 7] = [
     "invariant",
 ];
 /// The fields that are numbers, each with its factor: the file has milliseconds, and the program microseconds.
-const NUMBERS: [(&str, u64); 3] = [("seed", 1), ("start", 1_000), ("until", 1_000)];
-const MOVES: [&str; 2] = ["before", "solution"];
+const NUMBER_FIELDS: [(&str, u64); 3] = [("seed", 1), ("start", 1_000), ("until", 1_000)];
+const LIST_FIELDS: [&str; 2] = ["before", "solution"];
 
 /// The reference with the bodies of its bugs, and the JSON that lists these bugs and the puzzles.
 pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
@@ -32,66 +32,68 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
         true => Vec::new(),
         false => bugs::read_bugs(&graded, lab)?,
     };
-    let (mut copies, mut listed) = (Vec::new(), Vec::new());
+    let (mut copies, mut bug_list) = (Vec::new(), Vec::new());
     for bug in bugs {
         let mut copy = reference.clone();
         bug.patch
             .apply(&mut copy)
-            .map_err(|why| invalid(&bug.file, why))?;
+            .map_err(|err| invalid(&bug.file, err))?;
         if schemata::differs_in_bodies(&reference, &copy) {
             copies.push(copy);
             let name = bug.name.as_ref().unwrap_or(&bug.id);
-            listed.push(json!({ "id": bug.id, "name": name, "title": bug.title }));
+            bug_list.push(json!({ "id": bug.id, "name": name, "title": bug.title }));
         }
     }
     let files = puzzle_files(&workbook.proofs(&lab.name, "puzzles"))?;
-    let puzzles = files.iter().map(|file| lab_puzzle(&workbook.root, file));
+    let puzzles = files
+        .iter()
+        .map(|file| read_lab_puzzle(&workbook.root, file));
     let puzzles: Vec<Value> = puzzles.collect::<Result<_, _>>()?;
-    let about = json!({ "lab": lab.name, "bugs": listed, "puzzles": puzzles });
+    let about = json!({ "lab": lab.name, "bugs": bug_list, "puzzles": puzzles });
     Ok((schemata::switchable(&reference, &copies), about))
 }
 
 /// The JSON that lists the puzzles of the toys in this package.
-pub fn of_toys(package: &Path) -> Result<Value, Error> {
+pub fn read_toys(package: &Path) -> Result<Value, Error> {
     let files = puzzle_files(&[package.join("puzzles")])?;
-    let puzzles = files.iter().map(|file| puzzle(file, &[], &["cure"]));
+    let puzzles = files.iter().map(|file| read_puzzle(file, &[], &["cure"]));
     let puzzles: Vec<Value> = puzzles.collect::<Result<_, _>>()?;
     Ok(json!({ "lab": Program::Toys.name(), "bugs": [], "puzzles": puzzles }))
 }
 
-fn puzzle_files(folders: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
-    let mut files = checksums::files_below(folders)?;
-    files.retain(|file| file.extension().is_some_and(|ending| ending == "toml"));
+fn puzzle_files(dirs: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
+    let mut files = checksums::files_below(dirs)?;
+    files.retain(|file| file.extension().is_some_and(|ext| ext == "toml"));
     files.sort();
     Ok(files)
 }
 
-/// `required` and `optional` are the texts that this kind of puzzle has besides [`TEXTS`].
-fn puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Value, Error> {
-    let mut given: serde_json::Map<String, Value> = manifest::read_toml(file)?;
-    given.entry("before").or_insert(json!([]));
+/// `required` and `optional` are the texts that this kind of puzzle has besides [`STRING_FIELDS`].
+fn read_puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Value, Error> {
+    let mut fields: serde_json::Map<String, Value> = manifest::read_toml(file)?;
+    fields.entry("before").or_insert(json!([]));
     // An instructor's puzzle may lack it. The browser's checks demand it of ours.
-    given.entry("ending").or_insert(json!(""));
-    let mut texts = [&TEXTS, required].concat();
-    texts.extend(optional.iter().filter(|field| given.contains_key(**field)));
+    fields.entry("ending").or_insert(json!(""));
+    let mut string_fields = [&STRING_FIELDS, required].concat();
+    string_fields.extend(optional.iter().filter(|field| fields.contains_key(**field)));
     let mut puzzle = json!({ "id": file.file_stem().map(|stem| stem.to_string_lossy()) });
     let mut take = |field: &str, kind: &str, convert: &dyn Fn(Value) -> Option<Value>| {
-        let value = given.remove(field).and_then(convert);
+        let value = fields.remove(field).and_then(convert);
         puzzle[field] = value.ok_or_else(|| invalid(file, format!("`{field}` must be {kind}")))?;
         Ok::<(), Error>(())
     };
-    for field in texts {
+    for field in string_fields {
         take(field, "a string", &|value| {
             Some(value.as_str()?.trim().into())
         })?;
     }
-    for (field, factor) in NUMBERS {
+    for (field, factor) in NUMBER_FIELDS {
         let scaled = |value: Value| Some(u64::from(u32::try_from(value.as_u64()?).ok()?) * factor);
         take(field, "a whole number", &|value| {
             scaled(value).map(Value::from)
         })?;
     }
-    for field in MOVES {
+    for field in LIST_FIELDS {
         let are_texts = |value: &Value| {
             value
                 .as_array()
@@ -101,14 +103,14 @@ fn puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Value, Er
             Some(value).filter(are_texts)
         })?;
     }
-    if let Some(field) = given.keys().next() {
+    if let Some(field) = fields.keys().next() {
         return Err(invalid(file, format!("a puzzle has no field `{field}`")));
     }
     Ok(puzzle)
 }
 
-fn lab_puzzle(root: &Path, file: &Path) -> Result<Value, Error> {
-    let puzzle = puzzle(file, &["bug"], &["recorded"])?;
+fn read_lab_puzzle(root: &Path, file: &Path) -> Result<Value, Error> {
+    let puzzle = read_puzzle(file, &["bug"], &["recorded"])?;
     let Some(recorded) = puzzle["recorded"].as_str() else {
         return Ok(puzzle);
     };
@@ -140,6 +142,6 @@ mod tests {
         let text = "title = 'T'\ngoal = 'G'\nhint = 'H'\nlesson = 'L'\nscene = 'S'\n\
             invariant = 'I'\nseed = 1\nstart = 0\nuntil = 9\nsolution = []\n";
         std::fs::write(&file, text).unwrap();
-        assert_eq!(puzzle(file.path(), &[], &[]).unwrap()["ending"], "");
+        assert_eq!(read_puzzle(file.path(), &[], &[]).unwrap()["ending"], "");
     }
 }

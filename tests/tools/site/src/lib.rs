@@ -22,7 +22,7 @@ use std::process::Command;
 /// Runs a command, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = Workbook::open()?;
-    let first = |what: &str| {
+    let first_arg = |what: &str| {
         let title = line.command.title();
         let missing = || Error::Usage(format!("name the {what}: {title} {}", line.command.words));
         line.word(0)
@@ -30,22 +30,22 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             .ok_or_else(missing)
     };
     if line.command.name == "live" {
-        let words = line.read(|line| Ok((1..).map_while(|index| line.word(index)).collect()))?;
-        return live(&workbook, &first("lab")?, words);
+        let args = line.read(|line| Ok((1..).map_while(|index| line.word(index)).collect()))?;
+        return live(&workbook, &first_arg("lab")?, args);
     }
     line.at_most(1)?;
     let references = line.read(|line| Ok(line.path("references")))?;
     site::write(
         &workbook,
-        &PathBuf::from(first("folder")?),
+        &PathBuf::from(first_arg("folder")?),
         references.as_deref(),
     )?;
     Ok(GOOD)
 }
 
 /// Builds the lab's native program, and runs it with these words.
-fn live(workbook: &Workbook, lab: &str, words: Vec<String>) -> Result<u8, Error> {
-    if words == ["yours"] {
+fn live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> {
+    if args == ["yours"] {
         yours::serve(workbook, names::find(workbook, lab)?.whole_lab())?;
         return Ok(GOOD);
     }
@@ -54,12 +54,12 @@ fn live(workbook: &Workbook, lab: &str, words: Vec<String>) -> Result<u8, Error>
         None => Program::Reference(names::find(workbook, lab)?.whole_lab()),
     };
     if let Program::Reference(lab) = program
-        && let Some(why) = programs::obstacle(workbook, lab)
+        && let Some(reason) = programs::unavailable_reason(workbook, lab)
     {
-        return Err(Error::Environment(why));
+        return Err(Error::Environment(reason));
     }
     let program = programs::build(workbook, &[program], Platform::Native)?.remove(0);
-    let status = Command::new(&program).args(words).status();
+    let status = Command::new(&program).args(args).status();
     Ok(code(
         status.map_err(Error::file("start", &program))?.success(),
     ))

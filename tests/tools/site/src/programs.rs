@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::AtomicBool;
 
-const WASM: &str = "wasm32-unknown-unknown";
+const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
 /// The settings of a module, which a page must download. Link-time optimisation makes it no smaller.
-const SMALL: [&str; 2] = ["profile.dev.opt-level='z'", "profile.dev.codegen-units=1"];
+const OPTIMIZE_FOR_SIZE: [&str; 2] = ["profile.dev.opt-level='z'", "profile.dev.codegen-units=1"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Platform {
@@ -49,7 +49,7 @@ impl<'w> Program<'w> {
 }
 
 /// Why a lab cannot run live in this workbook.
-pub fn obstacle(workbook: &Workbook, lab: &Lab) -> Option<String> {
+pub fn unavailable_reason(workbook: &Workbook, lab: &Lab) -> Option<String> {
     let name = &lab.name;
     if !workbook.graded_folder(name).join("live.rs").is_file() {
         return Some(format!(
@@ -63,14 +63,14 @@ pub fn obstacle(workbook: &Workbook, lab: &Lab) -> Option<String> {
 /// Says what to install, unless the compiler can build WebAssembly.
 pub fn require_wasm(root: &Path) -> Result<(), Error> {
     let mut rustc = Command::new(std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
-    rustc.args(["--print", "target-libdir", "--target", WASM]);
-    let said = rustc.current_dir(root).output();
-    let said = said.map_err(Error::file("start", Path::new("rustc")))?;
-    match Path::new(String::from_utf8_lossy(&said.stdout).trim()).is_dir() {
+    rustc.args(["--print", "target-libdir", "--target", WASM_TARGET]);
+    let output = rustc.current_dir(root).output();
+    let output = output.map_err(Error::file("start", Path::new("rustc")))?;
+    match Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir() {
         true => Ok(()),
         false => Err(Error::Environment(format!(
             "the interactive diagrams need Rust's WebAssembly target. Install it from the workbook's directory, then run this command \
-             again:\n  rustup target add {WASM}"
+             again:\n  rustup target add {WASM_TARGET}"
         ))),
     }
 }
@@ -81,10 +81,10 @@ pub fn build(
     programs: &[Program],
     platform: Platform,
 ) -> Result<Vec<PathBuf>, Error> {
-    let folder = build_folder::of_book(&workbook.root);
-    let _lock = build_folder::lock(&folder, &AtomicBool::new(false))?;
+    let dir = build_folder::of_book(&workbook.root);
+    let _lock = build_folder::lock(&dir, &AtomicBool::new(false))?;
     build_folder::begin(&build_folder::of(&workbook.root), &workbook.root);
-    let sources = folder.join("live");
+    let sources = dir.join("live");
     workspace::write(workbook, programs, &sources)?;
     let mut command = allowing_warnings();
     command
@@ -92,13 +92,17 @@ pub fn build(
         .arg(sources.join("Cargo.toml"));
     if platform == Platform::Wasm {
         command
-            .args(["--target", WASM, "--target-dir"])
-            .arg(&folder);
-        command.args(SMALL.into_iter().flat_map(|setting| ["--config", setting]));
-        command.env("CARGO_BUILD_BUILD_DIR", &folder);
+            .args(["--target", WASM_TARGET, "--target-dir"])
+            .arg(&dir);
+        command.args(
+            OPTIMIZE_FOR_SIZE
+                .into_iter()
+                .flat_map(|setting| ["--config", setting]),
+        );
+        command.env("CARGO_BUILD_BUILD_DIR", &dir);
         command.env("CARGO_ENCODED_RUSTFLAGS", wasm_flags(&workbook.root));
     } else {
-        cargo::build_in(command.arg("--quiet"), &folder);
+        cargo::build_in(command.arg("--quiet"), &dir);
     }
     // It would override the workspace's profile.
     command.env_remove("CARGO_INCREMENTAL");
@@ -120,9 +124,9 @@ pub fn build(
 /// A module is published, so it has no symbols, and its panic messages name no folder of this machine.
 fn wasm_flags(root: &Path) -> String {
     let cargo_home = std::env::var_os("CARGO_HOME").map(PathBuf::from);
-    let folders = [std::env::home_dir(), cargo_home, Some(root.to_path_buf())];
-    let remap = |folder: PathBuf| format!("--remap-path-prefix={}=", folder.display());
-    let mut flags: Vec<String> = folders.into_iter().flatten().map(remap).collect();
+    let dirs = [std::env::home_dir(), cargo_home, Some(root.to_path_buf())];
+    let remap = |dir: PathBuf| format!("--remap-path-prefix={}=", dir.display());
+    let mut flags: Vec<String> = dirs.into_iter().flatten().map(remap).collect();
     flags.push("-Cstrip=symbols".to_owned());
     flags.join("\x1f")
 }
@@ -132,13 +136,13 @@ pub fn compile(mut command: Command, root: &Path) -> Result<BTreeMap<String, Pat
     command
         .arg("--message-format=json-render-diagnostics")
         .current_dir(root);
-    let done = command
+    let output = command
         .stdin(Stdio::null())
         .stderr(Stdio::inherit())
         .output();
-    let done = done.map_err(Error::file("start", Path::new("cargo")))?;
-    match done.status.success() {
-        true => Ok(executables(&done.stdout[..], "bin")),
+    let output = output.map_err(Error::file("start", Path::new("cargo")))?;
+    match output.status.success() {
+        true => Ok(executables(&output.stdout[..], "bin")),
         false => Err(Error::Environment(format!(
             "the build failed; see cargo's messages above. {}",
             advice_after_build(&build_folder::of_book(root))

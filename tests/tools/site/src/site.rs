@@ -1,6 +1,6 @@
 //! `cargo lab site FOLDER`: the book with a WebAssembly module for each lab that can run live.
 
-use crate::folder::SiteFolder;
+use crate::folder::SiteDir;
 use crate::programs::{self, Platform, Program};
 use lab::error::Error;
 use lab::{build_folder, root, style};
@@ -13,17 +13,21 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 /// Writes the site. `references` names another workbook, from which the modules are built.
-pub fn write(workbook: &Workbook, to: &Path, references: Option<&Path>) -> Result<(), Error> {
-    let folder = SiteFolder::check(to, &workbook.root)?;
+pub fn write(
+    workbook: &Workbook,
+    destination: &Path,
+    references: Option<&Path>,
+) -> Result<(), Error> {
+    let dir = SiteDir::check(destination, &workbook.root)?;
     let other = references
-        .map(|it| root::named(it).and_then(Workbook::at))
+        .map(|path| root::named(path).and_then(Workbook::at))
         .transpose()?;
     let source = other.as_ref().unwrap_or(workbook);
     // A module contains the compiled reference, and students hand in every lab of a handout.
     let is_withheld = other.is_none() && root::is_handed_out(&workbook.root);
     let is_in_book = |lab: &&Lab| workbook.labs.iter().any(|own| own.name == lab.name);
     let mut labs: Vec<&Lab> = source.labs.iter().filter(is_in_book).collect();
-    labs.retain(|lab| !is_withheld && programs::obstacle(source, lab).is_none());
+    labs.retain(|lab| !is_withheld && programs::unavailable_reason(source, lab).is_none());
     if !labs.is_empty() {
         programs::require_wasm(&source.root)?;
     } else if let Some(references) = references {
@@ -32,33 +36,33 @@ pub fn write(workbook: &Workbook, to: &Path, references: Option<&Path>) -> Resul
             references.display()
         )));
     }
-    let mut live: Vec<Program> = labs.into_iter().map(Program::Reference).collect();
+    let mut live_programs: Vec<Program> = labs.into_iter().map(Program::Reference).collect();
     if let Some(toys) = Program::toys(source) {
         // A handout's site can be written without the target, because each toy has a drawing in its place.
         match programs::require_wasm(&source.root) {
-            Ok(()) => live.push(toys),
-            Err(why) => eprintln!("warning: {why}"),
+            Ok(()) => live_programs.push(toys),
+            Err(err) => eprintln!("warning: {err}"),
         }
     }
-    let modules = match live.is_empty() {
+    let modules = match live_programs.is_empty() {
         true => Vec::new(),
-        false => programs::build(source, &live, Platform::Wasm)?,
+        false => programs::build(source, &live_programs, Platform::Wasm)?,
     };
     let rendered = render(&workbook.root)?;
-    add_modules(&rendered.join("assets/live"), &live, &modules)?;
-    folder.replace_with(&rendered)?;
-    let names: Vec<&str> = live.iter().map(|program| program.name()).collect();
-    let mut pictures = match names.is_empty() {
+    add_modules(&rendered.join("assets/live"), &live_programs, &modules)?;
+    dir.replace_with(&rendered)?;
+    let names: Vec<&str> = live_programs.iter().map(|program| program.name()).collect();
+    let mut contents = match names.is_empty() {
         true => "recorded runs only".to_owned(),
         false => format!("interactive diagrams for {}", names.join(", ")),
     };
     if is_withheld {
-        pictures += ". A lab's interactive diagram contains the compiled reference solution. To publish those \
+        contents += ". A lab's interactive diagram contains the compiled reference solution. To publish those \
                      too, add --references with the directory of the full workbook";
     }
     style::put(&format!(
-        "{} now contains the book, with {pictures}.\nAny web server can serve it.\n",
-        to.display()
+        "{} now contains the book, with {contents}.\nAny web server can serve it.\n",
+        destination.display()
     ));
     Ok(())
 }
@@ -90,14 +94,14 @@ fn render(root: &Path) -> Result<PathBuf, Error> {
 }
 
 /// Copies the modules into the rendered book, and lists them for its pages.
-fn add_modules(folder: &Path, live: &[Program], modules: &[PathBuf]) -> Result<(), Error> {
-    fs::create_dir_all(folder.join("modules")).map_err(Error::file("create", folder))?;
+fn add_modules(dir: &Path, live_programs: &[Program], modules: &[PathBuf]) -> Result<(), Error> {
+    fs::create_dir_all(dir.join("modules")).map_err(Error::file("create", dir))?;
     let mut engines = Map::new();
-    for (program, module) in live.iter().zip(modules) {
+    for (program, module) in live_programs.iter().zip(modules) {
         let name = format!("modules/{}.wasm", program.name());
-        fs::copy(module, folder.join(&name)).map_err(Error::file("copy", module))?;
+        fs::copy(module, dir.join(&name)).map_err(Error::file("copy", module))?;
         engines.insert(program.name().to_owned(), json!({ "module": name }));
     }
-    let list = folder.join("engines.json");
+    let list = dir.join("engines.json");
     fs::write(&list, Value::Object(engines).to_string()).map_err(Error::file("write", &list))
 }

@@ -21,20 +21,20 @@ pub fn program_name(program: Program) -> String {
     format!("{}-live", program.name())
 }
 
-/// Writes the workspace of these programs into `folder`. A file that is right already is not touched.
-pub fn write(workbook: &Workbook, programs: &[Program], folder: &Path) -> Result<(), Error> {
+/// Writes the workspace of these programs into `dir`. A file that is right already is not touched.
+pub fn write(workbook: &Workbook, programs: &[Program], dir: &Path) -> Result<(), Error> {
     for program in programs {
-        let folder = folder.join(program.name());
+        let dir = dir.join(program.name());
         match program {
-            Program::Reference(lab) => write_lab(workbook, lab, &folder)?,
-            Program::Toys => write_toys(workbook, &folder)?,
+            Program::Reference(lab) => write_lab(workbook, lab, &dir)?,
+            Program::Toys => write_toys(workbook, &dir)?,
         }
     }
     let members: Vec<String> = programs
         .iter()
         .map(|program| format!("{}/program", program.name()))
         .collect();
-    write_root(workbook, members, Table::new(), folder)
+    write_root(workbook, members, Table::new(), dir)
 }
 
 /// Writes the manifest and the lock file of a workspace. `profiles` has the compiler's settings for single packages.
@@ -42,7 +42,7 @@ pub fn write_root(
     workbook: &Workbook,
     members: Vec<String>,
     mut profiles: Table,
-    folder: &Path,
+    dir: &Path,
 ) -> Result<(), Error> {
     let mut root = read_table(&workbook.root.join("Cargo.toml"))?;
     let mut workspace = take_table(&mut root, "workspace");
@@ -51,9 +51,9 @@ pub fn write_root(
     let package = take_table(&mut workspace, "package");
     let mut runner = take_table(&mut take_table(&mut root, "profile"), PROFILE);
     // With the runner's settings for the simulator's crates, the native programs can reuse what was compiled for the book.
-    let mut of_simulator = take_table(&mut runner, "package");
-    of_simulator.retain(|name, settings| name != "*" && settings.get("debug").is_none());
-    profiles.extend(of_simulator);
+    let mut simulator_profiles = take_table(&mut runner, "package");
+    simulator_profiles.retain(|name, settings| name != "*" && settings.get("debug").is_none());
+    profiles.extend(simulator_profiles);
     // The dependencies and the package's fields are copied wholesale, so each program uses only some of them.
     let lints = allow_unused_entries();
     // A run must be the same on both platforms, so both check for overflows, and neither has debug assertions.
@@ -77,10 +77,10 @@ pub fn write_root(
         inherits = "dev"
         package = profiles
     };
-    write_if_new(&folder.join("Cargo.toml"), &manifest.to_string())?;
+    write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())?;
     // The same versions as everywhere. Cargo removes from the copy what these labs do not need.
     let lock = workbook.root.join("Cargo.lock");
-    fs::copy(&lock, folder.join("Cargo.lock")).map_err(Error::file("copy", &lock))?;
+    fs::copy(&lock, dir.join("Cargo.lock")).map_err(Error::file("copy", &lock))?;
     Ok(())
 }
 
@@ -100,17 +100,17 @@ fn allow_unused_entries() -> Table {
     }
 }
 
-fn write_lab(workbook: &Workbook, lab: &Lab, folder: &Path) -> Result<(), Error> {
+fn write_lab(workbook: &Workbook, lab: &Lab, dir: &Path) -> Result<(), Error> {
     let (woven, about) = about::read(workbook, lab)?;
     let solution = workbook.solution_folder(&lab.name);
-    let (library, mut dependencies) = library_of(lab, &solution)?;
+    let (library, mut dependencies) = read_library(lab, &solution)?;
     let name = format!("{}-woven", lab.name);
     let mut reference = package(&name, &library, dependencies.clone());
     // A bug may leave a variable or a dependency unused.
     let mut lints = allow_unused_entries();
     lints.extend(toml! { rust.warnings = "allow" });
     reference.insert("lints".into(), lints.into());
-    write_package(&folder.join("woven"), &reference, &woven)?;
+    write_package(&dir.join("woven"), &reference, &woven)?;
 
     dependencies.extend(scene_dependencies(workbook));
     dependencies.insert(name, toml! { path = "../woven" }.into());
@@ -122,13 +122,13 @@ fn write_lab(workbook: &Workbook, lab: &Lab, folder: &Path) -> Result<(), Error>
         dependencies,
         &about,
         &plant,
-        folder,
+        dir,
     )
 }
 
-/// The name of the library of the package in `folder`, and the dependencies that it always has.
-pub fn library_of(lab: &Lab, folder: &Path) -> Result<(String, Table), Error> {
-    let mut manifest = read_table(&folder.join("Cargo.toml"))?;
+/// The name of the library of the package in `dir`, and the dependencies that it always has.
+pub fn read_library(lab: &Lab, dir: &Path) -> Result<(String, Table), Error> {
+    let mut manifest = read_table(&dir.join("Cargo.toml"))?;
     let library = take_table(&mut manifest, "lib").remove("name");
     let library = library
         .as_ref()
@@ -136,7 +136,7 @@ pub fn library_of(lab: &Lab, folder: &Path) -> Result<(String, Table), Error> {
         .unwrap_or(&lab.name);
     let mut dependencies = take_table(&mut manifest, "dependencies");
     dependencies.retain(|_, dependency| dependency.get("optional").is_none());
-    make_paths_absolute(&mut dependencies, folder);
+    make_paths_absolute(&mut dependencies, dir);
     Ok((library.to_owned(), dependencies))
 }
 
@@ -150,12 +150,12 @@ pub fn scene_dependencies(workbook: &Workbook) -> Table {
     }
 }
 
-fn write_toys(workbook: &Workbook, folder: &Path) -> Result<(), Error> {
+fn write_toys(workbook: &Workbook, dir: &Path) -> Result<(), Error> {
     let toys = workbook.root.join(TOYS);
     let mut dependencies = take_table(&mut read_table(&toys.join("Cargo.toml"))?, "dependencies");
     make_paths_absolute(&mut dependencies, &toys);
-    let (scenes, about) = (toys.join("src/lib.rs"), about::of_toys(&toys)?);
-    write_program(Program::Toys, &scenes, dependencies, &about, "drop", folder)
+    let (scenes, about) = (toys.join("src/lib.rs"), about::read_toys(&toys)?);
+    write_program(Program::Toys, &scenes, dependencies, &about, "drop", dir)
 }
 
 /// `scenes` is the root file of the library, and `plant` names the function that switches a bug on.
@@ -165,7 +165,7 @@ fn write_program(
     dependencies: Table,
     about: &serde_json::Value,
     plant: &str,
-    folder: &Path,
+    dir: &Path,
 ) -> Result<(), Error> {
     let crate_name = format!("{}_scenes", program.name().replace('-', "_"));
     let figures = match scenes.with_file_name("figures.rs").is_file() {
@@ -184,7 +184,7 @@ fn write_program(
     if let Some(Value::Table(library)) = program.get_mut("lib") {
         library.insert("path".into(), scenes.display().to_string().into());
     }
-    write_package(&folder.join("program"), &program, &sources)
+    write_package(&dir.join("program"), &program, &sources)
 }
 
 pub fn package(name: &str, library: &str, dependencies: Table) -> Table {
@@ -196,9 +196,9 @@ pub fn package(name: &str, library: &str, dependencies: Table) -> Table {
     }
 }
 
-pub fn write_package(folder: &Path, manifest: &Table, sources: &Sources) -> Result<(), Error> {
-    skeleton::lay(folder, sources)?;
-    write_if_new(&folder.join("Cargo.toml"), &manifest.to_string())
+pub fn write_package(dir: &Path, manifest: &Table, sources: &Sources) -> Result<(), Error> {
+    skeleton::lay(dir, sources)?;
+    write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())
 }
 
 pub fn take_table(table: &mut Table, name: &str) -> Table {

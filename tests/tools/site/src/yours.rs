@@ -28,81 +28,86 @@ use std::time::Duration;
 use std::{fs, io};
 
 /// How many of the last printed lines the page shows.
-const PRINTED_LINES: usize = 40;
+const MAX_PRINTED_LINES: usize = 40;
 
 /// Answers until standard input ends. What is wrong with the learner's code is an answer too.
 pub fn serve(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     workbook.require_lib(&lab.name)?;
     let mut builds = BTreeMap::new();
-    for question in io::stdin().lines() {
-        let question = question.map_err(Error::file("read", Path::new("standard input")))?;
+    for request in io::stdin().lines() {
+        let request = request.map_err(Error::file("read", Path::new("standard input")))?;
         // The program says what is wrong with a malformed question.
-        let fields: Value = serde_json::from_str(&question).unwrap_or_default();
+        let fields: Value = serde_json::from_str(&request).unwrap_or_default();
         let content = match fields["ask"] == "figure" || fields["of"] == "figure" {
             true => Content::Figures,
             false => Content::Scenes,
         };
         let sources = learner_sources::with_unused_texts(&workbook.lab_folder(&lab.name));
         let built = match builds.remove(&content) {
-            Some((earlier, built)) if earlier == sources => built,
+            Some((built_from, built)) if built_from == sources => built,
             _ => program::build(workbook, lab, content, &sources)?,
         };
-        let answer = match &built {
+        let response = match &built {
             Ok(_) if fields["ask"] == "build" => json!({}),
-            Ok(program) => ask(workbook, lab, program, &question)?,
-            Err(error) => problem(&format!("Your code doesn't compile: {error}"), None),
+            Ok(program) => handle(workbook, lab, program, &request)?,
+            Err(error) => error_response(&format!("Your code doesn't compile: {error}"), None),
         };
-        style::put(&format!("{answer}\n"));
+        style::put(&format!("{response}\n"));
         builds.insert(content, (sources, built));
     }
     Ok(())
 }
 
-fn ask(workbook: &Workbook, lab: &Lab, program: &Program, question: &str) -> Result<Value, Error> {
-    let folder = TestFolder::new()?;
-    let file = folder.join("question");
-    fs::write(&file, question).map_err(Error::file("write", &file))?;
+fn handle(
+    workbook: &Workbook,
+    lab: &Lab,
+    program: &Program,
+    request: &str,
+) -> Result<Value, Error> {
+    let dir = TestFolder::new()?;
+    let file = dir.join("question");
+    fs::write(&file, request).map_err(Error::file("write", &file))?;
     let limits = Limits {
         wall: Duration::from_secs(10),
         cpu_seconds: 4,
         ..lab.limits()
     };
-    let ran = process::run(&program.file, &limits, &AtomicBool::new(false), |command| {
-        folder.give_to(command, &workbook.lab_folder(&lab.name));
+    let finished = process::run(&program.file, &limits, &AtomicBool::new(false), |command| {
+        dir.give_to(command, &workbook.lab_folder(&lab.name));
         command.args(file.parent());
     })?;
-    let read = |name| serde_json::from_slice::<Value>(&fs::read(folder.join(name)).ok()?).ok();
-    let mut answer = match (read("answer"), read("panic")) {
-        (Some(answer), Some(panic)) if answer["error"]["kind"] == "panic" => {
-            let at = answer["error"]["at"].as_u64();
-            let mut answer = problem(&describe_panic(&panic, lab, program), at);
+    let read_json = |name| serde_json::from_slice::<Value>(&fs::read(dir.join(name)).ok()?).ok();
+    let mut response = match (read_json("answer"), read_json("panic")) {
+        (Some(response), Some(panic)) if response["error"]["kind"] == "panic" => {
+            let at = response["error"]["at"].as_u64();
+            let mut response = error_response(&describe_panic(&panic, lab, program), at);
             if panic["todo"].is_string() {
-                answer["error"]["kind"] = "todo".into();
+                response["error"]["kind"] = "todo".into();
             }
-            answer
+            response
         }
-        (Some(answer), _) => answer,
+        (Some(response), _) => response,
         (None, _) => {
-            let function = read("stuck").and_then(|number| program.function(&number));
-            problem(&describe_end(&ran, function), None)
+            let function = read_json("stuck").and_then(|number| program.function(&number));
+            error_response(&describe_exit(&finished, function), None)
         }
     };
-    let lines: Vec<&str> = ran.output.lines().collect();
-    let last = &lines[lines.len().saturating_sub(PRINTED_LINES)..];
-    answer["printed"] = channel::short(&last.join("\n")).into();
-    Ok(answer)
+    let lines: Vec<&str> = finished.output.lines().collect();
+    let tail = &lines[lines.len().saturating_sub(MAX_PRINTED_LINES)..];
+    response["printed"] = channel::short(&tail.join("\n")).into();
+    Ok(response)
 }
 
-fn problem(message: &str, at: Option<u64>) -> Value {
+fn error_response(message: &str, at: Option<u64>) -> Value {
     json!({ "error": { "kind": "yours", "message": message, "at": at } })
 }
 
 fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
     let message = channel::short(panic["message"].as_str().unwrap_or_default());
-    let location = panic["location"].as_str().unwrap_or_default();
+    let panic_location = panic["location"].as_str().unwrap_or_default();
     let function = program.function(&panic["function"]);
-    let code = functions::whose(function);
-    let place = match (function, paths::in_lab(location, &lab.name)) {
+    let subject = functions::subject(function);
+    let location = match (function, paths::in_lab(panic_location, &lab.name)) {
         (Some(function), Some(line)) => format!("in {}, at {line}", function.name),
         // A line of the standard library would tell the learner nothing.
         (Some(function), None) => format!("in {function}"),
@@ -110,23 +115,23 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
         (None, None) => return format!("The diagram can't use a result from your code: {message}"),
     };
     match panic["todo"].is_string() {
-        true => format!("This diagram needs code that you haven't written yet, {place}."),
-        false => format!("{code} panicked {place}: {message}"),
+        true => format!("This diagram needs code that you haven't written yet, {location}."),
+        false => format!("{subject} panicked {location}: {message}"),
     }
 }
 
 /// Says why the program has ended without an answer.
-fn describe_end(ran: &ProcessOutput, function: Option<&functions::Function>) -> String {
-    let (_, reason) = channel::judge(ran, None);
-    let code = functions::whose(function);
-    match (ran.end, function) {
+fn describe_exit(finished: &ProcessOutput, function: Option<&functions::Function>) -> String {
+    let (_, reason) = channel::judge(finished, None);
+    let subject = functions::subject(function);
+    match (finished.end, function) {
         (End::CpuLimit | End::WallLimit, Some(function)) => {
-            format!("{code} never returns from {function}. Look for an infinite loop.")
+            format!("{subject} never returns from {function}. Look for an infinite loop.")
         }
         (End::CpuLimit | End::WallLimit, None) => "Your code takes too long. Look for a timer of \
             0 ms, messages that multiply, or a print that runs very often."
             .to_owned(),
-        (_, Some(function)) => format!("{code} was stopped in {function}: {reason}"),
+        (_, Some(function)) => format!("{subject} was stopped in {function}: {reason}"),
         (_, None) => format!("Your code was stopped: {reason}"),
     }
 }

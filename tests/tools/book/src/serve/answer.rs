@@ -11,17 +11,18 @@ use super::http::{HTML, Request, Response};
 pub use super::http::{JSON, SCRIPT, STYLE};
 use super::{engines, explore, replay, runner};
 
-const LIVE: &str = include_str!("live.js");
+const LIVE_SCRIPT: &str = include_str!("live.js");
 
 /// Answers one request.
-pub fn answer(request: &Request, site: &Site) -> Response {
+pub fn respond(request: &Request, site: &Site) -> Response {
     // Before anything is read: the page is to hear of every change after that.
-    let known = site.live.now();
+    let last_event_id = site.live.last_id();
     let mut response = route(request, site);
     response.head_only = request.method == "HEAD";
     // The error page has none of the book's scripts, which ours needs.
     if response.kind == HTML && response.status == 200 {
-        response.body = alive(&String::from_utf8_lossy(&response.body), known).into_bytes();
+        response.body =
+            with_live_script(&String::from_utf8_lossy(&response.body), last_event_id).into_bytes();
     }
     response
 }
@@ -34,9 +35,9 @@ fn route(request: &Request, site: &Site) -> Response {
         );
         return Response::text(421, &message);
     }
-    if let Some(response) = explore::answer(request, site)
-        .or_else(|| engines::answer(request, site))
-        .or_else(|| replay::answer(request, site))
+    if let Some(response) = explore::respond(request, site)
+        .or_else(|| engines::respond(request, site))
+        .or_else(|| replay::respond(request, site))
     {
         return response;
     }
@@ -53,21 +54,21 @@ fn route(request: &Request, site: &Site) -> Response {
 
 fn get(path: &str, site: &Site) -> Response {
     if path == "/.lab/live.js" {
-        let scenes = json!(explore::labs(site)).to_string();
-        return Response::new(200, SCRIPT, LIVE.replacen("[]", &scenes, 1));
+        let scenes = json!(explore::explorable_labs(site)).to_string();
+        return Response::new(200, SCRIPT, LIVE_SCRIPT.replacen("[]", &scenes, 1));
     }
-    let _whole = site.built.read();
+    let _guard = site.out_lock.read();
     match locate(&site.out, path) {
-        Some(file) => page(200, &file),
-        None => page(404, &site.out.join("404.html")),
+        Some(file) => serve_file(200, &file),
+        None => serve_file(404, &site.out.join("404.html")),
     }
 }
 
 /// The file that `path` names, if it lies inside `out`, links followed.
 fn locate(out: &Path, path: &str) -> Option<PathBuf> {
-    let plain = |part: &str| !part.starts_with('.') && !part.contains(['\\', ':']);
+    let is_plain = |part: &str| !part.starts_with('.') && !part.contains(['\\', ':']);
     let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
-    if !parts.iter().all(|part| plain(part)) {
+    if !parts.iter().all(|part| is_plain(part)) {
         return None;
     }
     let mut file = parts
@@ -80,13 +81,13 @@ fn locate(out: &Path, path: &str) -> Option<PathBuf> {
     (file.is_file() && file.starts_with(out)).then_some(file)
 }
 
-fn page(status: u16, file: &Path) -> Response {
+fn serve_file(status: u16, file: &Path) -> Response {
     let Ok(bytes) = fs::read(file) else {
         return Response::text(404, "there is no such page");
     };
-    let kind = match file
+    let content_type = match file
         .extension()
-        .and_then(|ending| ending.to_str())
+        .and_then(|ext| ext.to_str())
         .unwrap_or_default()
     {
         "html" => HTML,
@@ -99,19 +100,20 @@ fn page(status: u16, file: &Path) -> Response {
         "txt" | "md" => "text/plain; charset=utf-8",
         _ => "application/octet-stream",
     };
-    Response::new(status, kind, bytes)
+    Response::new(status, content_type, bytes)
 }
 
-/// The page with the script that listens for what is said after number `known`: only a served page has it, so that a page on disk
+/// The page with the script that listens for what is said after number `last_event_id`: only a served page has it, so that a page on disk
 /// asks for nothing.
-fn alive(html: &str, known: u64) -> String {
-    let script = format!("<script src=\"/.lab/live.js\" data-known=\"{known}\"></script></body>");
+fn with_live_script(html: &str, last_event_id: u64) -> String {
+    let script =
+        format!("<script src=\"/.lab/live.js\" data-known=\"{last_event_id}\"></script></body>");
     html.replacen("</body>", &script, 1)
 }
 
 /// A page of the book with another title and text.
 pub fn framed(site: &Site, name: &str, main: &str) -> Response {
-    let _whole = site.built.read();
+    let _guard = site.out_lock.read();
     let Ok(html) = fs::read_to_string(site.out.join("index.html")) else {
         return Response::text(404, "the book is not built");
     };
@@ -133,17 +135,17 @@ pub fn framed(site: &Site, name: &str, main: &str) -> Response {
 
 /// Asks the runner, which counts the hint.
 fn hint(body: &[u8], site: &Site) -> Response {
-    let asked: Value = serde_json::from_slice(body).unwrap_or_default();
-    let lab = asked["lab"].as_str().filter(|lab| is_name(lab));
-    let (Some(lab), Some(stage)) = (lab, asked["stage"].as_u64()) else {
+    let request: Value = serde_json::from_slice(body).unwrap_or_default();
+    let lab = request["lab"].as_str().filter(|lab| is_lab_name(lab));
+    let (Some(lab), Some(stage)) = (lab, request["stage"].as_u64()) else {
         return Response::text(400, "a hint needs a lab name and a stage number");
     };
-    let ran = runner::command(site)
+    let output = runner::command(site)
         .args(["hint", lab, &stage.to_string(), "--format", "json"])
         .stdin(Stdio::null())
         .output();
     let problem = |message: &str| Response::new(502, JSON, json!({ "error": message }).to_string());
-    match ran {
+    match output {
         Err(error) => problem(&format!("`cargo lab` didn't start: {error}")),
         Ok(done) => match serde_json::from_slice::<Value>(&done.stdout) {
             Ok(hint) => Response::new(200, JSON, hint.to_string()),
@@ -152,12 +154,10 @@ fn hint(body: &[u8], site: &Site) -> Response {
     }
 }
 
-pub fn is_name(lab: &str) -> bool {
+pub fn is_lab_name(lab: &str) -> bool {
     !lab.is_empty()
         && !lab.starts_with('-')
-        && lab
-            .chars()
-            .all(|letter| letter.is_ascii_lowercase() || letter == '-')
+        && lab.chars().all(|c| c.is_ascii_lowercase() || c == '-')
 }
 
 #[cfg(test)]
@@ -166,8 +166,8 @@ mod tests {
 
     #[test]
     fn a_path_stays_inside_the_built_book() {
-        let folder = tempfile::tempdir().expect("a temporary folder can be made");
-        let out = folder.path();
+        let dir = tempfile::tempdir().expect("a temporary folder can be made");
+        let out = dir.path();
         fs::create_dir_all(out.join("site/lock")).expect("a folder");
         fs::write(out.join("secret.html"), "secret").expect("a file");
         fs::write(out.join("site/lock/index.html"), "lock").expect("a file");
@@ -192,9 +192,9 @@ mod tests {
 
     #[test]
     fn a_lab_is_a_plain_name() {
-        assert!(is_name("two-phase-commit"));
+        assert!(is_lab_name("two-phase-commit"));
         for bad in ["", "-h", "--seed", "a b", "a;b", "../x"] {
-            assert!(!is_name(bad), "{bad}");
+            assert!(!is_lab_name(bad), "{bad}");
         }
     }
 }

@@ -14,11 +14,11 @@ use std::thread::{self, JoinHandle};
 use serde_json::{Value, json};
 
 use super::Site;
-use super::answer::{JSON, is_name};
+use super::answer::{JSON, is_lab_name};
 use super::http::{Request, Response};
 
-const OURS: &str = "/.lab/live/";
-const YOURS: &str = "/.lab/yours/";
+const OURS_PREFIX: &str = "/.lab/live/";
+const YOURS_PREFIX: &str = "/.lab/yours/";
 /// The program of the toy systems, which needs no reference.
 const TOYS: &str = "toys";
 
@@ -30,46 +30,48 @@ pub struct Engines(Mutex<BTreeMap<String, Arc<Mutex<Option<Engine>>>>>);
 /// A running `cargo lab live LAB`. It ends with its input, and so with this server.
 struct Engine {
     child: Child,
-    input: ChildStdin,
-    output: BufReader<ChildStdout>,
-    errors: JoinHandle<String>,
+    stdin: ChildStdin,
+    stdout: BufReader<ChildStdout>,
+    stderr: JoinHandle<String>,
 }
 
 /// The answer, if the path belongs to the live pictures.
-pub fn answer(request: &Request, site: &Site) -> Option<Response> {
-    let answer = match (request.method.as_str(), request.path.as_str()) {
-        ("GET" | "HEAD", "/assets/live/engines.json") => list(&site.root).to_string(),
-        ("GET" | "HEAD", path) => version(&site.root, lab_after(YOURS, path)?).to_string(),
+pub fn respond(request: &Request, site: &Site) -> Option<Response> {
+    let body = match (request.method.as_str(), request.path.as_str()) {
+        ("GET" | "HEAD", "/assets/live/engines.json") => list_engines(&site.root).to_string(),
+        ("GET" | "HEAD", path) => {
+            source_version(&site.root, lab_after(YOURS_PREFIX, path)?).to_string()
+        }
         ("POST", path) => {
-            let lab = lab_after(OURS, path).or(lab_after(YOURS, path))?;
+            let lab = lab_after(OURS_PREFIX, path).or(lab_after(YOURS_PREFIX, path))?;
             if !request.is_own_post() {
-                let why = "you can only play an interactive diagram from a page of this book, not from another site";
-                return Some(Response::text(403, why));
+                let err = "you can only play an interactive diagram from a page of this book, not from another site";
+                return Some(Response::text(403, err));
             }
             match serde_json::from_slice(&request.body) {
-                Ok(question) => program(&site.root, lab, path.starts_with(YOURS))
-                    .and_then(|words| ask(site, &words, &question))
-                    .unwrap_or_else(|why| problem("unavailable", &why)),
-                Err(why) => problem("question", &format!("The request is malformed: {why}.")),
+                Ok(query) => engine_args(&site.root, lab, path.starts_with(YOURS_PREFIX))
+                    .and_then(|args| forward(site, &args, &query))
+                    .unwrap_or_else(|err| error_json("unavailable", &err)),
+                Err(err) => error_json("question", &format!("The request is malformed: {err}.")),
             }
         }
         _ => return None,
     };
-    Some(Response::new(200, JSON, answer))
+    Some(Response::new(200, JSON, body))
 }
 
-fn lab_after<'p>(route: &str, path: &'p str) -> Option<&'p str> {
-    path.strip_prefix(route).filter(|lab| is_name(lab))
+fn lab_after<'p>(prefix: &str, path: &'p str) -> Option<&'p str> {
+    path.strip_prefix(prefix).filter(|lab| is_lab_name(lab))
 }
 
 /// A text that changes whenever the learner saves a source of this lab.
-fn version(root: &Path, lab: &str) -> Value {
+fn source_version(root: &Path, lab: &str) -> Value {
     let mut hasher = DefaultHasher::new();
     lab_replay::stamp::below(vec![root.join("labs").join(lab).join("src")]).hash(&mut hasher);
     hasher.finish().to_string().into()
 }
 
-fn problem(kind: &str, message: &str) -> String {
+fn error_json(kind: &str, message: &str) -> String {
     json!({ "error": { "kind": kind, "message": message, "at": null } }).to_string()
 }
 
@@ -89,7 +91,7 @@ fn has_reference(root: &Path, lab: &str) -> bool {
 }
 
 /// The words after `cargo lab live` that start this program, or why it cannot run here.
-fn program(root: &Path, lab: &str, is_yours: bool) -> Result<String, String> {
+fn engine_args(root: &Path, lab: &str, is_yours: bool) -> Result<String, String> {
     if lab == TOYS && !is_yours && root.join("tests/exercises").join(TOYS).is_dir() {
         return Ok(lab.to_owned());
     }
@@ -108,51 +110,51 @@ fn program(root: &Path, lab: &str, is_yours: bool) -> Result<String, String> {
 }
 
 /// The labs that can run here, each with the addresses for its questions.
-fn list(root: &Path) -> Value {
-    let folders = std::fs::read_dir(root.join("tests/graded"))
+fn list_engines(root: &Path) -> Value {
+    let dirs = std::fs::read_dir(root.join("tests/graded"))
         .into_iter()
         .flatten()
         .flatten();
-    let labs = folders.filter_map(|folder| folder.file_name().into_string().ok());
+    let labs = dirs.filter_map(|dir| dir.file_name().into_string().ok());
     let mut list = json!({});
     for lab in labs.chain([TOYS.to_owned()]) {
-        for (key, route) in [("server", OURS), ("yours", YOURS)] {
-            if program(root, &lab, route == YOURS).is_ok() {
-                list[&lab][key] = format!("{route}{lab}").into();
+        for (key, prefix) in [("server", OURS_PREFIX), ("yours", YOURS_PREFIX)] {
+            if engine_args(root, &lab, prefix == YOURS_PREFIX).is_ok() {
+                list[&lab][key] = format!("{prefix}{lab}").into();
             }
         }
     }
     list
 }
 
-fn ask(site: &Site, words: &str, question: &Value) -> Result<String, String> {
-    let mut all = site
+fn forward(site: &Site, args: &str, query: &Value) -> Result<String, String> {
+    let mut slots = site
         .engines
         .0
         .lock()
         .unwrap_or_else(PoisonError::into_inner);
-    let slot = Arc::clone(all.entry(words.to_owned()).or_default());
-    drop(all);
+    let slot = Arc::clone(slots.entry(args.to_owned()).or_default());
+    drop(slots);
     let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
     let mut engine = match slot.take() {
         Some(engine) => engine,
-        None => Engine::start(&site.root, words)
-            .map_err(|why| format!("`cargo lab live {words}` didn't start: {why}."))?,
+        None => Engine::start(&site.root, args)
+            .map_err(|err| format!("`cargo lab live {args}` didn't start: {err}."))?,
     };
-    match engine.ask(question) {
-        Some(answer) => {
+    match engine.call(query) {
+        Some(response) => {
             *slot = Some(engine);
-            Ok(answer)
+            Ok(response)
         }
         None => Err(format!(
-            "`cargo lab live {words}` exited: {}",
-            engine.last_words()
+            "`cargo lab live {args}` exited: {}",
+            engine.into_error()
         )),
     }
 }
 
 impl Engine {
-    fn start(root: &Path, words: &str) -> io::Result<Engine> {
+    fn start(root: &Path, args: &str) -> io::Result<Engine> {
         // A script that has built the program of `cargo lab live` names it.
         let (program, first) = match env::var_os("LAB_SITE") {
             Some(program) => (program, None),
@@ -162,7 +164,7 @@ impl Engine {
             ),
         };
         let mut command = Command::new(program);
-        command.args(first).arg("live").args(words.split(' '));
+        command.args(first).arg("live").args(args.split(' '));
         command.current_dir(root);
         command
             .stdin(Stdio::piped())
@@ -170,40 +172,38 @@ impl Engine {
             .stderr(Stdio::piped());
         let mut child = command.spawn()?;
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        let (Some(input), Some(output), Some(mut errors)) = pipes else {
+        let (Some(stdin), Some(stdout), Some(mut stderr)) = pipes else {
             return Err(io::ErrorKind::BrokenPipe.into());
         };
-        let errors = thread::spawn(move || {
+        let stderr = thread::spawn(move || {
             let mut text = Vec::new();
-            let _ = errors.read_to_end(&mut text);
+            let _ = stderr.read_to_end(&mut text);
             String::from_utf8_lossy(&text).into_owned()
         });
         Ok(Engine {
             child,
-            input,
-            output: BufReader::new(output),
-            errors,
+            stdin,
+            stdout: BufReader::new(stdout),
+            stderr,
         })
     }
 
     /// One line of JSON for another; `None` if the program has ended.
-    fn ask(&mut self, question: &Value) -> Option<String> {
-        self.input
-            .write_all(format!("{question}\n").as_bytes())
-            .ok()?;
-        let mut answer = String::new();
-        self.output.read_line(&mut answer).ok()?;
-        answer.ends_with('\n').then_some(answer)
+    fn call(&mut self, query: &Value) -> Option<String> {
+        self.stdin.write_all(format!("{query}\n").as_bytes()).ok()?;
+        let mut response = String::new();
+        self.stdout.read_line(&mut response).ok()?;
+        response.ends_with('\n').then_some(response)
     }
 
     /// The first error that the program or the compiler has printed.
-    fn last_words(mut self) -> String {
-        drop(self.input);
+    fn into_error(mut self) -> String {
+        drop(self.stdin);
         let _ = self.child.wait();
-        let said = self.errors.join().unwrap_or_default();
-        let error = said.lines().find(|line| line.starts_with("error"));
+        let stderr = self.stderr.join().unwrap_or_default();
+        let error = stderr.lines().find(|line| line.starts_with("error"));
         error
-            .or(said.lines().last())
+            .or(stderr.lines().last())
             .unwrap_or("it printed nothing")
             .to_owned()
     }

@@ -10,52 +10,53 @@ use super::{Site, http};
 /// The last word on each subject, numbered, so that a page that comes late gets what stands and no history.
 #[derive(Default)]
 pub struct Live {
-    said: Mutex<Vec<Said>>,
+    events: Mutex<Vec<Event>>,
     changed: Condvar,
 }
 
 #[derive(Clone)]
-struct Said {
-    number: u64,
-    subject: &'static str,
+struct Event {
+    id: u64,
+    name: &'static str,
     text: String,
 }
 
 /// How often a silent stream says that it is alive, which is also how it learns that the page is gone.
-const HEARTBEAT: Duration = Duration::from_secs(10);
+const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Live {
-    /// Says `text` on `subject` to every open page, in place of what was said of it before.
-    pub fn say(&self, subject: &'static str, text: &str) {
-        let mut said = self.said.lock().unwrap_or_else(PoisonError::into_inner);
-        let number = said.iter().map(|one| one.number).max().unwrap_or(0) + 1;
-        said.retain(|one| one.subject != subject);
-        said.push(Said {
-            number,
-            subject,
+    /// Says `text` on `name` to every open page, in place of what was said of it before.
+    pub fn publish(&self, name: &'static str, text: &str) {
+        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let id = events.iter().map(|one| one.id).max().unwrap_or(0) + 1;
+        events.retain(|one| one.name != name);
+        events.push(Event {
+            id,
+            name,
             text: text.to_owned(),
         });
         self.changed.notify_all();
     }
 
     /// What was said after number `after`, or nothing when a heartbeat is due.
-    fn wait(&self, after: u64) -> Vec<Said> {
-        let said = self.said.lock().unwrap_or_else(PoisonError::into_inner);
-        let nothing_new = |said: &mut Vec<Said>| said.iter().all(|one| one.number <= after);
+    fn wait(&self, after: u64) -> Vec<Event> {
+        let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        let nothing_new = |events: &mut Vec<Event>| events.iter().all(|one| one.id <= after);
         let waited = self
             .changed
-            .wait_timeout_while(said, HEARTBEAT, nothing_new);
-        let (said, _) = waited.unwrap_or_else(PoisonError::into_inner);
-        said.iter()
-            .filter(|one| one.number > after)
+            .wait_timeout_while(events, HEARTBEAT_INTERVAL, nothing_new);
+        let (events, _) = waited.unwrap_or_else(PoisonError::into_inner);
+        events
+            .iter()
+            .filter(|one| one.id > after)
             .cloned()
             .collect()
     }
 
     /// The number of what was said last.
-    pub fn now(&self) -> u64 {
-        let said = self.said.lock().unwrap_or_else(PoisonError::into_inner);
-        said.iter().map(|one| one.number).max().unwrap_or(0)
+    pub fn last_id(&self) -> u64 {
+        let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
+        events.iter().map(|one| one.id).max().unwrap_or(0)
     }
 }
 
@@ -63,19 +64,19 @@ impl Live {
 /// the number of what it knows, so that it hears what was said while it did not listen.
 pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
     let head = http::head(200, "text/event-stream", "");
-    let now = site.live.now();
+    let now = site.live.last_id();
     let known = path
         .rsplit('/')
         .next()
         .and_then(|end| end.parse::<u64>().ok());
     // A larger number is that of an earlier server.
-    let mut number = known.filter(|known| *known <= now).unwrap_or(now);
+    let mut id = known.filter(|known| *known <= now).unwrap_or(now);
     let mut text = String::from("retry: 1000\n\n");
     for one in site
         .live
         .wait_none()
         .into_iter()
-        .filter(|one| one.number <= number && matches!(one.subject, "results" | "problem"))
+        .filter(|one| one.id <= id && matches!(one.name, "results" | "problem"))
     {
         text.push_str(&event(&one));
     }
@@ -88,8 +89,8 @@ pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
     }
     loop {
         let mut text = String::from(": alive\n\n");
-        for one in site.live.wait(number) {
-            number = number.max(one.number);
+        for one in site.live.wait(id) {
+            id = id.max(one.id);
             text.push_str(&event(&one));
         }
         if stream
@@ -103,15 +104,15 @@ pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
 }
 
 impl Live {
-    fn wait_none(&self) -> Vec<Said> {
-        self.said
+    fn wait_none(&self) -> Vec<Event> {
+        self.events
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
     }
 }
 
-fn event(one: &Said) -> String {
+fn event(one: &Event) -> String {
     let lines: String = one
         .text
         .lines()
@@ -122,5 +123,5 @@ fn event(one: &Said) -> String {
     } else {
         lines
     };
-    format!("id: {}\nevent: {}\n{lines}\n", one.number, one.subject)
+    format!("id: {}\nevent: {}\n{lines}\n", one.id, one.name)
 }

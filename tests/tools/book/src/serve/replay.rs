@@ -9,7 +9,7 @@ use std::path::Path;
 use std::process::Stdio;
 
 /// The answer, if the path is one of the replay page's.
-pub fn answer(request: &Request, site: &Site) -> Option<Response> {
+pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/replay.html") => Some(framed(site, "Replay", BODY)),
         _ => site.shown.answer(request, site),
@@ -30,45 +30,45 @@ impl Tests for Site {
         match task {
             Task::Again(failed, change) => command
                 .args(["replay", &failed.trace.lab, &failed.trace.test])
-                .args(options(&failed.trace, change)),
+                .args(replay_options(&failed.trace, change)),
             Task::All(trace) => {
-                let stage = trace.replay.as_ref().and_then(|it| it.stage);
+                let stage = trace.replay.as_ref().and_then(|replay| replay.stage);
                 command
                     .args(["test", &trace.lab])
-                    .arg(stage.map_or("--mine".into(), |it| it.to_string()))
+                    .arg(stage.map_or("--mine".into(), |stage| stage.to_string()))
             }
             Task::Newest => command.arg("replay"),
         };
-        let done = command
+        let output = command
             .stdin(Stdio::null())
             .output()
             .map_err(|error| format!("`cargo lab` didn't start: {error}"))?;
-        let said = if done.stdout.is_empty() {
-            &done.stderr
+        let printed = if output.stdout.is_empty() {
+            &output.stderr
         } else {
-            &done.stdout
+            &output.stdout
         };
         Ok(Ran {
-            code: done.status.code(),
-            said: String::from_utf8_lossy(said).into(),
+            code: output.status.code(),
+            said: String::from_utf8_lossy(printed).into(),
         })
     }
 }
 
-fn options(failed: &Trace, change: Change) -> impl Iterator<Item = String> {
+fn replay_options(failed: &Trace, change: Change) -> impl Iterator<Item = String> {
     let kept = if failed.kept.is_empty() {
         "none".into()
     } else {
         failed.kept.join(",")
     };
     let choices = Vec::from_iter(change.choices.iter().map(usize::to_string));
-    let all = [
-        failed.seed.map(|it| format!("--seed={it}")),
+    let options = [
+        failed.seed.map(|seed| format!("--seed={seed}")),
         failed.seed.map(|_| format!("--keep={kept}")),
-        change.without.map(|it| format!("--without={it}")),
-        change.from.map(|it| format!("--from={it}")),
+        change.without.map(|fault| format!("--without={fault}")),
+        change.from.map(|step| format!("--from={step}")),
         (!choices.is_empty()).then(|| format!("--choose={}", choices.join(","))),
-        change.save.map(|it| format!("--save={it}")),
+        change.save.map(|name| format!("--save={name}")),
     ];
-    all.into_iter().flatten()
+    options.into_iter().flatten()
 }

@@ -1,16 +1,16 @@
 //! The text of a step's chapter below its title: the headings' classes, our advice on the tasks,
 //! and the order in which the short view shows the parts.
 
-use super::short_only;
+use super::div;
 use super::step::Step;
 
 /// The sections that each step folds or hides if its chapter has them.
-const ALWAYS_FOLDED: [&str; 1] = ["questions"];
-const ALWAYS_HIDDEN: [&str; 3] = ["checkpoint", "your-own-tests-", "stretch-tasks"];
+const COLLAPSED_BY_DEFAULT: [&str; 1] = ["questions"];
+const HIDDEN_BY_DEFAULT: [&str; 3] = ["checkpoint", "your-own-tests-", "stretch-tasks"];
 
 /// In `book.order`, this and a task's number stand for the task's obvious version.
-const TRY: &str = "try ";
-const BOX: &str = "class=\"short-only\"";
+const TRY_PREFIX: &str = "try ";
+const SHORT_ONLY: &str = "class=\"short-only\"";
 
 pub struct Body<'t> {
     step: &'t Step,
@@ -46,16 +46,20 @@ impl<'t> Body<'t> {
 
     /// The text with both views. The boxes for the obvious versions come last, and the script
     /// moves them into place.
-    pub fn marked(&self) -> Result<String, String> {
+    pub fn render(&self) -> Result<String, String> {
         let (step, view) = (self.step, &self.step.book);
         let names = view.fold.iter().chain(&view.hide).chain(&view.show);
         for name in names.chain(view.note.keys()).chain(&step.tasks) {
             self.section(name)?;
         }
         let mut text = self.opening.join("\n") + "\n";
-        text.extend(self.sections.iter().map(|it| self.marked_section(it)));
-        for (task, how) in &step.obvious {
-            text += &self.attempt(task, how)?;
+        text.extend(
+            self.sections
+                .iter()
+                .map(|section| self.render_section(section)),
+        );
+        for (task, instructions) in &step.obvious {
+            text += &self.render_attempt(task, instructions)?;
         }
         Ok(text)
     }
@@ -63,9 +67,9 @@ impl<'t> Body<'t> {
     /// The IDs of the elements at which the parts in `book.order` start.
     pub fn order(&self) -> Result<Vec<String>, String> {
         for task in self.step.obvious.keys() {
-            self.require_place_of_attempt(task)?;
+            self.check_attempt_order(task)?;
         }
-        let id = |name: &String| match name.strip_prefix(TRY) {
+        let id = |name: &String| match name.strip_prefix(TRY_PREFIX) {
             Some(task) if self.step.obvious.contains_key(task) => Ok(box_id("obvious", task)),
             _ if self.has_anchor(name) => Ok(name.clone()),
             _ => Ok(self.section(name)?.id.clone()),
@@ -75,15 +79,19 @@ impl<'t> Body<'t> {
 
     /// An obvious version needs the step's earlier tasks in their final form, and the task's own
     /// section would give the fix away.
-    fn require_place_of_attempt(&self, task: &str) -> Result<(), String> {
-        let (order, attempt) = (&self.step.book.order, format!("{TRY}{task}"));
-        let mut earlier = self.step.tasks.iter().take_while(|it| *it != task);
+    fn check_attempt_order(&self, task: &str) -> Result<(), String> {
+        let (order, attempt) = (&self.step.book.order, format!("{TRY_PREFIX}{task}"));
+        let mut earlier = self
+            .step
+            .tasks
+            .iter()
+            .take_while(|section| *section != task);
         let is_right = order
             .iter()
-            .position(|it| *it == attempt)
-            .is_some_and(|at| {
-                earlier.all(|it| order[..at].contains(it))
-                    && order[..at].iter().all(|it| it != task)
+            .position(|section| *section == attempt)
+            .is_some_and(|index| {
+                earlier.all(|section| order[..index].contains(section))
+                    && order[..index].iter().all(|section| section != task)
             });
         match is_right {
             true => Ok(()),
@@ -96,7 +104,7 @@ impl<'t> Body<'t> {
     }
 
     fn section(&self, name: &str) -> Result<&Section<'t>, String> {
-        let found = self.sections.iter().find(|it| it.is_called(name));
+        let found = self.sections.iter().find(|section| section.has_name(name));
         found.ok_or_else(|| {
             let page = &self.step.page;
             format!("short-course.toml names `{name}`, but {page} has no such section or task")
@@ -111,19 +119,19 @@ impl<'t> Body<'t> {
     }
 
     /// A note follows the heading. So does our advice on a task, unless it has a signature.
-    fn marked_section(&self, section: &Section<'_>) -> String {
+    fn render_section(&self, section: &Section<'_>) -> String {
         let mut lines = Vec::from_iter(section.lines.iter().map(|line| line.to_string()));
         if let Some(class) = self.class(section) {
             lines[0] = format!("{} {{#{} .{class}}}", section.title, section.id);
         }
         let mut notes = self.step.book.note.iter();
-        if let Some((_, note)) = notes.find(|(name, _)| section.is_called(name)) {
-            lines[0] += &format!("\n\n{}", short_only(BOX, note));
+        if let Some((_, note)) = notes.find(|(name, _)| section.has_name(name)) {
+            lines[0] += &format!("\n\n{}", div(SHORT_ONLY, note));
         }
         if let Some(task) = section.task().filter(|task| self.step.has_advice(task)) {
-            let (at, file) = section.signature().unzip();
-            let advice = short_only(BOX, &self.step.advice(task, file));
-            lines[at.unwrap_or(0)] += &format!("\n\n{advice}");
+            let (index, file) = section.signature().unzip();
+            let advice = div(SHORT_ONLY, &self.step.advice(task, file));
+            lines[index.unwrap_or(0)] += &format!("\n\n{advice}");
         }
         lines.join("\n") + "\n"
     }
@@ -131,28 +139,30 @@ impl<'t> Body<'t> {
     fn class(&self, section: &Section<'_>) -> Option<&'static str> {
         let (view, id) = (&self.step.book, &section.id);
         if let Some(task) = section.task() {
-            (!self.step.has(task)).then_some("lent")
+            (!self.step.has_task(task)).then_some("lent")
         } else if view.show.contains(id) {
             None
-        } else if view.fold.contains(id) || ALWAYS_FOLDED.contains(&id.as_str()) {
+        } else if view.fold.contains(id) || COLLAPSED_BY_DEFAULT.contains(&id.as_str()) {
             Some("optional")
         } else {
-            (view.hide.contains(id) || ALWAYS_HIDDEN.contains(&id.as_str())).then_some("full-only")
+            (view.hide.contains(id) || HIDDEN_BY_DEFAULT.contains(&id.as_str()))
+                .then_some("full-only")
         }
     }
 
     /// The box that asks for a task's obvious version, and the one with which the reader goes on.
-    fn attempt(&self, task: &str, how: &str) -> Result<String, String> {
+    fn render_attempt(&self, task: &str, instructions: &str) -> Result<String, String> {
         let (section, page) = (self.section(task)?, &self.step.page);
         let happened = self.step.book.happened.get(task).ok_or_else(|| {
             format!("short-course.toml: task {task} of {page} needs a text in `book.happened`")
         })?;
-        let mut text = format!("**Task {task}: try the obvious version first.** {how}\n\n");
-        if let Some((at, file)) = section.signature() {
+        let mut text =
+            format!("**Task {task}: try the obvious version first.** {instructions}\n\n");
+        if let Some((index, file)) = section.signature() {
             text += &format!(
                 "{}\n\nThe function is in `{file}`. Its doc comment describes the finished \
                  version, so leave that for later. ",
-                section.lines[at]
+                section.lines[index]
             );
         }
         let (id, next) = (box_id("obvious", task), box_id("what-happened", task));
@@ -164,8 +174,8 @@ impl<'t> Body<'t> {
         let story = format!("**Here's what just happened.** {happened}");
         Ok(format!(
             "\n{}\n{}",
-            short_only(&attempt, &text),
-            short_only(&format!("id=\"{next}\" {BOX}"), &story)
+            div(&attempt, &text),
+            div(&format!("id=\"{next}\" {SHORT_ONLY}"), &story)
         ))
     }
 }
@@ -173,12 +183,12 @@ impl<'t> Body<'t> {
 impl<'t> Section<'t> {
     /// A section without lines, if `line` is a heading.
     fn starting_at(line: &'t str) -> Option<Section<'t>> {
-        let words = line.strip_prefix("##")?.trim_start_matches('#').trim();
+        let heading = line.strip_prefix("##")?.trim_start_matches('#').trim();
         let (title, id) = match line.split_once(" {#") {
             Some((title, id)) => (title, id.trim_end_matches(['}', ' ']).to_string()),
             None => {
-                let mut id = words.to_lowercase().replace(' ', "-");
-                id.retain(|letter| letter.is_alphanumeric() || "_-".contains(letter));
+                let mut id = heading.to_lowercase().replace(' ', "-");
+                id.retain(|c| c.is_alphanumeric() || "_-".contains(c));
                 (line, id)
             }
         };
@@ -192,16 +202,16 @@ impl<'t> Section<'t> {
     }
 
     /// Whether `name` is its ID, or the number of its task.
-    fn is_called(&self, name: &str) -> bool {
+    fn has_name(&self, name: &str) -> bool {
         self.id == name || self.task() == Some(name)
     }
 
     /// The index of its line `{{#signature FILE TASK}}`, and the learner's copy of that file.
     fn signature(&self) -> Option<(usize, String)> {
-        self.lines.iter().enumerate().find_map(|(at, line)| {
+        self.lines.iter().enumerate().find_map(|(index, line)| {
             let (file, _) = line.strip_prefix("{{#signature ")?.split_once(' ')?;
             let file = file.trim_start_matches("../");
-            Some((at, file.replace("solutions/", "labs/")))
+            Some((index, file.replace("solutions/", "labs/")))
         })
     }
 }

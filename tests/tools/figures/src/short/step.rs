@@ -73,21 +73,21 @@ pub fn parse(text: &str, source: &Path) -> Result<Vec<Step>, String> {
     let mut steps: Steps = toml::from_str(text).map_err(|error| error.to_string())?;
     for step in &mut steps.step {
         let missing = format!("cannot read the chapter of {} {}", step.lab, step.stage);
-        (step.page, step.title) = step.chapter(source).ok_or(missing)?;
+        (step.page, step.title) = step.find_chapter(source).ok_or(missing)?;
     }
     Ok(steps.step)
 }
 
 impl Step {
     /// The chapter's path, and its title without the stage's number.
-    fn chapter(&self, source: &Path) -> Option<(String, String)> {
+    fn find_chapter(&self, source: &Path) -> Option<(String, String)> {
         let manifest = source.join(GRADED).join(&self.lab).join("lab.toml");
         let lab: Lab = toml::from_str(&fs::read_to_string(manifest).ok()?).ok()?;
-        let stage = lab.stage.iter().find(|it| it.number == self.stage)?;
+        let stage = lab.stage.iter().find(|stage| stage.number == self.stage)?;
         let page = format!("{}/{}-{}.md", self.lab, stage.number, stage.slug);
         let text = fs::read_to_string(source.join(&page)).ok()?;
         let title = text.lines().next()?.split('{').next()?;
-        let title = title.trim_start_matches(|letter: char| !letter.is_alphabetic());
+        let title = title.trim_start_matches(|c: char| !c.is_alphabetic());
         Some((page, title.trim_end().to_string()))
     }
 
@@ -97,8 +97,8 @@ impl Step {
     }
 
     /// Whether the learner writes this task.
-    pub fn has(&self, task: &str) -> bool {
-        self.tasks.iter().any(|own| own == task)
+    pub fn has_task(&self, task: &str) -> bool {
+        self.tasks.iter().any(|other| other == task)
     }
 
     pub fn has_advice(&self, task: &str) -> bool {

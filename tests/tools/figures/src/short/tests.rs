@@ -1,24 +1,28 @@
 use super::*;
 use std::path::PathBuf;
 
-fn source() -> PathBuf {
+fn source_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src")
 }
 
 fn course() -> Course {
-    Course::read(&source()).unwrap()
+    Course::read(&source_dir()).unwrap()
 }
 
-fn text(step: &Step) -> String {
-    fs::read_to_string(source().join(&step.page)).unwrap()
+fn read_chapter(step: &Step) -> String {
+    fs::read_to_string(source_dir().join(&step.page)).unwrap()
 }
 
 /// What the build says about Raft's second step, which has two obvious versions, after `change`.
-fn fault_after(change: impl FnOnce(&mut Step)) -> String {
+fn error_after(change: impl FnOnce(&mut Step)) -> String {
     let (mut course, page) = (course(), "raft/2-replication.md");
-    let step = course.steps.iter_mut().find(|it| it.page == page).unwrap();
+    let step = course
+        .steps
+        .iter_mut()
+        .find(|step| step.page == page)
+        .unwrap();
     change(step);
-    let text = text(step);
+    let text = read_chapter(step);
     course.marked(Path::new(page), &text).unwrap_err()
 }
 
@@ -26,7 +30,9 @@ fn fault_after(change: impl FnOnce(&mut Step)) -> String {
 fn each_chapter_has_what_its_step_names() {
     let course = course();
     for step in &course.steps {
-        let marked = course.marked(Path::new(&step.page), &text(step)).unwrap();
+        let marked = course
+            .marked(Path::new(&step.page), &read_chapter(step))
+            .unwrap();
         let attempts = marked.matches("short-attempt").count();
         assert_eq!(attempts, step.obvious.len(), "{}", step.page);
     }
@@ -34,20 +40,20 @@ fn each_chapter_has_what_its_step_names() {
 
 #[test]
 fn a_name_that_the_chapter_lacks_is_an_error() {
-    let faults = [
-        fault_after(|step| step.book.fold.push("nowhere".into())),
-        fault_after(|step| step.book.order.push("nowhere".into())),
-        fault_after(|step| step.book.note = [("nowhere".into(), String::new())].into()),
+    let errors = [
+        error_after(|step| step.book.fold.push("nowhere".into())),
+        error_after(|step| step.book.order.push("nowhere".into())),
+        error_after(|step| step.book.note = [("nowhere".into(), String::new())].into()),
     ];
-    for fault in faults {
-        assert!(fault.contains("`nowhere`"), "{fault}");
+    for error in errors {
+        assert!(error.contains("`nowhere`"), "{error}");
     }
 }
 
 #[test]
 fn an_obvious_version_comes_after_the_earlier_fixes_and_before_its_own() {
     let with_order = |order: &[&str]| {
-        fault_after(|step| step.book.order = order.iter().map(|it| it.to_string()).collect())
+        error_after(|step| step.book.order = order.iter().map(|name| name.to_string()).collect())
     };
     assert!(with_order(&["2.2", "try 2.2", "try 2.7"]).contains("`try 2.2`"));
     assert!(with_order(&["try 2.2", "try 2.7", "2.2"]).contains("`try 2.7`"));
@@ -65,7 +71,7 @@ fn the_advertised_hours_are_those_of_the_steps() {
         "../../tests/tools/learn/src/short.rs",
         "../../tests/tools/learn/src/short/texts.rs",
     ] {
-        let text = fs::read_to_string(source().join(file)).unwrap();
+        let text = fs::read_to_string(source_dir().join(file)).unwrap();
         assert!(text.contains(&hours), "{file} doesn't say{hours}");
     }
 }

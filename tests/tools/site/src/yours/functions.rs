@@ -12,14 +12,14 @@ pub struct Function {
     /// `Ring::insert (task 1.2)`
     pub name: String,
     /// `labs/hash-ring/src/ring.rs:82`
-    place: String,
+    location: String,
     /// Whether the short course has put our code into it.
-    is_lent: bool,
+    is_filled_in: bool,
 }
 
 /// The subject of a message about a run that has ended in `function`.
-pub fn whose(function: Option<&Function>) -> &'static str {
-    match function.is_some_and(|function| function.is_lent) {
+pub fn subject(function: Option<&Function>) -> &'static str {
+    match function.is_some_and(|function| function.is_filled_in) {
         true => "The code that we filled in",
         false => "Your code",
     }
@@ -27,48 +27,55 @@ pub fn whose(function: Option<&Function>) -> &'static str {
 
 impl fmt::Display for Function {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{}, at {}", self.name, self.place)
+        write!(formatter, "{}, at {}", self.name, self.location)
     }
 }
 
-/// Returns `text` with a `live::yours::calls::Call` at the start of each function, and appends these functions to `all`. Every line
+/// Returns `text` with a `live::yours::calls::Call` at the start of each function, and appends these functions to `functions`. Every line
 /// keeps its number.
-pub fn mark(file: &str, text: &str, all: &mut Vec<Function>) -> String {
+pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> String {
     // If the learner has moved the tasks' comments, the functions still have their names and lines.
     let tasks = skeleton::tasks(text).unwrap_or_default();
-    let lent = lending::tasks(&[(file.into(), text.into())].into());
-    let mut marked = String::new();
+    let filled_in = lending::tasks(&[(file.into(), text.into())].into());
+    let mut output = String::new();
     let mut copied = 0;
     let mut previous_end = 0;
     for (mut name, range) in function_path::all(text) {
         let before = &text[previous_end..range.start];
         previous_end = range.end;
-        let Some((open, _)) = next_body(text, range.start) else {
+        let Some((open_brace, _)) = next_body(text, range.start) else {
             continue;
         };
-        if !can_mark(before, &text[range.start..open], &text[open + 1..range.end]) {
+        if !can_instrument(
+            before,
+            &text[range.start..open_brace],
+            &text[open_brace + 1..range.end],
+        ) {
             continue;
         }
-        let task = tasks.iter().find(|task| task.body.0 == open);
-        let is_lent = task.is_some_and(|task| lent.contains(&task.label));
+        let task = tasks.iter().find(|task| task.body.0 == open_brace);
+        let is_filled_in = task.is_some_and(|task| filled_in.contains(&task.label));
         if let Some(task) = task {
             name += &format!(" (task {})", task.label);
         }
-        let place = format!("{file}:{}", line_of(text, range.start));
-        all.push(Function {
+        let location = format!("{file}:{}", line_of(text, range.start));
+        functions.push(Function {
             name,
-            place,
-            is_lent,
+            location,
+            is_filled_in,
         });
-        marked += &text[copied..=open];
-        marked += &format!("let __call = ::lab_calls::Call::begin({});", all.len());
-        copied = open + 1;
+        output += &text[copied..=open_brace];
+        output += &format!(
+            "let __call = ::lab_calls::Call::begin({});",
+            functions.len()
+        );
+        copied = open_brace + 1;
     }
-    marked + &text[copied..]
+    output + &text[copied..]
 }
 
 /// Whether the code still compiles with a call at the start of this body.
-fn can_mark(before: &str, signature: &str, body: &str) -> bool {
+fn can_instrument(before: &str, signature: &str, body: &str) -> bool {
     let is_const = words(before).last() == Some(&"const");
     let is_pointer_type = words(signature).get(1) == Some(&"(");
     let has_inner_attribute =
@@ -84,9 +91,9 @@ mod tests {
     fn a_lent_function_is_not_called_the_learners() {
         let text = "/// **Task 1.1** (a)\nfn a() {\n    // Lent for the short course: task 1.1 (3fa9c1)\n}\n\n\
             /// **Task 1.2** (b)\nfn b() {\n}\n";
-        let mut all = Vec::new();
-        mark("lib.rs", text, &mut all);
-        let subjects = Vec::from_iter(all.iter().map(Some).map(whose));
+        let mut functions = Vec::new();
+        instrument("lib.rs", text, &mut functions);
+        let subjects = Vec::from_iter(functions.iter().map(Some).map(subject));
         assert_eq!(subjects, ["The code that we filled in", "Your code"]);
     }
 }

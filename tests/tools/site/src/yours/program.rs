@@ -59,17 +59,17 @@ pub fn build(
     let mut functions = Vec::new();
     let mut copy = sources.clone();
     for (path, text) in &mut copy {
-        if path.extension().is_some_and(|ending| ending == "rs") {
+        if path.extension().is_some_and(|ext| ext == "rs") {
             let file = format!("labs/{}/{}", lab.name, path.display()).replace('\\', "/");
-            *text = functions::mark(&file, text, &mut functions);
+            *text = functions::instrument(&file, text, &mut functions);
         }
     }
     // The window's tests are built in another folder, so they never wait for this lock.
     let target = build_folder::of_book(&workbook.root);
-    let folder = target.join("yours").join(&lab.name).join(content.stem());
+    let dir = target.join("yours").join(&lab.name).join(content.stem());
     let package = Package {
-        name: write(workbook, lab, content, &copy, &folder)?,
-        workspace: folder.join("Cargo.toml"),
+        name: write_workspace(workbook, lab, content, &copy, &dir)?,
+        workspace: dir.join("Cargo.toml"),
         target: Some(target),
         // A changed file of the copy is always new, so cargo misses no change.
         parts: Vec::new(),
@@ -85,42 +85,42 @@ pub fn build(
 }
 
 /// Writes the workspace, and returns the name of the copy's package.
-fn write(
+fn write_workspace(
     workbook: &Workbook,
     lab: &Lab,
     content: Content,
     copy: &Sources,
-    folder: &Path,
+    dir: &Path,
 ) -> Result<String, Error> {
     let graded = workbook.graded_folder(&lab.name);
     let name = format!("{}-your_{}", lab.name, content.stem());
     let scenes_name = format!("{name}-scenes");
     // The compiler's messages and the panics then name the learner's own files.
     let member = format!("labs/{}", lab.name);
-    let (library, mut dependencies) = workspace::library_of(lab, &graded)?;
-    let of_scenes = workspace::scene_dependencies(workbook);
+    let (library, mut dependencies) = workspace::read_library(lab, &graded)?;
+    let scene_dependencies = workspace::scene_dependencies(workbook);
 
     let calls = workbook.root.join("tests/live/src/yours/calls.rs");
-    write_library(&folder.join("calls"), "lab_calls", &calls, Table::new())?;
-    let mut of_copy = dependencies.clone();
-    of_copy.extend(toml! { lab_calls.path = "../../calls" });
-    let mut manifest = workspace::package(&name, &library, of_copy);
+    write_library(&dir.join("calls"), "lab_calls", &calls, Table::new())?;
+    let mut copy_dependencies = dependencies.clone();
+    copy_dependencies.extend(toml! { lab_calls.path = "../../calls" });
+    let mut manifest = workspace::package(&name, &library, copy_dependencies);
     let lints = workspace::take_table(&mut read_table(&graded.join("Cargo.toml"))?, "lints");
     manifest.extend(toml! {
         lints = lints
         test = [{ name = TARGET, path = "main.rs", harness = false }]
-        dev-dependencies.live = (of_scenes["live"].clone())
+        dev-dependencies.live = (scene_dependencies["live"].clone())
         dev-dependencies.scenes = { package = (scenes_name.as_str()), path = "../../scenes" }
     });
-    workspace::write_package(&folder.join(&member), &manifest, copy)?;
+    workspace::write_package(&dir.join(&member), &manifest, copy)?;
 
     let root = graded.join(content.stem()).with_extension("rs");
-    dependencies.extend(of_scenes);
+    dependencies.extend(scene_dependencies);
     dependencies.insert(
         name.clone(),
         toml! { path = (format!("../{member}")) }.into(),
     );
-    write_library(&folder.join("scenes"), &scenes_name, &root, dependencies)?;
+    write_library(&dir.join("scenes"), &scenes_name, &root, dependencies)?;
 
     let about = json!({ "lab": lab.name, "bugs": [], "puzzles": [] }).to_string();
     let fields = match content {
@@ -132,7 +132,7 @@ fn write(
          let lab = live::Lab {{ about: {about:?}, plant: drop, {fields} }};\n    \
          live::yours::main(lab, lab_calls::running, lab_calls::watch)\n}}\n"
     );
-    write_if_new(&folder.join(&member).join("main.rs"), &main)?;
+    write_if_new(&dir.join(&member).join("main.rs"), &main)?;
 
     // Both are compiled after each save, and a `debug_assert!` must fail as it does in the tests.
     let settings = toml! {
@@ -140,19 +140,14 @@ fn write(
         debug-assertions = true
     };
     let profiles = [name.clone(), scenes_name].map(|package| (package, settings.clone().into()));
-    workspace::write_root(
-        workbook,
-        vec![member],
-        profiles.into_iter().collect(),
-        folder,
-    )?;
+    workspace::write_root(workbook, vec![member], profiles.into_iter().collect(), dir)?;
     Ok(name)
 }
 
 /// Writes a package whose root file is elsewhere.
-fn write_library(folder: &Path, name: &str, root: &Path, dependencies: Table) -> Result<(), Error> {
+fn write_library(dir: &Path, name: &str, root: &Path, dependencies: Table) -> Result<(), Error> {
     let mut manifest = workspace::package(name, name, dependencies);
     manifest.extend(toml! { lib.path = (root.display().to_string()) });
-    fs::create_dir_all(folder).map_err(Error::file("create", folder))?;
-    write_if_new(&folder.join("Cargo.toml"), &manifest.to_string())
+    fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
+    write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())
 }

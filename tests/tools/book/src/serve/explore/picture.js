@@ -1,6 +1,6 @@
 // The live picture's cluster, with the learner's nodes in it. A click opens a menu of the runner's offers.
 /** @import {Drawing, Look, Node, Pick, Point} from '/assets/live/types.js' */
-/** @import {Deed, Frame} from './snapshot.js' */
+/** @import {Action, Frame} from './snapshot.js' */
 import { Cluster } from '/assets/live/cluster.js';
 import { html } from '/assets/live/html.js';
 import { plain } from '/assets/live/labs/parts.js';
@@ -9,16 +9,16 @@ import { offerOfMessage, offersOf, snapshotOf, timerText } from './snapshot.js';
 
 /**
  * @typedef {{title: string, note?: string,
- *   groups: {name?: string, small?: boolean, deeds: (Deed & {spoken?: string})[]}[]}} Menu
+ *   groups: {name?: string, small?: boolean, deeds: (Action & {spoken?: string})[]}[]}} Menu
  */
 
 /** The icon of a step whose first word names no icon. @type {Record<string, string | undefined>} */
 const ICONS = { deliver: 'release', lose: 'drop', cancel: 'drop', amnesia: 'wipe', finish: 'unstall', part: 'cut' };
 /** The height of a timer's button in a card, in pixels. */
-const TIMER = 38;
+const TIMER_HEIGHT_PX = 38;
 
 /** The result of `draw`, or nothing if it fails. @type {<T>(draw: () => T) => T | undefined} */
-const attempt = (draw) => {
+const tryDraw = (draw) => {
   try {
     return draw();
   } catch {
@@ -31,32 +31,37 @@ const attempt = (draw) => {
  * none of its fields there, or would show a missing value.
  * @type {(draw: (node: Node) => Look, node: Node) => Look | undefined}
  */
-const lookIfFits = (draw, node) => {
+const tryDrawNode = (draw, node) => {
   if (typeof node.view !== 'object') return undefined;
   /** @type {(string | symbol)[]} */
-  const read = [];
-  const view = new Proxy(node.view, { get: (fields, name) => (read.push(name), fields[name]) });
-  const look = attempt(() => draw({ ...node, view }));
-  const isKnown = !Object.keys(node.view).length || !read.length || read.some((name) => name in node.view);
-  return look && isKnown && !/\b(undefined|NaN)\b|\[object /.test(html`${[look.text, look.status, look.body]}`.text)
+  const accessed = [];
+  const view = new Proxy(node.view, { get: (fields, name) => (accessed.push(name), fields[name]) });
+  const look = tryDraw(() => draw({ ...node, view }));
+  const recognizesView =
+    !Object.keys(node.view).length || !accessed.length || accessed.some((name) => name in node.view);
+  return look &&
+    recognizesView &&
+    !/\b(undefined|NaN)\b|\[object /.test(html`${[look.text, look.status, look.body]}`.text)
     ? look
     : undefined;
 };
 
 /** `drawing` for any view, with room for the timers. @type {(drawing: Drawing) => Drawing} */
-const forLearner = ({ node: draw, card, legend, cargo, ...rest }) => ({
+const adaptToLearner = ({ node: draw, card, legend, cargo, ...rest }) => ({
   ...rest,
-  node: (node, frame, facts) => lookIfFits((one) => draw(one, frame, facts), node) ?? plain(node),
-  card: card && ((node) => ({ ...card(node), height: card(node).height + TIMER * Math.max(1, node.timers.length) })),
-  legend: (frame, facts) => attempt(() => legend?.(frame, facts)) ?? html``,
-  cargo: (message, frame) => attempt(() => cargo?.(message, frame)),
+  node: (node, frame, facts) => tryDrawNode((proxy) => draw(proxy, frame, facts), node) ?? plain(node),
+  card:
+    card &&
+    ((node) => ({ ...card(node), height: card(node).height + TIMER_HEIGHT_PX * Math.max(1, node.timers.length) })),
+  legend: (frame, facts) => tryDraw(() => legend?.(frame, facts)) ?? html``,
+  cargo: (message, frame) => tryDraw(() => cargo?.(message, frame)),
 });
 
 /**
  * Cuts the link in both directions, or repairs the directions that are cut.
- * @type {(cluster: Cluster, a: Node, b: Node) => Deed}
+ * @type {(cluster: Cluster, a: Node, b: Node) => Action}
  */
-const linkDeed = (cluster, a, b) => {
+const linkAction = (cluster, a, b) => {
   const cuts = cluster.frame.cuts.filter((cut) => cut.includes(a.id) && cut.includes(b.id));
   return cuts.length
     ? { word: 'Repair the link', steps: cuts.map(([from, to]) => `heal ${from}>${to}`), handler: false }
@@ -65,16 +70,16 @@ const linkDeed = (cluster, a, b) => {
 
 /** @type {(node: Node, frame: Frame, cluster: Cluster) => Menu['groups']} */
 const nodeGroups = (node, frame, cluster) => {
-  const of = (/** @type {string} */ topic) => offersOf(frame, topic, node.id);
+  const offers = (/** @type {string} */ topic) => offersOf(frame, topic, node.id);
   // The links are here too, because a keyboard cannot point at a line.
   const links = cluster.neighbours(node).map((other) => {
-    const deed = linkDeed(cluster, node, other);
-    return { ...deed, word: other.name, spoken: `${deed.word} to ${other.name}` };
+    const action = linkAction(cluster, node, other);
+    return { ...action, word: other.name, spoken: `${action.word} to ${other.name}` };
   });
   return [
-    { name: 'Send a request', deeds: of('ask').map((ask) => ({ ...ask.deeds[0], word: ask.text })) },
-    { deeds: of('call').flatMap((call) => call.deeds) },
-    { deeds: of('node').flatMap((offer) => offer.deeds) },
+    { name: 'Send a request', deeds: offers('ask').map((ask) => ({ ...ask.deeds[0], word: ask.text })) },
+    { deeds: offers('call').flatMap((call) => call.deeds) },
+    { deeds: offers('node').flatMap((offer) => offer.deeds) },
     { name: 'Cut or repair a link', small: true, deeds: links },
   ];
 };
@@ -82,7 +87,7 @@ const nodeGroups = (node, frame, cluster) => {
 /** @type {(pick: Pick, frame: Frame, cluster: Cluster) => Menu} */
 const menuOf = (pick, frame, cluster) => {
   if (pick.kind === 'link')
-    return { title: `${pick.a.name} – ${pick.b.name}`, groups: [{ deeds: [linkDeed(cluster, pick.a, pick.b)] }] };
+    return { title: `${pick.a.name} – ${pick.b.name}`, groups: [{ deeds: [linkAction(cluster, pick.a, pick.b)] }] };
   if (pick.kind === 'node') return { title: pick.node.name, groups: nodeGroups(pick.node, frame, cluster) };
   if (pick.kind === 'timer') {
     const timer = offersOf(frame, 'timer', pick.node.id)[pick.index];
@@ -95,13 +100,13 @@ const menuOf = (pick, frame, cluster) => {
 };
 
 export class Picture {
-  /** @param {string} lab @param {HTMLElement} root @param {(frame: Frame, deed: Deed) => void} take */
-  static async of(lab, root, take) {
+  /** @param {string} lab @param {HTMLElement} root @param {(frame: Frame, action: Action) => void} onAction */
+  static async create(lab, root, onAction) {
     /** @type {Picture} */
     const picture = new Picture(
-      await Cluster.of(lab, (pick, at) => picture.pick(pick, at), { timers: true, adapt: forLearner }),
+      await Cluster.of(lab, (pick, at) => picture.pick(pick, at), { timers: true, adapt: adaptToLearner }),
       root,
-      take,
+      onAction,
     );
     return picture;
   }
@@ -109,11 +114,11 @@ export class Picture {
   /** @type {Frame | undefined} */
   frame;
 
-  /** @param {Cluster} cluster @param {HTMLElement} root @param {(frame: Frame, deed: Deed) => void} take */
-  constructor(cluster, root, take) {
+  /** @param {Cluster} cluster @param {HTMLElement} root @param {(frame: Frame, action: Action) => void} onAction */
+  constructor(cluster, root, onAction) {
     this.cluster = cluster;
     this.root = root;
-    this.take = take;
+    this.onAction = onAction;
     root.append(cluster.root);
   }
 
@@ -130,12 +135,16 @@ export class Picture {
     const { frame } = this;
     if (!frame || this.root.closest('[aria-busy]')) return;
     const menu = menuOf(pick, frame, this.cluster),
-      deeds = menu.groups.flatMap((group) => group.deeds);
+      actions = menu.groups.flatMap((group) => group.deeds);
     const groups = menu.groups.map((group) => ({
       ...group,
-      offers: group.deeds.map((deed) => {
-        const [word] = deed.steps[deed.steps.length - 1].split(' ');
-        return { action: `${ICONS[word] ?? word} ${deeds.indexOf(deed)}`, label: deed.word, spoken: deed.spoken };
+      offers: group.deeds.map((action) => {
+        const [word] = action.steps[action.steps.length - 1].split(' ');
+        return {
+          action: `${ICONS[word] ?? word} ${actions.indexOf(action)}`,
+          label: action.word,
+          spoken: action.spoken,
+        };
       }),
     }));
     const ended = {
@@ -143,7 +152,7 @@ export class Picture {
       note: 'No more steps are possible. Step back to try something else.',
       groups: [],
     };
-    const action = await choose(this.root, at, frame.broken ? ended : { ...menu, groups });
-    if (action) this.take(frame, deeds[Number(action.split(' ')[1])]);
+    const choice = await choose(this.root, at, frame.broken ? ended : { ...menu, groups });
+    if (choice) this.onAction(frame, actions[Number(choice.split(' ')[1])]);
   }
 }

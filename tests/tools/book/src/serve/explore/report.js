@@ -1,7 +1,7 @@
 // The texts around the picture: what is wrong, what the step changed, and the path so far.
 /* global TraceRun */
 /** @import {Markup} from '/assets/live/html.js' */
-/** @import {Answer, Frame, NodeSeen} from './snapshot.js' */
+/** @import {Reply, Frame, NodeSeen} from './snapshot.js' */
 import { html } from '/assets/live/html.js';
 import { icon } from '/assets/live/icons.js';
 import { offersOf } from './snapshot.js';
@@ -9,22 +9,22 @@ import { offersOf } from './snapshot.js';
 const { brief, named, words, value } = TraceRun;
 
 /** @type {(count: number, noun: string) => string} */
-const counted = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
+const pluralize = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** The sentence that a screen reader says after a step. @type {(answer: Answer, steps: number) => string} */
+/** The sentence that a screen reader says after a step. @type {(reply: Reply, steps: number) => string} */
 export const status = ({ frame, saved }, steps) => {
-  if (!frame) return `After ${counted(steps, 'step')}: no state to show.`;
+  if (!frame) return `After ${pluralize(steps, 'step')}: no state to show.`;
   const last = frame.said[steps - 1],
     messages = offersOf(frame, 'message').reduce((sum, offer) => sum + offer.count, 0);
   const next = frame.broken
     ? ''
-    : ` Pending: ${counted(messages, 'message')}, ${counted(offersOf(frame, 'timer').length, 'timer')}.`;
+    : ` Pending: ${pluralize(messages, 'message')}, ${pluralize(offersOf(frame, 'timer').length, 'timer')}.`;
   const latest = last ? `Now: ${last}.` : 'All nodes have started.';
   const savedAs = saved?.name ? ` Saved as ${saved.name}.` : '';
-  return `${brief(frame.now)}, ${counted(steps, 'step')}. ${latest}${next}${savedAs}`;
+  return `${brief(frame.now)}, ${pluralize(steps, 'step')}. ${latest}${next}${savedAs}`;
 };
 
-/** @type {(answer: Answer) => Markup} */
+/** @type {(reply: Reply) => Markup} */
 export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
   const broken = frame?.broken;
   if (broken?.todo) return html`<b>To do: ${broken.todo}</b> This step needs it. Step back, or write it and run again.`;
@@ -36,12 +36,12 @@ export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
   return error ? html`<b>That didn't work:</b> ${error}` : html``;
 };
 
-/** @type {(answer: Answer, lab: string) => Markup} */
-export const notes = ({ frame, saved, left_out: left = [], output }, lab) => {
-  const more = left.length > 12 && html`<li>and ${left.length - 12} more</li>`;
+/** @type {(reply: Reply, lab: string) => Markup} */
+export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab) => {
+  const more = leftOut.length > 12 && html`<li>and ${leftOut.length - 12} more</li>`;
   return html`${[
     frame?.parted && [
-      html`The path ends after ${counted(frame.parted.after, 'step')}. `,
+      html`The path ends after ${pluralize(frame.parted.after, 'step')}. `,
       html`The next one, <code>${frame.parted.step}</code>, isn't possible: ${frame.parted.why}`,
     ],
     saved?.error && html`Not saved: ${saved.error}`,
@@ -49,9 +49,9 @@ export const notes = ({ frame, saved, left_out: left = [], output }, lab) => {
       html`Saved as <b>${saved.name}</b> in <code>${saved.file}</code>. `,
       html`<code>cargo lab test ${lab}</code> runs it from now on, and <code>${saved.command}</code> prints it.`,
     ],
-    left.length > 0 &&
+    leftOut.length > 0 &&
       html`These parts of the run are left out, because this page cannot repeat them or your code behaves differently:
-<ul>${left.slice(0, 12).map((text) => html`<li>${text}</li>`)}${more}</ul>`,
+<ul>${leftOut.slice(0, 12).map((text) => html`<li>${text}</li>`)}${more}</ul>`,
     output && html`Your code printed:<pre tabindex="0">${output}</pre>`,
   ]
     .filter(Boolean)

@@ -3,10 +3,10 @@
 /* global TraceRun */
 /** @import {Call, Message, Snapshot} from '/assets/live/types.js' */
 
-/** @typedef {{word: string, steps: string[], handler: boolean}} Deed */
+/** @typedef {{word: string, steps: string[], handler: boolean}} Action */
 /**
  * @typedef {{topic: string, node: number, from: number | null, text: string, class: string | null, count: number,
- *   due: number | null, remark: string | null, deeds: Deed[]}} Offer
+ *   due: number | null, remark: string | null, deeds: Action[]}} Offer
  */
 /** @typedef {{id: number, name: string, state: string, view: unknown, before: unknown}} NodeSeen */
 /**
@@ -17,22 +17,22 @@
 /**
  * @typedef {{frame?: Frame, scenes?: {name: string, title: string}[], ended?: {verdict: string, message: string},
  *   saved?: {error?: string, name?: string, file?: string, command?: string}, left_out?: string[], output?: string,
- *   not_built?: string, error?: string}} Answer
+ *   not_built?: string, error?: string}} Reply
  */
 
 /** Equal messages on one link are drawn as at most this many. */
-const COPIES = 3;
+const MAX_DRAWN_COPIES = 3;
 
 /** @type {(frame: Frame, topic: string, node?: number) => Offer[]} */
 export const offersOf = (frame, topic, node) =>
   frame.offers.filter((offer) => offer.topic === topic && (node === undefined || offer.node === node));
 
 /** The step that drops a message names the message. @type {(offer: Offer, copy: number) => string} */
-const idOf = (offer, copy) => `${copy} ${offer.deeds.at(-1)?.steps[0]}`;
+const messageId = (offer, copy) => `${copy} ${offer.deeds.at(-1)?.steps[0]}`;
 
 /** @type {(frame: Frame, message: Message) => Offer | undefined} */
 export const offerOfMessage = (frame, { id }) =>
-  offersOf(frame, 'message').find((offer) => idOf(offer, parseInt(String(id), 10)) === id);
+  offersOf(frame, 'message').find((offer) => messageId(offer, parseInt(String(id), 10)) === id);
 
 /** @type {(timer: Offer) => string} */
 export const timerText = ({ text, due }) => {
@@ -55,10 +55,11 @@ const cutsOf = (trace) => {
 const callsOf = ({ events }) =>
   events.flatMap((asked, i) => {
     if (asked.k !== 'op') return [];
-    const later = events.slice(i).filter((e) => e.n === asked.n),
-      answer = later.findLast((e) => e.k === 'ret' && e.id === asked.id);
+    const later = events.slice(i).filter((event) => event.n === asked.n),
+      answer = later.findLast((event) => event.k === 'ret' && event.id === asked.id);
     const gone = later.some(
-      (e) => e.k === 'crash' || (e.k === 'note' && e.m === `the client of operation ${asked.id} goes away`),
+      (event) =>
+        event.k === 'crash' || (event.k === 'note' && event.m === `the client of operation ${asked.id} goes away`),
     );
     return {
       id: i,
@@ -85,7 +86,7 @@ export const snapshotOf = (frame) => {
     state: { 'in the middle of a step': 'syncing', 'not started': 'down' }[state] ?? state,
     view,
     clock: now,
-    bands: trace.events.findLast((e) => e.n === id && e.b)?.b ?? [],
+    bands: trace.events.findLast((event) => event.n === id && event.b)?.b ?? [],
     // The ring of a timer is full until the timer is due.
     timers: offersOf(frame, 'timer', id).map((timer) => ({
       text: timerText(timer),
@@ -95,8 +96,8 @@ export const snapshotOf = (frame) => {
     offers: [],
   }));
   const messages = offersOf(frame, 'message').flatMap((offer) =>
-    Array.from({ length: Math.min(offer.count, COPIES) }, (_, copy) => ({
-      id: idOf(offer, copy),
+    Array.from({ length: Math.min(offer.count, MAX_DRAWN_COPIES) }, (_, copy) => ({
+      id: messageId(offer, copy),
       from: offer.from ?? offer.node,
       to: offer.node,
       text: offer.text,
