@@ -15,6 +15,7 @@ pub fn page_ids(text: &str) -> BTreeSet<String> {
             anchors.extend(candidates.find(|id| !anchors.contains(id)));
         }
     }
+
     let element_ids = markdown::attributes(text, &["id", "name"]);
     anchors.extend(element_ids.into_iter().map(|(_, id)| id));
     anchors
@@ -28,6 +29,7 @@ fn heading_id<'t>(heading: impl Iterator<Item = Event<'t>>) -> String {
             text.push_str(&part);
         }
     }
+
     let id = text.trim().to_lowercase().replace(char::is_whitespace, "-");
     id.replace(|c: char| !c.is_alphanumeric() && !"_-".contains(c), "")
 }
@@ -38,7 +40,8 @@ mod tests {
 
     #[test]
     fn headings_become_ids_as_in_mdbook() {
-        let page = "# D1: `DEL` without a question?\n## Again\n## Again\n### [A link](x.md) here\n## Own {#mine}\n```\n# not this\n```\n<a id=\"spot\"></a>";
+        let page = "# D1: `DEL` without a question?\n## Again\n## Again\n### [A link](x.md) \
+            here\n## Own {#mine}\n```\n# not this\n```\n<a id=\"spot\"></a>";
         let anchors = page_ids(page);
         for id in [
             "d1-del-without-a-question",

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 
 /// The check that is asked for. `words` are a lab and ids in it; see [`Chosen`](crate::chosen::Chosen).
 pub enum Check {
-    Labs(Labs),
+    Labs(LabOptions),
     Files {
         write: bool,
     },
@@ -17,92 +17,86 @@ pub enum Check {
     Release {
         write: bool,
     },
-    Stages {
-        words: Vec<String>,
-    },
-    Tasks {
-        words: Vec<String>,
-    },
-    Short {
-        words: Vec<String>,
-    },
-    Hunts {
-        words: Vec<String>,
-    },
-    Mutants {
-        words: Vec<String>,
-    },
+    Stages,
+    Tasks,
+    Short,
+    Hunts,
+    Mutants,
     Further {
-        words: Vec<String>,
         seeds: Option<u64>,
     },
     Foreign {
+        /// The directory in which to save what a learner would see of each failure.
         screens: Option<PathBuf>,
-        words: Vec<String>,
         seeds: Option<u64>,
     },
     Variants {
-        words: Vec<String>,
         seeds: Option<u64>,
     },
 }
 
-/// The whole check of one lab, or of all.
-pub struct Labs {
+/// The options of `cargo lab check [LAB]`, without a subcommand.
+pub struct LabOptions {
+    /// The lab to check, or `None` for all of them.
     pub lab: Option<String>,
     pub write: bool,
-    /// Whether a tenth of the further wrong solutions runs too.
+    /// Whether to also run a tenth of the wrong solutions in `further.md`.
     pub sample: bool,
     pub seeds: Option<u64>,
 }
 
 impl Check {
     pub fn parse(line: &CommandLine) -> Result<Check, Error> {
-        let words = line.words.iter().skip(1).cloned().collect();
+        // Only read an option where it applies, because `CommandLine` warns about unread ones.
+        let write = || line.flag("write");
         let seeds = || line.number("seeds");
         let check = match line.word(0).as_deref() {
-            Some("stages") => return Ok(Check::Stages { words }),
-            Some("tasks") => return Ok(Check::Tasks { words }),
-            Some("short") => return Ok(Check::Short { words }),
-            Some("hunts") => return Ok(Check::Hunts { words }),
-            Some("mutants") => return Ok(Check::Mutants { words }),
-            Some("further") => {
-                return Ok(Check::Further {
-                    words,
-                    seeds: seeds(),
-                });
-            }
-            Some("foreign") => {
-                return Ok(Check::Foreign {
-                    screens: line.path("screens"),
-                    words,
-                    seeds: seeds(),
-                });
-            }
-            Some("variants") => {
-                return Ok(Check::Variants {
-                    words,
-                    seeds: seeds(),
-                });
-            }
-            Some("files") => Check::Files {
-                write: line.flag("write"),
-            },
+            Some("files") => Check::Files { write: write() },
             Some("links") => Check::Links,
-            Some("generated") => Check::Generated {
-                write: line.flag("write"),
+            Some("generated") => Check::Generated { write: write() },
+            Some("release") => Check::Release { write: write() },
+            Some("stages") => Check::Stages,
+            Some("tasks") => Check::Tasks,
+            Some("short") => Check::Short,
+            Some("hunts") => Check::Hunts,
+            Some("mutants") => Check::Mutants,
+            Some("further") => Check::Further { seeds: seeds() },
+            Some("foreign") => Check::Foreign {
+                screens: line.path("screens"),
+                seeds: seeds(),
             },
-            Some("release") => Check::Release {
-                write: line.flag("write"),
-            },
-            _ => Check::Labs(Labs {
+            Some("variants") => Check::Variants { seeds: seeds() },
+            _ => Check::Labs(LabOptions {
                 lab: line.word(0),
-                write: line.flag("write"),
+                write: write(),
+                // `--recorded` is an older name. `|` marks both flags as read.
                 sample: line.flag("sample") | line.flag("recorded"),
                 seeds: seeds(),
             }),
         };
-        line.at_most(1)?;
+
+        if !check.takes_arguments() {
+            line.at_most(1)?;
+        }
         Ok(check)
+    }
+
+    fn takes_arguments(&self) -> bool {
+        !matches!(
+            self,
+            Check::Labs(_)
+                | Check::Files { .. }
+                | Check::Links
+                | Check::Generated { .. }
+                | Check::Release { .. }
+        )
+    }
+
+    /// Returns true if the check is rejected in a handout, which has no reference solutions.
+    pub fn needs_reference(&self) -> bool {
+        !matches!(
+            self,
+            Check::Links | Check::Generated { .. } | Check::Release { .. } | Check::Foreign { .. }
+        )
     }
 }

@@ -26,8 +26,9 @@ impl<'a> Chosen<'a> {
         let Some((first, rest)) = args.split_first() else {
             return Chosen::new(workbook, args);
         };
+
         let named = names::find(workbook, first)?;
-        let mut stages = Vec::from_iter(named.stage);
+        let mut stages: Vec<_> = named.stage.into_iter().collect();
         for arg in rest {
             stages.push(names::stage(named.lab, arg)?);
         }
@@ -45,17 +46,21 @@ impl<'a> Chosen<'a> {
     }
 
     /// Refuses ids that were not found, because a check of nothing would pass.
-    pub fn require_found(&self, found: &[&str]) -> Result<(), Error> {
-        let unknown = self.ids.iter().filter(|id| !found.contains(&id.as_str()));
-        let unknown: Vec<String> = unknown.map(|id| format!("`{id}`")).collect();
-        match unknown.is_empty() {
-            true => Ok(()),
-            false => {
-                let (lab, unknown) = (&self.labs[0].name, unknown.join(", "));
-                Err(Error::Usage(format!(
-                    "the lab `{lab}` has no {unknown} here"
-                )))
-            }
+    pub fn require_found<'i>(&self, found: impl Iterator<Item = &'i str>) -> Result<(), Error> {
+        let found: Vec<&str> = found.collect();
+        let unknown: Vec<String> = self
+            .ids
+            .iter()
+            .filter(|id| !found.contains(&id.as_str()))
+            .map(|id| format!("`{id}`"))
+            .collect();
+        if unknown.is_empty() {
+            return Ok(());
         }
+        Err(Error::Usage(format!(
+            "the lab `{}` has no {} here",
+            self.labs[0].name,
+            unknown.join(", ")
+        )))
     }
 }

@@ -3,9 +3,9 @@
 //! A design that needs other crates than the lab cannot be a variant. It is a file `tests/proofs/labs/<lab>/designs/NAME.rs`
 //! with a test of the graded test's name, and the program `<lab>-NAME` of that package.
 
-use super::report;
+use crate::output::report;
+use crate::program::{NEVER_CANCEL, TestProgram};
 use lab::error::Error;
-use lab_core::build::cargo::{Built, Package};
 use lab_core::run::protocol::Cost;
 use lab_core::run::testing::{self, Filter, Settings};
 use lab_core::workbook::checksums::files_below;
@@ -14,50 +14,39 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::StageResult;
 use lab_core::workbook::{Workbook, durable};
 use std::collections::BTreeSet;
-use std::sync::atomic::AtomicBool;
 
-const FILE_HEADER: &str = "# What each design costs with the public seeds. `cargo lab check LAB --write` measures it and writes this file.";
+const FILE_HEADER: &str = "# What each design costs with the public seeds. `cargo lab check LAB \
+    --write` measures it and writes this file.";
 
 /// The figures of the designs that have run so far.
-pub struct Measured<'l> {
+pub struct Measurements<'l> {
     lab: &'l Lab,
     costs: DesignCosts,
     designs: BTreeSet<String>,
 }
 
-impl<'l> Measured<'l> {
+impl<'l> Measurements<'l> {
     /// Records the reference's costs. `results` come from a run of all tests with the usual seeds.
-    pub fn of_reference(lab: &'l Lab, results: &[StageResult]) -> Measured<'l> {
-        let (costs, designs) = Default::default();
-        let mut measured = Measured {
+    pub fn new(lab: &'l Lab, results: &[StageResult]) -> Self {
+        let mut measurements = Measurements {
             lab,
-            costs,
-            designs,
+            costs: DesignCosts::default(),
+            designs: BTreeSet::new(),
         };
-        measured.record(REFERENCE, results);
-        measured
+        measurements.record(REFERENCE, results);
+        measurements
     }
 
     /// Runs those tests with a variant in which the reference has reported costs.
-    pub fn add(&mut self, id: &str, (package, built): &(Package, Built)) -> Result<(), Error> {
-        let (lab, never) = (self.lab, AtomicBool::new(false));
-        for stage in &lab.stages {
+    pub fn measure(&mut self, design: &str, program: &TestProgram<'_>) -> Result<(), Error> {
+        for stage in &self.lab.stages {
             for test in stage.tests() {
                 if self.costs.0.contains_key(&test.name) {
                     let settings = Settings {
                         filter: Filter::Named(test.name.clone()),
                         ..Settings::default()
                     };
-                    let results = testing::run_built(
-                        package,
-                        lab,
-                        &[stage],
-                        built,
-                        &settings,
-                        &never,
-                        |_| (),
-                    )?;
-                    self.record(id, &results);
+                    self.record(design, &program.run(&[stage], &settings)?);
                 }
             }
         }
@@ -66,18 +55,27 @@ impl<'l> Measured<'l> {
 
     /// Measures the designs that are test programs.
     fn measure_standalone_designs(&mut self, workbook: &Workbook) -> Result<(), Error> {
-        let (lab, never) = (self.lab, AtomicBool::new(false));
+        let lab = self.lab;
         let stages: Vec<&Stage> = lab.stages.iter().collect();
         let package = testing::proofs(workbook, lab);
         for file in files_below(&[workbook.proofs_folder(&lab.name).join("designs")])? {
             let name = file.file_stem().unwrap_or_default().to_string_lossy();
             let target = format!("{}-{name}", lab.name);
-            let built = testing::build_together(&package, &target, &stages, &never)?;
+            let built = testing::build_together(&package, &target, &stages, &NEVER_CANCEL)?;
             if built.programs.is_empty() {
-                let (file, error) = (file.display(), built.first_error());
-                return Err(Error::Environment(format!("{file}: {error}")));
+                return Err(Error::Environment(format!(
+                    "{}: {}",
+                    file.display(),
+                    built.first_error()
+                )));
             }
-            self.add(&name, &(package.clone(), built))?;
+
+            let program = TestProgram {
+                lab,
+                package: package.clone(),
+                built,
+            };
+            self.measure(&name, &program)?;
         }
         Ok(())
     }
@@ -103,6 +101,7 @@ impl<'l> Measured<'l> {
     /// Whether the file has these figures.
     pub fn check(mut self, workbook: &Workbook, write: bool) -> Result<bool, Error> {
         self.measure_standalone_designs(workbook)?;
+
         let name = &self.lab.name;
         let stored = self.lab.costs.clone();
         let file = workbook.graded_folder(name).join(FILE);
@@ -114,13 +113,16 @@ impl<'l> Measured<'l> {
             // The lab has no costs, or its tests bring their own figures.
             return Ok(true);
         }
+
         let is_current = write || stored == self.costs;
-        let designs = Vec::from_iter(self.designs).join(", ");
-        let message = match is_current {
-            true => format!("{name}: {FILE} matches the measurements for {designs}"),
-            false => format!(
-                "{name}: {FILE} differs from the measurements for {designs}; run `cargo lab check {name} --write` to update it"
-            ),
+        let designs = self.designs.into_iter().collect::<Vec<_>>().join(", ");
+        let message = if is_current {
+            format!("{name}: {FILE} matches the measurements for {designs}")
+        } else {
+            format!(
+                "{name}: {FILE} differs from the measurements for {designs}; run `cargo lab check \
+                 {name} --write` to update it"
+            )
         };
         Ok(report(is_current, "costs", &message))
     }

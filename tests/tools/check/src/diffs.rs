@@ -1,7 +1,8 @@
 //! The diff that a page shows is the one that is run. It still applies when only comments have changed around it; then its page is
 //! out of date, and `--write` writes the diff again.
 
-use super::{read_text, report};
+use crate::output::report;
+use crate::text::read_text;
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::source::bugs::{self, Change};
@@ -16,15 +17,14 @@ use std::path::Path;
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let graded = workbook.graded_folder(&lab.name);
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
-    let (bugs, variants) = (
-        bugs::read_bugs(&graded, lab)?,
-        bugs::read_variants(workbook, lab)?,
-    );
+    let bugs = bugs::read_bugs(&graded, lab)?;
+    let variants = bugs::read_variants(workbook, lab)?;
     let bug_diffs = bugs.iter().map(|bug| (&bug.file, &bug.patch));
     let variant_diffs = variants.iter().filter_map(|variant| match &variant.change {
         Change::Diff(patch) => Some((&variant.file, patch)),
         Change::Files(_) => None,
     });
+
     let mut outdated = Vec::new();
     for (file, patch) in bug_diffs.chain(variant_diffs) {
         let mut changed = reference.clone();
@@ -32,26 +32,34 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
         if patch.is_true(&reference) || patch.apply(&mut changed).is_err() {
             continue;
         }
-        match write {
-            true => replace_diff(file, &render_diff(lab, patch, &reference, &changed))?,
-            false => outdated.push(file.file_name().unwrap_or_default().to_string_lossy()),
+        if write {
+            replace_diff(file, &render_diff(lab, patch, &reference, &changed))?;
+        } else {
+            outdated.push(file.file_name().unwrap_or_default().to_string_lossy());
         }
     }
-    let text = format!(
-        "{0}: {1}: the diff shows comments that the reference no longer has; run `cargo lab check {0} --write` to update it",
+    if outdated.is_empty() {
+        return Ok(true);
+    }
+
+    let message = format!(
+        "{0}: {1}: the diff shows comments that the reference no longer has; run `cargo lab check \
+         {0} --write` to update it",
         lab.name,
         outdated.join(", ")
     );
-    Ok(outdated.is_empty() || report(false, "diffs", &text))
+    Ok(report(false, "diffs", &message))
 }
 
 fn render_diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources) -> String {
-    let files = patch.paths().map(|path| {
-        let name = format!("solutions/{}/{}", lab.name, path.display());
-        let hunks = unified(&reference[path], &changed[path]);
-        format!("--- a/{name}\n+++ b/{name}\n{hunks}")
-    });
-    files.collect()
+    patch
+        .paths()
+        .map(|path| {
+            let name = format!("solutions/{}/{}", lab.name, path.display());
+            let hunks = unified(&reference[path], &changed[path]);
+            format!("--- a/{name}\n+++ b/{name}\n{hunks}")
+        })
+        .collect()
 }
 
 /// Puts `diff` into the page's one block.

@@ -5,9 +5,12 @@
 mod probe;
 mod reports;
 
-use super::kills::{self, Mutant};
-use super::wrong::WrongSolution;
-use super::{Chosen, further, report};
+use crate::chosen::Chosen;
+use crate::kills::Mutant;
+use crate::output::report;
+use crate::program::{Builds, NEVER_CANCEL};
+use crate::variants;
+use crate::wrong::{self, WrongSolution};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab::style;
@@ -24,7 +27,6 @@ use std::fs;
 use std::iter::once;
 use std::path::Path;
 use std::slice;
-use std::sync::atomic::AtomicBool;
 
 /// The id that means the solution without a mistake.
 const UNMODIFIED_ID: &str = "right";
@@ -45,6 +47,7 @@ fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<ForeignSolution>, Erro
     if !proofs.is_dir() {
         return Ok(Vec::new());
     }
+
     let mut names = Vec::new();
     for entry in fs::read_dir(&proofs).map_err(Error::file("read", &proofs))? {
         let entry = entry.map_err(Error::file("read", &proofs))?;
@@ -54,17 +57,20 @@ fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<ForeignSolution>, Erro
         }
     }
     names.sort();
-    let all = names.into_iter().map(|name| read(&proofs, name, lab));
-    all.collect()
+    names
+        .into_iter()
+        .map(|name| read(&proofs, name, lab))
+        .collect()
 }
 
 fn read(proofs: &Path, name: String, lab: &Lab) -> Result<ForeignSolution, Error> {
     let dir = proofs.join(&name);
-    let (mut files, mut mistakes) = (Sources::new(), Vec::new());
+    let mut files = Sources::new();
+    let mut mistakes = Vec::new();
     for (path, text) in skeleton::read_as_sources(&dir)? {
         if path.extension().is_some_and(|ext| ext == "md") {
             let file = dir.join(path.file_name().unwrap_or_default());
-            mistakes.extend(further::parse(&text, &file, lab)?);
+            mistakes.extend(wrong::parse_for_lab(&text, &file, lab)?);
         } else {
             files.insert(path, text);
         }
@@ -79,18 +85,15 @@ fn read(proofs: &Path, name: String, lab: &Lab) -> Result<ForeignSolution, Error
 /// Whether each mistake still applies to its solution. This builds nothing.
 pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let mut ok = true;
-    for foreign in read_all(workbook, lab)? {
-        let (name, files, mistakes) = (&foreign.name, &foreign.files, &foreign.mistakes);
-        let unfit =
-            |wrong: &WrongSolution| Some(format!("{}: {}", wrong.id, wrong.apply(files).err()?));
-        ok &= match mistakes.iter().find_map(unfit) {
-            Some(err) => report(false, name, &err),
-            None => report(
-                true,
-                name,
-                &format!("{}: {} mistakes apply", lab.name, mistakes.len()),
-            ),
-        };
+    for solution in read_all(workbook, lab)? {
+        let first_error = solution.mistakes.iter().find_map(|mistake| {
+            let err = mistake.apply(&solution.files).err()?;
+            Some(format!("{}: {err}", mistake.id))
+        });
+        let all_apply = first_error.is_none();
+        let message = first_error
+            .unwrap_or_else(|| format!("{}: {} mistakes apply", lab.name, solution.mistakes.len()));
+        ok &= report(all_apply, &solution.name, &message);
     }
     Ok(ok)
 }
@@ -112,6 +115,7 @@ pub fn check(
         until_one_fails: screens.is_none(),
         ..Settings::default()
     };
+
     let mut ok = true;
     for lab in &chosen.labs {
         let solutions = read_all(workbook, lab)?;
@@ -119,24 +123,20 @@ pub fn check(
             style::put(&format!("{}: there is no foreign solution\n", lab.name));
             continue;
         }
-        let mistakes = solutions.iter().flat_map(|item| &item.mistakes);
-        let found: Vec<&str> = mistakes
-            .map(|wrong| &*wrong.id)
-            .chain([UNMODIFIED_ID])
-            .collect();
-        chosen.require_found(&found)?;
+        let ids = solutions
+            .iter()
+            .flat_map(|solution| &solution.mistakes)
+            .map(|mistake| mistake.id.as_str());
+        chosen.require_found(ids.chain([UNMODIFIED_ID]))?;
+
         let mut tally = Tally {
             reports: Reports::new(screens.map(|dir| dir.join(&lab.name))),
             ..Tally::default()
         };
-        for foreign in solutions {
-            if chosen.includes(UNMODIFIED_ID)
-                || foreign
-                    .mistakes
-                    .iter()
-                    .any(|item| chosen.includes(&item.id))
-            {
-                ok &= check_one(workbook, lab, foreign, chosen, &settings, &mut tally)?;
+        for solution in solutions {
+            let is_chosen = |mistake: &WrongSolution| chosen.includes(&mistake.id);
+            if chosen.includes(UNMODIFIED_ID) || solution.mistakes.iter().any(is_chosen) {
+                ok &= check_one(workbook, lab, solution, chosen, &settings, &mut tally)?;
             }
         }
         ok &= tally.report(lab);
@@ -155,31 +155,28 @@ fn check_one(
     tally: &mut Tally,
 ) -> Result<bool, Error> {
     let scratch = Scratch::of(workbook, &lab.name)?.replacing(solution.files);
-    // All are compiled, so that another choice needs no further build.
-    let changed = (solution.mistakes.iter())
-        .map(|wrong| wrong.apply(scratch.reference()))
-        .map(|copy| Ok(probe::with_probes(scratch.reference(), copy?)));
-    let copies = kills::copies(
-        &scratch,
-        lab,
-        once(Ok(scratch.reference().clone())).chain(changed),
-    )?;
+    let original = scratch.reference();
+    // Compile every mistake, so that choosing a different one next time doesn't need a new build.
+    let with_mistakes = solution
+        .mistakes
+        .iter()
+        .map(|mistake| Ok(probe::with_probes(original, mistake.apply(original)?)));
+    let copies = once(Ok(original.clone())).chain(with_mistakes);
+    let builds = Builds::new(&scratch, lab, copies)?;
+
     let mut ok = true;
     if chosen.includes(UNMODIFIED_ID) {
-        let right = (&*solution.name, None);
-        ok &= kills::check_right(copies.program(0)?, lab, right, settings.seeds)?;
+        ok &= variants::check_solution(builds.program(0)?, &solution.name, None, settings.seeds)?;
     }
-    for (index, mistake) in (1..)
-        .zip(&solution.mistakes)
-        .filter(|(_, item)| chosen.includes(&item.id))
-    {
-        let outcome = match copies.program(index)? {
-            Ok((package, built)) => tally.try_to_catch(
-                workbook,
-                &Mutant::new(lab, mistake.stage, package, built),
-                mistake,
-                settings,
-            )?,
+    for (index, mistake) in (1..).zip(&solution.mistakes) {
+        if !chosen.includes(&mistake.id) {
+            continue;
+        }
+        let outcome = match builds.program(index)? {
+            Ok(program) => {
+                let mutant = Mutant::new(program, mistake.stage);
+                tally.try_to_catch(workbook, &mutant, mistake, settings)?
+            }
             Err(err) => {
                 ok = false;
                 format!("DOES NOT APPLY OR COMPILE ({err})")
@@ -213,17 +210,18 @@ impl Tally {
         for stage in mutant.stages.iter().rev().copied() {
             let replayer = Replayer {
                 workbook,
-                lab: mutant.lab,
+                lab: mutant.program.lab,
                 stage,
-                package: &mutant.package,
-                built: &mutant.built,
-                cancel: &AtomicBool::new(false),
+                package: &mutant.program.package,
+                built: &mutant.program.built,
+                cancel: &NEVER_CANCEL,
             };
             let result = replayer.run(settings)?;
             let failure = most_telling(slice::from_ref(&result)).map(|(_, test)| test);
             let Some(test) = failure.filter(caught_it) else {
                 continue;
             };
+
             let cost = if is_star(stage, test) {
                 self.caught_for_stars.push(mistake.id.clone());
                 "only a star"
@@ -231,10 +229,11 @@ impl Tally {
                 self.caught_for_points += 1;
                 "points"
             };
-            let (name, invariant, seconds) = (&test.name, &test.invariant, test.seconds);
             let faults = style::count(regressions::faults(test), "fault");
-            let outcome =
-                format!("caught by {name} ({invariant}, {faults}, {seconds:.1} s), costs {cost}");
+            let outcome = format!(
+                "caught by {} ({}, {faults}, {:.1} s), costs {cost}",
+                test.name, test.invariant, test.seconds
+            );
             self.reports.add(&mistake.id, &replayer, result, settings)?;
             return Ok(outcome);
         }
@@ -245,6 +244,10 @@ impl Tally {
     fn report(&self, lab: &Lab) -> bool {
         let caught = self.caught_for_points + self.caught_for_stars.len();
         let total = caught + self.survivors.len();
+        if total == 0 {
+            return true;
+        }
+
         let mut message = format!(
             "{}: {caught} of {total} mistakes are caught, {} without the steps for stars",
             lab.name, self.caught_for_points
@@ -255,12 +258,8 @@ impl Tally {
         if caught < total {
             message += &format!("; not caught: {}", self.survivors.join(", "));
         }
-        total == 0
-            || report(
-                100 * caught >= MIN_CAUGHT_PERCENT * total,
-                "foreign",
-                &message,
-            )
+        let caught_enough = 100 * caught >= MIN_CAUGHT_PERCENT * total;
+        report(caught_enough, "foreign", &message)
     }
 }
 

@@ -1,44 +1,38 @@
 //! Further wrong solutions, in one file of a lab: each must be killed, and not by a lucky seed.
 
-use super::kills::{self, Mutant};
-use super::wrong::{self, WrongSolution};
-use super::{Chosen, report};
+use crate::chosen::Chosen;
+use crate::kills::{self, Mutant};
+use crate::output::{Outcome, report};
+use crate::program::{Builds, TestProgram};
+use crate::text::read_text;
+use crate::wrong::{self, WrongSolution};
 use lab::error::Error;
+use lab::skeleton::Sources;
 use lab::style;
-use lab_core::build::cargo::{Built, Package};
 use lab_core::report::grade;
-use lab_core::run::testing::{self, Filter, Settings};
-use lab_core::source::schemata::Copies;
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::checksums::hash_of;
-use lab_core::workbook::manifest::{Kind, Lab, Stage};
-use lab_core::workbook::verdict::{TestResult, Verdict};
+use lab_core::workbook::manifest::{Kind, Lab};
 use std::collections::BTreeSet;
-use std::fs;
-use std::path::Path;
-use std::sync::atomic::AtomicBool;
 
-static NEVER: AtomicBool = AtomicBool::new(false);
-
-/// Checks the wrong solutions of every chosen lab, and returns whether all are killed. With `seeds`, each swarm also runs with
-/// that many seeds. Its hit rate is printed, but does not count as a kill.
+/// Runs `cargo lab check further`. If `seeds` is set, the swarm tests also run with that many seeds. Their hit rate is printed, but doesn't count as catching anything.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {
-        let mut all = read(workbook, lab)?;
-        let has_none = all.is_empty();
-        all.retain(|wrong| chosen.includes(&wrong.id));
-        let found: Vec<&str> = all.iter().map(|wrong| &*wrong.id).collect();
-        chosen.require_found(&found)?;
-        if has_none {
+        let mut solutions = read(workbook, lab)?;
+        chosen.require_found(solutions.iter().map(|wrong| wrong.id.as_str()))?;
+        if solutions.is_empty() {
             style::put(&format!("{}: there is no further.md\n", lab.name));
             continue;
         }
+        solutions.retain(|wrong| chosen.includes(&wrong.id));
+
         let scratch = Scratch::of(workbook, &lab.name)?;
-        let changed = all.iter().map(|wrong| wrong.apply(scratch.reference()));
-        let copies = kills::copies(&scratch, lab, changed)?;
-        ok &= kill(lab, &all, &scratch, (&copies, 0), seeds)?;
+        let reference = scratch.reference();
+        let copies = solutions.iter().map(|wrong| wrong.apply(reference));
+        let builds = Builds::new(&scratch, lab, copies)?;
+        ok &= check_caught(lab, &solutions, reference, &builds, 0, seeds)?;
     }
     Ok(ok)
 }
@@ -62,95 +56,74 @@ fn pick_tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<
 }
 
 pub fn read(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
-    let mut all = Vec::new();
+    let mut solutions = Vec::new();
     for file in workbook.proofs(&lab.name, "further.md") {
-        let text = fs::read_to_string(&file).map_err(Error::file("read", &file))?;
-        all.extend(parse(&text, &file, lab)?);
+        solutions.extend(wrong::parse_for_lab(&read_text(&file)?, &file, lab)?);
     }
-    Ok(all)
+    Ok(solutions)
 }
 
-pub fn parse(text: &str, file: &Path, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
-    let complain = |(line, message)| Error::Manifest {
-        file: file.to_path_buf(),
-        line,
-        message,
-    };
-    let all = wrong::parse(text).map_err(complain)?;
-    match all.iter().find(|wrong| lab.stage(wrong.stage).is_none()) {
-        None => Ok(all),
-        Some(wrong) => {
-            let message = format!("the lab has no stage `{}`", wrong.stage);
-            Err(complain((wrong.line, message)))
-        }
-    }
-}
-
-/// Whether all of these are killed. `first` is the index of the first one's copy.
-pub fn kill(
+/// Checks that each of `solutions` is caught. Their programs start at `first_index` in `builds`.
+pub fn check_caught(
     lab: &Lab,
-    all: &[WrongSolution],
-    scratch: &Scratch,
-    (copies, first): (&Copies<'_>, usize),
+    solutions: &[WrongSolution],
+    reference: &Sources,
+    builds: &Builds<'_>,
+    first_index: usize,
     seeds: Option<u64>,
 ) -> Result<bool, Error> {
-    let mut alive = Vec::new();
-    for (index, wrong) in all.iter().enumerate() {
-        let (killed, how) = match copies.program(first + index)? {
-            Ok((package, built)) => {
-                let mutant = Mutant::new(lab, wrong.stage, package, built);
-                outcome(&mutant, wrong.stage, seeds)?
+    let mut survivors = Vec::new();
+    for (index, wrong) in (first_index..).zip(solutions) {
+        let Outcome { ok, message } = match builds.program(index)? {
+            Ok(program) => try_to_catch(program, wrong.stage, seeds)?,
+            Err(err) if wrong.apply(reference).is_ok() => {
+                Outcome::fail(format!("DOES NOT COMPILE: {err}"))
             }
-            Err(err) if wrong.apply(scratch.reference()).is_ok() => {
-                (false, format!("DOES NOT COMPILE: {err}"))
-            }
-            Err(err) => (false, format!("DOES NOT APPLY: {err}")),
+            Err(err) => Outcome::fail(format!("DOES NOT APPLY: {err}")),
         };
-        style::put(&format!("{} {how}: {}\n", wrong.id, wrong.title));
-        if !killed {
-            alive.push(wrong.id.as_str());
+        style::put(&format!("{} {message}: {}\n", wrong.id, wrong.title));
+        if !ok {
+            survivors.push(wrong.id.as_str());
         }
     }
-    let text = match alive.is_empty() {
-        true => format!(
+
+    let message = if survivors.is_empty() {
+        format!(
             "{}: {} further wrong solutions, all caught",
             lab.name,
-            all.len()
-        ),
-        false => format!("{}: not caught: {}", lab.name, alive.join(", ")),
+            solutions.len()
+        )
+    } else {
+        format!("{}: not caught: {}", lab.name, survivors.join(", "))
     };
-    Ok(report(alive.is_empty(), "further", &text))
+    Ok(report(survivors.is_empty(), "further", &message))
 }
 
-/// Whether a wrong solution is killed, and by what.
-fn outcome(mutant: &Mutant<'_>, own: u32, seeds: Option<u64>) -> Result<(bool, String), Error> {
-    let (package, built) = (&mutant.package, &mutant.built);
-    let stages = mutant.stages.iter().copied();
-    let killer = who_notices(package, built, mutant.lab, stages, own)?;
+fn try_to_catch(
+    program: TestProgram<'_>,
+    stage: u32,
+    seeds: Option<u64>,
+) -> Result<Outcome, Error> {
+    let mutant = Mutant::new(program, stage);
+    let test = kills::find_catching_test(&mutant.program, mutant.stages.iter().copied(), stage)?;
     let rate = match seeds {
-        Some(seeds) => {
-            let own: Vec<&Stage> = mutant.lab.stage(own).into_iter().collect();
-            format!("; {}", mutant.swarm_rate(&own, seeds)?)
-        }
+        Some(seeds) => format!("; {}", mutant.swarm_rate(seeds)?),
         None => String::new(),
     };
-    Ok(match killer {
-        Some(test) => {
-            let kind = mutant.kind_of(&test.name).map_or("test", kind_label);
-            let events = test
-                .events
-                .map_or_else(String::new, |count| format!("; {count} events"));
-            let how = format!(
-                "caught by {} ({kind}, {}{rate}{events})",
-                test.name, test.invariant
-            );
-            (true, how)
-        }
-        None => {
-            let how = format!("SURVIVED (every vector, script and exploration passes{rate})");
-            (false, how)
-        }
-    })
+    let Some(test) = test else {
+        return Ok(Outcome::fail(format!(
+            "SURVIVED (every vector, script and exploration passes{rate})"
+        )));
+    };
+
+    let kind = mutant.test_kind(&test.name).map_or("test", kind_label);
+    let events = test
+        .events
+        .map_or_else(String::new, |count| format!("; {count} events"));
+    Ok(Outcome::pass(format!(
+        "caught by {} ({kind}, {}{rate}{events})",
+        test.name, test.invariant
+    )))
 }
 
 fn kind_label(kind: Kind) -> &'static str {
@@ -161,40 +134,6 @@ fn kind_label(kind: Kind) -> &'static str {
         Kind::Swarm => "swarm",
         Kind::Judged => "judge",
     }
-}
-
-/// The first deterministic test of these stages that fails. The mistake's own stage kills nearly every mistake, so the other
-/// stages run only for the survivors.
-pub fn who_notices<'l>(
-    package: &Package,
-    built: &Built,
-    lab: &Lab,
-    stages: impl Iterator<Item = &'l Stage>,
-    own: u32,
-) -> Result<Option<TestResult>, Error> {
-    let (own, others): (Vec<&Stage>, Vec<&Stage>) = stages.partition(|one| one.number() == own);
-    for stages in [own, others] {
-        // Scripts and explorations before vectors.
-        for filter in [Filter::CountsAsKill, Filter::Unit] {
-            let settings = Settings {
-                filter,
-                until_one_fails: true,
-                ..Settings::default()
-            };
-            let results =
-                testing::run_built(package, lab, &stages, built, &settings, &NEVER, |_| ())?;
-            // The latest stage first.
-            let mut tests = results.iter().rev().flat_map(|stage| stage.all()).cloned();
-            // A test that is missing, cannot tell or was stopped on a busy machine has noticed nothing.
-            let nothing = [Verdict::Passed, Verdict::NotBuilt, Verdict::Unknown];
-            if let Some(test) =
-                tests.find(|test| !nothing.contains(&test.verdict) && !test.was_machine_busy())
-            {
-                return Ok(Some(test));
-            }
-        }
-    }
-    Ok(None)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The files that follow from `lab.toml` have not drifted: manifests, lists of stages, READMEs and the book's contents.
 
-use super::report;
+use crate::output::report;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, contents, lock_file};
@@ -16,15 +16,17 @@ pub fn check_all(workbook: &Workbook, write: bool) -> Result<bool, Error> {
 }
 
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
-    let (root, name) = (&workbook.root, &lab.name);
+    let root = &workbook.root;
+    let name = &lab.name;
     let mut files = generated::of_lab(workbook, lab)?;
     files.push(contents::of(workbook)?);
     files.retain(|file| !generated::is_current(root, file));
     if write {
-        files
-            .iter()
-            .try_for_each(|file| generated::write(root, file))?;
+        for file in &files {
+            generated::write(root, file)?;
+        }
     }
+
     let mut stale: Vec<String> = files.into_iter().map(|(path, _)| path).collect();
     if lock_file::is_missing(workbook, name) {
         stale.push(format!("labs/{name}/Cargo.lock"));
@@ -32,12 +34,14 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
             lock_file::write(workbook, name)?;
         }
     }
+
     let paths = stale.join(", ");
     let message = match (stale.is_empty(), write) {
         (true, _) => format!("{name}: manifests, README and contents match lab.toml"),
         (false, true) => format!("{name}: wrote {paths}"),
         (false, false) => format!(
-            "{name}: out of date: {paths}. Edit lab.toml or solutions/{name}/Cargo.toml instead, and run `cargo lab check generated --write`"
+            "{name}: out of date: {paths}. Edit lab.toml or solutions/{name}/Cargo.toml instead, \
+             and run `cargo lab check generated --write`"
         ),
     };
     Ok(report(stale.is_empty() || write, "generated", &message))

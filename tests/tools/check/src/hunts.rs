@@ -1,6 +1,8 @@
 //! Each hunt fails as it is given, shows nothing but its behaviour, and is solved by our fix.
 
-use super::{Chosen, ends, report};
+use crate::chosen::Chosen;
+use crate::output::{Outcome, report, summarize};
+use crate::program::NEVER_CANCEL;
 use lab::error::Error;
 use lab::skeleton;
 use lab_core::hunt::{self, Hunt, sources};
@@ -10,7 +12,6 @@ use lab_core::run::regressions::most_telling;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{StageResult, Verdict};
 use lab_core::workbook::{Workbook, durable};
-use std::sync::atomic::AtomicBool;
 use std::{fs, mem};
 
 /// Each hunt is checked under this name, so that the author's own hunts stay as they are, and those of a lab share a build.
@@ -18,7 +19,8 @@ const SCRATCH_NAME: &str = "under-check";
 
 /// Whether the code of each hunt can be derived, and its name means nothing else. It compiles nothing.
 pub fn check_files(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
-    let (hunts, mut ok) = (hunt::all(workbook)?, true);
+    let hunts = hunt::all(workbook)?;
+    let mut ok = true;
     for hunt in hunts.iter().filter(|hunt| hunt.lab == lab.name) {
         sources::with_bug(workbook, hunt)?;
         let name = &hunt.name;
@@ -36,15 +38,18 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {
         let hunts = hunt::of_lab(workbook, lab)?;
-        chosen.require_found(&Vec::from_iter(hunts.iter().map(|hunt| hunt.name.as_str())))?;
+        chosen.require_found(hunts.iter().map(|hunt| hunt.name.as_str()))?;
+
         for mut hunt in hunts.into_iter().filter(|hunt| chosen.includes(&hunt.name)) {
             let name = mem::replace(&mut hunt.name, SCRATCH_NAME.into());
             remove_dirs(workbook, &hunt)?;
             let hunt_workbook = hunt.enter(workbook)?;
             let hunt = hunt_workbook.hunt.as_ref().expect("a hunt was entered");
-            let given = check_with_bug(&hunt_workbook, hunt)?;
-            for (is_good, text) in [given, check_with_fix(workbook, &hunt_workbook, hunt)?] {
-                ok &= report(is_good, "hunt", &format!("{name}: {text}"));
+
+            let with_bug = check_with_bug(&hunt_workbook, hunt)?;
+            let with_fix = check_with_fix(workbook, &hunt_workbook, hunt)?;
+            for outcome in [with_bug, with_fix] {
+                ok &= report(outcome.ok, "hunt", &format!("{name}: {}", outcome.message));
             }
             remove_dirs(workbook, hunt)?;
         }
@@ -62,22 +67,27 @@ fn remove_dirs(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     Ok(())
 }
 
-fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<(bool, String), Error> {
-    let (results, built) = lab_learn::judge_hunt(hunt_workbook, false, &AtomicBool::new(false))?;
+fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<Outcome, Error> {
+    let (results, built) = lab_learn::judge_hunt(hunt_workbook, false, &NEVER_CANCEL)?;
     let is_diagnostic = |line: &&str| line.starts_with("warning") || line.starts_with("error");
     if let Some(line) = built.said.lines().find(is_diagnostic) {
-        return Ok((false, format!("its build says: {line}")));
+        return Ok(Outcome::fail(format!("its build says: {line}")));
     }
+
+    // The bug's own stage is tested first.
     let Some((_, failure)) = most_telling(&results[..1]) else {
-        return Ok((false, "no test in the bug's stage fails".into()));
+        return Ok(Outcome::fail("no test in the bug's stage fails".into()));
     };
     let visible = screen::stage(SCRATCH_NAME, &results[0]) + &hunt.report;
-    if let Some(secret) = find_spoiler(hunt_workbook, hunt, visible)? {
-        return Ok((false, format!("the learner can read `{secret}`")));
+    if let Some(spoiler) = find_spoiler(hunt_workbook, hunt, visible)? {
+        return Ok(Outcome::fail(format!("the learner can read `{spoiler}`")));
     }
-    let verdict = screen::what_broke(failure);
-    let verdict = verdict.lines().next().unwrap_or_default();
-    Ok((true, format!("fails as given, with no warning: {verdict}")))
+
+    let description = screen::what_broke(failure);
+    let headline = description.lines().next().unwrap_or_default();
+    Ok(Outcome::pass(format!(
+        "fails as given, with no warning: {headline}"
+    )))
 }
 
 /// The bug's id, name or title, or a test's name or file, if the code or the text that is `visible` has it.
@@ -90,17 +100,20 @@ fn find_spoiler(
     if visible.contains(&graded) {
         return Ok(Some(graded));
     }
+
     visible.extend(skeleton::read_sources(&hunt_workbook.lab_folder(SCRATCH_NAME))?.into_values());
     let mut phrases = hunt.bug.name.iter().chain([&hunt.bug.title]);
     if let Some(phrase) = phrases.find(|phrase| visible.contains(*phrase)) {
         return Ok(Some(phrase.clone()));
     }
-    let tests = hunt_workbook
+
+    let mut spoilers: Vec<&str> = hunt_workbook
         .lab(SCRATCH_NAME)?
         .stages
         .iter()
-        .flat_map(Stage::tests);
-    let mut spoilers = Vec::from_iter(tests.map(|test| test.function()));
+        .flat_map(Stage::tests)
+        .map(|test| test.function())
+        .collect();
     spoilers.push(&hunt.bug.id);
     let mut words = visible.split(|c: char| !c.is_alphanumeric() && c != '_');
     Ok(words.find(|word| spoilers.contains(word)).map(String::from))
@@ -110,14 +123,18 @@ fn check_with_fix(
     workbook: &Workbook,
     hunt_workbook: &Workbook,
     hunt: &Hunt,
-) -> Result<(bool, String), Error> {
+) -> Result<Outcome, Error> {
     let fixed = sources::formatted(&workbook.root, sources::fixed(workbook, hunt)?)?;
     skeleton::lay(&hunt_workbook.lab_folder(SCRATCH_NAME), &fixed)?;
-    let (results, _) = lab_learn::judge_hunt(hunt_workbook, false, &AtomicBool::new(false))?;
-    let tests = results.iter().flat_map(StageResult::all);
-    let (passed, failed): (Vec<_>, _) = tests.partition(|test| test.verdict == Verdict::Passed);
-    Ok(match failed.is_empty() {
-        true => (true, format!("{} tests pass when fixed", passed.len())),
-        false => (false, format!("when fixed, {}", ends(&failed))),
+    let (results, _) = lab_learn::judge_hunt(hunt_workbook, false, &NEVER_CANCEL)?;
+
+    let (passed, failed): (Vec<_>, _) = results
+        .iter()
+        .flat_map(StageResult::all)
+        .partition(|test| test.verdict == Verdict::Passed);
+    Ok(if failed.is_empty() {
+        Outcome::pass(format!("{} tests pass when fixed", passed.len()))
+    } else {
+        Outcome::fail(format!("when fixed, {}", summarize(&failed)))
     })
 }

@@ -1,6 +1,6 @@
 //! A skeleton is laid out as rustfmt would do it, so that a learner's first `cargo fmt` changes nothing.
 
-use super::report;
+use crate::output::report;
 use lab::error::Error;
 use lab::{markers, skeleton};
 use lab_core::workbook::Workbook;
@@ -13,20 +13,26 @@ use std::process::{Command, Stdio};
 pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let solution = workbook.solution_folder(&lab.name);
     let skeletons = skeleton::derive(&solution)?;
+
     let mut ok = true;
     for (path, reference) in skeleton::read_sources(&solution)? {
         let Some(skeleton) = skeletons.get(&path).filter(|_| markers::any(&reference)) else {
             continue;
         };
+
         // rustfmt gives an empty file a line end.
         let differs = |formatted: &String| formatted.trim_end() != skeleton.trim_end();
         if let Some(formatted) = rustfmt(&solution, skeleton).filter(differs)
             && rustfmt(&solution, &reference).is_some_and(|formatted| formatted == reference)
         {
-            let pairs = skeleton.lines().zip(formatted.lines());
-            let first_difference = pairs.take_while(|(old, new)| old == new).count();
+            let first_difference = skeleton
+                .lines()
+                .zip(formatted.lines())
+                .take_while(|(old, new)| old == new)
+                .count();
             let message = format!(
-                "labs/{}/{}:{}: rustfmt would write `{}` here: mark the whole expression as `yours`, and give its formatted form as `starter`",
+                "labs/{}/{}:{}: rustfmt would write `{}` here: mark the whole expression as \
+                 `yours`, and give its formatted form as `starter`",
                 lab.name,
                 path.display(),
                 first_difference + 1,
@@ -52,9 +58,12 @@ fn rustfmt(dir: &Path, text: &str) -> Option<String> {
         .stderr(Stdio::null())
         .spawn()
         .ok()?;
+
     // rustfmt reads all of its input before it writes.
     let written = rustfmt.stdin.take()?.write_all(text.as_bytes());
     let output = rustfmt.wait_with_output().ok()?;
-    let formatted = String::from_utf8(output.stdout).ok();
-    formatted.filter(|_| written.is_ok() && output.status.success())
+    if written.is_err() || !output.status.success() {
+        return None;
+    }
+    String::from_utf8(output.stdout).ok()
 }

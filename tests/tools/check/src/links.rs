@@ -1,6 +1,8 @@
 //! Links inside of the book and the code that its pages include: each target is there, with its anchor.
 
-use super::{anchors, raw_markdown, read_text, report};
+use crate::output::report;
+use crate::text::read_text;
+use crate::{anchors, raw_markdown};
 use lab::error::Error;
 use lab::style;
 use lab_core::workbook::manifest::line_of;
@@ -15,6 +17,7 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let paths = ["book/src", "README.md", "tests/README.md"];
     let pages = markdown::pages(&workbook.root, &paths)?;
     let summary = source.join("SUMMARY.md");
+
     let mut count = 0;
     let mut problems = Vec::new();
     for page in &pages {
@@ -27,6 +30,7 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     if summary.is_file() {
         problems.extend(unlisted_pages(&source, &read_text(&summary)?, &pages));
     }
+
     for line in &problems {
         style::put(&format!("        {line}\n"));
     }
@@ -51,6 +55,7 @@ fn page_problems(
             problems.extend(include_problem(page, include)?.map(|err| (number, err)));
         }
     }
+
     let mut targets = markdown::attributes(text, &["href", "src"]);
     let links = markdown::links(text).into_iter();
     targets.extend(links.map(|link| (link.place.start, link.target)));
@@ -76,6 +81,7 @@ fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> 
     let Some(part) = part else {
         return Ok(None);
     };
+
     let is_range = part
         .split(':')
         .all(|n| n.is_empty() || n.parse::<usize>().is_ok());
@@ -89,16 +95,17 @@ fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> 
             .filter(|last| *last > lines)
             .map(|last| format!("includes line {last} of {path}, which has {lines}")));
     }
-    let has = |mark: &str| {
-        let ends = |line: &str| line.trim_end().ends_with(&format!("{mark}: {part}"));
-        text.lines().any(ends)
+
+    let has_marker = |marker: &str| {
+        let suffix = format!("{marker}: {part}");
+        text.lines().any(|line| line.trim_end().ends_with(&suffix))
     };
-    match has("ANCHOR") && has("ANCHOR_END") {
-        true => Ok(None),
-        false => Ok(Some(format!(
-            "includes {path}:{part}: no `ANCHOR: {part}` and `ANCHOR_END: {part}` in it"
-        ))),
+    if has_marker("ANCHOR") && has_marker("ANCHOR_END") {
+        return Ok(None);
     }
+    Ok(Some(format!(
+        "includes {path}:{part}: no `ANCHOR: {part}` and `ANCHOR_END: {part}` in it"
+    )))
 }
 
 fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
@@ -106,6 +113,7 @@ fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
     if is_external || target.is_empty() || target.starts_with('/') {
         return Ok(None);
     }
+
     let (path, anchor) = match target.split_once('#') {
         Some((path, anchor)) => (path, Some(anchor)),
         None => (target, None),
@@ -118,15 +126,16 @@ fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
     if !file.exists() {
         return Ok(Some(format!("links to {path}, which doesn't exist")));
     }
-    let Some(anchor) = anchor.filter(|_| file.extension().is_some_and(|e| e == "md")) else {
-        return Ok(None);
-    };
-    match anchors_of(&file)?.contains(anchor) {
-        true => Ok(None),
-        false => Ok(Some(format!(
+
+    if let Some(anchor) = anchor
+        && file.extension().is_some_and(|ext| ext == "md")
+        && !anchors_of(&file)?.contains(anchor)
+    {
+        return Ok(Some(format!(
             "links to {target}, but there is no heading `#{anchor}`"
-        ))),
+        )));
     }
+    Ok(None)
 }
 
 /// The anchors of a page, including those of the pages that it includes.

@@ -3,7 +3,11 @@
 //!
 //! cargo-mutants finds the changes; they are compiled as one program and run here, in minutes instead of hours.
 
-use super::{Chosen, further, kills, report};
+use crate::chosen::Chosen;
+use crate::kills;
+use crate::output::report;
+use crate::program::Builds;
+use crate::text::read_text;
 use lab::error::Error;
 use lab::skeleton;
 use lab::style;
@@ -12,7 +16,6 @@ use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use serde::Deserialize;
-use std::fs;
 use std::path::Path;
 
 /// A change, as `cargo mutants --list --json` reports it.
@@ -40,10 +43,14 @@ struct LineColumn {
 impl LineColumn {
     /// The byte offset of this position in `text`.
     fn offset(&self, text: &str) -> usize {
-        let before = text.split_inclusive('\n').take(self.line - 1);
-        let start = before.map(str::len).sum::<usize>();
-        let mut line = text[start..].char_indices();
-        line.nth(self.column - 1)
+        let start: usize = text
+            .split_inclusive('\n')
+            .take(self.line - 1)
+            .map(str::len)
+            .sum();
+        text[start..]
+            .char_indices()
+            .nth(self.column - 1)
             .map_or(text.len(), |(in_line, _)| start + in_line)
     }
 }
@@ -54,6 +61,12 @@ impl Mutation {
         self.name
             .split_once(": ")
             .map_or(&self.name, |(_, description)| description)
+    }
+
+    fn apply(&self, text: &str) -> String {
+        let before = &text[..self.span.start.offset(text)];
+        let after = &text[self.span.end.offset(text)..];
+        [before, &self.replacement, after].concat()
     }
 }
 
@@ -70,8 +83,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
                 }
             }
         }
-        let found: Vec<&str> = files.iter().map(|(_, file)| *file).collect();
-        chosen.require_found(&found)?;
+        chosen.require_found(files.iter().map(|(_, file)| *file))?;
         ok &= check_lab(workbook, lab, &files)?;
     }
     Ok(ok)
@@ -81,9 +93,11 @@ fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result
     let scratch = Scratch::of(workbook, &lab.name)?;
     let mut known_survivors = String::new();
     for file in workbook.proofs(&lab.name, "survivors.md") {
-        known_survivors += &fs::read_to_string(&file).map_err(Error::file("read", &file))?;
+        known_survivors += &read_text(&file)?;
     }
-    let (mut mutations, mut changed) = (Vec::new(), Vec::new());
+
+    let mut mutations = Vec::new();
+    let mut copies = Vec::new();
     for (stage, file) in files {
         let path = Path::new(file);
         let Some(text) = scratch.reference().get(path) else {
@@ -91,28 +105,26 @@ fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result
         };
         let is_learners = skeleton::is_learners(text);
         for mutation in list_mutations(workbook, lab, file)? {
-            let (from, to) = (
-                mutation.span.start.offset(text),
-                mutation.span.end.offset(text),
-            );
-            if is_learners(from) {
+            if is_learners(mutation.span.start.offset(text)) {
                 let mut sources = scratch.reference().clone();
-                let text = [&text[..from], &mutation.replacement, &text[to..]].concat();
-                sources.insert(path.to_path_buf(), text);
-                changed.push(Ok(sources));
+                sources.insert(path.to_path_buf(), mutation.apply(text));
+                copies.push(Ok(sources));
                 mutations.push((stage.number(), mutation));
             }
         }
     }
-    let copies = kills::copies(&scratch, lab, changed.into_iter())?;
-    let (mut caught, mut not_built, mut explained, mut unexplained) = (0, 0, 0, 0);
+    let builds = Builds::new(&scratch, lab, copies.into_iter())?;
+
+    let mut caught = 0;
+    let mut not_built = 0;
+    let mut explained = 0;
+    let mut unexplained = 0;
     for (index, (stage, mutation)) in mutations.iter().enumerate() {
-        let Ok((package, built)) = copies.program(index)? else {
+        let Ok(program) = builds.program(index)? else {
             not_built += 1;
             continue;
         };
-        let stages = lab.stages.iter();
-        if further::who_notices(&package, &built, lab, stages, *stage)?.is_some() {
+        if kills::find_catching_test(&program, lab.stages.iter(), *stage)?.is_some() {
             caught += 1;
         } else if known_survivors.contains(&format!("- `{}`", mutation.description())) {
             explained += 1;
@@ -121,8 +133,10 @@ fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result
             style::put(&format!("SURVIVED {}\n", mutation.name));
         }
     }
+
     let message = format!(
-        "{}: of {} small changes, {caught} are caught, {not_built} don't compile, {explained} survive for a known reason, {unexplained} survive without one",
+        "{}: of {} small changes, {caught} are caught, {not_built} don't compile, {explained} \
+         survive for a known reason, {unexplained} survive without one",
         lab.name,
         mutations.len()
     );
@@ -133,7 +147,8 @@ fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result
 fn list_mutations(workbook: &Workbook, lab: &Lab, file: &str) -> Result<Vec<Mutation>, Error> {
     let listing_error = |err: &str| {
         Error::Environment(format!(
-            "cargo-mutants didn't list any changes ({err}). If it isn't installed, `cargo jobs --missing mutants` shows how to install it"
+            "cargo-mutants didn't list any changes ({err}). If it isn't installed, `cargo jobs \
+             --missing mutants` shows how to install it"
         ))
     };
     let output = cargo::cargo()
@@ -144,6 +159,7 @@ fn list_mutations(workbook: &Workbook, lab: &Lab, file: &str) -> Result<Vec<Muta
         .arg(format!("solutions/{}/{file}", lab.name))
         .output()
         .map_err(|error| listing_error(&error.to_string()))?;
+
     let stderr = String::from_utf8_lossy(&output.stderr);
     serde_json::from_slice(&output.stdout)
         .map_err(|_| listing_error(stderr.lines().next().unwrap_or("it printed nothing")))

@@ -1,12 +1,14 @@
 //! Markdown inside of an HTML block, which the book would show raw. In CommonMark, such a block lasts until the next blank line.
 
-use super::{read_text, report};
+use crate::output::report;
+use crate::text::read_text;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::line_of;
 use lab_pages::markdown::{self, Event, Tag};
 
-const ADVICE: &str = "this Markdown is part of an HTML block, so the book shows it raw. Put a blank line between the HTML and the Markdown, or write HTML such as <b> and <code>";
+const ADVICE: &str = "this Markdown is part of an HTML block, so the book shows it raw. Put a \
+    blank line between the HTML and the Markdown, or write HTML such as <b> and <code>";
 
 /// The start and the end of what is no text for the reader. The plain tag comes last, because it begins as the others do.
 const NON_TEXT: [(&str, &str); 6] = [
@@ -31,17 +33,14 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
 
 /// For each HTML block that contains Markdown, the number of the first such line.
 fn raw_lines(page: &str) -> Vec<usize> {
-    let blocks = markdown::events(page).filter(|(it, _)| *it == Event::Start(Tag::HtmlBlock));
-    let lines = blocks.filter_map(|(_, place)| {
-        let first = line_of(page, place.start);
-        Some(
-            first
-                + strip_non_text(&page[place])
-                    .lines()
-                    .position(looks_like_markdown)?,
-        )
-    });
-    lines.collect()
+    markdown::events(page)
+        .filter(|(event, _)| *event == Event::Start(Tag::HtmlBlock))
+        .filter_map(|(_, block)| {
+            let first_line = line_of(page, block.start);
+            let text = strip_non_text(&page[block]);
+            Some(first_line + text.lines().position(looks_like_markdown)?)
+        })
+        .collect()
 }
 
 /// The same lines, with a dot in the place of each piece of [`NON_TEXT`].
@@ -52,6 +51,7 @@ fn strip_non_text(mut html: &str) -> String {
         let delimiters = NON_TEXT.iter().find(|(start, _)| rest.starts_with(start));
         let parts = delimiters.and_then(|(_, end)| rest.split_once(end));
         let (inside, after) = parts.unwrap_or((rest, ""));
+
         text.extend([before, "."]);
         text.extend(inside.matches('\n'));
         html = after;

@@ -5,7 +5,7 @@
 
 pub mod make;
 
-use super::report;
+use crate::output::report;
 use lab::error::Error;
 use lab::style;
 use lab_core::report::grade;
@@ -23,7 +23,18 @@ struct Release {
 }
 
 impl Release {
-    /// Whether the repository at `root` has this commit.
+    /// Parses a line of [`RELEASES`].
+    fn parse(line: &str) -> Option<Release> {
+        let (commit, version) = line.split_once(char::is_whitespace)?;
+        let version = Version::parse(version.trim())?;
+        let is_hash = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
+        is_hash.then(|| Release {
+            commit: commit.to_string(),
+            version,
+        })
+    }
+
+    /// Returns true if the repository at `root` has this release's commit.
     fn exists_in(&self, root: &Path) -> bool {
         let tree = format!("{}^{{tree}}", self.commit);
         git::run(root, &["cat-file", "-e", &tree]).is_ok()
@@ -37,20 +48,23 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     if write {
         checksums::write(workbook)?;
     }
+
     if !workbook.root.join(checksums::LIST).is_file()
         && workbook.root.join(checksums::LAST_RELEASE).is_file()
     {
-        return Ok(ok
-            & report(
-                true,
-                "release",
-                "a commit between releases doesn't need a list of its files",
-            ));
+        report(
+            true,
+            "release",
+            "a commit between releases doesn't need a list of its files",
+        );
+        return Ok(ok);
     }
+
     let changed = checksums::differing_from_list(workbook)?;
-    let message = match changed.is_empty() {
-        true => "the list of released files is up to date".to_string(),
-        false => stale_list_message(&changed),
+    let message = if changed.is_empty() {
+        "the list of released files is up to date".to_string()
+    } else {
+        stale_list_message(&changed)
     };
     Ok(ok & report(changed.is_empty(), "release", &message))
 }
@@ -74,7 +88,8 @@ fn warn(status: &str, message: &str) {
 fn stale_list_message(changed: &[String]) -> String {
     let first: Vec<&str> = changed.iter().take(3).map(String::as_str).collect();
     format!(
-        "{} files differ from tests/release.sha256 ({}); run `cargo lab check release --write` to update the list",
+        "{} files differ from tests/release.sha256 ({}); run `cargo lab check release --write` to \
+         update the list",
         changed.len(),
         first.join(", ")
     )
@@ -92,50 +107,61 @@ fn check_earlier_releases(workbook: &Workbook, write: bool) -> Result<bool, Erro
 
 /// Whether the version is higher than the last release's. No commit can list itself as released, so the files here always differ.
 fn check_version(workbook: &Workbook, last: &Release) -> bool {
-    let (current, Release { commit, version }) = (workbook.version(), last);
+    let current = workbook.version();
+    let Release { commit, version } = last;
     let is_new = Version::parse(&current).is_some_and(|current| current > *version);
-    let message = match is_new {
-        true => format!("{current} follows release {version}"),
-        false => format!(
-            "the version is {current}, but commit {commit} was released as {version} with different files: raise the version in Cargo.toml"
-        ),
+    let message = if is_new {
+        format!("{current} follows release {version}")
+    } else {
+        format!(
+            "the version is {current}, but commit {commit} was released as {version} with \
+             different files: raise the version in Cargo.toml"
+        )
     };
     report(is_new, "release", &message)
 }
 
 fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Result<bool, Error> {
-    let is_there = |release: &&Release| release.exists_in(&workbook.root);
-    let (there, missing): (Vec<_>, Vec<_>) = releases.iter().partition(is_there);
+    let (present, missing): (Vec<_>, Vec<_>) = releases
+        .iter()
+        .partition(|release| release.exists_in(&workbook.root));
     let is_clone = grade::commit(workbook).is_some();
-    if let Some(Release { commit, .. }) = missing.first().filter(|_| is_clone && !there.is_empty())
+    // A full clone that has some of the releases should have all of them.
+    if is_clone
+        && !present.is_empty()
+        && let Some(Release { commit, .. }) = missing.first()
         && git::run(&workbook.root, &["rev-parse", "--is-shallow-repository"])? == "false"
     {
         let message = format!("{RELEASES} names {commit}, which isn't a commit in this repository");
         return Ok(report(false, "release", &message));
     }
     if !is_clone || !missing.is_empty() {
-        let err = "this workbook doesn't have the git history of all released commits";
         warn(
             "NOT RUN",
-            &format!("{} wasn't verified or written: {err}", earlier::FILE),
+            &format!(
+                "{} wasn't verified or written: this workbook doesn't have the git history of all \
+                 released commits",
+                earlier::FILE
+            ),
         );
         return Ok(true);
     }
-    let (mut unlisted, mut skeletons) = (Earlier::default(), Earlier::default());
+
+    let mut unlisted = Earlier::default();
+    let mut skeletons = Earlier::default();
     for Release { commit, version } in releases {
         let files = git::files(&workbook.root, commit, |_| true)?;
-        let manifest = files.get("Cargo.toml");
-        if manifest
-            .and_then(|file| Version::of_manifest(&file.bytes))
-            .as_ref()
-            != Some(version)
-        {
+        let actual = files
+            .get("Cargo.toml")
+            .and_then(|file| Version::of_manifest(&file.bytes));
+        if actual.as_ref() != Some(version) {
             let message = format!("{RELEASES}: commit {commit} doesn't have version {version}");
             return Ok(report(false, "release", &message));
         }
         unlisted.add(&files)?;
         skeletons.add_skeletons(&files);
     }
+
     Ok(check_list(workbook, earlier::FILE, &unlisted, write)?
         & check_list(workbook, earlier::SKELETONS, &skeletons, write)?)
 }
@@ -150,12 +176,12 @@ fn check_list(
     if write {
         durable::replace(&path, expected.text().as_bytes())?;
     }
+
     let is_current = Earlier::read_file(&path)? == *expected;
-    let message = match is_current {
-        true => "matches the released commits",
-        false => {
-            "differs from the released commits; run `cargo lab check release --write` to update it"
-        }
+    let message = if is_current {
+        "matches the released commits"
+    } else {
+        "differs from the released commits; run `cargo lab check release --write` to update it"
     };
     Ok(report(is_current, "release", &format!("{file} {message}")))
 }
@@ -168,17 +194,7 @@ fn read_releases(workbook: &Workbook) -> Result<Vec<Release>, Error> {
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let release = line
-            .split_once(char::is_whitespace)
-            .and_then(|(commit, version)| {
-                let version = Version::parse(version.trim())?;
-                let is_hash = commit.bytes().all(|byte| byte.is_ascii_hexdigit());
-                is_hash.then(|| Release {
-                    commit: commit.to_string(),
-                    version,
-                })
-            });
-        releases.push(release.ok_or_else(|| Error::Manifest {
+        releases.push(Release::parse(line).ok_or_else(|| Error::Manifest {
             file: file.clone(),
             line: index + 1,
             message: "each line needs a commit hash and its version, as in `40ba3967 0.1.0`".into(),

@@ -1,6 +1,7 @@
 //! Explores the lab's full scopes on the reference, and prints the size of each. They are too large for the graded tests.
 
-use super::report;
+use crate::output::report;
+use crate::program::NEVER_CANCEL;
 use lab::error::Error;
 use lab::style;
 use lab_core::build::cargo;
@@ -10,23 +11,21 @@ use lab_core::run::testing;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
-use std::sync::atomic::AtomicBool;
 
 /// Runs the scopes of a lab that has some; true if nothing went wrong in them.
 pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
-    if !workbook
-        .proofs_folder(&lab.name)
-        .join("scopes.rs")
-        .is_file()
-    {
+    let file = workbook.proofs_folder(&lab.name).join("scopes.rs");
+    if !file.is_file() {
         return Ok(true);
     }
-    let (package, never) = (testing::proofs(workbook, lab), AtomicBool::new(false));
-    let built = cargo::build_tests(&package, std::slice::from_ref(&lab.name), &never)?;
+
+    let package = testing::proofs(workbook, lab);
+    let built = cargo::build_tests(&package, std::slice::from_ref(&lab.name), &NEVER_CANCEL)?;
     let Some(program) = built.program(&lab.name) else {
         let message = format!("{}: {}", lab.name, built.first_error());
         return Ok(report(false, "scopes", &message));
     };
+
     let test = TestProcess {
         program,
         folder: &package.folder,
@@ -35,10 +34,11 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
         test: "full_scopes",
     };
     let limits = Limits::default().for_many_seeds();
-    let evidence = test.run(&limits, &never, |command| {
+    let evidence = test.run(&limits, &NEVER_CANCEL, |command| {
         command.arg("--ignored");
     })?;
     let (verdict, details) = evidence.verdict();
+
     let printed = evidence.printed();
     let scopes: Vec<&str> = printed
         .lines()
@@ -47,14 +47,16 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     for scope in &scopes {
         style::put(&format!("        {scope}\n"));
     }
+
     let ok = verdict == Verdict::Passed && !scopes.is_empty();
-    let message = match ok {
-        true => format!(
+    let message = if ok {
+        format!(
             "{}: {} explored, nothing goes wrong",
             lab.name,
             style::count(scopes.len(), "full scope")
-        ),
-        false => format!("{}: {} {details}", lab.name, verdict.name()),
+        )
+    } else {
+        format!("{}: {} {details}", lab.name, verdict.name())
     };
     Ok(report(ok, "scopes", &message))
 }

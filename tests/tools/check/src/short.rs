@@ -7,11 +7,14 @@
 
 mod states;
 
-use super::{Chosen, ends, kills, read_text, report};
+use crate::chosen::Chosen;
+use crate::output::{Outcome, report, summarize};
+use crate::program::{Builds, not_passed};
+use crate::text::read_text;
 use lab::error::Error;
 use lab_core::report::screen;
 use lab_core::run::regressions;
-use lab_core::run::testing::{self, Filter, Settings};
+use lab_core::run::testing::{Filter, Settings};
 use lab_core::short::{self, Step};
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::manifest::{self, Kind, Lab, Stage, Test};
@@ -19,12 +22,16 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 use lab_core::workbook::{Workbook, standing};
 use states::Expected;
 use std::slice;
-use std::sync::atomic::AtomicBool;
 
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
-    let (course, mut ok) = (short::steps(&workbook.root)?, true);
+    let course = short::steps(&workbook.root)?;
+    let mut ok = true;
     for lab in &chosen.labs {
-        let steps = Vec::from_iter(course.iter().filter(|step| step.lab == lab.name).cloned());
+        let steps: Vec<Step> = course
+            .iter()
+            .filter(|step| step.lab == lab.name)
+            .cloned()
+            .collect();
         if !steps.is_empty() {
             ok &= check_lab(workbook, &lab.name, &steps)?;
         }
@@ -35,38 +42,40 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
 fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Error> {
     let mut lab = manifest::read_lab(&workbook.graded_folder(name).join("lab.toml"))?;
     let mut ok = check_borrowed_tests(&lab, steps);
-    steps.iter().for_each(|step| lab.add_extra_tests(step));
-    let (lab, scratch) = (&lab, Scratch::of(workbook, name)?);
-    let states = states::derive(workbook, lab, steps, scratch.reference())?;
-    let copies = kills::copies(&scratch, lab, states.iter().map(|it| it.sources.clone()))?;
-    let mut shown_before = None;
+    for step in steps {
+        lab.add_extra_tests(step);
+    }
+
+    let scratch = Scratch::of(workbook, name)?;
+    let states = states::derive(workbook, &lab, steps, scratch.reference())?;
+    let copies = states.iter().map(|state| state.sources.clone());
+    let builds = Builds::new(&scratch, &lab, copies)?;
+
+    let mut previous_failure = None;
     for (index, state) in states.iter().enumerate() {
-        let stage = workbook.stage(lab, &state.step.stage.to_string())?;
-        let page = read_text(&workbook.root.join(standing::page(lab, stage)))?;
-        let (is_right, text) = match copies.program(index)? {
-            Err(err) => (false, format!("a state does not compile: {err}")),
-            Ok((package, built)) => {
-                let (settings, never) = (settings(stage, &state.expected), AtomicBool::new(false));
-                let ran =
-                    testing::run_built(&package, lab, &[stage], &built, &settings, &never, |_| ())?;
-                let judged = match &state.expected {
-                    Expected::ToDo(task) => is_open(&ran[0], task),
-                    Expected::Failure(task) => fails(&ran[0], state.step, task, &page),
+        let step = state.step;
+        let stage = workbook.stage(&lab, &step.stage.to_string())?;
+        let page = read_text(&workbook.root.join(standing::page(&lab, stage)))?;
+        let outcome = match builds.program(index)? {
+            Err(err) => Outcome::fail(format!("a state does not compile: {err}")),
+            Ok(program) => {
+                let result = &program.run(&[stage], &settings(stage, &state.expected))?[0];
+                let outcome = match &state.expected {
+                    Expected::ToDo(task) => expect_todo(result, task),
+                    Expected::Failure(task) => expect_failure(result, step, task, &page),
                     Expected::DifferentFailure => {
-                        fails_earlier(&ran[0], state.step, &page, shown_before)
+                        expect_different_failure(result, step, &page, previous_failure)
                     }
-                    Expected::Pass => is_green(&ran[0]),
-                    Expected::Caught(mistake) => catches(&ran[0], mistake),
+                    Expected::Pass => expect_pass(result),
+                    Expected::Caught(mistake) => expect_caught(result, mistake),
                 };
-                shown_before = shown_failure(&ran[0]).map(|test| test.name.clone());
-                judged
+                previous_failure = shown_failure(result).map(|test| test.name.clone());
+                outcome
             }
         };
-        ok &= report(
-            is_right,
-            "short",
-            &format!("{name} {}: {text}", stage.number()),
-        );
+
+        let message = format!("{name} {}: {}", stage.number(), outcome.message);
+        ok &= report(outcome.ok, "short", &message);
     }
     Ok(ok)
 }
@@ -108,96 +117,95 @@ fn settings(stage: &Stage, expected: &Expected<'_>) -> Settings {
     }
 }
 
-/// Whether a result is the expected one, and what it is.
-type Judged = (bool, String);
-
 /// The failure that the window shows.
 fn shown_failure(result: &StageResult) -> Option<&TestResult> {
     regressions::most_telling(slice::from_ref(result)).map(|(_, test)| test)
 }
 
-fn is_open(result: &StageResult, task: &str) -> Judged {
-    let open = result.count(Verdict::Todo);
-    match shown_failure(result) {
-        Some(test) => (false, format!("correct code fails: {}", ends(&[test]))),
-        None => (open > 0, format!("{open} tests are to do before {task}")),
+fn expect_todo(result: &StageResult, task: &str) -> Outcome {
+    if let Some(test) = shown_failure(result) {
+        return Outcome::fail(format!("correct code fails: {}", summarize(&[test])));
+    }
+    let todo = result.count(Verdict::Todo);
+    Outcome {
+        ok: todo > 0,
+        message: format!("{todo} tests are to do before {task}"),
     }
 }
 
-fn is_green(result: &StageResult) -> Judged {
-    let red = Vec::from_iter(
-        result
-            .tests
-            .iter()
-            .filter(|it| it.verdict != Verdict::Passed),
-    );
-    match red.is_empty() {
-        true => (
-            true,
-            format!("{} tests pass at the end", result.tests.len()),
-        ),
-        false => (
-            false,
-            format!(
-                "with later steps open, correct code doesn't pass {}",
-                ends(&red)
-            ),
-        ),
+fn expect_pass(result: &StageResult) -> Outcome {
+    let failed = not_passed(&result.tests);
+    if failed.is_empty() {
+        Outcome::pass(format!("{} tests pass at the end", result.tests.len()))
+    } else {
+        Outcome::fail(format!(
+            "with later steps open, correct code doesn't pass {}",
+            summarize(&failed)
+        ))
     }
 }
 
-fn fails(result: &StageResult, step: &Step, task: &str, page: &str) -> Judged {
-    let what = format!("the obvious {task}");
-    let is_last = step
+fn expect_failure(result: &StageResult, step: &Step, task: &str, page: &str) -> Outcome {
+    let subject = format!("the obvious {task}");
+    let Some(test) = shown_failure(result) else {
+        return Outcome::fail(format!("{subject} doesn't fail any test"));
+    };
+
+    let last_obvious = step
         .tasks
         .iter()
-        .rfind(|it| step.obvious.contains_key(*it))
-        .is_some_and(|it| it == task);
-    match shown_failure(result) {
-        Some(test) => is_explained(test, step, is_last && !step.why.is_empty(), page, &what),
-        None => (false, format!("{what} doesn't fail any test")),
-    }
+        .rfind(|task| step.obvious.contains_key(*task));
+    let needs_why = last_obvious.is_some_and(|last| last == task) && !step.why.is_empty();
+    expect_explained(test, step, needs_why, page, &subject)
 }
 
-/// The learner fixes the first task first, and has to see the screen change. `last_alone` is what
-/// the last obvious version shows.
-fn fails_earlier(
+/// Checks that all the obvious versions together don't show `previous_failure`, which the last one shows on its own. The learner fixes the first task first, and has to see the screen change.
+fn expect_different_failure(
     result: &StageResult,
     step: &Step,
     page: &str,
-    last_alone: Option<String>,
-) -> Judged {
-    let what = "all obvious versions at once";
-    match shown_failure(result).filter(|test| last_alone.as_ref() != Some(&test.name)) {
-        Some(test) => is_explained(test, step, !step.why.is_empty(), page, what),
-        None => (
-            false,
-            format!("{what} hide the first mistake: move its test up in lab.toml"),
-        ),
+    previous_failure: Option<String>,
+) -> Outcome {
+    let subject = "all obvious versions at once";
+    match shown_failure(result).filter(|test| previous_failure.as_ref() != Some(&test.name)) {
+        Some(test) => expect_explained(test, step, !step.why.is_empty(), page, subject),
+        None => Outcome::fail(format!(
+            "{subject} hide the first mistake: move its test up in lab.toml"
+        )),
     }
 }
 
-/// Whether the step tells its reader what they need to understand this failure.
-fn is_explained(test: &TestResult, step: &Step, needs_why: bool, page: &str, what: &str) -> Judged {
+/// Checks that the learner can make sense of the failure. The page must name the broken invariant, and if `needs_why` is set, the step's `why` table must have an entry for the test.
+fn expect_explained(
+    test: &TestResult,
+    step: &Step,
+    needs_why: bool,
+    page: &str,
+    subject: &str,
+) -> Outcome {
     let invariant = screen::invariant(test);
-    let problem = if needs_why && !step.why.contains_key(&test.name) {
-        format!("shows {}, which `why` does not name", test.name)
-    } else if !page.contains(&invariant) {
-        format!("breaks {invariant}, which the step's page does not name")
-    } else {
-        return (
-            test.verdict == Verdict::Failed,
-            format!("{what}: {}", ends(&[test])),
-        );
-    };
-    (false, format!("{what} {problem}"))
+    if needs_why && !step.why.contains_key(&test.name) {
+        return Outcome::fail(format!(
+            "{subject} shows {}, which `why` does not name",
+            test.name
+        ));
+    }
+    if !page.contains(&invariant) {
+        return Outcome::fail(format!(
+            "{subject} breaks {invariant}, which the step's page does not name"
+        ));
+    }
+    Outcome {
+        ok: test.verdict == Verdict::Failed,
+        message: format!("{subject}: {}", summarize(&[test])),
+    }
 }
 
-fn catches(result: &StageResult, mistake: &str) -> Judged {
-    let has_noticed =
-        |test: &&TestResult| test.verdict != Verdict::Unknown && !test.was_machine_busy();
-    match shown_failure(result).filter(has_noticed) {
-        Some(test) => (true, format!("{} catches {mistake}", test.name)),
-        None => (false, format!("no test catches {mistake}")),
+fn expect_caught(result: &StageResult, mistake: &str) -> Outcome {
+    match shown_failure(result) {
+        Some(test) if test.verdict != Verdict::Unknown && !test.was_machine_busy() => {
+            Outcome::pass(format!("{} catches {mistake}", test.name))
+        }
+        _ => Outcome::fail(format!("no test catches {mistake}")),
     }
 }

@@ -1,13 +1,15 @@
 //! Each line of a reference on a page has a mark, so that a handout removes only what is marked.
 
-use super::{read_text, report};
+use crate::output::report;
+use crate::text::read_text;
 use lab::error::Error;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::line_of;
 use lab_pages::{markdown, marks, quotes};
 use std::collections::BTreeSet;
 
-const ADVICE: &str = "this line is from a reference solution. Move it into a collapsed section called \"Our solution\", or write `<!-- may stay -->` above its code block";
+const ADVICE: &str = "this line is from a reference solution. Move it into a collapsed section \
+    called \"Our solution\", or write `<!-- may stay -->` above its code block";
 
 pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let mut reference_lines = BTreeSet::new();
@@ -15,14 +17,19 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
         let solution = workbook.solution_folder(&lab.name);
         reference_lines.extend(quotes::reference_lines(&solution)?);
     }
+
     let mut ok = true;
     for page in markdown::pages(&workbook.root, &["book/src", "labs"])? {
         let text = read_text(&page)?;
+        if marks::is_for_authors(&text) {
+            continue;
+        }
+
         for line in quotes::suspects(&text, &reference_lines) {
             let mut withheld = marks::solution_folds(&text)
                 .chain(marks::marked(&text, marks::DESIGN))
                 .chain(marks::marked(&text, marks::REFERENCE));
-            if !marks::is_for_authors(&text) && !withheld.any(|range| range.contains(&line.start)) {
+            if !withheld.any(|range| range.contains(&line.start)) {
                 let location = format!("{}:{}", workbook.shown(&page), line_of(&text, line.start));
                 ok = report(false, "spoilers", &format!("{location}: {ADVICE}"));
             }

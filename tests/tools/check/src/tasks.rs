@@ -3,17 +3,18 @@
 mod checkpoints;
 mod states;
 
-use super::{Chosen, ends, kills, read_chapter, report};
+use crate::chosen::Chosen;
+use crate::output::{report, summarize};
+use crate::program::Builds;
+use crate::text::read_chapter;
 use lab::error::Error;
-use lab_core::run::testing::{self, Filter, Settings};
-use lab_core::source::schemata::Copies;
+use lab_core::run::testing::{Filter, Settings};
 use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Lab, Stage};
 use lab_core::workbook::verdict::{TestResult, Verdict};
 use states::{Change, State};
 use std::collections::BTreeSet;
-use std::sync::atomic::AtomicBool;
 
 /// The most tasks in a row that don't make any test pass.
 const MAX_GROUNDWORK_TASKS: usize = 2;
@@ -30,19 +31,23 @@ struct Step<'l> {
 /// Checks the chosen stages. Without a choice, it leaves out the labs of independent stages, where a task is a whole design.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let mut ok = true;
-    let is_wanted = |lab: &&&Lab| !lab.independent || chosen.labs.len() == 1;
-    for lab in chosen.labs.iter().filter(is_wanted) {
+    for lab in &chosen.labs {
+        if lab.independent && chosen.labs.len() > 1 {
+            continue;
+        }
+
         let scratch = Scratch::of(workbook, &lab.name)?;
         let states = states::derive(workbook, lab, scratch.reference())?;
         let sources = states.iter().map(|state| Ok(state.sources.clone()));
-        let copies = kills::copies(&scratch, lab, sources)?;
+        let builds = Builds::new(&scratch, lab, sources)?;
+
         for stage in &lab.stages {
             if !chosen.includes(&stage.number().to_string()) {
                 continue;
             }
             let chapter = read_chapter(workbook, lab, stage)?;
             let name = format!("{} {}", lab.name, stage.number());
-            let problems = match test_each_task(lab, stage, &states, &copies)? {
+            let problems = match test_each_task(stage, &states, &builds)? {
                 Ok(steps) => {
                     report(
                         true,
@@ -75,76 +80,82 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
 
 /// Runs the stage's tests before its first task and after each task. The inner error says why the stage cannot be finished.
 fn test_each_task<'l>(
-    lab: &Lab,
     stage: &Stage,
     states: &[State<'l>],
-    copies: &Copies<'_>,
+    builds: &Builds<'_>,
 ) -> Result<Result<Vec<Step<'l>>, String>, Error> {
     let is_in_stage = |state: &State<'_>| stage.tasks.iter().any(|task| task == state.last_task);
     let Some(first) = states.iter().position(is_in_stage) else {
         return Ok(Err("the stage has no task that changes code".into()));
     };
-    let count = states.iter().filter(|state| is_in_stage(state)).count();
-    let all: BTreeSet<String> = stage.tests().iter().map(|it| it.name.clone()).collect();
-    let (mut steps, mut open) = (Vec::new(), Vec::<TestResult>::new());
-    for (index, state) in states.iter().enumerate().skip(first - 1).take(count + 1) {
-        let (package, built) = match copies.program(index)? {
+    let end = first + states.iter().filter(|state| is_in_stage(state)).count();
+    let all_tests: BTreeSet<String> = stage.tests().iter().map(|test| test.name.clone()).collect();
+
+    let mut steps = Vec::new();
+    // The tests that don't pass yet.
+    let mut pending: Vec<TestResult> = Vec::new();
+    for (tasks_done, index) in (first - 1..end).enumerate() {
+        let state = &states[index];
+        let program = match builds.program(index)? {
             Ok(program) => program,
             Err(err) => return Ok(Err(format!("a state does not compile: {err}"))),
         };
-        let were_open: BTreeSet<String> = open.iter().map(|it| it.name.clone()).collect();
-        // A test that has passed has reached no `todo!`, so code in the place of one cannot change its run.
-        let wanted = match index >= first && state.change == Change::Todo {
-            true => &were_open,
-            false => &all,
+
+        // A test that passed never reached a `todo!`, so filling one in can't change its result.
+        let were_pending: BTreeSet<String> = pending.iter().map(|test| test.name.clone()).collect();
+        let to_run = if tasks_done > 0 && state.change == Change::Todo {
+            &were_pending
+        } else {
+            &all_tests
         };
         let settings = Settings {
-            filter: Filter::Among(wanted.clone()),
+            filter: Filter::Among(to_run.clone()),
             ..Settings::default()
         };
-        let never = AtomicBool::new(false);
-        let mut ran =
-            testing::run_built(&package, lab, &[stage], &built, &settings, &never, |_| ())?;
-        let tests = ran.remove(0).tests;
-        let has_passed = |test: &TestResult| test.verdict == Verdict::Passed;
-        let passes_new_test = tests
+        pending = program.run(&[stage], &settings)?.remove(0).tests;
+        let passes_new_test = pending
             .iter()
-            .any(|test| has_passed(test) && were_open.contains(&test.name));
-        open = tests.into_iter().filter(|it| !has_passed(it)).collect();
-        let lacks_only_todos = states[index + 1..first + count]
+            .any(|test| test.verdict == Verdict::Passed && were_pending.contains(&test.name));
+        pending.retain(|test| test.verdict != Verdict::Passed);
+
+        // If every remaining task stops at a `todo!`, there's no wrong code left to fail a test.
+        let only_todos_remain = states[index + 1..end]
             .iter()
-            .all(|it| it.change != Change::Other);
-        let red = Vec::from_iter(open.iter().filter(|test| test.verdict != Verdict::Todo));
-        if lacks_only_todos && !red.is_empty() {
-            let done = index + 1 - first;
+            .all(|later| later.change != Change::Other);
+        let failed: Vec<&TestResult> = pending
+            .iter()
+            .filter(|test| test.verdict != Verdict::Todo)
+            .collect();
+        if only_todos_remain && !failed.is_empty() {
             return Ok(Err(format!(
-                "correct code fails with {done} of its tasks done: {}",
-                ends(&red)
+                "correct code fails with {tasks_done} of its tasks done: {}",
+                summarize(&failed)
             )));
         }
-        if index >= first {
+
+        if tasks_done > 0 {
             steps.push(Step {
                 task: state.last_task,
-                passing: all.len() - open.len(),
+                passing: all_tests.len() - pending.len(),
                 passes_new_test,
             });
         }
     }
-    Ok(match open.is_empty() {
-        true => Ok(steps),
-        false => Err(format!(
-            "after the last task: {}",
-            ends(&Vec::from_iter(&open))
-        )),
-    })
+
+    if !pending.is_empty() {
+        let tests: Vec<&TestResult> = pending.iter().collect();
+        return Ok(Err(format!("after the last task: {}", summarize(&tests))));
+    }
+    Ok(Ok(steps))
 }
 
 /// "0 after 1.1, 4 after 1.2"
 fn describe_progress(steps: &[Step<'_>]) -> String {
-    let counts = steps
+    steps
         .iter()
-        .map(|step| format!("{} after {}", step.passing, step.task));
-    Vec::from_iter(counts).join(", ")
+        .map(|step| format!("{} after {}", step.passing, step.task))
+        .collect::<Vec<_>>()
+        .join(", ")
 }
 
 fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
@@ -160,6 +171,7 @@ fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
         }
         groundwork.extend(tasks);
     }
+
     if let Some(last) = steps.last().filter(|step| !step.passes_new_test) {
         problems.push(format!("no test needs task {}: add one", last.task));
     }

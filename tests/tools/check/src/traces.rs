@@ -3,19 +3,16 @@
 //! A bug's killing schedule is played on the mutant (`d4-bug.json`) and, if a page includes that too, on the reference
 //! (`d4.json`). A lab's own figures (`[[figure]]` in `lab.toml`) are tests played on the reference.
 
-use super::report;
+use crate::output::report;
+use crate::program::TestProgram;
 use lab::error::Error;
-use lab_core::build::cargo::{Built, Package};
 use lab_core::run::process::PrivateFolder;
-use lab_core::run::testing::{self, Filter, Settings};
+use lab_core::run::testing::{Filter, Settings};
 use lab_core::source::bugs::Bug;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::{Figure, Lab, Stage};
 use std::fs;
 use std::path::PathBuf;
-use std::sync::atomic::AtomicBool;
-
-static NEVER: AtomicBool = AtomicBool::new(false);
 
 /// The traces of one lab, compared with those in the book or written there.
 pub struct Traces<'a> {
@@ -23,8 +20,7 @@ pub struct Traces<'a> {
     dir: PathBuf,
     root: PathBuf,
     write: bool,
-    package: Package,
-    reference: Built,
+    reference: TestProgram<'a>,
     compared: usize,
     differing: Vec<String>,
     /// The tests that wrote no trace. `--write` cannot fix that.
@@ -32,18 +28,13 @@ pub struct Traces<'a> {
 }
 
 impl<'a> Traces<'a> {
-    pub fn of(
-        workbook: &Workbook,
-        lab: &'a Lab,
-        (package, reference): (Package, Built),
-        write: bool,
-    ) -> Self {
+    pub fn new(workbook: &Workbook, reference: TestProgram<'a>, write: bool) -> Self {
+        let lab = reference.lab;
         Traces {
             lab,
             dir: workbook.root.join("book/src/assets/traces").join(&lab.name),
             root: workbook.root.clone(),
             write,
-            package,
             reference,
             compared: 0,
             differing: Vec::new(),
@@ -52,12 +43,12 @@ impl<'a> Traces<'a> {
     }
 
     /// The schedule of `test`, with the bug and without it.
-    pub fn of_bug(
+    pub fn add_bug(
         &mut self,
         bug: &Bug,
         stage: &Stage,
         test: &str,
-        mutant: (&Package, &Built),
+        mutant: &TestProgram<'_>,
     ) -> Result<(), Error> {
         let name = bug.id.to_lowercase();
         let title = match &bug.name {
@@ -68,63 +59,46 @@ impl<'a> Traces<'a> {
             bug: Some(title),
             ..Settings::default()
         };
-        let with_bug = self.record(mutant, stage, test, titled)?;
+        let with_bug = record(mutant, stage, test, titled)?;
         self.compare(&format!("{name}-bug"), with_bug)?;
         if !self.is_included(&name)? {
             return Ok(());
         }
+
         // A test may play several scripts. The mutant stops at the first that fails, but the reference goes on to the last.
         let same_script = Settings {
-            part: self.failing_part(mutant, stage, test)?,
+            part: failing_part(mutant, stage, test)?,
             ..Settings::default()
         };
-        let without_bug =
-            self.record((&self.package, &self.reference), stage, test, same_script)?;
+        let without_bug = record(&self.reference, stage, test, same_script)?;
         self.compare(&name, without_bug)
-    }
-
-    /// The number of the script at which `test` stops. Only a trace for the debugger has this number.
-    fn failing_part(
-        &self,
-        mutant: (&Package, &Built),
-        stage: &Stage,
-        test: &str,
-    ) -> Result<Option<usize>, Error> {
-        let failures = PrivateFolder::new()?;
-        let for_debugger = Settings {
-            failures: Some(failures.join("")),
-            ..Settings::default()
-        };
-        let Some(json) = self.record(mutant, stage, test, for_debugger)? else {
-            return Ok(None);
-        };
-        let trace: serde_json::Value = serde_json::from_slice(&json)
-            .map_err(|err| Error::Environment(format!("the trace of {test}: {err}")))?;
-        Ok(trace["part"].as_u64().map(|part| part as usize))
     }
 
     /// Whether a page of the book, or of a bug, includes the trace `name`.
     fn is_included(&self, name: &str) -> Result<bool, Error> {
         let path = format!("traces/{}/{name}.", self.lab.name);
         let graded = format!("tests/graded/{}", self.lab.name);
-        let mut pages = lab_pages::markdown::pages(&self.root, &["book/src", &graded])?.into_iter();
-        Ok(pages.any(|page| fs::read_to_string(page).is_ok_and(|text| text.contains(&path))))
+        let pages = lab_pages::markdown::pages(&self.root, &["book/src", &graded])?;
+        Ok(pages
+            .iter()
+            .any(|page| fs::read_to_string(page).is_ok_and(|text| text.contains(&path))))
     }
 
     /// Checks the lab's own figures, and then prints the number of all traces.
     pub fn finish(mut self) -> Result<bool, Error> {
         for Figure { name, test } in &self.lab.figures {
-            let stage = self.lab.stages.iter().find(|stage| {
-                let mut tests = stage.tests().iter();
-                tests.any(|other| other.name == *test)
-            });
-            let reference = (&self.package, &self.reference);
+            let stage = self
+                .lab
+                .stages
+                .iter()
+                .find(|stage| stage.tests().iter().any(|other| other.name == *test));
             let trace = match stage {
-                Some(stage) => self.record(reference, stage, test, Settings::default())?,
+                Some(stage) => record(&self.reference, stage, test, Settings::default())?,
                 None => None,
             };
             self.compare(name, trace)?;
         }
+
         let lab = &self.lab.name;
         // A new lab has no traces until its author writes them. A page that needs one fails the check of the links.
         let may_differ = self.write || !self.dir.exists();
@@ -138,41 +112,17 @@ impl<'a> Traces<'a> {
             format!("{lab}: {} traces written", self.differing.len())
         } else if may_differ {
             format!(
-                "{lab}: the book has no traces; run `cargo lab check {lab} --write` to generate them"
+                "{lab}: the book has no traces; run `cargo lab check {lab} --write` to generate \
+                 them"
             )
         } else {
             format!(
-                "{lab}: {} differ from what the simulator writes; run `cargo lab check {lab} --write`, or tests/proofs/scripts/traces.sh for all labs",
+                "{lab}: {} differ from what the simulator writes; run `cargo lab check {lab} \
+                 --write`, or tests/proofs/scripts/traces.sh for all labs",
                 self.differing.join(", ")
             )
         };
         Ok(report(ok, "traces", &message))
-    }
-
-    fn record(
-        &self,
-        (package, built): (&Package, &Built),
-        stage: &Stage,
-        test: &str,
-        settings: Settings,
-    ) -> Result<Option<Vec<u8>>, Error> {
-        let temp_dir = PrivateFolder::new()?;
-        let file = temp_dir.join("trace.json");
-        let settings = Settings {
-            trace: Some(file.clone()),
-            filter: Filter::Named(test.to_string()),
-            ..settings
-        };
-        testing::run_built(
-            package,
-            self.lab,
-            &[stage],
-            built,
-            &settings,
-            &NEVER,
-            |_| (),
-        )?;
-        Ok(fs::read(&file).ok())
     }
 
     fn compare(&mut self, name: &str, trace: Option<Vec<u8>>) -> Result<(), Error> {
@@ -185,6 +135,7 @@ impl<'a> Traces<'a> {
         if fs::read(&path).is_ok_and(|stored| stored == trace) {
             return Ok(());
         }
+
         self.differing.push(name.to_string());
         if self.write {
             fs::create_dir_all(&self.dir).map_err(Error::file("create", &self.dir))?;
@@ -192,4 +143,42 @@ impl<'a> Traces<'a> {
         }
         Ok(())
     }
+}
+
+/// Runs `test`, and returns its trace as JSON if it wrote one.
+fn record(
+    program: &TestProgram<'_>,
+    stage: &Stage,
+    test: &str,
+    settings: Settings,
+) -> Result<Option<Vec<u8>>, Error> {
+    let temp_dir = PrivateFolder::new()?;
+    let file = temp_dir.join("trace.json");
+    let settings = Settings {
+        trace: Some(file.clone()),
+        filter: Filter::Named(test.to_string()),
+        ..settings
+    };
+    program.run(&[stage], &settings)?;
+    Ok(fs::read(&file).ok())
+}
+
+/// Returns the number of the script at which `test` stops. That takes another run, because only a trace for the debugger has this number.
+fn failing_part(
+    mutant: &TestProgram<'_>,
+    stage: &Stage,
+    test: &str,
+) -> Result<Option<usize>, Error> {
+    let failures = PrivateFolder::new()?;
+    let for_debugger = Settings {
+        failures: Some(failures.join("")),
+        ..Settings::default()
+    };
+    let Some(json) = record(mutant, stage, test, for_debugger)? else {
+        return Ok(None);
+    };
+
+    let trace: serde_json::Value = serde_json::from_slice(&json)
+        .map_err(|err| Error::Environment(format!("the trace of {test}: {err}")))?;
+    Ok(trace["part"].as_u64().map(|part| part as usize))
 }

@@ -13,10 +13,12 @@
 //! there exactly once, one directly after the other. Comments and white space do not count. An empty line separates two changes
 //! in the same place.
 
+use lab::error::Error;
 use lab::portable::slashed;
 use lab::skeleton::Sources;
 use lab_core::source::edit::{Edit, Mark, Tokens};
 use lab_core::source::function_path;
+use lab_core::workbook::manifest::Lab;
 use std::path::{Path, PathBuf};
 
 pub struct WrongSolution {
@@ -37,8 +39,31 @@ struct Change {
 /// A line, counted from 1, and what is wrong there.
 type ParseError = (usize, String);
 
-/// All sections of a `further.md`, in order.
-pub fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
+/// Parses `text`, the contents of `file`, and checks that `lab` has every stage that it names.
+pub fn parse_for_lab(text: &str, file: &Path, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
+    let solutions = parse_file(text, file)?;
+    for wrong in &solutions {
+        if lab.stage(wrong.stage).is_none() {
+            return Err(Error::Manifest {
+                file: file.to_path_buf(),
+                line: wrong.line,
+                message: format!("the lab has no stage `{}`", wrong.stage),
+            });
+        }
+    }
+    Ok(solutions)
+}
+
+/// Parses the sections of `text`, in order. `file` is only used in errors.
+pub fn parse_file(text: &str, file: &Path) -> Result<Vec<WrongSolution>, Error> {
+    parse(text).map_err(|(line, message)| Error::Manifest {
+        file: file.to_path_buf(),
+        line,
+        message,
+    })
+}
+
+fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
     let mut solutions: Vec<WrongSolution> = Vec::new();
     let mut diffs = lab::fences::diffs(text);
     for ((range, line), line_number) in lab::fences::lines(text).zip(1..) {
@@ -51,6 +76,7 @@ pub fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
         if solutions.iter().any(|wrong| wrong.id == id) {
             return Err((line_number, format!("{id} is taken: choose another ID")));
         }
+
         let Some(diff) = diffs.find(|diff| diff.place.start == range.end) else {
             return Err((
                 line_number + 1,
@@ -62,6 +88,7 @@ pub fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
         if changes.is_empty() {
             return Err((line_number, format!("{id} changes nothing")));
         }
+
         solutions.push(WrongSolution {
             id: id.to_string(),
             stage,
@@ -85,45 +112,42 @@ fn parse_changes<'t>(
     let lines: Vec<(&str, usize)> = block.collect();
     let mut changes = Vec::new();
     let mut location = None;
-    for group in lines.split_inclusive(|(line, _)| line.is_empty()) {
-        for hunk in group.chunk_by(|_, (next, _)| !next.starts_with("@@ ")) {
-            let mut hunk = hunk.iter().filter(|(line, _)| !line.is_empty()).peekable();
-            if let Some((line, _)) = hunk.next_if(|(line, _)| line.starts_with("@@ ")) {
-                let mut words = line.split_whitespace().skip(1);
-                location = words
-                    .next()
-                    .map(|file| (Path::new("src").join(file), words.next()));
-            }
-            let Some((_, line_number)) = hunk.peek().copied() else {
-                continue;
-            };
-            let Some((file, function)) = &location else {
-                return Err((
-                    *line_number,
-                    "expected `@@ FILE FUNCTION` above the changed lines".into(),
-                ));
-            };
-            let marked = hunk.map(|(line, line_number)| Mark::split(line).ok_or(*line_number));
-            let marked = marked.collect::<Result<Vec<_>, usize>>();
-            let marked = marked.map_err(|line_number| {
-                (
-                    line_number,
-                    "each line must start with a space, - or +".into(),
-                )
-            })?;
-            let edit = Edit::new(marked);
-            if edit.has_no_place() {
-                return Err((
-                    *line_number,
-                    "added lines need an existing line next to them".into(),
-                ));
-            }
-            changes.push(Change {
-                file: file.clone(),
-                function: function.map(String::from),
-                edit,
-            });
+    // A hunk ends after an empty line, or before an `@@` line.
+    for hunk in lines.chunk_by(|(line, _), (next, _)| !line.is_empty() && !next.starts_with("@@ "))
+    {
+        let mut hunk = hunk.iter().filter(|(line, _)| !line.is_empty()).peekable();
+        if let Some((header, _)) = hunk.next_if(|(line, _)| line.starts_with("@@ ")) {
+            let mut words = header.split_whitespace().skip(1);
+            location = words
+                .next()
+                .map(|file| (Path::new("src").join(file), words.next()));
         }
+        let Some(&&(_, start)) = hunk.peek() else {
+            continue;
+        };
+        let Some((file, function)) = &location else {
+            return Err((
+                start,
+                "expected `@@ FILE FUNCTION` above the changed lines".into(),
+            ));
+        };
+
+        let marked_lines = hunk
+            .map(|(line, number)| Mark::split(line).ok_or(*number))
+            .collect::<Result<Vec<_>, _>>()
+            .map_err(|number| (number, "each line must start with a space, - or +".into()))?;
+        let edit = Edit::new(marked_lines);
+        if edit.has_no_place() {
+            return Err((
+                start,
+                "added lines need an existing line next to them".into(),
+            ));
+        }
+        changes.push(Change {
+            file: file.clone(),
+            function: function.map(String::from),
+            edit,
+        });
     }
     Ok(changes)
 }
@@ -155,6 +179,7 @@ impl Change {
         if scopes.is_empty() {
             return Err(format!("there is no {location}"));
         }
+
         let tokens = Tokens::of(text);
         let matches = scopes
             .iter()

@@ -12,9 +12,11 @@ pub const MARK: &str = "~probe";
 pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
     // Only a replay needs the marks, and a search would print millions.
     let probe = format!(
-        "{{ static IS_ON: std::sync::OnceLock<bool> = std::sync::OnceLock::new(); \
-         if *IS_ON.get_or_init(|| std::env::var_os(\"LAB_DETAILED\").is_some()) {{ println!({MARK:?}); }} }}"
+        "{{ static IS_ON: std::sync::OnceLock<bool> = std::sync::OnceLock::new(); if \
+         *IS_ON.get_or_init(|| std::env::var_os(\"LAB_DETAILED\").is_some()) {{ \
+         println!({MARK:?}); }} }}"
     );
+
     for (path, text) in &mut changed {
         for offset in probe_offsets(&correct[path], text).into_iter().rev() {
             text.insert_str(offset, &probe);
@@ -25,8 +27,10 @@ pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
 
 /// For each changed function, the beginning of the innermost match arm around its first change, or else of its body.
 fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
-    let (correct, changed) = (code_only(correct), code_only(changed));
+    let correct = code_only(correct);
+    let changed = code_only(changed);
     let originals = functions(&correct);
+
     let mut offsets = Vec::new();
     for function in functions(&changed) {
         let code = &changed[function.start..function.end];
@@ -37,6 +41,7 @@ fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
         else {
             continue;
         };
+
         let unchanged = originals
             .iter()
             .map(|original| common_prefix_len(&correct[original.start..], code))
@@ -48,8 +53,7 @@ fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
 }
 
 fn common_prefix_len(a: &str, b: &str) -> usize {
-    let pairs = a.bytes().zip(b.bytes());
-    pairs.take_while(|(left, right)| left == right).count()
+    a.bytes().zip(b.bytes()).take_while(|(x, y)| x == y).count()
 }
 
 /// The brace of the last match arm that begins after `from`, and has not ended at `to`.
@@ -62,6 +66,7 @@ fn enclosing_arm(code: &str, from: usize, to: usize) -> Option<usize> {
             _ => {}
         }
     }
+
     let is_arm = |brace: &usize| code[..*brace].trim_end().ends_with("=>");
     open_braces.into_iter().rfind(is_arm)
 }
@@ -75,8 +80,10 @@ mod tests {
         let correct = "fn a() { one } fn b() { match c { D => { two } E => { if f { three } } } }";
         let after_probe = |word| {
             let changed = correct.replace(word, "new");
-            let places = probe_offsets(correct, &changed).into_iter();
-            Vec::from_iter(places.map(|offset| changed[offset..offset + 5].to_string()))
+            probe_offsets(correct, &changed)
+                .into_iter()
+                .map(|offset| changed[offset..offset + 5].to_string())
+                .collect::<Vec<_>>()
         };
         assert_eq!(after_probe("one"), [" new "]);
         assert_eq!(after_probe("three"), [" if f"]);

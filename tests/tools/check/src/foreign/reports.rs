@@ -64,9 +64,10 @@ impl Reports {
     ) -> Result<(), Error> {
         if let Some(mut file) = replayer.simplest_failure(&result, settings)? {
             let marked = take_marks(&mut file.trace.events);
-            let broken = file.trace.violation.as_ref();
             let questions =
-                broken.and_then(|it| replayer.lab.questions.get(name_of(&it.invariant)));
+                file.trace.violation.as_ref().and_then(|violation| {
+                    replayer.lab.questions.get(name_of(&violation.invariant))
+                });
             file.trace.replay = Some(Replay {
                 questions: questions.cloned().unwrap_or_default(),
                 ..Replay::default()
@@ -75,6 +76,7 @@ impl Reports {
             if replayer.is_quick(&result, settings)? {
                 explain(&mut result, &run);
             }
+
             let story = Story::of(&run, None, &Selection::default());
             self.measure(
                 &story.opening,
@@ -85,6 +87,7 @@ impl Reports {
             self.line_counts.push(replay.lines().count());
             self.save(&format!("{id}.replay.txt"), &replay)?;
         }
+
         if let Some((_, test)) = most_telling(slice::from_ref(&result)) {
             let screen = failure_screen(replayer.lab, replayer.stage, &result, test);
             self.save(&format!("{id}.window.txt"), &screen)?;
@@ -93,7 +96,7 @@ impl Reports {
     }
 
     fn measure(&mut self, opening: &Opening, changed: &BTreeSet<usize>, step_count: usize) {
-        let suggested = Vec::from_iter(opening.look_at.iter().map(|pointer| pointer.number));
+        let suggested: Vec<_> = opening.look_at.iter().map(|step| step.number).collect();
         if !changed.is_empty() {
             self.hits.push(Hits::new(&suggested, changed, step_count));
         }
@@ -114,6 +117,7 @@ impl Reports {
         let Some(median) = self.line_counts.get(self.line_counts.len() / 2) else {
             return String::new();
         };
+
         let percent = |share: fn(&Hits) -> f64| {
             let sum: f64 = self.hits.iter().map(share).sum();
             (100.0 * sum / self.hits.len().max(1) as f64).round() as u32
@@ -142,6 +146,7 @@ fn take_marks(events: &mut Vec<Event>) -> BTreeSet<usize> {
             events.push(event);
         }
     }
+
     let neighbor = |(next, mark): (usize, Event)| {
         let is_same_handler = |index: &usize| {
             events

@@ -19,6 +19,7 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let version = line.read(parse_version)?;
     let start = require_clean_head(root)?;
     check_can_release(workbook, &version)?;
+
     if !check_earlier_releases(workbook, false)? || !run_jobs(root, "--release")? {
         style::put("no release was made: every release job has to pass first\n");
         return Ok(false);
@@ -28,13 +29,16 @@ pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
             "the commit changed while the jobs were running: run the command again".into(),
         ));
     }
+
     commit_and_tag(workbook, &version).map_err(|error| {
         Error::Environment(format!(
-            "{error}\nThe release is incomplete. To undo it, run `git add --all` and `git reset --hard {start}`"
+            "{error}\nThe release is incomplete. To undo it, run `git add --all` and `git reset \
+             --hard {start}`"
         ))
     })?;
     style::put(&format!(
-        "the tag v{version} is the release, and the commit after it starts {}. To publish both, run `git push --follow-tags`\n",
+        "the tag v{version} is the release, and the commit after it starts {}. To publish both, \
+         run `git push --follow-tags`\n",
         version.next_patch()
     ));
     Ok(true)
@@ -59,6 +63,7 @@ fn require_clean_head(root: &Path) -> Result<String, Error> {
             "you can only make a release in a clone of the workbook's repository".into(),
         ));
     }
+
     let changes = git::run(root, &["status", "--porcelain", "--untracked-files=normal"])?;
     if !changes.is_empty() {
         return Err(Error::Usage(format!(
@@ -77,28 +82,32 @@ fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error
             "the workbook is already at version {current}: choose this version or a higher one"
         )));
     }
+
     if !git::run(root, &["tag", "--list", &format!("v{version}")])?.is_empty() {
         return Err(Error::Usage(format!(
             "the tag v{version} already exists: choose a higher version"
         )));
     }
+
     if let Some(missing) = read_releases(workbook)?
         .iter()
         .find(|release| !release.exists_in(root))
     {
         return Err(Error::Usage(format!(
-            "this clone doesn't have the released commit {}: if it's a shallow clone, run `git fetch --unshallow`",
+            "this clone doesn't have the released commit {}: if it's a shallow clone, run `git \
+             fetch --unshallow`",
             missing.commit
         )));
     }
+
     git::run(root, &["var", "GIT_COMMITTER_IDENT"]).map(drop)
 }
 
 /// Whether `cargo jobs` succeeds with this option.
 fn run_jobs(root: &Path, option: &str) -> Result<bool, Error> {
-    let mut cargo = lab::cargo::command();
-    cargo.current_dir(root).args(["jobs", option]);
-    let status = cargo
+    let status = lab::cargo::command()
+        .current_dir(root)
+        .args(["jobs", option])
         .status()
         .map_err(Error::file("start", Path::new("cargo")))?;
     Ok(status.success())
@@ -109,6 +118,7 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     if !run_jobs(root, "--write-times")? {
         return Err(Error::Environment("can't write the jobs' times".into()));
     }
+
     write_version(workbook, version)?;
     // The list comes from git, because the folder can also have files that git ignores.
     git::run(root, &["add", "--all"])?;
@@ -129,6 +139,7 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
         )));
     }
     commit(root, &format!("release: begin {next}"))?;
+
     let tag = format!("v{version}");
     git::run(root, &["tag", "--message", &tag, &tag, &released]).map(drop)
 }
@@ -146,6 +157,7 @@ fn write_version(workbook: &Workbook, version: &Version) -> Result<(), Error> {
         )));
     }
     durable::replace(&path, manifest.as_bytes())?;
+
     lock_file::resolve(&workbook.root)?;
     for lab in &workbook.labs {
         for file in generated::of_lab(workbook, lab)? {

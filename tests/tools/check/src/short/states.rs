@@ -1,8 +1,9 @@
 //! The learner's code at each moment of a lab's steps, and with each mistake that they could make
 //! there.
 
-use crate::wrong::WrongSolution;
-use crate::{further, read_text};
+use crate::further;
+use crate::text::read_text;
+use crate::wrong::{self, WrongSolution};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::short::{self, Step};
@@ -41,18 +42,18 @@ pub fn derive<'s>(
     steps: &'s [Step],
     reference: &Sources,
 ) -> Result<Vec<State<'s>>, Error> {
-    let (obvious, mistakes) = (
-        read(workbook, lab, OBVIOUS_FILE)?,
-        read(workbook, lab, MISTAKES_FILE)?,
-    );
+    let obvious = read(workbook, lab, OBVIOUS_FILE)?;
+    let mistakes = read(workbook, lab, MISTAKES_FILE)?;
     // If we fill in nothing, later stages rewrite the step's functions, and their mistakes aren't
     // the step's.
     let further = match short::own_tasks(steps, lab) {
         Some(_) => further::read(workbook, lab)?,
         None => Vec::new(),
     };
-    let tasks = Vec::from_iter(steps.iter().flat_map(|step| step.tasks.clone()));
-    let (mut states, mut open) = (Vec::new(), &tasks[..]);
+
+    let tasks: Vec<String> = steps.iter().flat_map(|step| step.tasks.clone()).collect();
+    let mut states = Vec::new();
+    let mut open = &tasks[..];
     for step in steps {
         let mut add = |expected, sources| {
             states.push(State {
@@ -61,13 +62,16 @@ pub fn derive<'s>(
                 sources,
             })
         };
-        let (mut attempted, obvious_count) = (Vec::new(), step.obvious.len());
+
+        let mut attempted = Vec::new();
+        let obvious_count = step.obvious.len();
         for task in &step.tasks {
             add(Expected::ToDo(task), Ok(with_open_tasks(reference, open)));
             open = &open[1..];
             if !step.obvious.contains_key(task) {
                 continue;
             }
+
             let attempt =
                 |tasks: &[&String]| with_obvious(with_open_tasks(reference, open), &obvious, tasks);
             attempted.push(task);
@@ -76,6 +80,7 @@ pub fn derive<'s>(
                 add(Expected::DifferentFailure, attempt(&attempted));
             }
         }
+
         let finished = with_open_tasks(reference, open);
         let planted = mistakes.iter().filter(|wrong| wrong.stage == step.stage);
         let within_step = further
@@ -93,10 +98,10 @@ pub fn derive<'s>(
 /// The sections of one of the lab's files. A lab doesn't need to have the file.
 fn read(workbook: &Workbook, lab: &Lab, name: &str) -> Result<Vec<WrongSolution>, Error> {
     let file = workbook.proofs_folder(&lab.name).join(name);
-    match file.is_file() {
-        true => further::parse(&read_text(&file)?, &file, lab),
-        false => Ok(Vec::new()),
+    if !file.is_file() {
+        return Ok(Vec::new());
     }
+    wrong::parse_for_lab(&read_text(&file)?, &file, lab)
 }
 
 fn with_obvious(
@@ -105,8 +110,9 @@ fn with_obvious(
     tasks: &[&String],
 ) -> Result<Sources, String> {
     tasks.iter().try_fold(sources, |sources, task| {
-        let version = versions.iter().find(|version| version.id == **task);
-        version
+        versions
+            .iter()
+            .find(|version| version.id == **task)
             .ok_or(format!("{OBVIOUS_FILE} has no section {task}"))?
             .apply(&sources)
     })

@@ -5,7 +5,7 @@
 //! One before the first task ends the reading, and names no tests.
 
 use super::Step;
-use crate::task_of;
+use crate::text::task_in_heading;
 use lab_core::workbook::manifest::Stage;
 
 /// The longest stretch without a checkpoint, reading included.
@@ -16,14 +16,20 @@ const CHECKPOINT_PREFIX: &str = "> **Checkpoint** after ";
 /// What is wrong with the chapter of a stage whose tasks have these results.
 pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
-    let (mut tasks, mut stretches) = (Vec::new(), Vec::new());
+    let mut tasks = Vec::new();
+    let mut stretches = Vec::new();
     for line in chapter.lines() {
-        tasks.extend(task_of(line).filter(|task| !tasks.contains(task)));
+        if let Some(task) = task_in_heading(line)
+            && !tasks.contains(&task)
+        {
+            tasks.push(task);
+        }
         let Some(checkpoint) = line.strip_prefix(CHECKPOINT_PREFIX) else {
             continue;
         };
         let (time, result) = checkpoint.split_once(": ").unwrap_or_default();
         stretches.push(parse_minutes(time));
+
         let Some(&task) = tasks.last() else {
             continue;
         };
@@ -41,6 +47,7 @@ pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String>
             )),
         }
     }
+
     if tasks != stage.tasks {
         problems.push(format!(
             "the chapter has the tasks {tasks:?}: give lab.toml the same order"
@@ -56,20 +63,27 @@ fn time_problem(chapter: &str, mut stretches: Vec<f64>) -> Option<String> {
     let Some(times) = opening.split('·').find(|part| part.contains(" to code")) else {
         return Some("the chapter doesn't say how long it takes to read and to code".into());
     };
+
     stretches.push(parse_minutes(times) - stretches.iter().sum::<f64>());
     let fits_evening = |stretch: &f64| (1.0..=EVENING_MINUTES).contains(stretch);
-    (!stretches.iter().all(fits_evening)).then(|| {
-        format!("the checkpoints divide the stage into {stretches:.0?} minutes: each part must fit into an evening of {EVENING_MINUTES}")
-    })
+    if stretches.iter().all(fits_evening) {
+        return None;
+    }
+    Some(format!(
+        "the checkpoints divide the stage into {stretches:.0?} minutes: each part must fit into \
+         an evening of {EVENING_MINUTES}"
+    ))
 }
 
 /// The sum of all hours and minutes in the text.
 fn parse_minutes(text: &str) -> f64 {
     let words: Vec<&str> = text.split_whitespace().collect();
-    let amounts = words.windows(2).map(|pair| match pair[0].parse::<f64>() {
-        Ok(hours) if pair[1].starts_with("hour") => hours * 60.0,
-        Ok(minutes) if pair[1].starts_with("minute") => minutes,
-        _ => 0.0,
-    });
-    amounts.sum()
+    words
+        .windows(2)
+        .map(|pair| match pair[0].parse::<f64>() {
+            Ok(hours) if pair[1].starts_with("hour") => hours * 60.0,
+            Ok(minutes) if pair[1].starts_with("minute") => minutes,
+            _ => 0.0,
+        })
+        .sum()
 }

@@ -3,7 +3,7 @@
 //! A task's function gets the body that it has in the skeleton. A task that changes other code has a section in `tasks.md`
 //! instead, in the format of [`wrong`].
 
-use crate::read_text;
+use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
@@ -38,7 +38,9 @@ pub fn derive<'l>(
 ) -> Result<Vec<State<'l>>, Error> {
     let diffs = read_diffs(workbook, lab)?;
     let skeleton = skeleton::derive(&workbook.solution_folder(&lab.name))?;
-    let (mut states, mut sources) = (Vec::new(), reference.clone());
+
+    let mut states = Vec::new();
+    let mut sources = reference.clone();
     for stage in lab.stages.iter().rev() {
         for task in stage.tasks.iter().rev() {
             let task_error =
@@ -50,6 +52,7 @@ pub fn derive<'l>(
                 ),
                 None => with_skeleton_bodies(&sources, &skeleton, task),
             };
+
             if before == sources {
                 let asks_for_tests = stage.own_tests && stage.tasks.last() == Some(task);
                 if asks_for_tests {
@@ -59,6 +62,7 @@ pub fn derive<'l>(
                     "the task has no function of its own, so add a section that takes it out",
                 ));
             }
+
             states.push(State {
                 last_task: task,
                 sources,
@@ -67,6 +71,7 @@ pub fn derive<'l>(
             sources = before;
         }
     }
+
     states.push(State {
         last_task: "",
         sources,
@@ -81,23 +86,23 @@ fn read_diffs(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Erro
     if !file.is_file() {
         return Ok(Vec::new());
     }
-    wrong::parse(&read_text(&file)?).map_err(|(line, message)| Error::Manifest {
-        file,
-        line,
-        message,
-    })
+    wrong::parse_file(&read_text(&file)?, &file)
 }
 
 /// `sources` with the skeleton's body in each function of the task.
 fn with_skeleton_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (Sources, Change) {
     let bodies = |text: &str| {
         // `skeleton::derive` has reported a file whose tasks cannot be read.
-        let tasks = skeleton::tasks(text).unwrap_or_default().into_iter().rev();
-        tasks
+        skeleton::tasks(text)
+            .unwrap_or_default()
+            .into_iter()
+            .rev()
             .filter(|task| task.label == label)
             .map(|task| task.body.0..task.body.1)
     };
-    let (mut sources, mut change) = (sources.clone(), Change::Todo);
+
+    let mut sources = sources.clone();
+    let mut change = Change::Todo;
     for (path, text) in &mut sources {
         let Some(skeleton_text) = skeleton.get(path) else {
             continue;
