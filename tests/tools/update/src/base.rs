@@ -7,7 +7,7 @@ use crate::plan::{Action, Plan, Step};
 use lab::archive::{self, File, Files};
 use lab::error::Error;
 use lab::skeleton;
-use lab_core::workbook::merge_base::folder;
+use lab_core::workbook::merge_base;
 use std::path::Path;
 
 /// The skeleton's files, by their path in the lab's folder.
@@ -16,6 +16,7 @@ pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
     if !saved.is_empty() {
         return Ok(saved);
     }
+
     let skeleton = skeleton::derive(&root.join("solutions").join(lab))?;
     let files = skeleton.into_iter().map(|(path, text)| {
         let file = File {
@@ -28,14 +29,13 @@ pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
 }
 
 fn read_saved(root: &Path, lab: &str) -> Result<Files, Error> {
-    let folder = folder(lab);
-    let place = folder.trim_end_matches('/');
-    let files = archive::below(root, &[place]).map_err(Error::file("read", &root.join(place)))?;
-    let inner = files.into_iter().filter_map(|(path, file)| {
-        let path = path.strip_prefix(&folder)?;
-        Some((path.to_string(), file))
-    });
-    Ok(inner.collect())
+    let prefix = merge_base::folder(lab);
+    let dir = prefix.trim_end_matches('/');
+    let files = archive::below(root, &[dir]).map_err(Error::file("read", &root.join(dir)))?;
+    Ok(files
+        .into_iter()
+        .filter_map(|(path, file)| Some((path.strip_prefix(&prefix)?.to_string(), file)))
+        .collect())
 }
 
 /// Keeps `base` for the next update, because this one does not merge the lab.
@@ -43,15 +43,19 @@ pub fn save(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
     if !read_saved(root, lab)?.is_empty() {
         return Ok(Plan::new());
     }
+
     let step = |(path, file): (&String, &File)| {
         let step = Step::new(Action::Added, Some(file.clone()));
-        (folder(lab) + path, step)
+        (merge_base::folder(lab) + path, step)
     };
     Ok(base.iter().map(step).collect())
 }
 
 /// Removes the kept base. From now on, the base is derived from the workbook's reference again.
 pub fn discard_saved(root: &Path, lab: &str) -> Result<Plan, Error> {
-    let step = |path: &String| (folder(lab) + path, Step::new(Action::Removed, None));
-    Ok(read_saved(root, lab)?.keys().map(step).collect())
+    let prefix = merge_base::folder(lab);
+    Ok(read_saved(root, lab)?
+        .keys()
+        .map(|path| (prefix.clone() + path, Step::new(Action::Removed, None)))
+        .collect())
 }

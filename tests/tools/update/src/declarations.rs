@@ -6,10 +6,16 @@ use std::collections::BTreeSet;
 
 /// The release's lines with what the learner has added to `base`; `None` if there is any other code.
 pub fn merge(yours: &str, base: &str, new: &str) -> Option<String> {
-    let (yours, base, here) = (parse(yours)?, parse(base)?, parse(new)?);
-    let is_added = |one: &&String| !base.contains(*one) && !here.contains(*one);
-    let added = yours.iter().filter(is_added);
-    let added: String = added.map(|one| format!("{one};\n")).collect();
+    let in_yours = parse(yours)?;
+    let in_base = parse(base)?;
+    let in_new = parse(new)?;
+    let added: String = in_yours
+        .difference(&in_base)
+        .filter(|declaration| !in_new.contains(*declaration))
+        .map(|declaration| format!("{declaration};\n"))
+        .collect();
+
+    // Insert them above any trailing blank lines.
     let (code, blank) = new.split_at(new.trim_end().len());
     Some(match blank.strip_prefix('\n') {
         Some(blank) if !code.is_empty() => format!("{code}\n{added}{blank}"),
@@ -27,15 +33,13 @@ fn parse(text: &str) -> Option<BTreeSet<String>> {
         let keyword = rest[..end]
             .iter()
             .position(|word| ["use", "mod"].contains(word))?;
-        let is_visibility = keyword == 0 || rest[0] == "pub";
-        let kind = format!("{} {}", rest[..keyword].concat(), rest[keyword]).replace("(in", "(in ");
-        is_visibility.then(|| {
-            expand_trees(
-                &rest[keyword + 1..end],
-                &(kind.trim_start().to_string() + " "),
-                &mut found,
-            )
-        })??;
+        if keyword > 0 && rest[0] != "pub" {
+            return None;
+        }
+
+        let visibility = rest[..keyword].concat().replace("(in", "(in ");
+        let prefix = format!("{visibility} {} ", rest[keyword]);
+        expand_trees(&rest[keyword + 1..end], prefix.trim_start(), &mut found)?;
         rest = &rest[end + 1..];
     }
     Some(found)
@@ -52,12 +56,16 @@ fn expand_trees(words: &[&str], prefix: &str, found: &mut BTreeSet<String>) -> O
         }
         *word == "," && depth == 0
     };
+
     for tree in words.split(is_separator).filter(|tree| !tree.is_empty()) {
         match tree.iter().position(|word| *word == "{") {
             Some(open) => {
                 let (last, inner) = tree[open + 1..].split_last()?;
+                if *last != "}" {
+                    return None;
+                }
                 let prefix = prefix.to_string() + &tree[..open].concat();
-                (*last == "}").then(|| expand_trees(inner, &prefix, found))??;
+                expand_trees(inner, &prefix, found)?;
             }
             None => {
                 let as_index = tree.iter().position(|word| *word == "as");

@@ -27,19 +27,23 @@ pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Er
     if !checksums::is_handed_out(root) {
         return Ok((Vec::new(), false));
     }
+
     let mut labs = manifest::lab_names(&root.join("tests/graded"))?;
     labs.retain(|lab| !release.labs.contains(lab));
     let files = &mut release.files;
     merge_file(root, files, CATALOGUE, merge_catalogue)?;
+
     let mut dirs = hunt_dirs_to_keep(root, files, &release.labs)?;
     for lab in &labs {
         dirs.extend(LAB_PLACES.map(|parent| format!("{parent}/{lab}/")));
     }
     let cargo_files_merged = !dirs.is_empty();
-    let carried = match cargo_files_merged {
-        false => Hashes::new(),
-        true => carry_over(root, files, dirs)?,
+    let carried = if cargo_files_merged {
+        carry_over(root, files, dirs)?
+    } else {
+        Hashes::new()
     };
+
     // A kept file keeps its listed hash, so that a report still shows whether the student has changed it.
     let mut hashes = file_list::of(files);
     hashes.extend(carried);
@@ -57,19 +61,23 @@ fn hunt_dirs_to_keep(
     let mut dirs = Vec::new();
     for lab in labs {
         let dir = format!("tests/graded/{lab}/bugs/");
-        let (mut in_old, mut in_new) = (false, false);
+        let mut in_old = false;
+        let mut in_new = false;
         for (path, new) in files.iter().filter(|(path, _)| path.starts_with(&dir)) {
             in_old |= plan::read(root, path)?.is_some_and(|old| has_hunt(&old));
             in_new |= has_hunt(&new.bytes);
         }
+
         if in_old && !in_new {
-            match is_same_release(root, files)? {
-                true => dirs.push(dir),
-                // The old reference may not fit the new tests.
-                false => lab::notes::say(&format!(
-                    "this handout updates `{lab}` but doesn't include its hunts: ask your instructor for them. Your code is still in {}",
+            if is_same_release(root, files)? {
+                dirs.push(dir);
+            } else {
+                // The old reference may not work with the new tests.
+                lab::notes::say(&format!(
+                    "this handout updates `{lab}` but doesn't include its hunts: ask your \
+                     instructor for them. Your code is still in {}",
                     hunt::CODE
-                )),
+                ));
             }
         }
     }
@@ -99,12 +107,12 @@ pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged
     {
         step.note = None;
     }
+
     let is_derived = |path: &str| [LOCK_FILE, file_list::LIST].contains(&path);
-    if cargo_files_merged
-        && plan
-            .iter()
-            .all(|(path, step)| step.action == Action::Kept || is_derived(path))
-    {
+    let changes_nothing_else = plan
+        .iter()
+        .all(|(path, step)| step.action == Action::Kept || is_derived(path));
+    if cargo_files_merged && changes_nothing_else {
         plan.retain(|path, _| !is_derived(path));
     }
 }
@@ -113,16 +121,14 @@ pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged
 fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<Hashes, Error> {
     let is_same_release = is_same_release(root, files)?;
     let mut carried = checksums::listed(root)?;
+
     // The references and servers that the kept labs and hunts are compiled with.
     let packages = carried
         .keys()
         .filter(|path| !files.contains_key(*path))
-        .filter_map(|path| path.strip_suffix("Cargo.toml"));
-    dirs.extend(
-        packages
-            .filter(|dir| dir.starts_with("solutions/") || dir.starts_with("labs/servers/"))
-            .map(String::from),
-    );
+        .filter_map(|path| path.strip_suffix("Cargo.toml"))
+        .filter(|dir| dir.starts_with("solutions/") || dir.starts_with("labs/servers/"));
+    dirs.extend(packages.map(String::from));
     carried.retain(|path, _| {
         let is_in_kept_dir = dirs.iter().any(|dir| path.starts_with(dir));
         // The new handout may have the reference where the old one has only the skeleton.
@@ -135,6 +141,7 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
             && root.join(path).is_file()
             && (is_in_kept_dir || (may_be_needed && !files.contains_key(path)))
     });
+
     // These packages have a feature for each lab. Another release may have other targets, so its manifests stay as they are.
     let is_shared = |path: &&String| {
         is_same_release && path.starts_with("tests/exercises/") && path.ends_with("/Cargo.toml")
@@ -143,6 +150,7 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
     for path in shared {
         merge_file(root, files, &path, manifests::package)?;
     }
+
     for path in carried.keys() {
         let file = root.join(path);
         files.insert(
@@ -150,9 +158,17 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
             archive::file(&file).map_err(Error::file("read", &file))?,
         );
     }
+
+    merge_indexes(root, files)?;
+    Ok(carried)
+}
+
+/// Adds the kept labs to the workspace's manifest, its lock file and the book's table of contents.
+fn merge_indexes(root: &Path, files: &mut Files) -> Result<(), Error> {
     let paths: Vec<String> = files.keys().cloned().collect();
     let has = |path: String| paths.binary_search(&path).is_ok();
     let inherited = inherited_dependencies(files)?;
+
     merge_file(root, files, "Cargo.toml", |path, old, new| {
         let member_exists = |member: &str| has(format!("{member}/Cargo.toml"));
         manifests::workspace(path, old, new, &member_exists, &inherited)
@@ -162,8 +178,7 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
         Ok(merge_contents(old, new, &|page| {
             has(format!("book/src/{page}"))
         }))
-    })?;
-    Ok(carried)
+    })
 }
 
 /// The workspace's dependencies that the packages among `files` take.
@@ -181,7 +196,8 @@ fn inherited_dependencies(files: &Files) -> Result<BTreeSet<String>, Error> {
 
 /// `solutions/raft/Cargo.toml` for `solutions/raft/src/lib.rs`.
 fn package_manifest(path: &str) -> String {
-    Vec::from_iter(path.split('/').take(2).chain(["Cargo.toml"])).join("/")
+    let parts: Vec<&str> = path.split('/').take(2).chain(["Cargo.toml"]).collect();
+    parts.join("/")
 }
 
 /// Replaces the release's file with what `join` makes of the old and the new text, if both exist.
@@ -223,6 +239,7 @@ fn merge_catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     if merged == delivered {
         return Ok(new.to_string());
     }
+
     let comment = new
         .split_inclusive('\n')
         .take_while(|line| line.starts_with('#'));
@@ -234,6 +251,7 @@ fn merge_contents(old: &str, new: &str, has_page: &dyn Fn(&str) -> bool) -> Stri
     fn link_target(line: &str) -> Option<&str> {
         line.rsplit_once("](")?.1.strip_suffix(')')
     }
+
     let mut lines: Vec<&str> = new.lines().collect();
     let mut next = 0;
     for line in old

@@ -22,7 +22,8 @@ pub fn plan(
     let dir = format!("labs/{lab}");
     if let Some(link) = find_symlink(root, release, &dir) {
         let kept = Step::new(Action::Kept, None).with_note(format!(
-            "this is a symlink, so {dir} wasn't updated. Replace the link with a copy and update again"
+            "this is a symlink, so {dir} wasn't updated. Replace the link with a copy and update \
+             again"
         ));
         let mut plan = Plan::from([(link, kept)]);
         if let Ok(base) = base::read(root, lab) {
@@ -30,6 +31,7 @@ pub fn plan(
         }
         return Ok(plan);
     }
+
     let yours = archive::below(root, &[&dir]).map_err(Error::file("read", &root.join(&dir)))?;
     let mut planner = LabPlanner {
         root,
@@ -49,11 +51,12 @@ pub fn plan(
 /// workbook.
 fn find_symlink(root: &Path, release: &Release, dir: &str) -> Option<String> {
     let prefix = format!("{dir}/");
-    let files = release.files.keys();
-    let mut places = files
+    let link = release
+        .files
+        .keys()
         .filter(|path| path.starts_with(&prefix))
-        .flat_map(|path| Path::new(path).ancestors());
-    let link = places.find(|place| root.join(place).is_symlink())?;
+        .flat_map(|path| Path::new(path).ancestors())
+        .find(|path| root.join(path).is_symlink())?;
     Some(link.display().to_string())
 }
 
@@ -73,18 +76,18 @@ impl LabPlanner<'_> {
         let Some(new) = self.release.files.get(&path) else {
             return Ok(());
         };
+
         let original = plan::read(self.root, &format!("tests/graded/{}/mine.rs", self.lab))?;
+        let is_untouched = |file: &File| {
+            original
+                .as_ref()
+                .is_some_and(|original| same_contents(original, &file.bytes))
+                || self.originals.is_unmodified(&path, &file.bytes)
+        };
         let step = match self.yours.get(&path) {
             None => Step::new(Action::Added, Some(new.clone())),
             Some(yours) if same_contents(&yours.bytes, &new.bytes) => return Ok(()),
-            Some(yours)
-                if original
-                    .as_ref()
-                    .is_some_and(|original| same_contents(original, &yours.bytes))
-                    || self.originals.is_unmodified(&path, &yours.bytes) =>
-            {
-                Step::new(Action::Replaced, Some(new.clone()))
-            }
+            Some(yours) if is_untouched(yours) => Step::new(Action::Replaced, Some(new.clone())),
             Some(_) => Step::new(Action::Kept, None).with_note("your own tests"),
         };
         self.plan.insert(path, step);
@@ -114,15 +117,16 @@ impl LabPlanner<'_> {
     fn plan_sources(&mut self) -> Result<(), Error> {
         let prefix = format!("labs/{}/", self.lab);
         let source_files = |files: &Files| -> Files {
-            let inner = files.iter().filter_map(|(path, file)| {
-                let inner = path.strip_prefix(&prefix)?;
-                inner
-                    .starts_with("src/")
-                    .then(|| (inner.to_string(), file.clone()))
-            });
-            inner.collect()
+            files
+                .iter()
+                .filter_map(|(path, file)| Some((path.strip_prefix(&prefix)?, file)))
+                .filter(|(path, _)| path.starts_with("src/"))
+                .map(|(path, file)| (path.to_string(), file.clone()))
+                .collect()
         };
-        let (yours, new) = (source_files(&self.yours), source_files(&self.release.files));
+        let yours = source_files(&self.yours);
+        let new = source_files(&self.release.files);
+
         let base = base::read(self.root, self.lab);
         let steps = match &base {
             _ if yours.is_empty() => Ok(all_added(&new)),
@@ -132,6 +136,7 @@ impl LabPlanner<'_> {
                 self.lab
             )),
         };
+
         let steps = match steps {
             Ok(mut steps) => {
                 lent_code::refresh(self.release, self.lab, &yours, &mut steps)?;
@@ -148,11 +153,9 @@ impl LabPlanner<'_> {
                 Plan::from([("src".to_string(), kept)])
             }
         };
-        self.plan.extend(
-            steps
-                .into_iter()
-                .map(|(path, step)| (prefix.clone() + &path, step)),
-        );
+        for (path, step) in steps {
+            self.plan.insert(prefix.clone() + &path, step);
+        }
         Ok(())
     }
 }
@@ -188,15 +191,14 @@ fn merge_sources(
         .chain(new_files.keys())
         .collect();
     for path in paths {
-        let (base, yours, new) = (
-            base_files.get(path),
-            your_files.get(path),
-            new_files.get(path),
-        );
+        let base = base_files.get(path);
+        let yours = your_files.get(path);
+        let new = new_files.get(path);
         let is_untouched = match (base, yours) {
             (Some(base), Some(yours)) => same_contents(&base.bytes, &yours.bytes),
             _ => false,
         };
+
         let step = match (base, yours, new) {
             (_, Some(yours), Some(new)) if same_contents(&yours.bytes, &new.bytes) => continue,
             (_, None, None) => continue,
@@ -237,6 +239,7 @@ fn merge_file(path: &str, base: &File, yours: &File, new: &File) -> Result<Step,
             "{path} isn't valid UTF-8. Save it as UTF-8 and update again"
         ));
     };
+
     let merged = merge(&base_text, &your_text, &new_text).map_err(|Conflict(line)| {
         format!("you and the new release both changed the same code in {path}, at `{line}`")
     })?;

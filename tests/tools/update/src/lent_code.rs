@@ -22,10 +22,12 @@ pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> 
     let Some(own_tasks) = read_own_tasks(release, lab)? else {
         return Ok(());
     };
+
     let planned = plan
         .iter()
         .filter_map(|(path, step)| Some((path.clone(), step.file.clone()?)));
     merged.extend(text_files(&planned.collect(), ""));
+
     let originals = Originals {
         skeleton: &text_files(&release.files, &format!("labs/{lab}/")),
         reference: &text_files(&release.files, &format!("solutions/{lab}/")),
@@ -54,10 +56,12 @@ fn read_own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, E
 
 /// The text files below `prefix`, by their paths in it.
 pub fn text_files(files: &Files, prefix: &str) -> Sources {
-    let source = |(path, file): (&String, &File)| {
-        let text = String::from_utf8(file.bytes.clone()).ok()?;
-        Some((PathBuf::from(path.strip_prefix(prefix)?), text))
-    };
-    let below = files.iter().filter(|(path, _)| path.starts_with(prefix));
-    below.filter_map(source).collect()
+    files
+        .iter()
+        .filter_map(|(path, file)| {
+            let path = PathBuf::from(path.strip_prefix(prefix)?);
+            let text = String::from_utf8(file.bytes.clone()).ok()?;
+            Some((path, text))
+        })
+        .collect()
 }

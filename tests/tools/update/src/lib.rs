@@ -17,6 +17,7 @@ mod merge;
 mod originals;
 mod own_labs;
 mod plan;
+mod planner;
 mod points;
 mod record;
 mod short_steps;
@@ -30,6 +31,7 @@ use lab::style::{self, Color, paint};
 use lab_core::workbook::checksums::{self, version::Version};
 use lab_core::workbook::generated::lock_file;
 use lab_core::workbook::{assignments::Assignments, manifest};
+use plan::{Action, Plan};
 use record::Records;
 use std::path::{Path, PathBuf};
 
@@ -60,21 +62,24 @@ fn update(args: &Args) -> Result<(), Error> {
     if args.undo {
         return undo(&root, &records);
     }
+
     let mut release = Release::here()?;
     reject_downgrade(&root, &release)?;
     reject_full_release(&root, &release)?;
     if let Some((record, false)) = records.last()? {
         undo_interrupted(&records, &record)?;
     }
+
     let (kept_labs, cargo_files_merged) = earlier_labs::add(&root, &mut release)?;
-    let mut plan = plan::of(&root, &mut release)?;
+    let mut plan = planner::plan(&root, &mut release)?;
     earlier_labs::protect_kept_labs(&mut plan, &kept_labs);
     earlier_labs::ignore_lock_file_changes(&root, &mut plan, cargo_files_merged);
-    if plan.values().all(|step| step.action == plan::Action::Kept) {
+    if plan.values().all(|step| step.action == Action::Kept) {
         print_notes(&plan);
         style::put("this workbook is already up to date, so nothing was changed\n");
         return Ok(());
     }
+
     let earned = points::earned(&root)?;
     let steps = short_steps::Earlier::read(&root)?;
     let record = records.apply(&plan, || {
@@ -89,6 +94,7 @@ fn update(args: &Args) -> Result<(), Error> {
             "cargo couldn't check Cargo.lock offline, so it will do that the next time it runs",
         );
     }
+
     print_summary(&root, &plan, &record);
     style::put(&steps.news(&root)?);
     print_due_assignment(&root)
@@ -99,7 +105,8 @@ fn print_due_assignment(root: &Path) -> Result<(), Error> {
     if let Some((description, due)) = assignments.due_in_words().zip(assignments.due) {
         let stage = assignments.current[&due.lab].first();
         style::put(&format!(
-            "\n{description}.\nTo start on it, run `cargo lab goto {} {stage}` in your workbook.\n",
+            "\n{description}.\nTo start on it, run `cargo lab goto {} {stage}` in your \
+             workbook.\n",
             due.lab
         ));
     }
@@ -111,13 +118,16 @@ fn find_workbook(args: &Args) -> Result<PathBuf, Error> {
     if let Some(named) = &args.dir {
         return root::named(named);
     }
+
     let root = root::around()?.ok_or_else(root::no_workbook)?;
-    match bundle::unpacked().is_some() || args.undo {
-        true => Ok(root),
-        false => Err(Error::Usage(
-            "this directory is the new release. Name the workbook that you want to update, as in `cargo lab update ../old-workbook`".into(),
-        )),
+    if bundle::unpacked().is_none() && !args.undo {
+        return Err(Error::Usage(
+            "this directory is the new release. Name the workbook that you want to update, as in \
+             `cargo lab update ../old-workbook`"
+                .into(),
+        ));
     }
+    Ok(root)
 }
 
 /// Refuses a release that is older than the workbook, because it would remove files.
@@ -129,7 +139,8 @@ fn reject_downgrade(root: &Path, release: &Release) -> Result<(), Error> {
         new.and_then(|file| Version::of_manifest(&file.bytes)),
     ) {
         (Some(current), Some(new)) if current > new => Err(Error::Usage(format!(
-            "the workbook is at release {current}, but this program contains the older release {new}: update the program first"
+            "the workbook is at release {current}, but this program contains the older release \
+             {new}: update the program first"
         ))),
         _ => Ok(()),
     }
@@ -137,12 +148,15 @@ fn reject_downgrade(root: &Path, release: &Release) -> Result<(), Error> {
 
 /// Refuses to update a handout with a full release, which would add the reference solutions.
 fn reject_full_release(root: &Path, release: &Release) -> Result<(), Error> {
-    match checksums::is_handed_out(root) && !release.files.contains_key(checksums::HANDED_OUT) {
-        false => Ok(()),
-        true => Err(Error::Usage(
-            "this workbook is a handout, so its updates come from your course: ask your instructor for the new release, and run `cargo lab update ../my-workbook` in that release's directory".into(),
-        )),
+    if checksums::is_handed_out(root) && !release.files.contains_key(checksums::HANDED_OUT) {
+        return Err(Error::Usage(
+            "this workbook is a handout, so its updates come from your course: ask your \
+             instructor for the new release, and run `cargo lab update ../my-workbook` in that \
+             release's directory"
+                .into(),
+        ));
     }
+    Ok(())
 }
 
 /// Takes an interrupted update back, so that the next one begins with whole files. The learner may have worked on since: the lab
@@ -167,6 +181,7 @@ fn undo(root: &Path, records: &Records) -> Result<(), Error> {
             root.display()
         )));
     };
+
     let plan = records.reverse(&record)?;
     let backup = records.apply(&plan, || Ok(()))?;
     style::put(&format!(
@@ -182,7 +197,7 @@ fn relative_path(root: &Path, dir: &Path) -> String {
 }
 
 /// Names each file in which the learner has a part. The files in doubt can be hundreds, so they are counted.
-fn print_notes(plan: &plan::Plan) {
+fn print_notes(plan: &Plan) {
     let mut maybe_changed = 0;
     for (path, step) in plan {
         match step.note.as_deref() {
@@ -194,27 +209,31 @@ fn print_notes(plan: &plan::Plan) {
             }
         }
     }
+
     if maybe_changed > 0 {
         style::put(&format!(
             "  replaced or removed {} that you may have changed. The update can't tell,\n  \
-             because this workbook had no list of its original files. The backup has a copy of each.\n",
+             because this workbook had no list of its original files. The backup has a copy of \
+             each.\n",
             style::count(maybe_changed, "file")
         ));
     }
 }
 
 /// Says what was done, and how to take it back.
-fn print_summary(root: &Path, plan: &plan::Plan, record: &Path) {
+fn print_summary(root: &Path, plan: &Plan, record: &Path) {
     print_notes(plan);
-    let mut others = [0_usize; 5];
-    // What the runner keeps for itself is no file of the workbook.
-    let is_told = |path: &str| !path.starts_with(".lab/");
-    for (_, step) in plan.iter().filter(|(path, _)| is_told(path)) {
-        if step.note.is_none() {
-            others[step.action as usize] += 1;
-        }
-    }
-    let [_, _, replaced, added, removed] = others;
+
+    // `.lab` holds the state of `cargo lab`, which doesn't count as workbook files.
+    let count = |action| {
+        plan.iter()
+            .filter(|(path, _)| !path.starts_with(".lab/"))
+            .filter(|(_, step)| step.action == action && step.note.is_none())
+            .count()
+    };
+    let replaced = count(Action::Replaced);
+    let added = count(Action::Added);
+    let removed = count(Action::Removed);
     let record = relative_path(root, record);
     style::put(&format!(
         "

@@ -20,10 +20,8 @@ fn add_missing(new: &mut Value, old: &Value) {
             for item in old {
                 // A target is a table with a name.
                 let name = item.get("name").unwrap_or(item);
-                if !new
-                    .iter()
-                    .any(|other| other.get("name").unwrap_or(other) == name)
-                {
+                let is_same = |other: &Value| other.get("name").unwrap_or(other) == name;
+                if !new.iter().any(is_same) {
                     new.push(item.clone());
                 }
             }
@@ -66,6 +64,7 @@ pub fn workspace(
             dependencies.retain(|name, _| inherited.contains(name));
         }
     }
+
     let mut manifest = parse(path, new)?;
     add_missing(&mut manifest, &Value::Table(old));
     Ok(to_toml(&manifest))
@@ -97,6 +96,7 @@ fn add_packages(merged: &mut BTreeMap<String, Value>, packages: &[Value]) {
         ids.insert(field(package, "name").to_string(), chosen.clone());
         ids.insert(id(package), chosen);
     }
+
     for package in packages {
         let mut package = package.clone();
         let dependencies = package
@@ -131,7 +131,7 @@ fn compatibility_key(package: &Value) -> String {
         return id;
     };
     let zeros = version.split('.').take_while(|part| *part == "0").count();
-    let parts = Vec::from_iter(version.split('.').take(zeros + 1));
+    let parts: Vec<&str> = version.split('.').take(zeros + 1).collect();
     format!("{name} {}", parts.join("."))
 }
 
@@ -141,7 +141,7 @@ mod tests {
 
     /// A lock file with our package `lab`, which depends on each of these crates.
     fn lock(lab: &str, crates: &[(&str, &str)]) -> String {
-        let names = Vec::from_iter(crates.iter().map(|(name, _)| name));
+        let names: Vec<_> = crates.iter().map(|(name, _)| name).collect();
         let mut text = format!("[[package]]\nname = {lab:?}\ndependencies = {names:?}\n");
         for (name, version) in crates {
             text += &format!(
@@ -155,12 +155,14 @@ mod tests {
     fn a_kept_lab_moves_to_the_new_version_of_a_crate_only_if_that_is_compatible() {
         let old = [("lz4", "0.1.5"), ("rand", "0.8.1"), ("serde", "1.0.1")];
         let new = [("rand", "0.9.0"), ("serde", "1.2.0")];
-        let (old, new) = (lock("kept", &old), lock("due", &new));
+        let old = lock("kept", &old);
+        let new = lock("due", &new);
+
         let merged = lock_file(Path::new(LOCK_FILE), &old, &new).expect("both files are TOML");
         let merged: Table = merged.parse().expect("the result is TOML");
         let packages = merged["package"].as_array().expect("it has packages");
         assert_eq!(
-            Vec::from_iter(packages.iter().map(id)),
+            packages.iter().map(id).collect::<Vec<_>>(),
             [
                 "due",
                 "kept",

@@ -18,29 +18,39 @@ pub struct Conflict(pub String);
 
 /// The learner's file with what changed from the skeleton `base` to the skeleton `new`.
 pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
-    let [old, own, new] = [base, yours, new].map(|text| text.replace("\r\n", "\n"));
-    let (tasks, bodies) = (tasks(&old), functions(&own));
-    let solved = tasks.iter().filter_map(|(function, open)| {
-        let body = bodies.get(function)?.clone();
-        (own[body.clone()] != old[open.clone()]).then_some((function, body, &old[open.clone()]))
-    });
-    let solved: Vec<(&FunctionId, Range<usize>, &str)> = solved.collect();
-    let open = solved.iter().map(|(_, body, open)| (body.clone(), *open));
-    let mut merged = merge_lines(&old, &replace_ranges(&own, open.collect()), &new)?;
-    let places = functions(&merged);
-    let mut back = Vec::new();
-    for (function, body, _) in &solved {
-        let body = &own[body.clone()];
-        // A release that has renamed the function asks for something else.
-        let place = places
-            .get(*function)
-            .ok_or_else(|| Conflict(format!("fn {}", function.0)))?;
-        back.push((place.clone(), body));
+    let uses_crlf = yours.contains("\r\n");
+    let [base, yours, new] = [base, yours, new].map(|text| text.replace("\r\n", "\n"));
+
+    // Set the learner's solutions aside, so that the line merge sees the tasks as untouched.
+    let your_bodies = functions(&yours);
+    let mut solutions = Vec::new();
+    let mut resets = Vec::new();
+    for (function, base_body) in tasks(&base) {
+        let unsolved = &base[base_body];
+        if let Some(body) = your_bodies.get(&function)
+            && yours[body.clone()] != *unsolved
+        {
+            solutions.push((function, &yours[body.clone()]));
+            resets.push((body.clone(), unsolved));
+        }
     }
-    merged = replace_ranges(&merged, back);
-    Ok(match yours.contains("\r\n") {
-        true => merged.replace('\n', "\r\n"),
-        false => merged,
+    let merged = merge_lines(&base, &replace_ranges(&yours, resets), &new)?;
+
+    let merged_bodies = functions(&merged);
+    let mut restores = Vec::new();
+    for (function, solution) in solutions {
+        // If the release renamed the function, it's asking for something different.
+        let body = merged_bodies
+            .get(&function)
+            .ok_or_else(|| Conflict(format!("fn {}", function.0)))?;
+        restores.push((body.clone(), solution));
+    }
+    let merged = replace_ranges(&merged, restores);
+
+    Ok(if uses_crlf {
+        merged.replace('\n', "\r\n")
+    } else {
+        merged
     })
 }
 
@@ -73,7 +83,8 @@ pub fn tasks(base: &str) -> BTreeMap<FunctionId, Range<usize>> {
 /// Replaces these ranges of `text`.
 pub fn replace_ranges(text: &str, mut edits: Vec<(Range<usize>, &str)>) -> String {
     edits.sort_by_key(|(range, _)| range.start);
-    let (mut result, mut copied) = (String::with_capacity(text.len()), 0);
+    let mut result = String::with_capacity(text.len());
+    let mut copied = 0;
     for (range, replacement) in edits {
         result.push_str(&text[copied..range.start]);
         result.push_str(replacement);
@@ -86,6 +97,7 @@ fn merge_lines(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     // No line of a file can be taken for a mark: each mark is longer.
     let lines = [base, yours, new].into_iter().flat_map(str::lines);
     let marker_len = 1 + lines.map(str::len).max().unwrap_or_default();
+
     let mut options = MergeOptions::new();
     options
         .set_conflict_style(ConflictStyle::Diff3)
@@ -99,16 +111,16 @@ fn merge_lines(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
 
 /// Resolves each conflict that diffy has marked.
 fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict> {
+    const END_MARKER: usize = 3;
     let markers = ['<', '|', '=', '>'].map(|marker| marker.to_string().repeat(marker_len));
+
     let mut text = String::with_capacity(marked.len());
     let mut versions: [String; 3] = Default::default();
     let mut side = None;
     for line in marked.split_inclusive('\n') {
-        match (
-            markers.iter().position(|marker| line.starts_with(marker)),
-            side,
-        ) {
-            (Some(3), _) => {
+        let marker = markers.iter().position(|marker| line.starts_with(marker));
+        match (marker, side) {
+            (Some(END_MARKER), _) => {
                 text.push_str(&resolve(&std::mem::take(&mut versions))?);
                 side = None;
             }
@@ -121,7 +133,9 @@ fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict
 }
 
 fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
-    let (in_yours, in_base, in_new) = (words(yours), words(base), words(new));
+    let in_yours = words(yours);
+    let in_base = words(base);
+    let in_new = words(new);
     if in_new == in_base || in_new == in_yours {
         // The release has changed comments, or the same code in the same way.
         return Ok(yours.clone());
@@ -132,6 +146,7 @@ fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
     if let Some(merged) = declarations::merge(yours, base, new) {
         return Ok(added_comments(yours, base) + &merged);
     }
+
     let your_line = yours.lines().find(|line| !base.contains(line.trim()));
     let your_line = your_line.or(yours.lines().next()).unwrap_or_default();
     Err(Conflict(your_line.trim().to_string()))
@@ -251,7 +266,8 @@ fn given(limit: u8) -> u8 {
         let yours = edited(BASE, &[("Name;\n", imports)]);
         let new = edited(BASE, &[("name::Name;", "name::{Name, Owner};")]);
         let merged = merge(BASE, &yours, &new).unwrap();
-        let expected = "// For the table.\n// To take a value.\nuse crate::name::{Name, Owner};\nuse std::mem;\n";
+        let expected = "// For the table.\n// To take a value.\nuse crate::name::{Name, \
+            Owner};\nuse std::mem;\n";
         assert!(merged.starts_with(expected), "{merged}");
     }
 

@@ -11,10 +11,9 @@ use lab_core::workbook::checksums::{self, LAST_RELEASE, LIST, hash_of, is_hash_o
 use std::collections::BTreeSet;
 use std::path::Path;
 
+// Notes for the learner about a file that's replaced or removed.
 const CHANGED: &str = "you had changed it, so your version is in the backup";
-
 pub const MAYBE_CHANGED: &str = "can't tell whether you changed it, so a copy is in the backup";
-
 const MAYBE_ADDED: &str = "can't tell whether it's yours, so a copy is in the backup";
 
 pub struct Originals {
@@ -35,6 +34,7 @@ impl Originals {
             Source::Upstream | Source::Unknown => checksums::read_list(&root.join(LAST_RELEASE))?,
         };
         let earlier = Earlier::of(&release.files)?;
+
         // A release without a list is known by the older list that it has. `earlier` has all that this list lacks.
         let older_list = checksums::read_if_there(&root.join(LAST_RELEASE))?;
         if baseline.source == Source::Unknown
@@ -45,11 +45,13 @@ impl Originals {
                 hashes: last_release.clone(),
             };
         }
+
         let mut maybe_ours = BTreeSet::new();
         if baseline.source == Source::Unknown && !last_release.is_empty() {
             let files = archive::of_folder(root).map_err(Error::file("read", root))?;
             maybe_ours.extend(files.into_keys().filter(|path| checksums::is_given(path)));
         }
+
         Ok(Originals {
             baseline,
             last_release,

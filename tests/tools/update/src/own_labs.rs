@@ -12,7 +12,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-pub struct OwnLabs(Vec<String>);
+pub struct OwnLabs {
+    names: Vec<String>,
+}
 
 impl OwnLabs {
     /// Finds the added labs. If the release has another lab under one of their names, it's taken out of the release, because the
@@ -24,28 +26,31 @@ impl OwnLabs {
         release: &mut Release,
         listed: &BTreeMap<String, String>,
     ) -> Result<OwnLabs, Error> {
-        let mut own = OwnLabs(Vec::new());
+        let mut own = OwnLabs { names: Vec::new() };
         if checksums::is_handed_out(root) {
             return Ok(own);
         }
+
         for name in manifest::lab_names(&root.join("tests/graded"))? {
             let path = format!("tests/graded/{name}/lab.toml");
             let Some(new) = release.files.get(&path) else {
-                own.0.push(name);
+                own.names.push(name);
                 continue;
             };
+
             let is_added = !listed.is_empty()
                 && !listed.contains_key(&path)
                 && fs::read(root.join(&path)).is_ok_and(|old| old != new.bytes);
             // An instructor lists their own lab before handing it out, so the list alone can't tell.
             if is_added || is_different_lab(root, &path, &new.bytes)? {
                 lab::notes::say(&format!(
-                    "keeping your own lab `{name}`, so the release's lab with that name isn't added. To use ours, create a second workbook with `lab new`"
+                    "keeping your own lab `{name}`, so the release's lab with that name isn't \
+                     added. To use ours, create a second workbook with `lab new`"
                 ));
                 release.labs.remove(&name);
                 release.files.retain(|path, _| !is_in_lab(&name, path));
                 file_list::add(&mut release.files);
-                own.0.push(name);
+                own.names.push(name);
             }
         }
         Ok(own)
@@ -53,34 +58,36 @@ impl OwnLabs {
 
     /// Whether the file belongs to one of these labs.
     pub fn contains(&self, path: &str) -> bool {
-        self.0.iter().any(|lab| is_in_lab(lab, path))
+        self.names.iter().any(|lab| is_in_lab(lab, path))
     }
 
     /// The release's table of contents with these labs in it; `None` if there are none.
     pub fn contents(&self, root: &Path, release: &Release) -> Result<Option<Step>, Error> {
-        let Some(new) = release
-            .files
-            .get(contents::FILE)
-            .filter(|_| !self.0.is_empty())
-        else {
+        if self.names.is_empty() {
+            return Ok(None);
+        }
+        let Some(new) = release.files.get(contents::FILE) else {
             return Ok(None);
         };
+
         let read = |path: &str| match release.files.get(path) {
             Some(file) => String::from_utf8(file.bytes.clone()).ok(),
             None => fs::read_to_string(root.join(path)).ok(),
         };
         let mut labs: Vec<Lab> = Vec::new();
-        for name in release.labs.iter().chain(&self.0) {
+        for name in release.labs.iter().chain(&self.names) {
             let path = format!("tests/graded/{name}/lab.toml");
-            labs.push(manifest::parse(
-                Path::new(&path),
-                &read(&path).unwrap_or_default(),
-            )?);
+            let text = read(&path).unwrap_or_default();
+            labs.push(manifest::parse(Path::new(&path), &text)?);
         }
         manifest::sort(&mut labs);
+
         let mut file = new.clone();
         file.bytes = contents::with_labs(&labs, &read)?.into_bytes();
-        let note = format!("with the entries for your own labs: {}", self.0.join(", "));
+        let note = format!(
+            "with the entries for your own labs: {}",
+            self.names.join(", ")
+        );
         Ok(Some(match fs::read(root.join(contents::FILE)) {
             Ok(old) if old == file.bytes => Step::new(Action::Kept, None).with_note(note),
             _ => Step::new(Action::Merged, Some(file)).with_note(note),
@@ -89,16 +96,20 @@ impl OwnLabs {
 }
 
 fn is_in_lab(lab: &str, path: &str) -> bool {
-    let mut places = LAB_PLACES.iter();
-    places.any(|place| path.starts_with(&format!("{place}/{lab}/")))
+    LAB_PLACES
+        .iter()
+        .any(|parent| path.starts_with(&format!("{parent}/{lab}/")))
 }
 
 /// Whether the `lab.toml` at `path` and the release's describe different labs. A test's name never changes, so two versions of one lab
 /// always have some in common.
 fn is_different_lab(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> {
-    let test_names = |lab: Lab| {
-        let tests = lab.stages.iter().flat_map(|stage| stage.tests());
-        BTreeSet::from_iter(tests.map(|test| test.name.clone()))
+    let test_names = |lab: Lab| -> BTreeSet<String> {
+        lab.stages
+            .iter()
+            .flat_map(|stage| stage.tests())
+            .map(|test| test.name.clone())
+            .collect()
     };
     let old = test_names(points::read_lab(&root.join(path))?);
     let new = test_names(manifest::parse(

@@ -21,6 +21,7 @@ pub fn earned(root: &Path) -> Result<Earned, Error> {
     for stage in progress.labs.values_mut().flat_map(BTreeMap::values_mut) {
         stage.hints_used = 0;
     }
+
     let mut earned = Earned::new();
     for lab in &workbook.labs {
         for stage in &lab.stages {
@@ -39,6 +40,7 @@ pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
     if earned.is_empty() {
         return Ok(());
     }
+
     let workbook = read_workbook(root)?;
     Progress::update(&workbook, |progress| {
         for lab in &workbook.labs {
@@ -56,9 +58,10 @@ pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
 /// The workbook at `root`, whose manifests may be of an earlier release.
 pub fn read_workbook(root: &Path) -> Result<Workbook, Error> {
     let graded = root.join("tests/graded");
-    let labs = manifest::lab_names(&graded)?.into_iter();
-    let labs = labs.map(|name| read_lab(&graded.join(name).join("lab.toml")));
-    let labs = labs.collect::<Result<Vec<Lab>, Error>>()?;
+    let labs = manifest::lab_names(&graded)?
+        .into_iter()
+        .map(|name| read_lab(&graded.join(name).join("lab.toml")))
+        .collect::<Result<Vec<Lab>, Error>>()?;
     Ok(Workbook {
         root: root.to_path_buf(),
         catalogue: Catalogue::default(),
@@ -79,6 +82,7 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     let mut lab: Table = text
         .parse()
         .map_err(|error: toml::de::Error| invalid(error.message()))?;
+
     let stages = lab.get_mut("stage").and_then(Value::as_array_mut);
     for stage in stages.into_iter().flatten().filter_map(Value::as_table_mut) {
         if let Some(tests) = stage.remove("test") {

@@ -19,14 +19,9 @@ pub struct Records {
     _lock: fs::File,
 }
 
-/// Where a record keeps the old files.
 const BEFORE_DIR: &str = "before";
-
-/// The folder in which a record keeps the lab files as the update wrote them. A later difference is the learner's change.
 const WRITTEN_DIR: &str = "written";
-
 const LIST_FILE: &str = "files.txt";
-
 const COMPLETE_FILE: &str = "complete";
 
 impl Records {
@@ -42,8 +37,9 @@ impl Records {
     /// The last record, and whether its update came to its end.
     pub fn last(&self) -> Result<Option<(PathBuf, bool)>, Error> {
         let entries = fs::read_dir(&self.dir).map_err(Error::file("read", &self.dir))?;
-        let records = entries.flatten().map(|entry| entry.path());
-        let last = records
+        let last = entries
+            .flatten()
+            .map(|entry| entry.path())
             .filter(|record| record.join(LIST_FILE).is_file())
             .max();
         Ok(last.map(|record| {
@@ -69,13 +65,17 @@ impl Records {
                 write(&record.join(WRITTEN_DIR), path, file)?;
             }
         }
-        let lines = plan.iter().map(|(path, step)| {
-            let note = step.note.as_deref().unwrap_or_default();
-            let path = path.replace(char::is_control, "?");
-            format!("{}\t{path}\t{note}\n", step.action.as_str())
-        });
-        let list = lines.collect::<String>();
+
+        let list: String = plan
+            .iter()
+            .map(|(path, step)| {
+                let note = step.note.as_deref().unwrap_or_default();
+                let path = path.replace(char::is_control, "?");
+                format!("{}\t{path}\t{note}\n", step.action.as_str())
+            })
+            .collect();
         durable::replace(&record.join(LIST_FILE), list.as_bytes())?;
+
         // A file may stand where a new folder is due.
         for (path, _) in changed().filter(|(_, step)| step.file.is_none()) {
             self.remove(path)?;
@@ -85,6 +85,7 @@ impl Records {
                 write(&self.root, path, file)?;
             }
         }
+
         finish()?;
         durable::replace(&record.join(COMPLETE_FILE), b"")?;
         Ok(record)
@@ -94,6 +95,7 @@ impl Records {
     pub fn reverse(&self, record: &Path) -> Result<Plan, Error> {
         let list = record.join(LIST_FILE);
         let text = fs::read_to_string(&list).map_err(Error::file("read", &list))?;
+
         let mut plan = Plan::new();
         for line in text.lines() {
             let mut fields = line.split('\t');
@@ -103,6 +105,7 @@ impl Records {
             if action == Action::Kept.as_str() {
                 continue;
             }
+
             let before = self.read(&record.join(BEFORE_DIR), path)?;
             let now = self.read(&self.root, path)?;
             let action = match (&before, &now) {
@@ -141,12 +144,12 @@ impl Records {
     /// Removes the file, and the folders that become empty.
     fn remove(&self, path: &str) -> Result<(), Error> {
         let path = self.root.join(path);
-        match fs::remove_file(&path) {
-            Err(error) if error.kind() != ErrorKind::NotFound => {
-                return Err(Error::file("remove", &path)(error));
-            }
-            _ => {}
+        if let Err(error) = fs::remove_file(&path)
+            && error.kind() != ErrorKind::NotFound
+        {
+            return Err(Error::file("remove", &path)(error));
         }
+
         for dir in path.ancestors().skip(1).take_while(|dir| *dir != self.root) {
             if fs::remove_dir(dir).is_err() {
                 break;
@@ -168,6 +171,7 @@ fn write(dir: &Path, path: &str, file: &File) -> Result<(), Error> {
         let _ = fs::remove_file(&target);
         return file.put(&target).map_err(Error::file("write", &target));
     }
+
     if let Some(dir) = target.parent() {
         fs::create_dir_all(dir).map_err(Error::file("create", dir))?;
     }

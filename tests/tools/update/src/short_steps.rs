@@ -10,31 +10,41 @@ use lab_core::workbook::progress::Progress;
 use std::path::Path;
 
 /// The steps before the update, each with whether it's done. Empty in the full course.
-pub struct Earlier(Vec<(Step, bool)>);
+pub struct Earlier {
+    /// Each step, and whether it was done. This is empty for a learner on the full course.
+    steps: Vec<(Step, bool)>,
+}
 
 impl Earlier {
     pub fn read(root: &Path) -> Result<Earlier, Error> {
         let view = read_short_view(root)?;
         let progress = Progress::load(&view)?.progress;
-        let path = short::path(&view);
-        let with_state = |step: &Step| {
-            let mut stages = path.iter().filter(|(lab, stage)| step.is(lab, stage));
-            let is_done = stages.any(|(lab, stage)| progress.is_done(&lab.name, stage));
-            (step.clone(), is_done)
-        };
-        Ok(Earlier(view.steps.iter().map(with_state).collect()))
+        let stages = short::path(&view);
+
+        let mut steps = Vec::new();
+        for step in &view.steps {
+            let is_done = stages
+                .iter()
+                .any(|(lab, stage)| step.is(lab, stage) && progress.is_done(&lab.name, stage));
+            steps.push((step.clone(), is_done));
+        }
+        Ok(Earlier { steps })
     }
 
     /// Stores the finished steps in the progress, after the update.
     pub fn keep(&self, root: &Path) -> Result<(), Error> {
-        if self.0.is_empty() {
+        if self.steps.is_empty() {
             return Ok(());
         }
+
         let view = read_short_view(root)?;
         Progress::update(&view, |progress| {
             for (lab, stage) in short::path(&view) {
-                let mut steps = self.0.iter();
-                if steps.any(|(step, is_done)| *is_done && step.is(lab, stage)) {
+                let was_done = self
+                    .steps
+                    .iter()
+                    .any(|(step, is_done)| *is_done && step.is(lab, stage));
+                if was_done {
                     progress.keep(&lab.name, stage, Points::default(), true);
                 }
             }
@@ -44,7 +54,7 @@ impl Earlier {
 
     /// What the learner has to know about the steps after the update. Empty if they're the same.
     pub fn news(&self, root: &Path) -> Result<String, Error> {
-        if self.0.is_empty() {
+        if self.steps.is_empty() {
             return Ok(String::new());
         }
         let view = read_short_view(root)?;
@@ -54,17 +64,14 @@ impl Earlier {
     fn describe_new_steps(&self, view: &Workbook) -> String {
         let mut names = Vec::new();
         for (number, step) in (1..).zip(&view.steps) {
-            if !self
-                .0
-                .iter()
-                .any(|(earlier, _)| is_same_stage(earlier, step))
-            {
+            if !self.steps.iter().any(|(old, _)| is_same_stage(old, step)) {
                 names.push(format!("{number} ({} {})", step.lab, step.stage));
             }
         }
-        match names.is_empty() {
-            true => String::new(),
-            false => format!("New steps in the short course: {}.\n", names.join(", ")),
+        if names.is_empty() {
+            String::new()
+        } else {
+            format!("New steps in the short course: {}.\n", names.join(", "))
         }
     }
 
@@ -77,7 +84,7 @@ impl Earlier {
                 let is_started = step.tasks.iter().any(|task| !lab.lent.contains(task));
                 step.lab == lab.name && is_dropped && is_started && !is_done
             };
-            if !lab.lent.is_empty() && self.0.iter().any(is_abandoned) {
+            if !lab.lent.is_empty() && self.steps.iter().any(is_abandoned) {
                 lines += &format!(
                     "{0}: kept your unfinished code for a step that's no longer in the course.\n\
                      If it breaks the tests, `cargo lab reset {0}` backs it up and starts over.\n",

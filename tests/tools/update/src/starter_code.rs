@@ -19,18 +19,20 @@ pub fn withhold(base: &Files, yours: &Files, new: &mut Files) -> BTreeMap<String
     let your_structs = structs(&in_use);
     let mut changed_structs = structs(base);
     changed_structs.retain(|name, fields| your_structs.get(name) != Some(fields));
+
     let mut notes = BTreeMap::new();
     for (path, file) in new {
         let (Some(base_text), Some(your_text)) = (text(base, path), text(yours, path)) else {
             continue;
         };
-        let your_words = BTreeSet::from_iter(words(your_text));
+        let your_words: BTreeSet<&str> = words(your_text).into_iter().collect();
         let removed_imports = imported_names(base_text).filter(|name| !your_words.contains(name));
         let risky_names = changed_structs
             .keys()
             .copied()
             .chain(removed_imports)
             .collect();
+
         let Ok(new_text) = std::str::from_utf8(&file.bytes) else {
             continue;
         };
@@ -51,22 +53,28 @@ fn revert_risky_tasks(
     new: &str,
     risky_names: &BTreeSet<&str>,
 ) -> Option<(String, String)> {
-    let (your_bodies, new_bodies) = (functions(yours), functions(new));
-    let (mut edits, mut notes) = (Vec::new(), Vec::new());
+    let your_bodies = functions(yours);
+    let new_bodies = functions(new);
+
+    let mut edits = Vec::new();
+    let mut notes = Vec::new();
     for (function, base_body) in tasks(base) {
         let (Some(your_body), Some(new_body)) =
             (your_bodies.get(&function), new_bodies.get(&function))
         else {
             continue;
         };
+
         let base_words = words(&base[base_body.clone()]);
         let is_open = words(&yours[your_body.clone()]) == base_words;
-        let mut new_words = words(&new[new_body.clone()]).into_iter();
-        let name = new_words.find(|word| risky_names.contains(word) && !base_words.contains(word));
-        if let Some(name) = name.filter(|_| is_open) {
+        let risky_name = words(&new[new_body.clone()])
+            .into_iter()
+            .find(|word| risky_names.contains(word) && !base_words.contains(word));
+        if is_open && let Some(name) = risky_name {
             edits.push((new_body.clone(), &base[base_body]));
             notes.push(format!(
-                "`{}` didn't get its new starter code, because that code uses `{name}`, which you changed or removed",
+                "`{}` didn't get its new starter code, because that code uses `{name}`, which you \
+                 changed or removed",
                 function.0
             ));
         }

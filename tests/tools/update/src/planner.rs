@@ -1,0 +1,102 @@
+//! Compares a workbook with the new release, and decides what happens to each file. Nothing is written yet.
+
+use crate::lab_files;
+use crate::originals::Originals;
+use crate::own_labs::OwnLabs;
+use crate::plan::{Action, Plan, Step, read, same_contents};
+use lab::archive::PIN;
+use lab::bundle::Release;
+use lab::error::Error;
+use lab_core::workbook::generated::contents;
+use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
+use std::path::Path;
+
+/// Plans the update of the workbook at `root`. Any lab whose name clashes with an instructor's own lab is removed from `release`.
+pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
+    let originals = Originals::read(root, release)?;
+    let own_labs = OwnLabs::find(root, release, &originals.baseline.hashes)?;
+    let is_ours = |path: &String| !release.is_learners(path) && !own_labs.contains(path);
+
+    let mut plan = Plan::new();
+    for (path, file) in release.files.iter().filter(|(path, _)| is_ours(path)) {
+        let step = match read(root, path)? {
+            None => Step::new(Action::Added, Some(file.clone())),
+            Some(old) if same_contents(&old, &file.bytes) => continue,
+            Some(old) => originals.replace(path, &old, file),
+        };
+        plan.insert(path.clone(), step);
+    }
+
+    // Never remove the file that pins a Rust version. Finished code may use that version's features, and a class has to stay on one compiler.
+    let is_dropped =
+        |path: &&String| is_ours(path) && !release.files.contains_key(*path) && *path != PIN;
+    for path in originals.paths().filter(is_dropped) {
+        if let Some(old) = read(root, path)? {
+            plan.insert(path.clone(), originals.remove(path, &old));
+        }
+    }
+    explain_pin(root, release, &mut plan)?;
+
+    if let Some(step) = own_labs.contents(root, release)? {
+        plan.insert(contents::FILE.to_string(), step);
+    }
+    for lab in &release.labs {
+        plan.extend(lab_files::plan(root, release, &originals, lab)?);
+    }
+    Ok(plan)
+}
+
+/// Adds a note if the workbook keeps its own pinned Rust version, or if a handout changes it.
+fn explain_pin(root: &Path, release: &Release, plan: &mut Plan) -> Result<(), Error> {
+    let old = Pin::read(root)?;
+    let new = release
+        .files
+        .get(PIN)
+        .map(|file| Pin::parse(PIN, &String::from_utf8_lossy(&file.bytes)));
+
+    match (old, new) {
+        (None, None) => {}
+        (Some(old), None) => {
+            let note = match old.version() {
+                Some(version) if pin::is_too_old(&version) => format!(
+                    "it pins Rust {version}, but this release needs {MINIMUM_RUST} or later. \
+                     Change its version, or delete it"
+                ),
+                _ => "your code or your class may depend on the Rust that it pins".into(),
+            };
+            plan.insert(
+                old.file.into(),
+                Step::new(Action::Kept, None).with_note(note),
+            );
+        }
+        (old, Some(new)) => {
+            if let Some(change) = describe_pin_change(old.as_ref(), &new)
+                && let Some(step) = plan.get_mut(PIN)
+            {
+                step.note = Some(match step.note.take() {
+                    Some(note) => format!("{change}; {note}"),
+                    None => change,
+                });
+            }
+        }
+    }
+    Ok(())
+}
+
+fn describe_pin_change(old: Option<&Pin>, new: &Pin) -> Option<String> {
+    let channel = new.channel.as_ref()?;
+    if old.is_some_and(|old| old.channel == new.channel) {
+        return None;
+    }
+
+    let mut message = format!("your course uses Rust {channel}");
+    if let Some(old_version) = old.and_then(Pin::version)
+        && new.version().is_some_and(|version| version < old_version)
+    {
+        message += &format!(
+            ", which is older than your {old_version}. Tell your instructor if your code stops \
+             compiling"
+        );
+    }
+    Some(message)
+}
