@@ -1,6 +1,6 @@
 //! What a lab's program knows besides its scenes: the bugs that it can switch on, and the puzzles.
 
-use crate::programs::Program;
+use crate::live_program::Program;
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
 use lab_core::source::{bugs, schemata};
@@ -28,11 +28,14 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
     let graded = workbook.graded_folder(&lab.name);
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
     // In a handout, the pages of the bugs have no diffs.
-    let bugs = match lab::root::is_handed_out(&workbook.root) {
-        true => Vec::new(),
-        false => bugs::read_bugs(&graded, lab)?,
+    let bugs = if lab::root::is_handed_out(&workbook.root) {
+        Vec::new()
+    } else {
+        bugs::read_bugs(&graded, lab)?
     };
-    let (mut copies, mut bug_list) = (Vec::new(), Vec::new());
+
+    let mut copies = Vec::new();
+    let mut bug_list = Vec::new();
     for bug in bugs {
         let mut copy = reference.clone();
         bug.patch
@@ -44,11 +47,12 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
             bug_list.push(json!({ "id": bug.id, "name": name, "title": bug.title }));
         }
     }
+
     let files = puzzle_files(&workbook.proofs(&lab.name, "puzzles"))?;
     let puzzles = files
         .iter()
-        .map(|file| read_lab_puzzle(&workbook.root, file));
-    let puzzles: Vec<Value> = puzzles.collect::<Result<_, _>>()?;
+        .map(|file| read_lab_puzzle(&workbook.root, file))
+        .collect::<Result<Vec<_>, _>>()?;
     let about = json!({ "lab": lab.name, "bugs": bug_list, "puzzles": puzzles });
     Ok((schemata::switchable(&reference, &copies), about))
 }
@@ -56,8 +60,10 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
 /// The JSON that lists the puzzles of the toys in this package.
 pub fn read_toys(package: &Path) -> Result<Value, Error> {
     let files = puzzle_files(&[package.join("puzzles")])?;
-    let puzzles = files.iter().map(|file| read_puzzle(file, &[], &["cure"]));
-    let puzzles: Vec<Value> = puzzles.collect::<Result<_, _>>()?;
+    let puzzles = files
+        .iter()
+        .map(|file| read_puzzle(file, &[], &["cure"]))
+        .collect::<Result<Vec<_>, _>>()?;
     Ok(json!({ "lab": Program::Toys.name(), "bugs": [], "puzzles": puzzles }))
 }
 
@@ -76,6 +82,7 @@ fn read_puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Valu
     fields.entry("ending").or_insert(json!(""));
     let mut string_fields = [&STRING_FIELDS, required].concat();
     string_fields.extend(optional.iter().filter(|field| fields.contains_key(**field)));
+
     let mut puzzle = json!({ "id": file.file_stem().map(|stem| stem.to_string_lossy()) });
     let mut take = |field: &str, kind: &str, convert: &dyn Fn(Value) -> Option<Value>| {
         let value = fields.remove(field).and_then(convert);
@@ -88,21 +95,18 @@ fn read_puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Valu
         })?;
     }
     for (field, factor) in NUMBER_FIELDS {
-        let scaled = |value: Value| Some(u64::from(u32::try_from(value.as_u64()?).ok()?) * factor);
         take(field, "a whole number", &|value| {
-            scaled(value).map(Value::from)
+            let number = u32::try_from(value.as_u64()?).ok()?;
+            Some((u64::from(number) * factor).into())
         })?;
     }
     for field in LIST_FIELDS {
-        let are_texts = |value: &Value| {
-            value
-                .as_array()
-                .is_some_and(|all| all.iter().all(Value::is_string))
-        };
         take(field, "a list of strings", &|value| {
-            Some(value).filter(are_texts)
+            let is_valid = value.as_array()?.iter().all(Value::is_string);
+            is_valid.then_some(value)
         })?;
     }
+
     if let Some(field) = fields.keys().next() {
         return Err(invalid(file, format!("a puzzle has no field `{field}`")));
     }
@@ -111,17 +115,16 @@ fn read_puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Valu
 
 fn read_lab_puzzle(root: &Path, file: &Path) -> Result<Value, Error> {
     let puzzle = read_puzzle(file, &["bug"], &["recorded"])?;
-    let Some(recorded) = puzzle["recorded"].as_str() else {
-        return Ok(puzzle);
-    };
-    let recorded = format!("book/src/assets/traces/{recorded}.json");
-    match root.join(&recorded).is_file() {
-        true => Ok(puzzle),
-        false => Err(invalid(
-            file,
-            format!("`recorded` names {recorded}, which does not exist"),
-        )),
+    if let Some(name) = puzzle["recorded"].as_str() {
+        let trace = format!("book/src/assets/traces/{name}.json");
+        if !root.join(&trace).is_file() {
+            return Err(invalid(
+                file,
+                format!("`recorded` names {trace}, which does not exist"),
+            ));
+        }
     }
+    Ok(puzzle)
 }
 
 fn invalid(file: &Path, message: String) -> Error {

@@ -26,13 +26,16 @@ impl SiteDir {
         if path.is_file() {
             return reject("is a file: choose a new or empty directory");
         }
+
         let list = fs::read_to_string(path.join(LIST_FILE));
         let mut entries = fs::read_dir(&path).into_iter().flatten().flatten();
         if list.is_err() && entries.any(|entry| entry.file_name() != ".git") {
             return reject(
-                "isn't empty, and isn't a site that this command wrote: choose a new or empty directory",
+                "isn't empty, and isn't a site that this command wrote: choose a new or empty \
+                 directory",
             );
         }
+
         let is_inside = |file: &PathBuf| {
             file.components()
                 .all(|part| matches!(part, Component::Normal(_)))
@@ -49,6 +52,7 @@ impl SiteDir {
     /// Removes the earlier site, and copies the one in `from`.
     pub fn replace_with(&self, from: &Path) -> Result<(), Error> {
         let files = read_site(from).map_err(Error::file("read", from))?;
+
         for file in &self.old_files {
             // The user may have removed the file. A folder goes only if it is empty.
             let _ = fs::remove_file(self.path.join(file));
@@ -60,11 +64,12 @@ impl SiteDir {
                 let _ = fs::remove_dir(self.path.join(dir));
             }
         }
+
         // The list comes first, so that the command can run again after a failure.
         let list: String = files.keys().map(|name| format!("{name}\n")).collect();
-        let listed = fs::create_dir_all(&self.path)
-            .and_then(|()| fs::write(self.path.join(LIST_FILE), list));
-        listed.map_err(Error::file("write", &self.path))?;
+        fs::create_dir_all(&self.path)
+            .and_then(|()| fs::write(self.path.join(LIST_FILE), list))
+            .map_err(Error::file("write", &self.path))?;
         for (name, file) in files {
             let to = self.path.join(name);
             file.put(&to).map_err(Error::file("write", &to))?;
@@ -75,9 +80,10 @@ impl SiteDir {
 
 /// The files of a site. Each entry of the folder is named, because [`archive::below`] leaves out hidden ones such as `.nojekyll`.
 fn read_site(dir: &Path) -> io::Result<Files> {
-    let names = fs::read_dir(dir)?.map(|entry| Ok(entry?.file_name().display().to_string()));
-    let names: Vec<String> = names.collect::<io::Result<_>>()?;
-    archive::below(dir, &Vec::from_iter(names.iter().map(String::as_str)))
+    let names = fs::read_dir(dir)?
+        .map(|entry| Ok(entry?.file_name().display().to_string()))
+        .collect::<io::Result<Vec<_>>>()?;
+    archive::below(dir, &names.iter().map(String::as_str).collect::<Vec<_>>())
 }
 
 #[cfg(test)]
@@ -93,8 +99,9 @@ mod tests {
 
     #[test]
     fn a_second_site_replaces_the_first_and_keeps_the_files_of_the_user() {
-        let root = tempfile::tempdir().unwrap();
-        let (root, site) = (root.path(), root.path().join("site"));
+        let temp_dir = tempfile::tempdir().unwrap();
+        let root = temp_dir.path();
+        let site = root.join("site");
         create_files(
             root,
             &[
@@ -105,6 +112,7 @@ mod tests {
                 "site/.git/HEAD",
             ],
         );
+
         SiteDir::check(&site, root)
             .unwrap()
             .replace_with(&root.join("first"))
@@ -114,8 +122,10 @@ mod tests {
             .unwrap()
             .replace_with(&root.join("second"))
             .unwrap();
+
         let expected = [".git/HEAD", LIST_FILE, ".nojekyll", "CNAME", "index.html"];
-        assert_eq!(Vec::from_iter(read_site(&site).unwrap().keys()), expected);
+        let files = read_site(&site).unwrap();
+        assert_eq!(files.keys().collect::<Vec<_>>(), expected);
         assert!(!site.join("old").exists());
     }
 

@@ -6,6 +6,7 @@
 
 mod about;
 mod folder;
+mod live_program;
 mod programs;
 mod site;
 mod workspace;
@@ -15,7 +16,8 @@ use lab::command_line::CommandLine;
 use lab::error::{Error, GOOD, code};
 use lab_core::names;
 use lab_core::workbook::Workbook;
-use programs::{Platform, Program};
+use live_program::Program;
+use programs::Platform;
 use std::path::PathBuf;
 use std::process::Command;
 
@@ -29,17 +31,16 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
             .filter(|word| !word.is_empty())
             .ok_or_else(missing)
     };
+
     if line.command.name == "live" {
         let args = line.read(|line| Ok((1..).map_while(|index| line.word(index)).collect()))?;
         return live(&workbook, &first_arg("lab")?, args);
     }
+
     line.at_most(1)?;
     let references = line.read(|line| Ok(line.path("references")))?;
-    site::write(
-        &workbook,
-        &PathBuf::from(first_arg("folder")?),
-        references.as_deref(),
-    )?;
+    let dir = PathBuf::from(first_arg("folder")?);
+    site::write(&workbook, &dir, references.as_deref())?;
     Ok(GOOD)
 }
 
@@ -49,6 +50,7 @@ fn live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> 
         yours::serve(workbook, names::find(workbook, lab)?.whole_lab())?;
         return Ok(GOOD);
     }
+
     let program = match Program::toys(workbook).filter(|toys| toys.name() == lab) {
         Some(toys) => toys,
         None => Program::Reference(names::find(workbook, lab)?.whole_lab()),
@@ -58,9 +60,11 @@ fn live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> 
     {
         return Err(Error::Environment(reason));
     }
-    let program = programs::build(workbook, &[program], Platform::Native)?.remove(0);
-    let status = Command::new(&program).args(args).status();
-    Ok(code(
-        status.map_err(Error::file("start", &program))?.success(),
-    ))
+
+    let executable = programs::build(workbook, &[program], Platform::Native)?.remove(0);
+    let status = Command::new(&executable)
+        .args(args)
+        .status()
+        .map_err(Error::file("start", &executable))?;
+    Ok(code(status.success()))
 }

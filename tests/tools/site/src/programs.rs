@@ -1,5 +1,6 @@
 //! Compiles the labs' live programs, for this machine or as WebAssembly.
 
+use crate::live_program::Program;
 use crate::workspace;
 use lab::error::Error;
 use lab::machine::advice_after_build;
@@ -23,31 +24,6 @@ pub enum Platform {
     Wasm,
 }
 
-/// The package of the toy systems. They need no reference, so a handout runs them too.
-pub const TOYS: &str = "tests/exercises/toys";
-
-/// What a live program runs.
-#[derive(Clone, Copy)]
-pub enum Program<'w> {
-    Reference(&'w Lab),
-    Toys,
-}
-
-impl<'w> Program<'w> {
-    /// What pages and `cargo lab live` call it.
-    pub fn name(self) -> &'w str {
-        match self {
-            Program::Reference(lab) => &lab.name,
-            Program::Toys => "toys",
-        }
-    }
-
-    /// The toys, if this workbook has them.
-    pub fn toys(workbook: &Workbook) -> Option<Self> {
-        workbook.root.join(TOYS).is_dir().then_some(Program::Toys)
-    }
-}
-
 /// Why a lab cannot run live in this workbook.
 pub fn unavailable_reason(workbook: &Workbook, lab: &Lab) -> Option<String> {
     let name = &lab.name;
@@ -56,23 +32,31 @@ pub fn unavailable_reason(workbook: &Workbook, lab: &Lab) -> Option<String> {
             "the lab `{name}` has no interactive diagrams (tests/graded/{name}/live.rs)"
         ));
     }
-    let why = || format!("this workbook has no reference solution for `{name}` to run");
-    (!workbook.has_reference(name)).then(why)
+    if !workbook.has_reference(name) {
+        return Some(format!(
+            "this workbook has no reference solution for `{name}` to run"
+        ));
+    }
+    None
 }
 
 /// Says what to install, unless the compiler can build WebAssembly.
 pub fn require_wasm(root: &Path) -> Result<(), Error> {
-    let mut rustc = Command::new(std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()));
-    rustc.args(["--print", "target-libdir", "--target", WASM_TARGET]);
-    let output = rustc.current_dir(root).output();
-    let output = output.map_err(Error::file("start", Path::new("rustc")))?;
-    match Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir() {
-        true => Ok(()),
-        false => Err(Error::Environment(format!(
-            "the interactive diagrams need Rust's WebAssembly target. Install it from the workbook's directory, then run this command \
-             again:\n  rustup target add {WASM_TARGET}"
-        ))),
+    let output = Command::new(std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()))
+        .args(["--print", "target-libdir", "--target", WASM_TARGET])
+        .current_dir(root)
+        .output()
+        .map_err(Error::file("start", Path::new("rustc")))?;
+
+    let lib_dir = String::from_utf8_lossy(&output.stdout);
+    if !Path::new(lib_dir.trim()).is_dir() {
+        return Err(Error::Environment(format!(
+            "the interactive diagrams need Rust's WebAssembly target. Install it from the \
+             workbook's directory, then run this command again:\n  rustup target add \
+             {WASM_TARGET}"
+        )));
     }
+    Ok(())
 }
 
 /// Builds the programs, and returns their files in the same order.
@@ -86,6 +70,7 @@ pub fn build(
     build_folder::begin(&build_folder::of(&workbook.root), &workbook.root);
     let sources = dir.join("live");
     workspace::write(workbook, programs, &sources)?;
+
     let mut command = allowing_warnings();
     command
         .args(["build", "--bins", "--manifest-path"])
@@ -106,19 +91,21 @@ pub fn build(
     }
     // It would override the workspace's profile.
     command.env_remove("CARGO_INCREMENTAL");
+
     let mut built = compile(command, &workbook.root)?;
-    let file = |program: &Program| {
-        let missing = || {
-            Error::Environment(format!(
-                "cargo didn't build a program for `{}`",
-                program.name()
-            ))
-        };
-        built
-            .remove(&workspace::program_name(*program))
-            .ok_or_else(missing)
-    };
-    programs.iter().map(file).collect()
+    programs
+        .iter()
+        .map(|&program| {
+            built
+                .remove(&workspace::program_name(program))
+                .ok_or_else(|| {
+                    Error::Environment(format!(
+                        "cargo didn't build a program for `{}`",
+                        program.name()
+                    ))
+                })
+        })
+        .collect()
 }
 
 /// A module is published, so it has no symbols, and its panic messages name no folder of this machine.
@@ -133,19 +120,19 @@ fn wasm_flags(root: &Path) -> String {
 
 /// Runs `cargo build`, whose messages go to standard error. Returns the programs by their names.
 pub fn compile(mut command: Command, root: &Path) -> Result<BTreeMap<String, PathBuf>, Error> {
-    command
-        .arg("--message-format=json-render-diagnostics")
-        .current_dir(root);
     let output = command
+        .arg("--message-format=json-render-diagnostics")
+        .current_dir(root)
         .stdin(Stdio::null())
         .stderr(Stdio::inherit())
-        .output();
-    let output = output.map_err(Error::file("start", Path::new("cargo")))?;
-    match output.status.success() {
-        true => Ok(executables(&output.stdout[..], "bin")),
-        false => Err(Error::Environment(format!(
+        .output()
+        .map_err(Error::file("start", Path::new("cargo")))?;
+
+    if !output.status.success() {
+        return Err(Error::Environment(format!(
             "the build failed; see cargo's messages above. {}",
             advice_after_build(&build_folder::of_book(root))
-        ))),
+        )));
     }
+    Ok(executables(&output.stdout[..], "bin"))
 }

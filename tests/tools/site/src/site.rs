@@ -1,7 +1,8 @@
 //! `cargo lab site FOLDER`: the book with a WebAssembly module for each lab that can run live.
 
 use crate::folder::SiteDir;
-use crate::programs::{self, Platform, Program};
+use crate::live_program::Program;
+use crate::programs::{self, Platform};
 use lab::error::Error;
 use lab::{build_folder, root, style};
 use lab_core::build::cargo;
@@ -23,6 +24,7 @@ pub fn write(
         .map(|path| root::named(path).and_then(Workbook::at))
         .transpose()?;
     let source = other.as_ref().unwrap_or(workbook);
+
     // A module contains the compiled reference, and students hand in every lab of a handout.
     let is_withheld = other.is_none() && root::is_handed_out(&workbook.root);
     let is_in_book = |lab: &&Lab| workbook.labs.iter().any(|own| own.name == lab.name);
@@ -32,10 +34,12 @@ pub fn write(
         programs::require_wasm(&source.root)?;
     } else if let Some(references) = references {
         return Err(Error::Usage(format!(
-            "{} has no reference solution that this book could run: pass the workbook that the handout was made from",
+            "{} has no reference solution that this book could run: pass the workbook that the \
+             handout was made from",
             references.display()
         )));
     }
+
     let mut live_programs: Vec<Program> = labs.into_iter().map(Program::Reference).collect();
     if let Some(toys) = Program::toys(source) {
         // A handout's site can be written without the target, because each toy has a drawing in its place.
@@ -44,27 +48,35 @@ pub fn write(
             Err(err) => eprintln!("warning: {err}"),
         }
     }
-    let modules = match live_programs.is_empty() {
-        true => Vec::new(),
-        false => programs::build(source, &live_programs, Platform::Wasm)?,
+
+    let modules = if live_programs.is_empty() {
+        Vec::new()
+    } else {
+        programs::build(source, &live_programs, Platform::Wasm)?
     };
     let rendered = render(&workbook.root)?;
     add_modules(&rendered.join("assets/live"), &live_programs, &modules)?;
     dir.replace_with(&rendered)?;
+
+    print_summary(destination, &live_programs, is_withheld);
+    Ok(())
+}
+
+fn print_summary(destination: &Path, live_programs: &[Program], is_withheld: bool) {
     let names: Vec<&str> = live_programs.iter().map(|program| program.name()).collect();
-    let mut contents = match names.is_empty() {
-        true => "recorded runs only".to_owned(),
-        false => format!("interactive diagrams for {}", names.join(", ")),
+    let mut contents = if names.is_empty() {
+        "recorded runs only".to_owned()
+    } else {
+        format!("interactive diagrams for {}", names.join(", "))
     };
     if is_withheld {
-        contents += ". A lab's interactive diagram contains the compiled reference solution. To publish those \
-                     too, add --references with the directory of the full workbook";
+        contents += ". A lab's interactive diagram contains the compiled reference solution. To \
+            publish those too, add --references with the directory of the full workbook";
     }
     style::put(&format!(
         "{} now contains the book, with {contents}.\nAny web server can serve it.\n",
         destination.display()
     ));
-    Ok(())
 }
 
 /// Renders the book in the build folder, and returns where.
@@ -76,21 +88,23 @@ fn render(root: &Path) -> Result<PathBuf, Error> {
             .remove("lab-book")
             .unwrap_or_default(),
     };
+
     let out = build_folder::of(root).join("site");
-    let mut command = Command::new(&program);
-    command
+    let status = Command::new(&program)
         .arg("build")
         .arg("--book")
         .arg(root.join("book"))
         .arg("--out")
-        .arg(&out);
-    let status = command.stdout(Stdio::null()).status();
-    match status.map_err(Error::file("start", &program))?.success() {
-        true => Ok(out),
-        false => Err(Error::Environment(
+        .arg(&out)
+        .stdout(Stdio::null())
+        .status()
+        .map_err(Error::file("start", &program))?;
+    if !status.success() {
+        return Err(Error::Environment(
             "the book has errors; they are listed above".into(),
-        )),
+        ));
     }
+    Ok(out)
 }
 
 /// Copies the modules into the rendered book, and lists them for its pages.
@@ -102,6 +116,7 @@ fn add_modules(dir: &Path, live_programs: &[Program], modules: &[PathBuf]) -> Re
         fs::copy(module, dir.join(&name)).map_err(Error::file("copy", module))?;
         engines.insert(program.name().to_owned(), json!({ "module": name }));
     }
+
     let list = dir.join("engines.json");
     fs::write(&list, Value::Object(engines).to_string()).map_err(Error::file("write", &list))
 }

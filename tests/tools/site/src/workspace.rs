@@ -4,7 +4,7 @@
 //! puzzles are in the program's `main`, so a changed puzzle compiles no scene again.
 
 use crate::about;
-use crate::programs::{Program, TOYS};
+use crate::live_program::{Program, TOYS};
 use lab::build_folder::PROFILE;
 use lab::error::Error;
 use lab::skeleton::{self, Sources};
@@ -30,6 +30,7 @@ pub fn write(workbook: &Workbook, programs: &[Program], dir: &Path) -> Result<()
             Program::Toys => write_toys(workbook, &dir)?,
         }
     }
+
     let members: Vec<String> = programs
         .iter()
         .map(|program| format!("{}/program", program.name()))
@@ -49,11 +50,13 @@ pub fn write_root(
     let mut dependencies = take_table(&mut workspace, "dependencies");
     make_paths_absolute(&mut dependencies, &workbook.root);
     let package = take_table(&mut workspace, "package");
+
     let mut runner = take_table(&mut take_table(&mut root, "profile"), PROFILE);
     // With the runner's settings for the simulator's crates, the native programs can reuse what was compiled for the book.
     let mut simulator_profiles = take_table(&mut runner, "package");
     simulator_profiles.retain(|name, settings| name != "*" && settings.get("debug").is_none());
     profiles.extend(simulator_profiles);
+
     // The dependencies and the package's fields are copied wholesale, so each program uses only some of them.
     let lints = allow_unused_entries();
     // A run must be the same on both platforms, so both check for overflows, and neither has debug assertions.
@@ -78,6 +81,7 @@ pub fn write_root(
         package = profiles
     };
     write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())?;
+
     // The same versions as everywhere. Cargo removes from the copy what these labs do not need.
     let lock = workbook.root.join("Cargo.lock");
     fs::copy(&lock, dir.join("Cargo.lock")).map_err(Error::file("copy", &lock))?;
@@ -134,6 +138,7 @@ pub fn read_library(lab: &Lab, dir: &Path) -> Result<(String, Table), Error> {
         .as_ref()
         .and_then(Value::as_str)
         .unwrap_or(&lab.name);
+
     let mut dependencies = take_table(&mut manifest, "dependencies");
     dependencies.retain(|_, dependency| dependency.get("optional").is_none());
     make_paths_absolute(&mut dependencies, dir);
@@ -154,7 +159,8 @@ fn write_toys(workbook: &Workbook, dir: &Path) -> Result<(), Error> {
     let toys = workbook.root.join(TOYS);
     let mut dependencies = take_table(&mut read_table(&toys.join("Cargo.toml"))?, "dependencies");
     make_paths_absolute(&mut dependencies, &toys);
-    let (scenes, about) = (toys.join("src/lib.rs"), about::read_toys(&toys)?);
+    let scenes = toys.join("src/lib.rs");
+    let about = about::read_toys(&toys)?;
     write_program(Program::Toys, &scenes, dependencies, &about, "drop", dir)
 }
 
@@ -168,23 +174,25 @@ fn write_program(
     dir: &Path,
 ) -> Result<(), Error> {
     let crate_name = format!("{}_scenes", program.name().replace('-', "_"));
-    let figures = match scenes.with_file_name("figures.rs").is_file() {
-        true => format!("{crate_name}::figures::all"),
-        false => "Vec::new".to_owned(),
+    let figures = if scenes.with_file_name("figures.rs").is_file() {
+        format!("{crate_name}::figures::all")
+    } else {
+        "Vec::new".to_owned()
     };
     let main = format!(
-        "live::program!(live::Lab {{\n    about: include_str!(\"about.json\"),\n    scenes: {crate_name}::scenes,\n    \
-         figures: {figures},\n    plant: {plant},\n}});\n"
+        "live::program!(live::Lab {{\n    about: include_str!(\"about.json\"),\n    scenes: \
+         {crate_name}::scenes,\n    figures: {figures},\n    plant: {plant},\n}});\n"
     );
     let sources = Sources::from([
         ("src/main.rs".into(), main),
         ("src/about.json".into(), about.to_string()),
     ]);
-    let mut program = package(&program_name(program), &crate_name, dependencies);
-    if let Some(Value::Table(library)) = program.get_mut("lib") {
+
+    let mut manifest = package(&program_name(program), &crate_name, dependencies);
+    if let Some(Value::Table(library)) = manifest.get_mut("lib") {
         library.insert("path".into(), scenes.display().to_string().into());
     }
-    write_package(&dir.join("program"), &program, &sources)
+    write_package(&dir.join("program"), &manifest, &sources)
 }
 
 pub fn package(name: &str, library: &str, dependencies: Table) -> Table {

@@ -38,15 +38,18 @@ pub fn serve(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
         let request = request.map_err(Error::file("read", Path::new("standard input")))?;
         // The program says what is wrong with a malformed question.
         let fields: Value = serde_json::from_str(&request).unwrap_or_default();
-        let content = match fields["ask"] == "figure" || fields["of"] == "figure" {
-            true => Content::Figures,
-            false => Content::Scenes,
+        let content = if fields["ask"] == "figure" || fields["of"] == "figure" {
+            Content::Figures
+        } else {
+            Content::Scenes
         };
+
         let sources = learner_sources::with_unused_texts(&workbook.lab_folder(&lab.name));
         let built = match builds.remove(&content) {
             Some((built_from, built)) if built_from == sources => built,
             _ => program::build(workbook, lab, content, &sources)?,
         };
+
         let response = match &built {
             Ok(_) if fields["ask"] == "build" => json!({}),
             Ok(program) => handle(workbook, lab, program, &request)?,
@@ -76,6 +79,7 @@ fn handle(
         dir.give_to(command, &workbook.lab_folder(&lab.name));
         command.args(file.parent());
     })?;
+
     let read_json = |name| serde_json::from_slice::<Value>(&fs::read(dir.join(name)).ok()?).ok();
     let mut response = match (read_json("answer"), read_json("panic")) {
         (Some(response), Some(panic)) if response["error"]["kind"] == "panic" => {
@@ -92,6 +96,7 @@ fn handle(
             error_response(&describe_exit(&finished, function), None)
         }
     };
+
     let lines: Vec<&str> = finished.output.lines().collect();
     let tail = &lines[lines.len().saturating_sub(MAX_PRINTED_LINES)..];
     response["printed"] = channel::short(&tail.join("\n")).into();
@@ -107,6 +112,7 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
     let panic_location = panic["location"].as_str().unwrap_or_default();
     let function = program.function(&panic["function"]);
     let subject = functions::subject(function);
+
     let location = match (function, paths::in_lab(panic_location, &lab.name)) {
         (Some(function), Some(line)) => format!("in {}, at {line}", function.name),
         // A line of the standard library would tell the learner nothing.
@@ -114,9 +120,11 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
         (None, Some(line)) => format!("at {line}"),
         (None, None) => return format!("The diagram can't use a result from your code: {message}"),
     };
-    match panic["todo"].is_string() {
-        true => format!("This diagram needs code that you haven't written yet, {location}."),
-        false => format!("{subject} panicked {location}: {message}"),
+
+    if panic["todo"].is_string() {
+        format!("This diagram needs code that you haven't written yet, {location}.")
+    } else {
+        format!("{subject} panicked {location}: {message}")
     }
 }
 

@@ -19,9 +19,10 @@ pub struct Function {
 
 /// The subject of a message about a run that has ended in `function`.
 pub fn subject(function: Option<&Function>) -> &'static str {
-    match function.is_some_and(|function| function.is_filled_in) {
-        true => "The code that we filled in",
-        false => "Your code",
+    if function.is_some_and(|function| function.is_filled_in) {
+        "The code that we filled in"
+    } else {
+        "Your code"
     }
 }
 
@@ -37,6 +38,7 @@ pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> Stri
     // If the learner has moved the tasks' comments, the functions still have their names and lines.
     let tasks = skeleton::tasks(text).unwrap_or_default();
     let filled_in = lending::tasks(&[(file.into(), text.into())].into());
+
     let mut output = String::new();
     let mut copied = 0;
     let mut previous_end = 0;
@@ -53,6 +55,7 @@ pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> Stri
         ) {
             continue;
         }
+
         let task = tasks.iter().find(|task| task.body.0 == open_brace);
         let is_filled_in = task.is_some_and(|task| filled_in.contains(&task.label));
         if let Some(task) = task {
@@ -64,6 +67,7 @@ pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> Stri
             location,
             is_filled_in,
         });
+
         output += &text[copied..=open_brace];
         output += &format!(
             "let __call = ::lab_calls::Call::begin({});",
@@ -89,11 +93,11 @@ mod tests {
 
     #[test]
     fn a_lent_function_is_not_called_the_learners() {
-        let text = "/// **Task 1.1** (a)\nfn a() {\n    // Lent for the short course: task 1.1 (3fa9c1)\n}\n\n\
-            /// **Task 1.2** (b)\nfn b() {\n}\n";
+        let text = "/// **Task 1.1** (a)\nfn a() {\n    // Lent for the short course: task 1.1 \
+            (3fa9c1)\n}\n\n/// **Task 1.2** (b)\nfn b() {\n}\n";
         let mut functions = Vec::new();
         instrument("lib.rs", text, &mut functions);
-        let subjects = Vec::from_iter(functions.iter().map(Some).map(subject));
+        let subjects: Vec<_> = functions.iter().map(Some).map(subject).collect();
         assert_eq!(subjects, ["The code that we filled in", "Your code"]);
     }
 }

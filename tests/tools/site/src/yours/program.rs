@@ -64,6 +64,7 @@ pub fn build(
             *text = functions::instrument(&file, text, &mut functions);
         }
     }
+
     // The window's tests are built in another folder, so they never wait for this lock.
     let target = build_folder::of_book(&workbook.root);
     let dir = target.join("yours").join(&lab.name).join(content.stem());
@@ -77,6 +78,7 @@ pub fn build(
         quiet: true,
         ..testing::package(workbook, lab, Side::Learner)
     };
+
     let mut built = cargo::build_tests(&package, &[TARGET.to_owned()], &AtomicBool::new(false))?;
     Ok(match built.programs.remove(TARGET) {
         Some(file) => Ok(Program { file, functions }),
@@ -102,6 +104,7 @@ fn write_workspace(
 
     let calls = workbook.root.join("tests/live/src/yours/calls.rs");
     write_library(&dir.join("calls"), "lab_calls", &calls, Table::new())?;
+
     let mut copy_dependencies = dependencies.clone();
     copy_dependencies.extend(toml! { lab_calls.path = "../../calls" });
     let mut manifest = workspace::package(&name, &library, copy_dependencies);
