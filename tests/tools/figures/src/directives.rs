@@ -1,15 +1,9 @@
 //! Replaces each line `{{#NAME FILE WORD…}}` of a page with the part of the file that the words name.
 
+use crate::source::Source;
 use crate::{invariant, signature, types};
 use std::fs;
 use std::path::Path;
-
-/// The file that a directive names.
-pub struct Source {
-    /// Its path in the workbook. For a file of a reference, this is the path of the learner's copy.
-    pub path: String,
-    pub text: String,
-}
 
 /// Makes the Markdown for a directive's words.
 type Directive = fn(&Source, &str) -> Result<String, String>;
@@ -37,6 +31,7 @@ fn expand_line(page: &Path, line: &str) -> Result<String, String> {
     else {
         return Ok(line.to_string());
     };
+
     let arguments = line[prefix.len()..].trim_end_matches(['}', ' ', '\r', '\n']);
     let (path, items) = arguments
         .split_once(' ')

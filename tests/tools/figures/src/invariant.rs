@@ -1,6 +1,6 @@
 //! Quotes an invariant from its lab's table: `{{#invariant ../invariants.md LogMatching}}`.
 
-use crate::directives::Source;
+use crate::source::Source;
 
 /// The second cell of the row that begins with `name`, as a block quote.
 pub fn quotation(table: &Source, name: &str) -> Result<String, String> {

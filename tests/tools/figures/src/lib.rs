@@ -9,6 +9,7 @@ mod invariant;
 pub mod opening;
 pub mod short;
 mod signature;
+mod source;
 mod types;
 
 use serde_json::Value;
@@ -41,28 +42,30 @@ fn without_nested_fields(mut trace: Trace) -> Trace {
 /// The text of the page `file`, with each list in the place of its `#include`. The include of a missing trace stays, for mdBook to
 /// report. Each of our own directives is replaced, and a bug's page is included without its hunt.
 pub fn filled(file: &Path, text: &str) -> Result<String, String> {
-    let (mut output, mut rest) = (String::new(), text);
+    let mut output = String::new();
+    let mut rest = text;
     while let Some((before, after)) = rest.split_once(INCLUDE) {
         output.push_str(before);
-        rest = after;
         let (path, after_include) = after.split_once("}}").unwrap_or_default();
         let trace = file.with_file_name(path.trim()).with_extension("json");
         let name = path
             .trim()
             .split_once(TRACES)
             .and_then(|(_, name)| name.strip_suffix(".md"));
-        match name.filter(|_| !before.ends_with('\\') && trace.is_file()) {
-            Some(name) => {
-                output.push_str(list(name, &trace)?.trim_end());
-                rest = after_include;
-            }
-            None => {
-                output.push_str(INCLUDE);
-                if let Some(shorter) = without_hunt(file, path.trim()) {
-                    output.push_str(&shorter);
-                    rest = &after[path.len()..];
-                }
-            }
+
+        let is_escaped = before.ends_with('\\');
+        if let Some(name) = name
+            && !is_escaped
+            && trace.is_file()
+        {
+            output.push_str(list(name, &trace)?.trim_end());
+            rest = after_include;
+        } else if let Some(shorter) = without_hunt(file, path.trim()) {
+            output.extend([INCLUDE, &shorter]);
+            rest = &after[path.len()..];
+        } else {
+            output.push_str(INCLUDE);
+            rest = after;
         }
     }
     directives::expand(file, &(output + rest))
@@ -99,12 +102,11 @@ mod tests {
     fn the_lists_of_the_book_are_those_of_its_traces() {
         let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book/src/lock");
         let expected = list("lock/d4", &dir.join("../assets/traces/lock/d4.json"));
-        let (include, escaped) = (
-            "{{#include ../assets/traces/lock/d4.md}}",
-            "\\{{#include ../assets/traces/lock/d4.md}}",
-        );
+        let include = "{{#include ../assets/traces/lock/d4.md}}";
+        let escaped = "\\{{#include ../assets/traces/lock/d4.md}}";
         let others = format!(
-            "{escaped} {{{{#include a.rs:b}}}} {{{{#include ../assets/traces/lock/gone.md}}}} {{{{#include "
+            "{escaped} {{{{#include a.rs:b}}}} {{{{#include ../assets/traces/lock/gone.md}}}} \
+             {{{{#include "
         );
         assert!(expected.is_ok());
         let actual = filled(&dir.join("page.md"), &format!("{include}\n{others}"));

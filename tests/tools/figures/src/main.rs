@@ -14,6 +14,7 @@ fn main() -> ExitCode {
     if std::env::args().nth(1).is_some() {
         return ExitCode::SUCCESS;
     }
+
     match preprocess() {
         Ok(()) => ExitCode::SUCCESS,
         Err(err) => {
@@ -30,6 +31,7 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
         .ok_or("mdBook didn't pass the book's root directory")?;
     let source_dir = context["config"]["book"]["src"].as_str().unwrap_or("src");
     let source_dir = Path::new(root).join(source_dir);
+
     process_chapters(&mut book, &source_dir, &Course::read(&source_dir)?)?;
     println!("{book}");
     Ok(())
@@ -39,21 +41,17 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
 fn process_chapters(node: &mut Value, source_dir: &Path, course: &Course) -> Result<(), String> {
     if let (Some(page), Some(text)) = (node["source_path"].as_str(), node["content"].as_str()) {
         let text = course.marked(Path::new(page), text)?;
-        let (file, name) = (
-            source_dir.join(page),
-            node["name"].as_str().unwrap_or_default(),
-        );
+        let file = source_dir.join(page);
+        let name = node["name"].as_str().unwrap_or_default();
         let parents = Vec::deserialize(&node["parent_names"]).unwrap_or_default();
         let text = lab_figures::filled(&file, &text)?;
         node["content"] = opening::arranged(&file, name, &parents, &text).into();
     }
+
+    let recurse = |child| process_chapters(child, source_dir, course);
     match node {
-        Value::Array(parts) => parts
-            .iter_mut()
-            .try_for_each(|node| process_chapters(node, source_dir, course)),
-        Value::Object(parts) => parts
-            .values_mut()
-            .try_for_each(|node| process_chapters(node, source_dir, course)),
+        Value::Array(items) => items.iter_mut().try_for_each(recurse),
+        Value::Object(fields) => fields.values_mut().try_for_each(recurse),
         _ => Ok(()),
     }
 }

@@ -10,6 +10,7 @@ pub fn arranged(file: &Path, name: &str, parents: &[String], text: &str) -> Stri
     let Some(lab) = parents.first().filter(|_| has_overview) else {
         return text.to_string();
     };
+
     let text = move_facts_to_tasks(&text.replace("\r\n", "\n"));
     let title = format!("{{{{#title {name} - {lab}}}}}");
     format!("{title}\n<div class=\"lab-name\">\n\n[{lab}](README.md)\n\n</div>\n\n{text}")
@@ -20,6 +21,7 @@ fn move_facts_to_tasks(text: &str) -> String {
     let Some((lesson, tasks)) = text.split_once(FIRST_TASK) else {
         return text.to_string();
     };
+
     let introduction = lesson.split("\n## ").next().unwrap_or(lesson);
     let is_facts = |paragraph: &&str| {
         paragraph.starts_with('*') && !paragraph.starts_with("**") && paragraph.contains(" points")
@@ -27,8 +29,11 @@ fn move_facts_to_tasks(text: &str) -> String {
     let Some(line) = introduction.split("\n\n").map(str::trim).find(is_facts) else {
         return text.to_string();
     };
-    let (lesson, facts) = (lesson.replacen(line, "", 1), line.trim_matches('*'));
+
+    let lesson = lesson.replacen(line, "", 1);
+    let facts = line.trim_matches('*');
     format!(
-        "{lesson}\n<div class=\"stage-facts full-only\">\n\n{facts}\n\n</div>\n{FIRST_TASK}{tasks}"
+        "{lesson}\n<div class=\"stage-facts \
+         full-only\">\n\n{facts}\n\n</div>\n{FIRST_TASK}{tasks}"
     )
 }

@@ -37,9 +37,11 @@ impl Course {
         if !file.is_file() {
             return Ok(Course { steps: Vec::new() });
         }
-        let text = fs::read_to_string(&file).map_err(|error| error.to_string());
-        let steps = text.and_then(|text| step::parse(&text, source));
-        let steps = steps.map_err(|err| format!("{}: {err}", file.display()))?;
+
+        let steps = fs::read_to_string(&file)
+            .map_err(|err| err.to_string())
+            .and_then(|text| step::parse(&text, source))
+            .map_err(|err| format!("{}: {err}", file.display()))?;
         Ok(Course { steps })
     }
 
@@ -60,9 +62,14 @@ impl Course {
         table += "| step | chapter | what you build | the bug you meet | minutes |\n";
         table += "|--:|---|---|---|--:|\n";
         for (number, step) in (1..).zip(&self.steps) {
-            let (link, view) = (step.link(""), &step.book);
-            let (builds, bug, minutes) = (&view.builds, &view.bug, view.minutes);
-            table += &format!("| {number} | {link} | {builds} | {bug} | {minutes} |\n");
+            let view = &step.book;
+            table += &format!(
+                "| {number} | {} | {} | {} | {} |\n",
+                step.link(""),
+                view.builds,
+                view.bug,
+                view.minutes
+            );
         }
         table + "\n</div>"
     }
@@ -71,17 +78,22 @@ impl Course {
         let step = &self.steps[index];
         let (title, body) = text.split_once('\n').unwrap_or((text, ""));
         let body = Body::new(step, body);
-        let (opening, marked) = (self.opening(index), body.render()?);
+        let opening = self.opening(index);
+        let marked = body.render()?;
         let closing = self.closing(index, &body.order()?);
         Ok(format!("{title}\n\n{opening}\n{marked}\n{closing}"))
     }
 
     fn opening(&self, index: usize) -> String {
         let step = &self.steps[index];
-        let (number, count, minutes) = (index + 1, self.steps.len(), step.book.minutes);
-        let (tasks, before) = (step.tasks.join(", "), &step.book.before);
+        let number = index + 1;
+        let count = self.steps.len();
+        let minutes = step.book.minutes;
+        let tasks = step.tasks.join(", ");
+        let before = &step.book.before;
         let text = format!(
-            "**Step {number} of {count}** of [the short course]({OVERVIEW}) · about {minutes} minutes · your tasks: {tasks}\n\n{before}"
+            "**Step {number} of {count}** of [the short course]({OVERVIEW}) · about {minutes} \
+             minutes · your tasks: {tasks}\n\n{before}"
         );
         format!("{VIEW_SWITCH}\n{}", div("class=\"short-only\"", &text))
     }
@@ -93,16 +105,19 @@ impl Course {
         if let Some(diagram) = &step.ending {
             let experiment = &step.book.experiment;
             text += &format!(
-                "**[See your code at work](../{diagram})** (`cargo lab` has to be serving this book). {experiment}\n\n"
+                "**[See your code at work](../{diagram})** (`cargo lab` has to be serving this \
+                 book). {experiment}\n\n"
             );
         }
         let next = self.steps.get(index + 1);
         text += &match next {
             Some(next) => format!("Next, go to step {}, {}.", index + 2, next.link("../")),
             None => format!(
-                "To finish, run `cargo lab shop` and read about [the ticket shop and your next steps]({OVERVIEW}#the-end)."
+                "To finish, run `cargo lab shop` and read about [the ticket shop and your next \
+                 steps]({OVERVIEW}#the-end)."
             ),
         };
+
         let url = |step: Option<&Step>| match step {
             Some(step) => format!("../{}", step.page).replace(".md", ".html"),
             None => OVERVIEW.replace(".md", ".html"),

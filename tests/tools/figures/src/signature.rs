@@ -3,7 +3,7 @@
 //! A word is a function's name, or a task's number as its doc comment has it. Pages name the reference's file, from which the
 //! skeleton is derived, because the learner changes the other copy. The source must be laid out as rustfmt does it.
 
-use crate::directives::Source;
+use crate::source::Source;
 use crate::types::MAX_COLUMNS;
 
 /// A listing of the signatures that `words` name.
@@ -55,6 +55,7 @@ fn signature(lines: &[&str]) -> String {
             break;
         }
     }
+
     let text = match text.trim_end().split_once(' ') {
         Some((first, rest)) if first.starts_with("pub") => rest,
         _ => text.trim_end(),
@@ -75,6 +76,7 @@ fn wrap_parameters(signature: &str) -> String {
             ')' | ']' | '>' if !text.ends_with('-') => depth -= 1,
             _ => {}
         }
+
         match (c, depth) {
             ('(', 1) => text += "(\n    ",
             (',', 1) if text.contains('\n') => text += ",\n   ",
@@ -117,8 +119,8 @@ impl Table {
 
     #[test]
     fn a_task_or_a_function_is_shown_without_its_body() {
-        let expected =
-            "```rust,ignore\nasync fn add(&mut self, key: [u8; 4]) -> bool\nfn given(&self)\n```\n";
+        let expected = "```rust,ignore\nasync fn add(&mut self, key: [u8; 4]) -> bool\nfn \
+            given(&self)\n```\n";
         assert_eq!(render("1.1 given").unwrap(), expected);
         assert!(render("1.2").is_err());
     }

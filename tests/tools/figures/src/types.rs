@@ -3,15 +3,18 @@
 //! The line `{{#types ../table.rs Lease Table:leases,tokens}}` becomes a listing of `Lease`, and of two members of `Table`. The types
 //! are found by name, so the learner's files need no anchors. The source must be laid out as rustfmt does it.
 
-use crate::directives::Source;
+use crate::source::Source;
 
 /// The columns that a listing has on a desktop.
 pub const MAX_COLUMNS: usize = 80;
 
 /// A listing of the types with these names.
 pub fn listing(Source { path, text }: &Source, names: &str) -> Result<String, String> {
-    let types = names.split_whitespace().map(|name| render_type(text, name));
-    let types = types.collect::<Result<Vec<_>, _>>()?.join("\n");
+    let types = names
+        .split_whitespace()
+        .map(|name| render_type(text, name))
+        .collect::<Result<Vec<_>, _>>()?
+        .join("\n");
     Ok(format!(
         "```rust,ignore\n// Provided in {path}\n\n{types}```\n"
     ))
@@ -28,6 +31,7 @@ fn render_type(source: &str, spec: &str) -> Result<String, String> {
     if members.is_empty() {
         return Ok(simplify(item));
     }
+
     let head = item
         .iter()
         .take_while(|line| !line.starts_with(' '))
@@ -45,22 +49,29 @@ fn find_declaration<'l>(
     indent: &str,
     name: &str,
 ) -> Result<&'l [&'l str], String> {
+    // This is empty for comments, attributes and lines at any other depth.
     let code = |line: &'l str| {
-        let rest = line
-            .strip_prefix(indent)
-            .filter(|rest| !rest.starts_with([' ', '/', '#']));
-        rest.unwrap_or_default()
+        line.strip_prefix(indent)
+            .filter(|rest| !rest.starts_with([' ', '/', '#']))
+            .unwrap_or_default()
     };
+    let is_end = |line: &'l str| code(line).ends_with([';', ',', '}']);
     let missing = || format!("the file doesn't declare `{name}`");
+
     let head = lines
         .iter()
-        .position(|line| declared_name(code(line)) == Some(name));
-    let head = head.ok_or_else(missing)?;
-    let is_end = |line: &'l str| code(line).ends_with([';', ',', '}']);
-    let above = lines[..head].iter().rev();
-    let above = above.take_while(|line| !line.is_empty() && !line.ends_with('{') && !is_end(line));
-    let last = lines[head..].iter().position(|line| is_end(line));
-    Ok(&lines[head - above.count()..=head + last.ok_or_else(missing)?])
+        .position(|line| declared_name(code(line)) == Some(name))
+        .ok_or_else(missing)?;
+    let lines_above = lines[..head]
+        .iter()
+        .rev()
+        .take_while(|line| !line.is_empty() && !line.ends_with('{') && !is_end(line))
+        .count();
+    let lines_below = lines[head..]
+        .iter()
+        .position(|line| is_end(line))
+        .ok_or_else(missing)?;
+    Ok(&lines[head - lines_above..=head + lines_below])
 }
 
 /// The first word of the code that is no keyword of a declaration.
@@ -68,13 +79,14 @@ fn declared_name(code: &str) -> Option<&str> {
     let keywords = [
         "pub", "crate", "super", "struct", "enum", "trait", "type", "async", "fn",
     ];
-    let mut words = code.split(|c: char| !c.is_alphanumeric() && c != '_');
-    words.find(|word| !word.is_empty() && !keywords.contains(word))
+    code.split(|c: char| !c.is_alphanumeric() && c != '_')
+        .find(|word| !word.is_empty() && !keywords.contains(word))
 }
 
 fn simplify(lines: &[&str]) -> String {
     let is_comment = |line: &str| line.trim_start().starts_with("///");
-    let (mut text, mut in_attribute) = (String::new(), false);
+    let mut text = String::new();
+    let mut in_attribute = false;
     for group in lines.chunk_by(|a, b| is_comment(a) && is_comment(b)) {
         let line = group[0];
         if is_comment(line) {
@@ -92,6 +104,7 @@ fn simplify(lines: &[&str]) -> String {
 fn first_paragraph(comment: &[&str]) -> String {
     let indent = comment[0].split("///").next().unwrap_or_default();
     let lines = comment.iter().take_while(|line| line.trim() != "///");
+
     let mut rows: Vec<String> = Vec::new();
     for word in lines.flat_map(|line| line.split_whitespace().skip(1)) {
         let word = word.replace("[`", "`").replace("`]", "`");
@@ -136,7 +149,8 @@ struct Table {
         for source in [SOURCE.to_string(), SOURCE.replace('\n', "\r\n")] {
             let whole = "/// A `Row`'s key.\npub struct RowKey(u8);\n";
             assert_eq!(render_type(&source, "RowKey").unwrap(), whole);
-            let part = "pub(crate) struct Row {\n    /// Its key, or none.\n    pub key: RowKey,\n    // …\n}\n";
+            let part = "pub(crate) struct Row {\n    /// Its key, or none.\n    pub key: \
+                RowKey,\n    // …\n}\n";
             assert_eq!(render_type(&source, "Row:key").unwrap(), part);
         }
     }

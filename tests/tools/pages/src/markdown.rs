@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 /// The Markdown files at these places below `root`, in order.
 pub fn pages(root: &Path, paths: &[&str]) -> Result<Vec<PathBuf>, Error> {
-    let paths = Vec::from_iter(paths.iter().map(|path| root.join(path)));
+    let paths: Vec<PathBuf> = paths.iter().map(|path| root.join(path)).collect();
     let mut pages = checksums::files_below(&paths)?;
     pages.retain(|page| page.extension().is_some_and(|ext| ext == "md"));
     pages.sort();
@@ -40,6 +40,7 @@ pub fn links(page: &str) -> Vec<Link> {
         if let Some(link) = enclosing.filter(|link| link.place.start < place.start) {
             link.words.end = link.words.end.max(place.end);
         }
+
         let target = match event {
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => dest_url,
             _ => continue,
@@ -101,9 +102,12 @@ pub fn folds(page: &str) -> Vec<Range<usize>> {
     let mut open_in_comments = Vec::new();
     for (offset, _) in html.match_indices("details") {
         let before = &html[..offset];
-        let starts = match before.rfind("<!--") > before.rfind("-->") {
-            true => &mut open_in_comments,
-            false => &mut open,
+        // A tag inside a comment must not pair up with one outside.
+        let is_in_comment = before.rfind("<!--") > before.rfind("-->");
+        let starts = if is_in_comment {
+            &mut open_in_comments
+        } else {
+            &mut open
         };
         if before.ends_with('<') {
             starts.push(offset - 1);
@@ -114,6 +118,7 @@ pub fn folds(page: &str) -> Vec<Range<usize>> {
             folds.extend(starts.pop().map(|start| start..end));
         }
     }
+
     folds.extend(open.iter().map(|start| *start..page.len()));
     folds
 }
@@ -135,13 +140,17 @@ pub fn includes(text: &str) -> Vec<&str> {
 /// The file that the line names, if it is a directive of `lab-figures`.
 pub fn directive_file(line: &str) -> Option<&str> {
     let mut words = line.strip_prefix("{{#")?.split([' ', '}']);
-    matches!(words.next()?, "invariant" | "signature" | "types").then(|| words.next())?
+    match words.next()? {
+        "invariant" | "signature" | "types" => words.next(),
+        _ => None,
+    }
 }
 
 /// The page with new text at these places. Of two nested places, the outer one counts.
 pub fn replaced<'n>(page: &str, edits: impl Iterator<Item = (Range<usize>, &'n str)>) -> String {
-    let mut edits = Vec::from_iter(edits);
+    let mut edits: Vec<_> = edits.collect();
     edits.sort_by_key(|(range, _)| range.start);
+
     let mut output = String::new();
     let mut copied = 0;
     for (range, replacement) in edits {

@@ -10,8 +10,9 @@ pub const REFERENCE: &str = "reference";
 
 /// Whether the page is for authors or instructors.
 pub fn is_for_authors(page: &str) -> bool {
-    let mut lines = page.lines().map(str::trim);
-    lines.any(|line| comments(line, "authors").next() == Some(0..line.len()))
+    page.lines()
+        .map(str::trim)
+        .any(|line| comments(line, "authors").next() == Some(0..line.len()))
 }
 
 /// Each `<!-- name -->`, in any letter case.
@@ -40,8 +41,10 @@ pub fn solution_folds(page: &str) -> impl Iterator<Item = Range<usize>> {
     markdown::folds(page).into_iter().filter(|fold| {
         let fold = page[fold.clone()].to_lowercase().replace("&nbsp;", " ");
         let summary = lab::html::strip(fold.split("</summary").next().unwrap_or_default());
-        let mut words = Vec::from_iter(summary.split(|it: char| !it.is_alphabetic()));
-        words.retain(|word| !word.is_empty());
+        let words: Vec<&str> = summary
+            .split(|c: char| !c.is_alphabetic())
+            .filter(|word| !word.is_empty())
+            .collect();
         words.windows(2).any(|pair| pair == ["our", "solution"])
     })
 }

@@ -21,6 +21,7 @@ pub fn reference_lines(solution: &Path) -> Result<BTreeSet<String>, Error> {
         .values()
         .map(|text| strip_whitespace(text))
         .collect();
+
     let sources = skeleton::read_sources(solution)?;
     let lines = sources
         .values()
@@ -47,6 +48,7 @@ pub fn suspects(page: &str, spoilers: &BTreeSet<String>) -> Vec<Range<usize>> {
             found.push(end - code.len()..end);
         }
     }
+
     for mark in marks::comments(page, "may stay") {
         let next = markdown::events(page)
             .find(|(_, range)| range.start >= mark.end && !page[range.clone()].trim().is_empty());

@@ -29,7 +29,8 @@ struct Section<'t> {
 
 impl<'t> Body<'t> {
     pub fn new(step: &'t Step, text: &'t str) -> Body<'t> {
-        let (mut opening, mut sections) = (Vec::new(), Vec::<Section<'t>>::new());
+        let mut opening = Vec::new();
+        let mut sections = Vec::<Section<'t>>::new();
         for line in text.lines() {
             sections.extend(Section::starting_at(line));
             match sections.last_mut() {
@@ -47,11 +48,13 @@ impl<'t> Body<'t> {
     /// The text with both views. The boxes for the obvious versions come last, and the script
     /// moves them into place.
     pub fn render(&self) -> Result<String, String> {
-        let (step, view) = (self.step, &self.step.book);
+        let step = self.step;
+        let view = &self.step.book;
         let names = view.fold.iter().chain(&view.hide).chain(&view.show);
         for name in names.chain(view.note.keys()).chain(&step.tasks) {
             self.section(name)?;
         }
+
         let mut text = self.opening.join("\n") + "\n";
         text.extend(
             self.sections
@@ -69,6 +72,7 @@ impl<'t> Body<'t> {
         for task in self.step.obvious.keys() {
             self.check_attempt_order(task)?;
         }
+
         let id = |name: &String| match name.strip_prefix(TRY_PREFIX) {
             Some(task) if self.step.obvious.contains_key(task) => Ok(box_id("obvious", task)),
             _ if self.has_anchor(name) => Ok(name.clone()),
@@ -80,27 +84,21 @@ impl<'t> Body<'t> {
     /// An obvious version needs the step's earlier tasks in their final form, and the task's own
     /// section would give the fix away.
     fn check_attempt_order(&self, task: &str) -> Result<(), String> {
-        let (order, attempt) = (&self.step.book.order, format!("{TRY_PREFIX}{task}"));
-        let mut earlier = self
-            .step
-            .tasks
-            .iter()
-            .take_while(|section| *section != task);
-        let is_right = order
-            .iter()
-            .position(|section| *section == attempt)
-            .is_some_and(|index| {
-                earlier.all(|section| order[..index].contains(section))
-                    && order[..index].iter().all(|section| section != task)
-            });
-        match is_right {
-            true => Ok(()),
-            false => Err(format!(
-                "short-course.toml: the order of {} needs `{attempt}` after the step's earlier \
-                 tasks, and before `{task}`",
-                self.step.page
-            )),
+        let order = &self.step.book.order;
+        let attempt = format!("{TRY_PREFIX}{task}");
+        if let Some(index) = order.iter().position(|name| *name == attempt) {
+            let precedes_attempt = |task: &str| order[..index].iter().any(|name| name == task);
+            let mut earlier_tasks = self.step.tasks.iter().take_while(|other| *other != task);
+            if earlier_tasks.all(|earlier| precedes_attempt(earlier)) && !precedes_attempt(task) {
+                return Ok(());
+            }
         }
+
+        Err(format!(
+            "short-course.toml: the order of {} needs `{attempt}` after the step's earlier tasks, \
+             and before `{task}`",
+            self.step.page
+        ))
     }
 
     fn section(&self, name: &str) -> Result<&Section<'t>, String> {
@@ -120,14 +118,16 @@ impl<'t> Body<'t> {
 
     /// A note follows the heading. So does our advice on a task, unless it has a signature.
     fn render_section(&self, section: &Section<'_>) -> String {
-        let mut lines = Vec::from_iter(section.lines.iter().map(|line| line.to_string()));
+        let mut lines: Vec<String> = section.lines.iter().map(|line| line.to_string()).collect();
         if let Some(class) = self.class(section) {
             lines[0] = format!("{} {{#{} .{class}}}", section.title, section.id);
         }
+
         let mut notes = self.step.book.note.iter();
         if let Some((_, note)) = notes.find(|(name, _)| section.has_name(name)) {
             lines[0] += &format!("\n\n{}", div(SHORT_ONLY, note));
         }
+
         if let Some(task) = section.task().filter(|task| self.step.has_advice(task)) {
             let (index, file) = section.signature().unzip();
             let advice = div(SHORT_ONLY, &self.step.advice(task, file));
@@ -137,25 +137,29 @@ impl<'t> Body<'t> {
     }
 
     fn class(&self, section: &Section<'_>) -> Option<&'static str> {
-        let (view, id) = (&self.step.book, &section.id);
+        let view = &self.step.book;
+        let id = &section.id;
         if let Some(task) = section.task() {
             (!self.step.has_task(task)).then_some("lent")
         } else if view.show.contains(id) {
             None
         } else if view.fold.contains(id) || COLLAPSED_BY_DEFAULT.contains(&id.as_str()) {
             Some("optional")
+        } else if view.hide.contains(id) || HIDDEN_BY_DEFAULT.contains(&id.as_str()) {
+            Some("full-only")
         } else {
-            (view.hide.contains(id) || HIDDEN_BY_DEFAULT.contains(&id.as_str()))
-                .then_some("full-only")
+            None
         }
     }
 
     /// The box that asks for a task's obvious version, and the one with which the reader goes on.
     fn render_attempt(&self, task: &str, instructions: &str) -> Result<String, String> {
-        let (section, page) = (self.section(task)?, &self.step.page);
+        let section = self.section(task)?;
+        let page = &self.step.page;
         let happened = self.step.book.happened.get(task).ok_or_else(|| {
             format!("short-course.toml: task {task} of {page} needs a text in `book.happened`")
         })?;
+
         let mut text =
             format!("**Task {task}: try the obvious version first.** {instructions}\n\n");
         if let Some((index, file)) = section.signature() {
@@ -165,11 +169,13 @@ impl<'t> Body<'t> {
                 section.lines[index]
             );
         }
-        let (id, next) = (box_id("obvious", task), box_id("what-happened", task));
+        let id = box_id("obvious", task);
+        let next = box_id("what-happened", task);
         text += &format!(
             "Save, and read why the test failed. How would you fix it?\n\n\
              **[I've run it. What happened?](#{next})**"
         );
+
         let attempt = format!("id=\"{id}\" class=\"short-only short-attempt\"");
         let story = format!("**Here's what just happened.** {happened}");
         Ok(format!(

@@ -85,6 +85,7 @@ impl Step {
         let lab: Lab = toml::from_str(&fs::read_to_string(manifest).ok()?).ok()?;
         let stage = lab.stage.iter().find(|stage| stage.number == self.stage)?;
         let page = format!("{}/{}-{}.md", self.lab, stage.number, stage.slug);
+
         let text = fs::read_to_string(source.join(&page)).ok()?;
         let title = text.lines().next()?.split('{').next()?;
         let title = title.trim_start_matches(|c: char| !c.is_alphabetic());

@@ -15,13 +15,15 @@ fn read_chapter(step: &Step) -> String {
 
 /// What the build says about Raft's second step, which has two obvious versions, after `change`.
 fn error_after(change: impl FnOnce(&mut Step)) -> String {
-    let (mut course, page) = (course(), "raft/2-replication.md");
+    let mut course = course();
+    let page = "raft/2-replication.md";
     let step = course
         .steps
         .iter_mut()
         .find(|step| step.page == page)
         .unwrap();
     change(step);
+
     let text = read_chapter(step);
     course.marked(Path::new(page), &text).unwrap_err()
 }
@@ -64,6 +66,7 @@ fn an_obvious_version_comes_after_the_earlier_fixes_and_before_its_own() {
 fn the_advertised_hours_are_those_of_the_steps() {
     let minutes: u32 = course().steps.iter().map(|step| step.book.minutes).sum();
     assert!(minutes <= 16 * 60, "the steps take {minutes} minutes");
+
     let hours = format!(" {} hours", (minutes + 30) / 60);
     for file in [
         "short-course.md",
