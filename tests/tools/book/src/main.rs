@@ -55,6 +55,7 @@ fn parse_args() -> Result<Args, Failure> {
         port: 4173,
         ..Args::default()
     };
+
     let mut parser = lexopt::Parser::from_env();
     while let Some(arg) = parser.next()? {
         match arg {
@@ -84,15 +85,17 @@ fn run() -> Result<(), Failure> {
         println!("{USAGE}");
         return Ok(());
     }
+
     let current_dir =
         std::env::current_dir().map_err(|error| Failure::Runtime(error.to_string()))?;
-    let book = args
-        .book
-        .map_or_else(|| render::find_book(&current_dir), Ok)
-        .map_err(Failure::Runtime)?;
+    let book = match args.book {
+        Some(book) => book,
+        None => render::find_book(&current_dir).map_err(Failure::Runtime)?,
+    };
     let book = current_dir.join(book);
     // mdBook takes a relative output folder as one inside the book.
     let out = current_dir.join(args.out.unwrap_or_else(|| book.join("book")));
+
     let result = match words[..] {
         ["build"] => {
             render::build(&book, &out).map(|()| println!("{}", out.join("index.html").display()))
@@ -105,7 +108,10 @@ fn run() -> Result<(), Failure> {
             trace: args.trace,
         }),
         ["figures"] => render::read_traces(&book).map(|count| {
-            println!("{count} traces can be read; their lists are generated when the book is built")
+            println!(
+                "{count} traces can be read; their lists are generated when the book is \
+                built"
+            )
         }),
         _ => return Err(Failure::Usage("missing command".to_owned())),
     };

@@ -30,31 +30,32 @@ pub fn find_book(from: &Path) -> Result<PathBuf, String> {
 pub fn build(book: &Path, out: &Path) -> Result<(), String> {
     let mut errors =
         render_pages(book, out).map_err(|error| format!("{}: {error:#}", book.display()))?;
-    copy_assets(&book.join("src"), out)
-        .map_err(|error| format!("{}: {error}", book.join("src").display()))?;
+    let source = book.join("src");
+    copy_assets(&source, out).map_err(file_error(&source))?;
+
     let traces = book.join("src/assets/traces");
     for page in find_files(out, "html")? {
-        let html =
-            fs::read_to_string(&page).map_err(|error| format!("{}: {error}", page.display()))?;
-        let name = page
-            .strip_prefix(out)
-            .unwrap_or(&page)
-            .display()
-            .to_string();
+        let html = fs::read_to_string(&page).map_err(file_error(&page))?;
         match embed_traces(&html, &traces) {
-            Ok(Some(filled)) => {
-                fs::write(&page, filled).map_err(|error| format!("{}: {error}", page.display()))?
-            }
+            Ok(Some(html)) => fs::write(&page, html).map_err(file_error(&page))?,
             Ok(None) => {}
-            Err(error) => errors.push(format!("{name}: {error}")),
+            Err(error) => {
+                let name = page.strip_prefix(out).unwrap_or(&page).display();
+                errors.push(format!("{name}: {error}"));
+            }
         }
     }
     write_index_pages(book, out)?;
+
     if errors.is_empty() {
         Ok(())
     } else {
         Err(errors.join("\n"))
     }
+}
+
+fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> String {
+    move |error| format!("{}: {error}", path.display())
 }
 
 /// Writes the pages, without the files beside them. Returns what is wrong with their traces.
@@ -65,7 +66,9 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     // The stock mdBook starts cargo for this preprocessor. Here it is a function.
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
-    let (source, mut errors) = (driver.source_dir(), Vec::new());
+
+    let source = driver.source_dir();
+    let mut errors = Vec::new();
     let course = Course::read(&source).map_err(Error::msg)?;
     driver.book.for_each_chapter_mut(|page| {
         let path = page.source_path.clone().unwrap_or_default();
@@ -78,10 +81,12 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
             Err(error) => errors.push(error),
         }
     });
+
     let html = HtmlHandlebars::new();
     let (mut pages, preprocessed) = driver.preprocess_book(&html)?;
     // Links to a README.md lead to README.html, also if an instructor's own book.toml lets mdBook rename the page.
     pages.for_each_chapter_mut(|page| page.path = page.source_path.clone().or(page.path.take()));
+
     let mut config = driver.config.clone();
     // mdBook would copy every file beside the pages and stop at the first that it cannot read, such as an editor's lock. It
     // copies nothing where source and destination are one folder.
@@ -90,6 +95,7 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let titles = preprocessed.chapter_titles.take();
     context.chapter_titles.extend(titles);
     html.render(&context)?;
+
     let site_url = context.config.get::<String>("output.html.site-url")?;
     if let Some(site_url) = site_url.filter(|site_url| site_url.contains("://")) {
         make_previews_absolute(&context.destination, &site_url)?;
@@ -129,7 +135,7 @@ fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
                 .and_then(|html| {
                     fs::write(&index, html.replacen("<head>", HEAD_WITH_README_URL, 1))
                 })
-                .map_err(|error| format!("{}: {error}", index.display()))?;
+                .map_err(file_error(&index))?;
         }
     }
     Ok(())
@@ -139,12 +145,14 @@ fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
 fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        let (path, to) = (entry.path(), to.join(entry.file_name()));
+        let path = entry.path();
+        let to = to.join(entry.file_name());
         let name = entry.file_name().to_string_lossy().into_owned();
         let is_editor_file = name.starts_with(['.', '#']) || name.ends_with('~');
         if is_editor_file || name.ends_with(".md") {
             continue;
         }
+
         if path.is_dir() {
             fs::create_dir_all(&to)?;
             copy_assets(&path, &to)?;
@@ -162,8 +170,10 @@ fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
 /// Reads every trace of the book, and returns their number.
 pub fn read_traces(book: &Path) -> Result<usize, String> {
     let traces = find_files(&book.join("src/assets/traces"), "json")?;
-    let read = |path: &PathBuf| lab_figures::list("", path).map(drop);
-    traces.iter().try_for_each(read).map(|()| traces.len())
+    for path in &traces {
+        lab_figures::list("", path)?;
+    }
+    Ok(traces.len())
 }
 
 /// Every file below `out` with this ending.
@@ -171,7 +181,7 @@ fn find_files(root: &Path, extension: &str) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
     let mut pending = vec![root.to_path_buf()];
     while let Some(dir) = pending.pop() {
-        let entries = fs::read_dir(&dir).map_err(|error| format!("{}: {error}", dir.display()))?;
+        let entries = fs::read_dir(&dir).map_err(file_error(&dir))?;
         for path in entries.flatten().map(|entry| entry.path()) {
             if path.is_dir() {
                 pending.push(path);
@@ -195,6 +205,7 @@ fn embed_traces(html: &str, traces: &Path) -> Result<Option<String>, String> {
     if !html.contains(TRACE_ATTRIBUTE) {
         return Ok(None);
     }
+
     let mut out = String::with_capacity(html.len() * 2);
     let mut rest = html;
     while let Some(offset) = rest.find(TRACE_ATTRIBUTE) {
@@ -216,6 +227,7 @@ fn read_trace(traces: &Path, name: &str) -> Result<Trace, String> {
             "{name:?} isn't a valid trace name: use only letters, digits, - and _"
         ));
     }
+
     let path = traces.join(name).with_extension("json");
     let text = fs::read_to_string(&path)
         .map_err(|error| format!("trace {name}: {}: {error}", path.display()))?;

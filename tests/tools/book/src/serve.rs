@@ -8,6 +8,7 @@
 mod answer;
 mod engines;
 mod explore;
+mod frame;
 mod live;
 mod replay;
 mod runner;
@@ -74,6 +75,7 @@ pub fn serve(options: Options) -> Result<(), String> {
             std::process::exit(0);
         });
     }
+
     let root = options.book.parent().map(PathBuf::from).unwrap_or_default();
     let site = Arc::new(Site {
         results: options
@@ -90,6 +92,7 @@ pub fn serve(options: Options) -> Result<(), String> {
         shown: Shown::default(),
         out_lock: RwLock::new(()),
     });
+
     let initial_stamp = watch::stamp(&site.book);
     if let Err(problem) = render::build(&site.book, &site.out) {
         // One page may be broken, or an older book may be there: both are better than none.
@@ -99,6 +102,7 @@ pub fn serve(options: Options) -> Result<(), String> {
         eprintln!("lab-book: {problem}");
         site.live.publish("problem", &problem);
     }
+
     let listener = match std::env::var_os(HOLDS_PORT_VAR).and_then(|_| take_over_port(options.port))
     {
         Some(listener) => listener,
@@ -109,6 +113,7 @@ pub fn serve(options: Options) -> Result<(), String> {
         .map_err(|error| error.to_string())?
         .port();
     println!("book http://127.0.0.1:{port}/");
+
     let watched = Arc::clone(&site);
     thread::spawn(move || watch::watch(&watched, initial_stamp));
     accept_loop(&listener, &site);
@@ -119,8 +124,7 @@ pub fn serve(options: Options) -> Result<(), String> {
 fn take_over_port(port: u16) -> Option<TcpListener> {
     println!("rendered");
     (0..200).find_map(|_| {
-        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-        listener
+        TcpListener::bind((Ipv4Addr::LOCALHOST, port))
             .inspect_err(|_| thread::sleep(Duration::from_millis(10)))
             .ok()
     })
@@ -163,7 +167,9 @@ fn accept_loop(listener: &TcpListener, site: &Arc<Site>) {
                 .write(&stream);
             continue;
         }
-        let (site, counter) = (Arc::clone(site), Arc::clone(&connections));
+
+        let site = Arc::clone(site);
+        let counter = Arc::clone(&connections);
         let spawned = thread::Builder::new().spawn(move || {
             handle_connection(&stream, &site);
             counter.fetch_sub(1, Ordering::SeqCst);

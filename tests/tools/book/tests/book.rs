@@ -34,7 +34,8 @@ impl Fixture {
 fn copy_dir(from: &Path, to: &Path) {
     fs::create_dir_all(to).expect("a folder");
     for entry in fs::read_dir(from).expect("a folder").flatten() {
-        let (path, to) = (entry.path(), to.join(entry.file_name()));
+        let path = entry.path();
+        let to = to.join(entry.file_name());
         if path.is_dir() {
             copy_dir(&path, &to);
         } else {
@@ -63,6 +64,7 @@ impl Server {
             .stdout(Stdio::piped())
             .spawn()
             .expect("it starts");
+
         let mut line = String::new();
         let stdout = child.stdout.as_mut().expect("it is piped");
         BufReader::new(stdout)
@@ -109,6 +111,7 @@ fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder(
     let out = fixture.0.path().join("out");
     // The fixture's book.toml leaves mdBook's preprocessor `index` on, as an instructor's own may.
     render::build(&fixture.book(), &out).expect("it builds");
+
     let main = |page: &str| {
         let html = fs::read_to_string(out.join(page)).expect("the page is there");
         html.split_once("<main>").expect("a text").1.to_owned()
@@ -121,6 +124,7 @@ fn a_built_page_holds_the_list_and_the_data_of_its_figure() {
     let fixture = Fixture::new();
     let out = fixture.0.path().join("out");
     render::build(&fixture.book(), &out).expect("it builds");
+
     for page in ["lock/1-figures.html", "print.html"] {
         let html = fs::read_to_string(out.join(page)).expect("the page is there");
         assert_eq!(
@@ -141,6 +145,7 @@ fn a_page_that_names_no_trace_is_an_error_with_both_names() {
     let fixture = Fixture::new();
     fs::remove_file(fixture.book().join("src/assets/traces/lock/dense.json"))
         .expect("it was there");
+
     let error =
         render::build(&fixture.book(), &fixture.0.path().join("out")).expect_err("a trace is gone");
     assert!(
@@ -158,6 +163,7 @@ fn what_editors_leave_beside_the_pages_is_no_part_of_the_book() {
     std::os::unix::fs::symlink("me@here.4711:1", src.join(".#welcome.md")).expect("a link");
     fs::write(src.join("welcome.md~"), "old").expect("a file");
     fs::write(src.join("picture.svg"), "<svg/>").expect("a file");
+
     let out = fixture.0.path().join("out");
     render::build(&fixture.book(), &out).expect("it builds");
     assert!(out.join("welcome.html").is_file() && out.join("picture.svg").is_file());
@@ -172,9 +178,11 @@ fn a_page_with_an_include_that_is_gone_keeps_no_other_from_being_served() {
         "{{#include gone.rs}}",
     )
     .expect("a file");
+
     let server = Server::start(&fixture, 0);
     let page = server.request("GET /lock/ HTTP/1.1\r\nHost: localhost");
     assert!(page.starts_with("HTTP/1.1 200"), "{page}");
+
     let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
     let expected = "data: welcome.html: mdBook found no file for {{#include gone.rs}}";
@@ -189,6 +197,7 @@ fn listings(page: &str) -> Vec<String> {
     let (pages, _) = driver
         .preprocess_book(&html)
         .expect("its includes are there");
+
     let is_wanted =
         |chapter: &&mdbook_driver::book::Chapter| chapter.path.as_deref() == Some(Path::new(page));
     let chapter = pages.chapters().find(is_wanted).expect("the page is there");
@@ -216,8 +225,10 @@ fn the_examples_of_the_page_on_ones_own_tests_compile_as_they_are_printed() {
     let printed = |range: std::ops::Range<usize>| {
         join_lines(listings[range].iter().flat_map(|listing| listing.lines()))
     };
+
     let (_, mine) = split_at_first_anchor("labs/lock/tests/mine.rs");
     assert_eq!(printed(0..2), mine);
+
     // The further ones are added to that file, which has the names that they are compiled with.
     let (preamble, extra_tests) = split_at_first_anchor("tests/graded/lock/own_tests.rs");
     assert_eq!(printed(2..7), extra_tests);
@@ -236,16 +247,19 @@ fn a_server_speaks_to_its_own_machine_only() {
     let first = Server::start(&fixture, 0);
     let second = Server::start(&fixture, first.port);
     assert_ne!(first.port, second.port, "a taken port moves on");
+
     let page = second.request("GET /lock/ HTTP/1.1\r\nHost: localhost:1");
     assert!(
         page.starts_with("HTTP/1.1 200") && page.contains("/.lab/live.js"),
         "{page}"
     );
+
     let foreign = second.request("GET / HTTP/1.1\r\nHost: book.example");
     assert!(
         foreign.starts_with("HTTP/1.1 421") && foreign.contains("open it as 127.0.0.1"),
         "{foreign}"
     );
+
     for path in [
         "/../book.toml",
         "/%2e%2e/book/book.toml",
@@ -255,7 +269,9 @@ fn a_server_speaks_to_its_own_machine_only() {
         let response = second.request(&format!("GET {path} HTTP/1.1\r\nHost: localhost"));
         assert!(response.starts_with("HTTP/1.1 404"), "{path}: {response}");
     }
-    let post = "POST /.lab/hint HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nOrigin: http://book.example";
+
+    let post = "POST /.lab/hint HTTP/1.1\r\nHost: localhost\r\nContent-Length: 0\r\nOrigin: \
+        http://book.example";
     assert!(second.request(post).starts_with("HTTP/1.1 403"));
     assert!(second.request("nonsense").starts_with("HTTP/1.1 400"));
     let long = format!(
@@ -272,6 +288,7 @@ fn an_open_page_hears_results_as_they_change() {
     let results = fixture.0.path().join(".lab/results.json");
     fs::write(&results, "{\"labs\": [1]}").expect("a file");
     let server = Server::start(&fixture, 0);
+
     let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: 127.0.0.1");
     let mut lines = BufReader::new(stream)
         .lines()
@@ -280,11 +297,13 @@ fn an_open_page_hears_results_as_they_change() {
         lines.any(|line| line == "data: {\"labs\":[1]}"),
         "what stands is said first"
     );
+
     fs::write(&results, "{\"labs\": [1, 2]}").expect("a file");
     assert!(
         lines.any(|line| line == "data: {\"labs\":[1,2]}"),
         "then what changes"
     );
+
     let page = fixture.book().join("src/welcome.md");
     fs::write(&page, "# Welcome\n\nAnother text.\n").expect("a file");
     assert!(
@@ -300,6 +319,7 @@ fn a_page_that_did_not_listen_hears_what_was_said_meanwhile() {
     let page = server.request("GET /lock/ HTTP/1.1\r\nHost: localhost");
     let last_event_id = page.split_once("data-known=\"").expect("a number").1;
     let last_event_id = last_event_id.split('"').next().expect("its end");
+
     let source = fixture.book().join("src/welcome.md");
     fs::write(&source, "# Welcome\n\nAnother text.\n").expect("a file");
     // The first one waits for the event, so the second one comes after it.
@@ -318,6 +338,7 @@ fn a_server_ends_with_the_input_that_it_was_given_for_that() {
     let stream = server.send("GET /.lab/events HTTP/1.1\r\nHost: localhost");
     let mut lines = BufReader::new(stream).lines().map_while(Result::ok);
     assert!(lines.any(|line| line.starts_with("retry")));
+
     drop(server.child.stdin.take());
     // One that lives on says so every few seconds.
     assert_eq!(lines.filter(|line| line == ": alive").take(2).count(), 0);
@@ -336,10 +357,12 @@ fn a_hint_is_asked_of_the_runner_in_the_workbook() {
     .expect("a file");
     fs::set_permissions(&runner, fs::Permissions::from_mode(0o755)).expect("a mode");
     let root = fs::canonicalize(&fixture.0).expect("it is there");
+
     let server = Server::start(&fixture, 0);
     let body = "{\"lab\":\"lock\",\"stage\":3}";
     let response = server.request(&format!(
-        "POST /.lab/hint HTTP/1.1\r\nHost: localhost\r\nOrigin: http://localhost\r\nContent-Length: {}\r\n\r\n{body}",
+        "POST /.lab/hint HTTP/1.1\r\nHost: localhost\r\nOrigin: \
+         http://localhost\r\nContent-Length: {}\r\n\r\n{body}",
         body.len()
     ));
     let expected = format!("{}: hint lock 3 --format json", root.display());
@@ -359,10 +382,15 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
         fs::write(&file, script).expect("a file");
         fs::set_permissions(&file, fs::Permissions::from_mode(0o755)).expect("a mode");
     }
+
     let server = Server::start(&fixture, 0);
     let list = server.request("GET /assets/live/engines.json HTTP/1.1\r\nHost: localhost");
-    let expected = r#"{"lock":{"server":"/.lab/live/lock","yours":"/.lab/yours/lock"},"raft":{"yours":"/.lab/yours/raft"}}"#;
+    let expected = concat!(
+        r#"{"lock":{"server":"/.lab/live/lock","yours":"/.lab/yours/lock"},"#,
+        r#""raft":{"yours":"/.lab/yours/raft"}}"#
+    );
     assert!(list.ends_with(expected), "{list}");
+
     fs::create_dir_all(fixture.0.path().join("tests/exercises/toys")).expect("a folder");
     let same_origin = "Host: localhost\r\nOrigin: http://localhost";
     for (lab, headers, expected) in [
@@ -390,13 +418,12 @@ fn a_live_run_is_asked_of_one_program_for_each_lab_that_has_its_reference() {
 #[test]
 fn the_preview_image_gets_the_address_of_the_site() {
     let fixture = Fixture::new();
-    let (config, out) = (
-        fixture.book().join("book.toml"),
-        fixture.0.path().join("out"),
-    );
+    let config = fixture.book().join("book.toml");
+    let out = fixture.0.path().join("out");
     let with_site = "[output.html]\nsite-url = \"https://book.example/spring/\"";
     let text = fs::read_to_string(&config).expect("a file");
     fs::write(&config, text.replace("[output.html]", with_site)).expect("a file");
+
     render::build(&fixture.book(), &out).expect("it builds");
     let page = fs::read_to_string(out.join("lock/1-figures.html")).expect("a page");
     assert!(page.contains("content=\"https://book.example/spring/assets/preview.png\""));

@@ -7,9 +7,9 @@ use std::process::Stdio;
 use serde_json::{Value, json};
 
 use super::Site;
-use super::http::{HTML, Request, Response};
-pub use super::http::{JSON, SCRIPT, STYLE};
-use super::{engines, explore, replay, runner};
+use super::http::{HTML, JSON, Request, Response, SCRIPT, STYLE};
+use super::runner::{self, is_lab_name};
+use super::{engines, explore, replay};
 
 const LIVE_SCRIPT: &str = include_str!("live.js");
 
@@ -19,6 +19,7 @@ pub fn respond(request: &Request, site: &Site) -> Response {
     let last_event_id = site.live.last_id();
     let mut response = route(request, site);
     response.head_only = request.method == "HEAD";
+
     // The error page has none of the book's scripts, which ours needs.
     if response.kind == HTML && response.status == 200 {
         response.body =
@@ -30,17 +31,20 @@ pub fn respond(request: &Request, site: &Site) -> Response {
 fn route(request: &Request, site: &Site) -> Response {
     if !request.is_from_here() {
         let message = format!(
-            "this server only serves its own machine, but it was reached as {:?}: open it as 127.0.0.1 or localhost",
+            "this server only serves its own machine, but it was reached as {:?}: open it as \
+             127.0.0.1 or localhost",
             request.host
         );
         return Response::text(421, &message);
     }
+
     if let Some(response) = explore::respond(request, site)
         .or_else(|| engines::respond(request, site))
         .or_else(|| replay::respond(request, site))
     {
         return response;
     }
+
     match (request.method.as_str(), request.path.as_str()) {
         ("POST", "/.lab/hint") if request.is_own_post() => hint(&request.body, site),
         ("POST", "/.lab/hint") => Response::text(
@@ -57,6 +61,7 @@ fn get(path: &str, site: &Site) -> Response {
         let scenes = json!(explore::explorable_labs(site)).to_string();
         return Response::new(200, SCRIPT, LIVE_SCRIPT.replacen("[]", &scenes, 1));
     }
+
     let _guard = site.out_lock.read();
     match locate(&site.out, path) {
         Some(file) => serve_file(200, &file),
@@ -71,13 +76,16 @@ fn locate(out: &Path, path: &str) -> Option<PathBuf> {
     if !parts.iter().all(|part| is_plain(part)) {
         return None;
     }
+
     let mut file = parts
         .iter()
         .fold(out.to_path_buf(), |file, part| file.join(part));
     if file.is_dir() {
         file.push("index.html");
     }
-    let (file, out) = (file.canonicalize().ok()?, out.canonicalize().ok()?);
+
+    let file = file.canonicalize().ok()?;
+    let out = out.canonicalize().ok()?;
     (file.is_file() && file.starts_with(out)).then_some(file)
 }
 
@@ -85,6 +93,7 @@ fn serve_file(status: u16, file: &Path) -> Response {
     let Ok(bytes) = fs::read(file) else {
         return Response::text(404, "there is no such page");
     };
+
     let content_type = match file
         .extension()
         .and_then(|ext| ext.to_str())
@@ -111,28 +120,6 @@ fn with_live_script(html: &str, last_event_id: u64) -> String {
     html.replacen("</body>", &script, 1)
 }
 
-/// A page of the book with another title and text.
-pub fn framed(site: &Site, name: &str, main: &str) -> Response {
-    let _guard = site.out_lock.read();
-    let Ok(html) = fs::read_to_string(site.out.join("index.html")) else {
-        return Response::text(404, "the book is not built");
-    };
-    let (Some(from), Some(to)) = (html.find("<main>"), html.find("</main>")) else {
-        return Response::text(404, "the book's pages have no <main>");
-    };
-    let html = format!(
-        "{}<main><h1>{name}</h1>{main}{}",
-        &html[..from],
-        &html[to..]
-    );
-    let title = html.find("<title>").zip(html.find("</title>"));
-    let html = match title {
-        Some((from, to)) => format!("{}<title>{name}{}", &html[..from], &html[to..]),
-        None => html,
-    };
-    Response::new(200, HTML, html)
-}
-
 /// Asks the runner, which counts the hint.
 fn hint(body: &[u8], site: &Site) -> Response {
     let request: Value = serde_json::from_slice(body).unwrap_or_default();
@@ -140,24 +127,15 @@ fn hint(body: &[u8], site: &Site) -> Response {
     let (Some(lab), Some(stage)) = (lab, request["stage"].as_u64()) else {
         return Response::text(400, "a hint needs a lab name and a stage number");
     };
+
     let output = runner::command(site)
         .args(["hint", lab, &stage.to_string(), "--format", "json"])
         .stdin(Stdio::null())
         .output();
-    let problem = |message: &str| Response::new(502, JSON, json!({ "error": message }).to_string());
     match output {
-        Err(error) => problem(&format!("`cargo lab` didn't start: {error}")),
-        Ok(done) => match serde_json::from_slice::<Value>(&done.stdout) {
-            Ok(hint) => Response::new(200, JSON, hint.to_string()),
-            Err(_) => problem(String::from_utf8_lossy(&done.stderr).trim()),
-        },
+        Ok(output) => runner::json_response(&output),
+        Err(error) => runner::error_response(&format!("`cargo lab` didn't start: {error}")),
     }
-}
-
-pub fn is_lab_name(lab: &str) -> bool {
-    !lab.is_empty()
-        && !lab.starts_with('-')
-        && lab.chars().all(|c| c.is_ascii_lowercase() || c == '-')
 }
 
 #[cfg(test)]
@@ -172,6 +150,7 @@ mod tests {
         fs::write(out.join("secret.html"), "secret").expect("a file");
         fs::write(out.join("site/lock/index.html"), "lock").expect("a file");
         let site = out.join("site");
+
         assert!(locate(&site, "/lock/").is_some());
         assert!(locate(&site, "/lock/index.html").is_some());
         for path in [

@@ -3,19 +3,18 @@
 //! Architecture invariant: nothing here knows the protocol (`tests/live/src/protocol.rs`), except for the form of an error.
 
 use std::collections::BTreeMap;
-use std::env;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::{Child, ChildStdin, ChildStdout, Stdio};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::thread::{self, JoinHandle};
 
 use serde_json::{Value, json};
 
 use super::Site;
-use super::answer::{JSON, is_lab_name};
-use super::http::{Request, Response};
+use super::http::{JSON, Request, Response};
+use super::runner::{self, is_lab_name};
 
 const OURS_PREFIX: &str = "/.lab/live/";
 const YOURS_PREFIX: &str = "/.lab/yours/";
@@ -45,8 +44,11 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
         ("POST", path) => {
             let lab = lab_after(OURS_PREFIX, path).or(lab_after(YOURS_PREFIX, path))?;
             if !request.is_own_post() {
-                let err = "you can only play an interactive diagram from a page of this book, not from another site";
-                return Some(Response::text(403, err));
+                return Some(Response::text(
+                    403,
+                    "you can only play an interactive diagram from a page of this book, not from \
+                     another site",
+                ));
             }
             match serde_json::from_slice(&request.body) {
                 Ok(query) => engine_args(&site.root, lab, path.starts_with(YOURS_PREFIX))
@@ -100,12 +102,15 @@ fn engine_args(root: &Path, lab: &str, is_yours: bool) -> Result<String, String>
             "This workbook has no interactive diagrams for {lab}."
         ));
     }
-    match is_yours {
-        true => Ok(format!("{lab} yours")),
-        false if has_reference(root, lab) => Ok(lab.to_owned()),
-        false => Err(format!(
+
+    if is_yours {
+        Ok(format!("{lab} yours"))
+    } else if has_reference(root, lab) {
+        Ok(lab.to_owned())
+    } else {
+        Err(format!(
             "This workbook has no reference solution for {lab} to run."
-        )),
+        ))
     }
 }
 
@@ -116,6 +121,7 @@ fn list_engines(root: &Path) -> Value {
         .flatten()
         .flatten();
     let labs = dirs.filter_map(|dir| dir.file_name().into_string().ok());
+
     let mut list = json!({});
     for lab in labs.chain([TOYS.to_owned()]) {
         for (key, prefix) in [("server", OURS_PREFIX), ("yours", YOURS_PREFIX)] {
@@ -135,10 +141,11 @@ fn forward(site: &Site, args: &str, query: &Value) -> Result<String, String> {
         .unwrap_or_else(PoisonError::into_inner);
     let slot = Arc::clone(slots.entry(args.to_owned()).or_default());
     drop(slots);
+
     let mut slot = slot.lock().unwrap_or_else(PoisonError::into_inner);
     let mut engine = match slot.take() {
         Some(engine) => engine,
-        None => Engine::start(&site.root, args)
+        None => Engine::start(site, args)
             .map_err(|err| format!("`cargo lab live {args}` didn't start: {err}."))?,
     };
     match engine.call(query) {
@@ -154,27 +161,20 @@ fn forward(site: &Site, args: &str, query: &Value) -> Result<String, String> {
 }
 
 impl Engine {
-    fn start(root: &Path, args: &str) -> io::Result<Engine> {
-        // A script that has built the program of `cargo lab live` names it.
-        let (program, first) = match env::var_os("LAB_SITE") {
-            Some(program) => (program, None),
-            None => (
-                env::var_os("CARGO").unwrap_or_else(|| "cargo".into()),
-                Some("lab"),
-            ),
-        };
-        let mut command = Command::new(program);
-        command.args(first).arg("live").args(args.split(' '));
-        command.current_dir(root);
-        command
+    fn start(site: &Site, args: &str) -> io::Result<Engine> {
+        // A script that has already built `lab-site` passes its path in this variable.
+        let mut child = runner::command_from_env("LAB_SITE", site)
+            .arg("live")
+            .args(args.split(' '))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
-            .stderr(Stdio::piped());
-        let mut child = command.spawn()?;
+            .stderr(Stdio::piped())
+            .spawn()?;
         let pipes = (child.stdin.take(), child.stdout.take(), child.stderr.take());
         let (Some(stdin), Some(stdout), Some(mut stderr)) = pipes else {
             return Err(io::ErrorKind::BrokenPipe.into());
         };
+
         let stderr = thread::spawn(move || {
             let mut text = Vec::new();
             let _ = stderr.read_to_end(&mut text);
@@ -200,9 +200,11 @@ impl Engine {
     fn into_error(mut self) -> String {
         drop(self.stdin);
         let _ = self.child.wait();
+
         let stderr = self.stderr.join().unwrap_or_default();
-        let error = stderr.lines().find(|line| line.starts_with("error"));
-        error
+        stderr
+            .lines()
+            .find(|line| line.starts_with("error"))
             .or(stderr.lines().last())
             .unwrap_or("it printed nothing")
             .to_owned()

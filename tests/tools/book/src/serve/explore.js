@@ -46,13 +46,16 @@ ${BACK_BUTTON}<span class="le-time"></span>
 <details open><summary>The path so far</summary><ol class="le-path"></ol></details>
 <div class="le-run"></div>`;
 
-/** @type {(lab: string, query: Query) => Promise<Reply>} */
+/**
+ * Sends a query to the server. This never rejects: a failure becomes the reply's `error`.
+ * @type {(lab: string, query: Query) => Promise<Reply>}
+ */
 const post = async (lab, query) => {
   let text;
   try {
-    text = await (
-      await fetch(`/.lab/explore/${lab}`, { method: 'POST', body: JSON.stringify({ newest: 1, ...query }) })
-    ).text();
+    const body = JSON.stringify({ newest: 1, ...query });
+    const response = await fetch(`/.lab/explore/${lab}`, { method: 'POST', body });
+    text = await response.text();
     return JSON.parse(text);
   } catch (error) {
     return { error: text ?? `The server isn't responding (${error}). Is \`cargo lab explore\` still running?` };
@@ -66,10 +69,10 @@ class LabExplore extends HTMLElement {
   frame;
   /** @type {Promise<Picture> | undefined} */
   picture;
-  /** The newest query. The answer to an earlier one is not shown. @type {Query | undefined} */
+  /** Replies to any earlier query are ignored. @type {Query | undefined} */
   latestQuery;
 
-  /** @type {Record<string, () => unknown>} */
+  /** The buttons' handlers, keyed by their `data-do` attribute. @type {Record<string, () => unknown>} */
   commands = {
     scene: () => this.send({ scene: this.select('scenes').value, path: [] }, 'pushState'),
     last: () => this.send({ from: 'last' }, 'pushState'),
@@ -85,6 +88,7 @@ class LabExplore extends HTMLElement {
     this.className = 'le';
     patch(this, PAGE);
     this.picture = Picture.create(this.lab, this.section('picture'), (frame, action) => this.perform(frame, action));
+
     this.addEventListener('click', (event) => this.onClick(event));
     this.addEventListener('keydown', (event) => this.onKey(event));
     addEventListener('popstate', () => this.loadFromUrl());
@@ -101,70 +105,76 @@ class LabExplore extends HTMLElement {
     return /** @type {HTMLSelectElement} */ (this.section(name));
   }
 
-  // The address says where to begin: a run to take up, or a scene and its steps.
+  /** Starts from the URL, which names either a recorded run (`from`), or a scene and its steps. */
   loadFromUrl() {
-    const params = new URLSearchParams(location.hash.slice(1)),
-      from = params.get('from');
+    const params = new URLSearchParams(location.hash.slice(1));
+    const from = params.get('from');
     return from
       ? this.send({ from }, 'replaceState')
       : this.send({ scene: params.get('scene') ?? '', path: params.getAll('step') });
   }
 
   urlHash() {
-    return `#${new URLSearchParams([['scene', this.position.scene], ...this.position.path.map((step) => ['step', step])])}`;
+    const { scene, path } = this.position;
+    return `#${new URLSearchParams([['scene', scene], ...path.map((step) => ['step', step])])}`;
   }
 
   /**
+   * Sends a query, and shows the reply.
    * @param {Query} query
    * @param {'pushState' | 'replaceState'} [historyMethod] How the new path enters the browser's history.
    */
   async send(query, historyMethod) {
     this.latestQuery = query;
     this.ariaBusy = 'true';
-    const [reply, picture] = await Promise.all([post(this.lab, query), this.picture]),
-      { frame } = reply;
+    const [reply, picture] = await Promise.all([post(this.lab, query), this.picture]);
     if (this.latestQuery !== query) return;
-    // A path from which the code did not return stays, so that the learner can step back from it.
-    const { scene = '', path } = frame ?? query,
-      hadFocus = this.contains(document.activeElement);
+
+    // If the learner's code didn't return, there's no frame. Keep the path anyway, so that they can step back.
+    const { frame } = reply;
+    const { scene = '', path } = frame ?? query;
     if (path) this.position = { scene, path };
     if (historyMethod && path && location.hash !== this.urlHash()) history[historyMethod](null, '', this.urlHash());
+
+    const hadFocus = this.contains(document.activeElement);
     this.frame = frame;
     picture?.show(frame);
     this.show(reply);
     this.ariaBusy = null;
+
     // The step may have removed the timer or the button that had the focus.
-    if (hadFocus && !(this.contains(document.activeElement) && document.activeElement?.checkVisibility()))
-      (frame ? picture?.cluster.stage : this.section('says'))?.focus({ preventScroll: true });
+    const hasFocus = this.contains(document.activeElement) && document.activeElement?.checkVisibility();
+    if (hadFocus && !hasFocus) (frame ? picture?.cluster.stage : this.section('says'))?.focus({ preventScroll: true });
   }
 
   /** @param {Reply} reply */
   show(reply) {
-    const { frame, scenes } = reply,
-      { path } = this.position;
-    if (scenes)
-      patch(
-        this.section('scenes'),
-        html`${scenes.map(({ name, title }) => html`<option value="${name}">${name}: ${title}</option>`)}`,
-      );
+    const { frame, scenes } = reply;
+    const { path } = this.position;
+    if (scenes) {
+      const options = scenes.map(({ name, title }) => html`<option value="${name}">${name}: ${title}</option>`);
+      patch(this.section('scenes'), html`${options}`);
+    }
     if (frame) this.select('scenes').value = frame.scene;
     const waitButtons = this.waitActions().map(
       ({ word }, i) => html`<button type="button" data-wait="${i}">${icon('fire')}${word}</button>`,
     );
     patch(this.section('time'), html`${waitButtons}`);
+
     this.section('says').textContent = report.status(reply, path.length);
     patch(this.section('invariants'), report.invariants(frame));
     patch(this.section('alert'), report.alert(reply));
     patch(this.section('notes'), report.notes(reply, this.lab));
     patch(this.section('states'), html`${frame?.nodes.map(report.state)}`);
     patch(this.section('path'), report.path(path, frame));
+
     for (const name of ['back', 'first', 'save'])
       find(this, `.le-row [data-do=${name}]`).ariaDisabled = String(!path.length);
     if (frame) this.showRun(frame);
     Object.assign(this.dataset, { hash: frame?.hash ?? '', steps: path.length });
   }
 
-  /** The run so far, in the book's own player. @param {Frame} frame */
+  /** Shows the run so far in the book's trace player. @param {Frame} frame */
   showRun({ trace, figure }) {
     const player = element(html`<trace-player>${new Markup(figure)}</trace-player>`);
     player.firstElementChild?.prepend(
@@ -182,6 +192,7 @@ class LabExplore extends HTMLElement {
   onClick(event) {
     const button = clicked(event, '.le-row button, .le-path button');
     if (!button || button.ariaDisabled === 'true' || this.ariaBusy) return;
+
     const { wait, to, do: command = '' } = button.dataset;
     if (wait && this.frame) this.perform(this.frame, this.waitActions()[Number(wait)]);
     else if (to) this.goTo(Number(to));
@@ -192,6 +203,7 @@ class LabExplore extends HTMLElement {
   onKey(event) {
     // mdBook turns the page at ← and → wherever the focus is.
     if (event.key.startsWith('Arrow')) event.stopPropagation();
+
     const command = { u: 'back', r: 'again' }[event.key];
     if (!command || event.altKey || event.ctrlKey || event.metaKey || clicked(event, 'select, input, textarea')) return;
     event.preventDefault();
@@ -199,16 +211,20 @@ class LabExplore extends HTMLElement {
     if (!this.ariaBusy) this.commands[command]();
   }
 
-  /** @param {Frame} frame The state in which the deed was offered. @param {Action} action */
+  /**
+   * Appends an action's steps to the path, along with the selected fault if the action runs a handler.
+   * @param {Frame} frame The state in which the action was offered.
+   * @param {Action} action
+   */
   perform({ scene, path }, action) {
-    const fate = this.select('fate'),
-      steps = [...action.steps];
-    if (action.handler) steps[steps.length - 1] += fate.value;
-    fate.value = '';
+    const fault = this.select('fate');
+    const steps = [...action.steps];
+    if (action.handler) steps[steps.length - 1] += fault.value;
+    fault.value = '';
     this.send({ scene, path: [...path, ...steps], newest: steps.length }, 'pushState');
   }
 
-  /** @param {number} steps */
+  /** Goes back to the state after this many steps. @param {number} steps */
   goTo(steps) {
     return this.send({ scene: this.position.scene, path: this.position.path.slice(0, steps) }, 'pushState');
   }

@@ -6,11 +6,10 @@
 use std::io::Write;
 use std::process::Stdio;
 
-use serde_json::{Value, json};
-
 use super::Site;
-use super::answer::{JSON, framed, is_lab_name};
+use super::frame::framed;
 use super::http::{Request, Response};
+use super::runner::{self, is_lab_name};
 
 /// The page's modules, by their paths below `/.lab/`. They import the live picture's from the book's `assets/live`.
 const SCRIPTS: [(&str, &str); 4] = [
@@ -23,14 +22,14 @@ const STYLESHEET: &str = include_str!("explore.css");
 
 /// The answer, if the path is one of the explorer's.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
-    let text = |content_type, text| Some(Response::new(200, content_type, text));
+    let asset = |content_type, body| Some(Response::new(200, content_type, body));
     match (request.method.as_str(), request.path.as_str()) {
-        ("GET" | "HEAD", "/.lab/explore.css") => text("text/css; charset=utf-8", STYLESHEET),
+        ("GET" | "HEAD", "/.lab/explore.css") => asset("text/css; charset=utf-8", STYLESHEET),
         ("GET" | "HEAD", path) => {
             let is_requested =
                 |(name, _): &&(&str, &str)| path.strip_prefix("/.lab/") == Some(name);
             if let Some((_, script)) = SCRIPTS.iter().find(is_requested) {
-                return text("text/javascript; charset=utf-8", script);
+                return asset("text/javascript; charset=utf-8", script);
             }
             let lab = path.strip_prefix("/explore-")?.strip_suffix(".html")?;
             is_lab_name(lab).then(|| page(lab, site))
@@ -39,13 +38,13 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
             let lab = path
                 .strip_prefix("/.lab/explore/")
                 .filter(|lab| is_lab_name(lab))?;
-            Some(match request.is_own_post() {
-                true => forward(lab, &request.body, site),
-                false => Response::text(
+            if !request.is_own_post() {
+                return Some(Response::text(
                     403,
                     "you can only explore from a page of this book, not from another site",
-                ),
-            })
+                ));
+            }
+            Some(forward(lab, &request.body, site))
         }
         _ => None,
     }
@@ -53,8 +52,7 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
 
 /// The labs that have scenes.
 pub fn explorable_labs(site: &Site) -> Vec<String> {
-    let dirs = std::fs::read_dir(site.root.join("tests/graded"));
-    let mut labs: Vec<String> = dirs
+    let mut labs: Vec<String> = std::fs::read_dir(site.root.join("tests/graded"))
         .into_iter()
         .flatten()
         .flatten()
@@ -69,39 +67,38 @@ fn page(lab: &str, site: &Site) -> Response {
     if !explorable_labs(site).iter().any(|known| known == lab) {
         return Response::text(404, "this lab has no scenes to explore");
     }
+
     let content = format!(
-        "<link rel=\"stylesheet\" href=\"/.lab/explore.css\"><p>These nodes run your code in <code>labs/{lab}</code>. \
-         Click a node, a message, a timer or a link to choose what happens next. The invariants are checked after \
-         every step. <a href=\"/exploring.html\">Exploring by hand</a> explains this page.</p>\
-         <lab-explore lab=\"{lab}\"><noscript><p>This page needs JavaScript. Without it, <code>cargo lab replay \
-         {lab}</code> prints a run as text.</p></noscript></lab-explore>\
-         <script src=\"/.lab/explore.js\" type=\"module\"></script>"
+        "<link rel=\"stylesheet\" href=\"/.lab/explore.css\"><p>These nodes run your code in \
+         <code>labs/{lab}</code>. Click a node, a message, a timer or a link to choose what \
+         happens next. The invariants are checked after every step. <a \
+         href=\"/exploring.html\">Exploring by hand</a> explains this page.</p><lab-explore \
+         lab=\"{lab}\"><noscript><p>This page needs JavaScript. Without it, <code>cargo lab \
+         replay {lab}</code> prints a run as text.</p></noscript></lab-explore><script \
+         src=\"/.lab/explore.js\" type=\"module\"></script>"
     );
     framed(site, &format!("Explore by hand: {lab}"), &content)
 }
 
 /// Asks the runner. It may have to build the learner's code first, so this may take a minute.
 fn forward(lab: &str, query: &[u8], site: &Site) -> Response {
-    let problem = |message: &str| Response::new(502, JSON, json!({ "error": message }).to_string());
-    let started = super::runner::command(site)
+    let spawned = runner::command(site)
         .args(["explore", lab, "--format", "json"])
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn();
-    let mut runner = match started {
-        Ok(runner) => runner,
-        Err(error) => return problem(&format!("`cargo lab` didn't start: {error}")),
+    let mut child = match spawned {
+        Ok(child) => child,
+        Err(error) => return runner::error_response(&format!("`cargo lab` didn't start: {error}")),
     };
-    if let Some(mut input) = runner.stdin.take() {
-        // A runner that does not read says why when it ends.
-        let _ = input.write_all(query);
+
+    if let Some(mut stdin) = child.stdin.take() {
+        // If the command exits without reading the query, its output says why.
+        let _ = stdin.write_all(query);
     }
-    match runner.wait_with_output() {
-        Err(error) => problem(&format!("`cargo lab` didn't finish: {error}")),
-        Ok(done) => match serde_json::from_slice::<Value>(&done.stdout) {
-            Ok(answer) => Response::new(200, JSON, answer.to_string()),
-            Err(_) => problem(String::from_utf8_lossy(&done.stderr).trim()),
-        },
+    match child.wait_with_output() {
+        Ok(output) => runner::json_response(&output),
+        Err(error) => runner::error_response(&format!("`cargo lab` didn't finish: {error}")),
     }
 }

@@ -5,6 +5,7 @@
   // The server writes the labs that have scenes into the first empty brackets of this file.
   /** @type {Array<string>} */
   const EXPLORABLE_LABS = [];
+
   /**
    * @typedef {{name: string, title?: string, invariant: string, verdict: string, message: string | null,
    *   replay: string | null}} Test
@@ -14,6 +15,7 @@
    */
   /** @typedef {{lab: string, points: number, max: number, stages: Stage[]}} Lab */
   /** @typedef {{lab: string, stage: number}} StageId */
+
   /** @type {Record<string, string>} */
   const VERDICT_LABELS = {
     passed: 'ok',
@@ -30,23 +32,28 @@
   const { esc } = TraceRun;
   /** @type {(root: ParentNode, selector: string) => HTMLElement} */
   const find = (root, selector) => /** @type {HTMLElement} */ (root.querySelector(selector));
-  const chapter = location.pathname.match(/\/([a-z-]+)\/(\d+)-[^/]*\.html$/);
-  const here = chapter && { lab: chapter[1], stage: +chapter[2] };
+
   const main = find(document, 'main');
-  const overviewLab = !chapter && (location.pathname.match(/\/([a-z-]+)\/README\.html$/) || [])[1];
-  /** @type {HTMLElement} */
+  const chapter = location.pathname.match(/\/([a-z-]+)\/(\d+)-[^/]*\.html$/);
+  /** The stage that this page belongs to, if any. */
+  const here = chapter && { lab: chapter[1], stage: +chapter[2] };
+  /** The lab's name, if this is its overview page. */
+  const overviewLab = !chapter && location.pathname.match(/\/([a-z-]+)\/README\.html$/)?.[1];
+  /** The ID of the last event before this page was served. */
+  const initialEventId = document.currentScript?.dataset.known;
+
+  /** The collapsible bar with this stage's test results and its hint button. @type {HTMLElement} */
   let strip;
-  /** The percentage of the points that is left after the next hint. @type {number | null} */
+  /** The share of the points that remains after the next hint, once the server has told us. @type {number | null} */
   let percentAfterHint = null;
-  let hintsUsed = 0,
-    done = false,
-    free = false,
-    isFetchingHint = false;
-  // The last thing that the server had said when it made this page.
-  const known = document.currentScript?.dataset.known;
+  let hintsUsed = 0;
+  let isStageDone = false;
+  let hintsAreFree = false;
+  let isFetchingHint = false;
 
   function getStrip() {
     if (strip) return strip;
+
     strip = document.createElement('details');
     strip.className = 'lab-strip';
     const hint = '<div class="ls-hint"><button type="button">Next hint</button><div aria-live="polite"></div></div>';
@@ -59,13 +66,15 @@
   }
 
   /**
-   * A save tests only the runner's current stage. At any other, the strip stands at the tasks, and says how to begin.
+   * Docks the strip if this is the current stage, which is the only one that a save tests. On any other stage's page,
+   * the strip goes next to the tasks, and says how to switch to that stage.
    * @param {StageId} here @param {StageId} [current]
    */
   function positionStrip(here, current) {
-    const box = getStrip(),
-      isCurrent = current?.lab === here.lab && current.stage === here.stage;
+    const box = getStrip();
+    const isCurrent = current?.lab === here.lab && current.stage === here.stage;
     if (box.isConnected && box.matches('.ls-docked') === isCurrent) return;
+
     box.classList.toggle('ls-docked', isCurrent);
     const command = `<code>cargo lab goto ${here.lab} ${here.stage}</code>`;
     find(box, '.ls-next').innerHTML = isCurrent ? '' : `To work on this stage, run ${command}.`;
@@ -74,72 +83,87 @@
     else main.append(box);
   }
 
-  /** @param {{labs?: Lab[], done?: StageId[], current?: StageId, free_hints?: boolean, short?: boolean}} all */
-  function showResults(all) {
-    dispatchEvent(new CustomEvent('lab-course', { detail: Boolean(all.short) }));
-    markCourseMap(all.done || [], all.current);
-    if (overviewLab) return showLabSummary(all.short ? undefined : (all.labs || []).find((o) => o.lab === overviewLab));
+  /** @param {{labs?: Lab[], done?: StageId[], current?: StageId, free_hints?: boolean, short?: boolean}} results */
+  function showResults(results) {
+    const labs = results.labs || [];
+    dispatchEvent(new CustomEvent('lab-course', { detail: Boolean(results.short) }));
+    markCourseMap(results.done || [], results.current);
+    if (overviewLab) return showLabSummary(results.short ? undefined : labs.find(({ lab }) => lab === overviewLab));
     if (!here) return;
-    const isHere = (/** @type {StageId} */ one) => one.lab === here.lab && one.stage === here.stage;
-    if (all.done?.some(isHere)) dispatchEvent(new Event('lab-stage-done'));
-    positionStrip(here, all.current);
-    const lab = (all.labs || []).find((o) => o.lab === here.lab);
-    const stage =
-      lab &&
-      (lab.stages || []).find((s) => s.stage === here.stage || String(s.stage).split(/\D/)[0] === String(here.stage));
+
+    const isListedAsDone = results.done?.some(({ lab, stage }) => lab === here.lab && stage === here.stage);
+    if (isListedAsDone) dispatchEvent(new Event('lab-stage-done'));
+    positionStrip(here, results.current);
+
+    const stages = labs.find(({ lab }) => lab === here.lab)?.stages || [];
+    const stage = stages.find(
+      ({ stage }) => stage === here.stage || String(stage).split(/\D/)[0] === String(here.stage),
+    );
     if (!stage) return;
-    const box = getStrip(),
-      tests = stage.tests || [];
-    const button = find(box, 'button');
-    if (hintsUsed !== (stage.hints_used || 0)) {
-      // Taken elsewhere, a hint has changed the price of the next one.
-      hintsUsed = stage.hints_used || 0;
+
+    // The learner's own tests add points, but only the graded tests unlock the stage's hints.
+    const tests = stage.tests || [];
+    const graded = tests.filter((test) => !test.name.startsWith('mine::'));
+    isStageDone = isListedAsDone ?? (graded.length > 0 && graded.every((test) => test.verdict === 'passed'));
+    hintsAreFree = Boolean(results.free_hints);
+    updateHintButton(stage.hints_used || 0);
+
+    const points = results.short ? '' : ` · ${stage.points} of ${stage.max} points`;
+    showTests(tests, stage.title || `Stage ${here.stage}`, points);
+  }
+
+  /** @param {number} used */
+  function updateHintButton(used) {
+    const button = find(strip, 'button');
+    if (hintsUsed !== used) {
+      // The learner took a hint somewhere else, which changed the price of the next one.
+      hintsUsed = used;
       percentAfterHint = null;
       delete button.dataset.sure;
     }
-    /** @type {Record<string, string>} */
-    const kinds = { passed: 'passed', todo: 'to do', not_built: 'not built' };
-    const parts = ['passed', 'failed', 'to do', 'not built'].map((word) => [
-      tests.filter((t) => (kinds[t.verdict] || 'failed') === word).length,
-      word,
-    ]);
-    const green = tests.length > 0 && parts[0][0] === tests.length;
-    box.classList.toggle('ls-green', green);
-    // The learner's own tests add points; the graded ones alone open the stage's hints.
-    const graded = tests.filter((t) => !t.name.startsWith('mine::'));
-    done = all.done ? all.done.some(isHere) : graded.length > 0 && graded.every((t) => t.verdict === 'passed');
-    free = Boolean(all.free_hints);
     if (!button.dataset.sure) button.textContent = hintButtonLabel();
-    if (!tests.length) return; // Of a stage that was never tested, only the hints are known.
-    const points = all.short ? '' : ` · ${stage.points} of ${stage.max} points`;
-    const said = `${green ? '✓ ' : ''}${stage.title || `Stage ${here.stage}`}: ${parts
-      .filter(([n]) => n)
-      .map(([n, word]) => `${n} ${word}`)
-      .join(', ')}${points}`;
-    const status = find(box, '[role=status]');
-    if (status.textContent !== said) status.textContent = said;
-    find(box, '.ls-tests').innerHTML = `<ul>${tests.map(renderTest).join('')}</ul>`;
+  }
+
+  /** @param {Test[]} tests Empty if the stage was never tested. @param {string} title @param {string} points */
+  function showTests(tests, title, points) {
+    const allPassed = tests.length > 0 && tests.every((test) => test.verdict === 'passed');
+    strip.classList.toggle('ls-green', allPassed);
+    if (!tests.length) return;
+
+    /** @type {Record<string, string>} */
+    const groups = { passed: 'passed', todo: 'to do', not_built: 'not built' };
+    const counts = ['passed', 'failed', 'to do', 'not built'].flatMap((group) => {
+      const count = tests.filter((test) => (groups[test.verdict] || 'failed') === group).length;
+      return count ? `${count} ${group}` : [];
+    });
+
+    const text = `${allPassed ? '✓ ' : ''}${title}: ${counts.join(', ')}${points}`;
+    const status = find(strip, '[role=status]');
+    if (status.textContent !== text) status.textContent = text;
+    find(strip, '.ls-tests').innerHTML = `<ul>${tests.map(renderTest).join('')}</ul>`;
   }
 
   /**
-   * Each link of the front page's map is a whole lab or one challenge.
+   * Shows the learner's progress on the front page's map, where each link is either a whole lab or one challenge.
    * @param {StageId[]} finished @param {StageId} [current]
    */
   function markCourseMap(finished, current) {
     const links = (/** @type {string} */ within) =>
       /** @type {HTMLAnchorElement[]} */ ([...document.querySelectorAll(`${within} a`)]);
     for (const link of links('.course-map')) {
-      const [, lab, page] = link.pathname.split('/'),
-        stage = parseInt(page, 10),
-        stop = link.closest('p, li');
+      const [, lab, page] = link.pathname.split('/');
+      const stage = parseInt(page, 10);
       const belongs = (/** @type {StageId} */ id) => id.lab === lab && (!stage || id.stage === stage);
       // The results name only the stages that were tested. The sidebar has them all, some with several pages.
       const pages = links('#mdbook-sidebar').flatMap((entry) => entry.pathname.match(`^/${lab}/\\d+-`) ?? []);
       const total = stage ? 1 : new Set(pages).size;
-      const count = finished.filter(belongs).length,
-        labels = [];
+      const count = finished.filter(belongs).length;
+
+      const labels = [];
       if (count) labels.push(count === total ? '✓ done' : `${count} of ${total} stages`);
       if (current && belongs(current)) labels.push('you are here');
+
+      const stop = link.closest('p, li');
       stop?.querySelector('small')?.remove();
       if (labels.length)
         stop?.insertAdjacentHTML(
@@ -149,7 +173,7 @@
     }
   }
 
-  /** A lab's first page lists its stages. @param {Lab} [lab] */
+  /** Lists the points for each stage on a lab's overview page, or removes that list. @param {Lab} [lab] */
   function showLabSummary(lab) {
     let box = document.querySelector('.lab-strip:not(.lab-problem)');
     if (!lab) {
@@ -161,6 +185,7 @@
       box.className = 'lab-strip';
       main.append(box);
     }
+
     const rows = lab.stages.map((stage) => {
       const score = `<b class="ls-word">${stage.points} of ${stage.max}</b>`;
       const title = `<code>${esc(stage.stage)}. ${esc(stage.title || '')}</code>`;
@@ -170,12 +195,11 @@
     box.innerHTML = `<summary><span role="status">${status}</span></summary><ul>${rows.join('')}</ul>`;
   }
 
-  /** A failure begins with an invariant: the one that its message states, or else the test's own. @param {Test} test */
+  /** Returns a test's message. A failure that doesn't start with an invariant gets the test's. @param {Test} test */
   function messageOf(test) {
-    const isStated = /^[A-Z]+-I\d+[ :]/.test(test.message || '') || (test.message || '').startsWith(test.invariant);
-    return test.verdict !== 'failed' || !test.message || isStated
-      ? test.message || ''
-      : `${test.invariant}: ${test.message}`;
+    const message = test.message || '';
+    const hasInvariant = /^[A-Z]+-I\d+[ :]/.test(message) || message.startsWith(test.invariant);
+    return test.verdict === 'failed' && message && !hasInvariant ? `${test.invariant}: ${message}` : message;
   }
 
   /** @param {Test} test */
@@ -186,23 +210,33 @@
       .map((text) => `<span>${esc(text)}</span>`)
       .join('');
     const title = test.title ? `<div>${esc(test.title)}</div>` : `<code>${esc(test.name)}</code>`;
-    return `<li class="ls-${kind}"><b class="ls-word">${VERDICT_LABELS[test.verdict] || esc(test.verdict)}</b>${title}${details}</li>`;
+    const label = VERDICT_LABELS[test.verdict] || esc(test.verdict);
+    return `<li class="ls-${kind}"><b class="ls-word">${label}</b>${title}${details}</li>`;
   }
 
-  const hintButtonLabel = () => (!done ? 'Next hint' : free ? 'All hints' : 'All hints (free now)');
+  function hintButtonLabel() {
+    if (!isStageDone) return 'Next hint';
+    return hintsAreFree ? 'All hints' : 'All hints (free now)';
+  }
 
-  /** In a course, a hint after the first costs points, so it is asked twice. @param {MouseEvent} event */
+  /**
+   * Fetches the next hint. In a course, every hint after the first costs points, so the first click only shows the
+   * price and sets `data-sure` on the button.
+   * @param {MouseEvent} event
+   */
   async function requestHint(event) {
-    // The second click of a double click accepts no price.
+    // The second half of a double click must not count as accepting the price.
     if (isFetchingHint || event.detail > 1) return;
-    const button = find(strip, '.ls-hint button'),
-      output = find(strip, '.ls-hint [aria-live]');
-    if (!free && !done && hintsUsed >= 1 && !button.dataset.sure) {
+
+    const button = find(strip, '.ls-hint button');
+    const output = find(strip, '.ls-hint [aria-live]');
+    if (!hintsAreFree && !isStageDone && hintsUsed >= 1 && !button.dataset.sure) {
       button.dataset.sure = 'yes';
-      const percent = percentAfterHint === null ? (hintsUsed === 1 ? 90 : 70) : percentAfterHint;
+      const percent = percentAfterHint ?? (hintsUsed === 1 ? 90 : 70);
       button.textContent = `Show it, and keep ${percent}% of the stage’s points`;
       return;
     }
+
     delete button.dataset.sure;
     button.textContent = hintButtonLabel();
     output.textContent = 'Getting the hint …';
@@ -218,13 +252,14 @@
       try {
         hint = JSON.parse(text);
       } catch {
-        /* a plain message */
+        // The response is a plain error message.
       }
+
       const hints = hint.hints && !hint.error ? hint.hints : [hint.error || hint.text || text];
       output.innerHTML = hints.map((text) => `<p>${esc(text)}</p>`).join('');
       if (hint.error) return;
       hintsUsed = hint.hints_used || hintsUsed + 1;
-      percentAfterHint = hint.next_percent_left === undefined ? null : hint.next_percent_left;
+      percentAfterHint = hint.next_percent_left ?? null;
       button.hidden = hint.next_percent_left === null;
     } catch (error) {
       output.textContent = `The server isn't responding: ${/** @type {Error} */ (error).message}`;
@@ -238,6 +273,7 @@
     let box = document.querySelector('.lab-problem');
     if (box) box.remove();
     if (!text) return;
+
     box = document.createElement('div');
     box.className = 'lab-strip lab-problem';
     box.setAttribute('role', 'alert');
@@ -247,11 +283,12 @@
     main.prepend(box);
   }
 
-  // A browser opens six connections a host and a stream holds one: hidden pages let theirs go.
   /** @type {EventSource | null} */
   let source = null;
-  /** For the replay page. A new stream repeats what was said since the page was made. @type {Map<string, string>} */
+  /** A new stream repeats events, which the replay page must only get once. @type {Map<string, string>} */
   const lastEventIds = new Map();
+
+  /** Stays connected only while the page is visible, because a browser only allows six connections per host. */
   function updateConnection() {
     if (document.hidden) {
       if (source) source.close();
@@ -259,7 +296,8 @@
       return;
     }
     if (source) return;
-    source = new EventSource(`/.lab/events/${known}`);
+
+    source = new EventSource(`/.lab/events/${initialEventId}`);
     source.addEventListener('results', (event) => showResults(JSON.parse(event.data)));
     source.addEventListener('reload', () => location.reload());
     source.addEventListener('problem', (event) => showBuildProblem(event.data));
@@ -270,10 +308,11 @@
       });
     }
   }
+
   // A run of a lab that has scenes can be taken up on one's own node.
   for (const figure of document.querySelectorAll('trace-player [data-trace]')) {
-    const name = figure.getAttribute('data-trace') ?? '',
-      lab = name.split('/')[0];
+    const name = figure.getAttribute('data-trace') ?? '';
+    const lab = name.split('/')[0];
     if (!EXPLORABLE_LABS.includes(lab) || location.pathname.startsWith('/explore-')) continue;
     const paragraph = document.createElement('p');
     paragraph.className = 'trace-explore';
@@ -281,6 +320,7 @@
     paragraph.innerHTML = `<a href="${url}">Explore this run by hand, on your own code</a>`;
     figure.append(paragraph);
   }
+
   if (here) positionStrip(here);
   document.addEventListener('visibilitychange', updateConnection);
   addEventListener('pagehide', () => source && source.close());

@@ -2,7 +2,7 @@
 
 use std::io::Write;
 use std::net::TcpStream;
-use std::sync::{Condvar, Mutex, PoisonError};
+use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use super::{Site, http};
@@ -18,110 +18,101 @@ pub struct Live {
 struct Event {
     id: u64,
     name: &'static str,
-    text: String,
+    data: String,
 }
 
 /// How often a silent stream says that it is alive, which is also how it learns that the page is gone.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Live {
-    /// Says `text` on `name` to every open page, in place of what was said of it before.
-    pub fn publish(&self, name: &'static str, text: &str) {
-        let mut events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
-        let id = events.iter().map(|one| one.id).max().unwrap_or(0) + 1;
-        events.retain(|one| one.name != name);
+    /// Sends an event to every open page, replacing the previous one with this `name`.
+    pub fn publish(&self, name: &'static str, data: &str) {
+        let mut events = self.lock();
+        let id = events.iter().map(|event| event.id).max().unwrap_or(0) + 1;
+        events.retain(|event| event.name != name);
         events.push(Event {
             id,
             name,
-            text: text.to_owned(),
+            data: data.to_owned(),
         });
         self.changed.notify_all();
     }
 
-    /// What was said after number `after`, or nothing when a heartbeat is due.
-    fn wait(&self, after: u64) -> Vec<Event> {
-        let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
-        let nothing_new = |events: &mut Vec<Event>| events.iter().all(|one| one.id <= after);
-        let waited = self
+    /// Returns the ID of the newest event, or 0 if there hasn't been one.
+    pub fn last_id(&self) -> u64 {
+        self.lock().iter().map(|event| event.id).max().unwrap_or(0)
+    }
+
+    /// Waits for events that are newer than `last_seen`. Returns an empty list if a heartbeat is due first.
+    fn wait(&self, last_seen: u64) -> Vec<Event> {
+        let nothing_new =
+            |events: &mut Vec<Event>| events.iter().all(|event| event.id <= last_seen);
+        let (events, _) = self
             .changed
-            .wait_timeout_while(events, HEARTBEAT_INTERVAL, nothing_new);
-        let (events, _) = waited.unwrap_or_else(PoisonError::into_inner);
+            .wait_timeout_while(self.lock(), HEARTBEAT_INTERVAL, nothing_new)
+            .unwrap_or_else(PoisonError::into_inner);
         events
             .iter()
-            .filter(|one| one.id > after)
+            .filter(|event| event.id > last_seen)
             .cloned()
             .collect()
     }
 
-    /// The number of what was said last.
-    pub fn last_id(&self) -> u64 {
-        let events = self.events.lock().unwrap_or_else(PoisonError::into_inner);
-        events.iter().map(|one| one.id).max().unwrap_or(0)
+    fn lock(&self) -> MutexGuard<'_, Vec<Event>> {
+        self.events.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }
 
-/// Streams to one page until it goes away. A page that opens wants the results that stand, but no old call to reload; `path` ends with
-/// the number of what it knows, so that it hears what was said while it did not listen.
+/// Streams events to one page until it disconnects.
+///
+/// `path` ends with the ID of the last event before the page was served, as in `/.lab/events/7`, so the page also gets the events that it missed while it wasn't connected.
 pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
-    let head = http::head(200, "text/event-stream", "");
-    let now = site.live.last_id();
-    let known = path
+    let newest = site.live.last_id();
+    let mut last_seen = path
         .rsplit('/')
         .next()
-        .and_then(|end| end.parse::<u64>().ok());
-    // A larger number is that of an earlier server.
-    let mut id = known.filter(|known| *known <= now).unwrap_or(now);
-    let mut text = String::from("retry: 1000\n\n");
-    for one in site
-        .live
-        .wait_none()
-        .into_iter()
-        .filter(|one| one.id <= id && matches!(one.name, "results" | "problem"))
-    {
-        text.push_str(&event(&one));
-    }
-    if stream
-        .write_all(head.as_bytes())
-        .and_then(|()| stream.write_all(text.as_bytes()))
-        .is_err()
-    {
-        return;
-    }
-    loop {
-        let mut text = String::from(": alive\n\n");
-        for one in site.live.wait(id) {
-            id = id.max(one.id);
-            text.push_str(&event(&one));
+        .and_then(|id| id.parse::<u64>().ok())
+        // A higher ID must have come from an earlier server.
+        .filter(|id| *id <= newest)
+        .unwrap_or(newest);
+
+    // Of the older events, the page needs the ones that describe state, but not an old `reload`.
+    let mut opening = http::head(200, "text/event-stream", "") + "retry: 1000\n\n";
+    for event in site.live.lock().iter() {
+        if event.id <= last_seen && matches!(event.name, "results" | "problem") {
+            opening.push_str(&encode(event));
         }
-        if stream
+    }
+    let mut send = |text: String| {
+        stream
             .write_all(text.as_bytes())
             .and_then(|()| stream.flush())
-            .is_err()
-        {
+    };
+    if send(opening).is_err() {
+        return;
+    }
+
+    loop {
+        let mut batch = String::from(": alive\n\n");
+        for event in site.live.wait(last_seen) {
+            last_seen = last_seen.max(event.id);
+            batch.push_str(&encode(&event));
+        }
+        if send(batch).is_err() {
             return;
         }
     }
 }
 
-impl Live {
-    fn wait_none(&self) -> Vec<Event> {
-        self.events
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner)
-            .clone()
-    }
-}
-
-fn event(one: &Event) -> String {
-    let lines: String = one
-        .text
+fn encode(event: &Event) -> String {
+    let mut data: String = event
+        .data
         .lines()
         .map(|line| format!("data: {line}\n"))
         .collect();
-    let lines = if lines.is_empty() {
-        "data: \n".to_owned()
-    } else {
-        lines
-    };
-    format!("id: {}\nevent: {}\n{lines}\n", one.id, one.name)
+    // Browsers ignore an event that has no `data` line.
+    if data.is_empty() {
+        data.push_str("data: \n");
+    }
+    format!("id: {}\nevent: {}\n{data}\n", event.id, event.name)
 }

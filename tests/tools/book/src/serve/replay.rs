@@ -1,6 +1,6 @@
 //! The replay page as a page of the book. For "what if", it starts the runner with the options that a learner could type.
 
-use super::answer::framed;
+use super::frame::framed;
 use super::http::{Request, Response};
 use super::{Site, runner};
 use lab_replay::Trace;
@@ -39,6 +39,7 @@ impl Tests for Site {
             }
             Task::Newest => command.arg("replay"),
         };
+
         let output = command
             .stdin(Stdio::null())
             .output()
@@ -61,7 +62,8 @@ fn replay_options(failed: &Trace, change: Change) -> impl Iterator<Item = String
     } else {
         failed.kept.join(",")
     };
-    let choices = Vec::from_iter(change.choices.iter().map(usize::to_string));
+    let choices: Vec<String> = change.choices.iter().map(usize::to_string).collect();
+
     let options = [
         failed.seed.map(|seed| format!("--seed={seed}")),
         failed.seed.map(|_| format!("--keep={kept}")),

@@ -7,14 +7,13 @@ use std::time::Duration;
 
 use super::Site;
 use crate::render;
-use lab_replay::stamp::below;
-pub use lab_replay::stamp::{Stamp, file};
+use lab_replay::stamp::{self, Stamp};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The stamp of everything below the book's sources.
 pub fn stamp(book: &Path) -> Stamp {
-    below(vec![
+    stamp::below(vec![
         book.join("src"),
         book.join("theme"),
         book.join("book.toml"),
@@ -24,43 +23,48 @@ pub fn stamp(book: &Path) -> Stamp {
 
 /// Rebuilds and tells open pages, until the process ends.
 pub fn watch(site: &Site, mut pages: Stamp) {
-    let (mut results, mut trace) = (Stamp::new(), file(&site.trace));
+    // This one starts out empty, so that any existing results are published right away.
+    let mut results = Stamp::new();
+    let mut trace = stamp::file(&site.trace);
     let mut code = None;
-    // The runner names the folder of a hunt, which is not in `labs`.
+    // A hunt's code isn't in `labs`, so `cargo lab` tells us where it is.
     let hunt_dir = std::env::var_os("LAB_CODE").map(PathBuf::from);
+
     loop {
-        // The code whose run the replay page shows.
-        let now = site.shown.lab().map(|lab| {
-            let dir = hunt_dir
-                .clone()
-                .unwrap_or_else(|| site.root.join("labs").join(&lab));
-            (below(vec![dir.join("src")]), lab)
-        });
-        if code
-            .iter()
-            .zip(&now)
-            .any(|(old, new): (&(Stamp, String), _)| old.1 == new.1 && old.0 != new.0)
+        let new_code = replayed_code(site, hunt_dir.as_deref());
+        if let (Some((old_lab, old_stamp)), Some((lab, stamp))) = (&code, &new_code)
+            && old_lab == lab
+            && old_stamp != stamp
         {
             site.live.publish("saved", "");
         }
-        code = now;
-        let now = file(&site.results);
-        if now != results {
-            results = now;
+        code = new_code;
+
+        if update(&mut results, stamp::file(&site.results)) {
             publish_results(site);
         }
-        let now = file(&site.trace);
-        if now != trace {
-            trace = now;
+        if update(&mut trace, stamp::file(&site.trace)) {
             site.live.publish("trace", "");
         }
-        let now = stamp(&site.book);
-        if now != pages {
-            pages = now;
+        if update(&mut pages, stamp(&site.book)) {
             rebuild(site);
         }
         thread::sleep(POLL_INTERVAL);
     }
+}
+
+/// Stores `new` in `stamp`, and returns true if that changed it.
+fn update(stamp: &mut Stamp, new: Stamp) -> bool {
+    let changed = *stamp != new;
+    *stamp = new;
+    changed
+}
+
+/// Returns the lab whose run the replay page shows, and the stamp of its sources.
+fn replayed_code(site: &Site, hunt_dir: Option<&Path>) -> Option<(String, Stamp)> {
+    let lab = site.shown.lab()?;
+    let dir = hunt_dir.map_or_else(|| site.root.join("labs").join(&lab), PathBuf::from);
+    Some((lab, stamp::below(vec![dir.join("src")])))
 }
 
 /// The runner replaces the file in one step, so what does not parse is damaged, and is not shown.
@@ -77,6 +81,7 @@ fn rebuild(site: &Site) {
     let guard = site.out_lock.write();
     let result = render::build(&site.book, &site.out);
     drop(guard);
+
     match result {
         Ok(()) => {
             site.live.publish("problem", "");

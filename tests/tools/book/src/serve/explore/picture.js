@@ -12,12 +12,15 @@ import { offerOfMessage, offersOf, snapshotOf, timerText } from './snapshot.js';
  *   groups: {name?: string, small?: boolean, deeds: (Action & {spoken?: string})[]}[]}} Menu
  */
 
-/** The icon of a step whose first word names no icon. @type {Record<string, string | undefined>} */
+/**
+ * A step's first word is also the name of its icon, except for these.
+ * @type {Record<string, string | undefined>}
+ */
 const ICONS = { deliver: 'release', lose: 'drop', cancel: 'drop', amnesia: 'wipe', finish: 'unstall', part: 'cut' };
-/** The height of a timer's button in a card, in pixels. */
+/** The height of a timer's button on a node's card. */
 const TIMER_HEIGHT_PX = 38;
 
-/** The result of `draw`, or nothing if it fails. @type {<T>(draw: () => T) => T | undefined} */
+/** Returns the result of `draw`, or `undefined` if it throws. @type {<T>(draw: () => T) => T | undefined} */
 const tryDraw = (draw) => {
   try {
     return draw();
@@ -27,26 +30,31 @@ const tryDraw = (draw) => {
 };
 
 /**
- * A lab's drawing is made for the reference's `View`. Returns nothing if the drawing fails on this node's view, finds
- * none of its fields there, or would show a missing value.
+ * Draws a node with the lab's own code. That code was written for the reference solution's `View`, and the learner's
+ * may differ. Returns `undefined` if it throws, finds none of the fields that it reads, or would show a missing value.
  * @type {(draw: (node: Node) => Look, node: Node) => Look | undefined}
  */
 const tryDrawNode = (draw, node) => {
   if (typeof node.view !== 'object') return undefined;
+
   /** @type {(string | symbol)[]} */
   const accessed = [];
-  const view = new Proxy(node.view, { get: (fields, name) => (accessed.push(name), fields[name]) });
+  const view = new Proxy(node.view, {
+    get(fields, name) {
+      accessed.push(name);
+      return fields[name];
+    },
+  });
   const look = tryDraw(() => draw({ ...node, view }));
+
   const recognizesView =
     !Object.keys(node.view).length || !accessed.length || accessed.some((name) => name in node.view);
-  return look &&
-    recognizesView &&
-    !/\b(undefined|NaN)\b|\[object /.test(html`${[look.text, look.status, look.body]}`.text)
-    ? look
-    : undefined;
+  if (!look || !recognizesView) return undefined;
+  const { text } = html`${[look.text, look.status, look.body]}`;
+  return /\b(undefined|NaN)\b|\[object /.test(text) ? undefined : look;
 };
 
-/** `drawing` for any view, with room for the timers. @type {(drawing: Drawing) => Drawing} */
+/** Makes a lab's drawing work with any view, and adds room for the timers. @type {(drawing: Drawing) => Drawing} */
 const adaptToLearner = ({ node: draw, card, legend, cargo, ...rest }) => ({
   ...rest,
   node: (node, frame, facts) => tryDrawNode((proxy) => draw(proxy, frame, facts), node) ?? plain(node),
@@ -58,7 +66,7 @@ const adaptToLearner = ({ node: draw, card, legend, cargo, ...rest }) => ({
 });
 
 /**
- * Cuts the link in both directions, or repairs the directions that are cut.
+ * Returns the action that cuts a link in both directions, or repairs the directions that are cut.
  * @type {(cluster: Cluster, a: Node, b: Node) => Action}
  */
 const linkAction = (cluster, a, b) => {
@@ -93,8 +101,9 @@ const menuOf = (pick, frame, cluster) => {
     const timer = offersOf(frame, 'timer', pick.node.id)[pick.index];
     return { title: `Timer of ${pick.node.name}`, note: timerText(timer), groups: [{ deeds: timer.deeds }] };
   }
-  const { from, to, text } = pick.message,
-    { count = 1, remark, deeds = [] } = offerOfMessage(frame, pick.message) ?? {};
+
+  const { from, to, text } = pick.message;
+  const { count = 1, remark, deeds = [] } = offerOfMessage(frame, pick.message) ?? {};
   const note = [text, count > 1 && `one of ${count} identical messages`, remark].filter(Boolean).join('; ');
   return { title: `${cluster.node(from).name} → ${cluster.node(to).name}`, note, groups: [{ deeds }] };
 };
@@ -130,12 +139,14 @@ export class Picture {
     if (frame) this.cluster.show(snapshotOf(frame));
   }
 
-  /** @param {Pick} pick @param {Point} at */
+  /** Opens the menu for what was clicked, and reports the chosen action. @param {Pick} pick @param {Point} at */
   async pick(pick, at) {
     const { frame } = this;
     if (!frame || this.root.closest('[aria-busy]')) return;
-    const menu = menuOf(pick, frame, this.cluster),
-      actions = menu.groups.flatMap((group) => group.deeds);
+
+    // The menu identifies each item by a string, in which we put the icon's name and an index into `actions`.
+    const menu = menuOf(pick, frame, this.cluster);
+    const actions = menu.groups.flatMap((group) => group.deeds);
     const groups = menu.groups.map((group) => ({
       ...group,
       offers: group.deeds.map((action) => {
@@ -152,6 +163,7 @@ export class Picture {
       note: 'No more steps are possible. Step back to try something else.',
       groups: [],
     };
+
     const choice = await choose(this.root, at, frame.broken ? ended : { ...menu, groups });
     if (choice) this.onAction(frame, actions[Number(choice.split(' ')[1])]);
   }

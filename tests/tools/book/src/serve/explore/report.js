@@ -8,23 +8,26 @@ import { offersOf } from './snapshot.js';
 
 const { brief, named, words, value } = TraceRun;
 
+const MAX_LEFT_OUT_ITEMS = 12;
+
 /** @type {(count: number, noun: string) => string} */
 const pluralize = (count, noun) => `${count} ${noun}${count === 1 ? '' : 's'}`;
 
-/** The sentence that a screen reader says after a step. @type {(reply: Reply, steps: number) => string} */
+/** Returns the sentence that a screen reader announces after a step. @type {(reply: Reply, steps: number) => string} */
 export const status = ({ frame, saved }, steps) => {
   if (!frame) return `After ${pluralize(steps, 'step')}: no state to show.`;
-  const last = frame.said[steps - 1],
-    messages = offersOf(frame, 'message').reduce((sum, offer) => sum + offer.count, 0);
-  const next = frame.broken
-    ? ''
-    : ` Pending: ${pluralize(messages, 'message')}, ${pluralize(offersOf(frame, 'timer').length, 'timer')}.`;
-  const latest = last ? `Now: ${last}.` : 'All nodes have started.';
+
+  const lastStep = frame.said[steps - 1];
+  const messages = offersOf(frame, 'message').reduce((sum, offer) => sum + offer.count, 0);
+  const timers = offersOf(frame, 'timer').length;
+
+  const latest = lastStep ? `Now: ${lastStep}.` : 'All nodes have started.';
+  const pending = frame.broken ? '' : ` Pending: ${pluralize(messages, 'message')}, ${pluralize(timers, 'timer')}.`;
   const savedAs = saved?.name ? ` Saved as ${saved.name}.` : '';
-  return `${brief(frame.now)}, ${pluralize(steps, 'step')}. ${latest}${next}${savedAs}`;
+  return `${brief(frame.now)}, ${pluralize(steps, 'step')}. ${latest}${pending}${savedAs}`;
 };
 
-/** @type {(reply: Reply) => Markup} */
+/** Explains why the run can't continue, if it can't. @type {(reply: Reply) => Markup} */
 export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
   const broken = frame?.broken;
   if (broken?.todo) return html`<b>To do: ${broken.todo}</b> This step needs it. Step back, or write it and run again.`;
@@ -36,10 +39,11 @@ export const alert = ({ frame, ended, not_built: notBuilt, error }) => {
   return error ? html`<b>That didn't work:</b> ${error}` : html``;
 };
 
-/** @type {(reply: Reply, lab: string) => Markup} */
+/** Renders the remarks below the diagram. @type {(reply: Reply, lab: string) => Markup} */
 export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab) => {
-  const more = leftOut.length > 12 && html`<li>and ${leftOut.length - 12} more</li>`;
-  return html`${[
+  const overflow = leftOut.length - MAX_LEFT_OUT_ITEMS;
+  const more = overflow > 0 && html`<li>and ${overflow} more</li>`;
+  const candidates = [
     frame?.parted && [
       html`The path ends after ${pluralize(frame.parted.after, 'step')}. `,
       html`The next one, <code>${frame.parted.step}</code>, isn't possible: ${frame.parted.why}`,
@@ -51,11 +55,10 @@ export const notes = ({ frame, saved, left_out: leftOut = [], output }, lab) => 
     ],
     leftOut.length > 0 &&
       html`These parts of the run are left out, because this page cannot repeat them or your code behaves differently:
-<ul>${leftOut.slice(0, 12).map((text) => html`<li>${text}</li>`)}${more}</ul>`,
+<ul>${leftOut.slice(0, MAX_LEFT_OUT_ITEMS).map((text) => html`<li>${text}</li>`)}${more}</ul>`,
     output && html`Your code printed:<pre tabindex="0">${output}</pre>`,
-  ]
-    .filter(Boolean)
-    .map((note) => html`<div>${note}</div>`)}`;
+  ];
+  return html`${candidates.filter(Boolean).map((note) => html`<div>${note}</div>`)}`;
 };
 
 /** @type {(frame?: Frame) => Markup} */
@@ -69,15 +72,19 @@ export const invariants = (frame) =>
 /** @type {(view: unknown) => Record<string, unknown>} */
 const fieldsOf = (view) => (typeof view === 'object' ? { ...view } : { view });
 
-/** All of a node's view. A change is shown in words, and not only in colour. @type {(node: NodeSeen) => Markup} */
+/**
+ * Renders every field of a node's view. A change is spelled out, so that it doesn't depend on color alone.
+ * @type {(node: NodeSeen) => Markup}
+ */
 export const state = (node) => {
-  const before = fieldsOf(node.before),
-    rows = Object.entries(fieldsOf(node.view)).map(([name, field]) => {
-      const now = value(field),
-        was = name in before ? value(before[name]) : now;
-      const change = was !== now && html` <small>changed, was ${was}</small>`;
-      return html`<div class="${was !== now && 'le-changed'}"><dt>${words(name)}</dt><dd>${now}${change}</dd></div>`;
-    });
+  const before = fieldsOf(node.before);
+  const rows = Object.entries(fieldsOf(node.view)).map(([name, field]) => {
+    const now = value(field);
+    const was = name in before ? value(before[name]) : now;
+    const change = was !== now && html` <small>changed, was ${was}</small>`;
+    return html`<div class="${was !== now && 'le-changed'}"><dt>${words(name)}</dt><dd>${now}${change}</dd></div>`;
+  });
+
   const fields = rows.length ? html`<dl>${rows}</dl>` : html`<p>shows nothing</p>`;
   const badge = node.state !== 'up' && html` <b>${node.state}</b>`;
   return html`<li class="le-card"><h2>${node.name}${badge}</h2>${fields}</li>`;

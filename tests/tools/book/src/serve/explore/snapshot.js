@@ -20,14 +20,17 @@
  *   not_built?: string, error?: string}} Reply
  */
 
-/** Equal messages on one link are drawn as at most this many. */
+/** Identical messages on one link share an offer. We draw at most this many of them. */
 const MAX_DRAWN_COPIES = 3;
 
 /** @type {(frame: Frame, topic: string, node?: number) => Offer[]} */
 export const offersOf = (frame, topic, node) =>
   frame.offers.filter((offer) => offer.topic === topic && (node === undefined || offer.node === node));
 
-/** The step that drops a message names the message. @type {(offer: Offer, copy: number) => string} */
+/**
+ * Returns an ID for one copy of a message. The offer's last action drops the message, so its step identifies it.
+ * @type {(offer: Offer, copy: number) => string}
+ */
 const messageId = (offer, copy) => `${copy} ${offer.deeds.at(-1)?.steps[0]}`;
 
 /** @type {(frame: Frame, message: Message) => Offer | undefined} */
@@ -41,42 +44,44 @@ export const timerText = ({ text, due }) => {
   return `${text} (${when.replaceAll(' ', '\u00a0')})`;
 };
 
-/** Each cut direction as sender and receiver. @type {(trace: Trace) => number[][]} */
+/** Returns `[sender, receiver]` for each direction of a link that's still cut. @type {(trace: Trace) => number[][]} */
 const cutsOf = (trace) => {
   const cuts = new Map();
-  for (const { k, n, to } of trace.events) {
-    if (k === 'part') cuts.set(`${n} ${to}`, [n, to]);
-    if (k === 'heal') cuts.delete(`${n} ${to}`);
+  for (const { k: kind, n: from, to } of trace.events) {
+    if (kind === 'part') cuts.set(`${from} ${to}`, [from, to]);
+    if (kind === 'heal') cuts.delete(`${from} ${to}`);
   }
   return [...cuts.values()];
 };
 
-/** @type {(trace: Trace) => Call[]} */
+/**
+ * Pairs each client request in the trace with its response. An event's `k` is its kind, `n` its node, `t` its time and
+ * `m` its text.
+ * @type {(trace: Trace) => Call[]}
+ */
 const callsOf = ({ events }) =>
-  events.flatMap((asked, i) => {
-    if (asked.k !== 'op') return [];
-    const later = events.slice(i).filter((event) => event.n === asked.n),
-      answer = later.findLast((event) => event.k === 'ret' && event.id === asked.id);
-    const gone = later.some(
+  events.flatMap((request, index) => {
+    if (request.k !== 'op') return [];
+
+    const later = events.slice(index).filter((event) => event.n === request.n);
+    const response = later.findLast((event) => event.k === 'ret' && event.id === request.id);
+    const isAbandoned = later.some(
       (event) =>
-        event.k === 'crash' || (event.k === 'note' && event.m === `the client of operation ${asked.id} goes away`),
+        event.k === 'crash' || (event.k === 'note' && event.m === `the client of operation ${request.id} goes away`),
     );
     return {
-      id: i,
-      node: asked.n,
-      text: asked.m ?? '',
+      id: index,
+      node: request.n,
+      text: request.m ?? '',
       by_reader: true,
-      asked: asked.t,
-      answer: answer ? (answer.m ?? '') : null,
-      answered: answer?.t ?? null,
-      gone: gone && !answer,
+      asked: request.t,
+      answer: response ? (response.m ?? '') : null,
+      answered: response?.t ?? null,
+      gone: isAbandoned && !response,
     };
   });
 
-/**
- * A message has no time of arrival here: it stands on its link until the reader chooses it.
- * @type {(frame: Frame) => Snapshot}
- */
+/** @type {(frame: Frame) => Snapshot} */
 export const snapshotOf = (frame) => {
   const { now, trace } = frame;
   const nodes = frame.nodes.map(({ id, name, state, view }) => ({
@@ -95,6 +100,7 @@ export const snapshotOf = (frame) => {
     })),
     offers: [],
   }));
+
   const messages = offersOf(frame, 'message').flatMap((offer) =>
     Array.from({ length: Math.min(offer.count, MAX_DRAWN_COPIES) }, (_, copy) => ({
       id: messageId(offer, copy),
@@ -110,5 +116,6 @@ export const snapshotOf = (frame) => {
       offers: [],
     })),
   );
+
   return { now, nodes, messages, cuts: cutsOf(trace), calls: callsOf(trace), broken: trace.violation };
 };
