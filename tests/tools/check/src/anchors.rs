@@ -1,15 +1,16 @@
-//! The link targets in a page of the book: the ids of its headings and elements, as mdBook makes them.
+//! Works out which `#fragment`s a link to a page can use, by computing IDs the way mdBook does.
 
 use lab_pages::markdown::{self, Event, Tag, TagEnd};
 use std::collections::BTreeSet;
 
-/// All ids of a page.
+/// Returns the IDs of the headings and HTML elements in a page of Markdown.
 pub fn page_ids(text: &str) -> BTreeSet<String> {
     let mut anchors = BTreeSet::new();
     let mut events = markdown::events(text).map(|(event, _)| event);
     while let Some(event) = events.next() {
         if let Event::Start(Tag::Heading { id, .. }) = event {
             let id = id.map_or_else(|| heading_id(&mut events), String::from);
+            // A repeated heading gets the first free suffix: `again`, `again-1`, `again-2`, …
             let mut candidates =
                 std::iter::once(id.clone()).chain((1..).map(|n| format!("{id}-{n}")));
             anchors.extend(candidates.find(|id| !anchors.contains(id)));
@@ -21,7 +22,8 @@ pub fn page_ids(text: &str) -> BTreeSet<String> {
     anchors
 }
 
-/// The id that mdBook gives a heading: in lower case, with `-` for white space, and without punctuation except `_` and `-`.
+/// Consumes the events of one heading, and returns its ID: the text in lowercase, with `-` for
+/// whitespace, and without any punctuation except `_` and `-`.
 fn heading_id<'t>(heading: impl Iterator<Item = Event<'t>>) -> String {
     let mut text = String::new();
     for event in heading.take_while(|event| !matches!(event, Event::End(TagEnd::Heading(_)))) {

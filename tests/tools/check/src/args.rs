@@ -1,10 +1,14 @@
-//! What `cargo lab check` reads from its command line. The help of the options is in `lab::commands`.
+//! Parses the command line of `cargo lab check`. Its help text is in `lab::commands`.
 
 use lab::command_line::CommandLine;
 use lab::error::Error;
 use std::path::PathBuf;
 
-/// The check that is asked for. `words` are a lab and ids in it; see [`Chosen`](crate::chosen::Chosen).
+/// A subcommand and its options.
+///
+/// `write` regenerates stale files instead of failing, and `seeds` overrides the number of seeds
+/// per random test. The lab and IDs that follow a subcommand are left to
+/// [`Chosen`](crate::chosen::Chosen).
 pub enum Check {
     Labs(LabOptions),
     Files {

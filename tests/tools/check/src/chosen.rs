@@ -1,13 +1,17 @@
-//! Which labs a check runs on, and which of their wrong solutions, variants, stages or files.
+//! Narrows a check down to one lab, or to some of that lab's wrong solutions, variants, stages or
+//! files.
 
 use lab::error::Error;
 use lab_core::names;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 
-/// The labs and ids on a command line, as in `cargo lab check further raft V17 V20`. Where none is named, all are chosen.
+/// The arguments after a subcommand, such as `raft V17 V20` in
+/// `cargo lab check further raft V17 V20`.
 pub struct Chosen<'a> {
+    /// The named lab, or every lab if none was named.
     pub labs: Vec<&'a Lab>,
+    /// The items to check in that lab. An empty list means all of them.
     ids: Vec<String>,
 }
 
@@ -21,7 +25,8 @@ impl<'a> Chosen<'a> {
         Ok(Chosen { labs, ids })
     }
 
-    /// For words that name a lab and its stages. The ids are the stages' numbers.
+    /// Parses a lab followed by stages. The IDs are the stages' numbers, however the arguments
+    /// spell them.
     pub fn with_stages(workbook: &'a Workbook, args: &[String]) -> Result<Self, Error> {
         let Some((first, rest)) = args.split_first() else {
             return Chosen::new(workbook, args);
@@ -45,7 +50,8 @@ impl<'a> Chosen<'a> {
         self.ids.is_empty() || self.ids.iter().any(|chosen| chosen == id)
     }
 
-    /// Refuses ids that were not found, because a check of nothing would pass.
+    /// Returns an error if a chosen ID isn't in `found`. Otherwise a typo would check nothing, and
+    /// pass.
     pub fn require_found<'i>(&self, found: impl Iterator<Item = &'i str>) -> Result<(), Error> {
         let found: Vec<&str> = found.collect();
         let unknown: Vec<String> = self

@@ -1,7 +1,9 @@
-//! Measures what the reference and the right variants cost, and compares that with the lab's `costs.toml`.
+//! Measures the costs that the tests report for each design of a lab, and compares them with the
+//! lab's `costs.toml`.
 //!
-//! A design that needs other crates than the lab cannot be a variant. It is a file `tests/proofs/labs/<lab>/designs/NAME.rs`
-//! with a test of the graded test's name, and the program `<lab>-NAME` of that package.
+//! The designs are the reference and its correct variants. A design that needs crates that the lab
+//! doesn't have can't be a variant, so it stands alone in `tests/proofs/labs/LAB/designs/NAME.rs`.
+//! That file is the test target `LAB-NAME`, and has a test with the same name as the graded one.
 
 use crate::output::report;
 use crate::program::{NEVER_CANCEL, TestProgram};
@@ -18,15 +20,17 @@ use std::collections::BTreeSet;
 const FILE_HEADER: &str = "# What each design costs with the public seeds. `cargo lab check LAB \
     --write` measures it and writes this file.";
 
-/// The figures of the designs that have run so far.
+/// The costs of the designs that have run so far.
 pub struct Measurements<'l> {
     lab: &'l Lab,
     costs: DesignCosts,
+    /// Every design that ran, including those that `costs` leaves out.
     designs: BTreeSet<String>,
 }
 
 impl<'l> Measurements<'l> {
-    /// Records the reference's costs. `results` come from a run of all tests with the usual seeds.
+    /// Starts with the reference's `results`, which must come from running every test with the
+    /// default seeds.
     pub fn new(lab: &'l Lab, results: &[StageResult]) -> Self {
         let mut measurements = Measurements {
             lab,
@@ -37,7 +41,7 @@ impl<'l> Measurements<'l> {
         measurements
     }
 
-    /// Runs those tests with a variant in which the reference has reported costs.
+    /// Runs `program` on the tests for which the reference reported costs.
     pub fn measure(&mut self, design: &str, program: &TestProgram<'_>) -> Result<(), Error> {
         for stage in &self.lab.stages {
             for test in stage.tests() {
@@ -53,7 +57,6 @@ impl<'l> Measurements<'l> {
         Ok(())
     }
 
-    /// Measures the designs that are test programs.
     fn measure_standalone_designs(&mut self, workbook: &Workbook) -> Result<(), Error> {
         let lab = self.lab;
         let stages: Vec<&Stage> = lab.stages.iter().collect();
@@ -90,7 +93,8 @@ impl<'l> Measurements<'l> {
                 .0
                 .get(&test.name)
                 .and_then(|designs| designs.get(REFERENCE));
-            // A variant that changes nothing in this test is no second design.
+            // A variant that costs the same as the reference isn't a different design for this
+            // test.
             if !figures.is_empty() && reference != Some(&figures) {
                 let designs = self.costs.0.entry(test.name.clone()).or_default();
                 designs.insert(design.into(), figures);
@@ -98,7 +102,8 @@ impl<'l> Measurements<'l> {
         }
     }
 
-    /// Whether the file has these figures.
+    /// Measures the standalone designs, and then checks that `costs.toml` is up to date. With
+    /// `write`, updates it instead.
     pub fn check(mut self, workbook: &Workbook, write: bool) -> Result<bool, Error> {
         self.measure_standalone_designs(workbook)?;
 

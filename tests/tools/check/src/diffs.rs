@@ -1,5 +1,7 @@
-//! The diff that a page shows is the one that is run. It still applies when only comments have changed around it; then its page is
-//! out of date, and `--write` writes the diff again.
+//! Keeps the diffs on the pages of bugs and variants in step with the reference solution.
+//!
+//! The diff that a page shows is the one that we run. It still applies after someone edits the
+//! comments around it, but then the page shows lines that the reference no longer has.
 
 use crate::output::report;
 use crate::text::read_text;
@@ -13,7 +15,8 @@ use lab_core::workbook::manifest::Lab;
 use std::fs;
 use std::path::Path;
 
-/// True if the diffs of all bugs and variants show lines that the reference has.
+/// Checks that each diff quotes the reference exactly. With `write`, regenerates the ones that
+/// don't.
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let graded = workbook.graded_folder(&lab.name);
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
@@ -28,7 +31,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     let mut outdated = Vec::new();
     for (file, patch) in bug_diffs.chain(variant_diffs) {
         let mut changed = reference.clone();
-        // A diff that does not apply is reported by the check that runs it.
+        // If a diff doesn't apply at all, the check that runs it reports that.
         if patch.is_true(&reference) || patch.apply(&mut changed).is_err() {
             continue;
         }
@@ -51,6 +54,7 @@ pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error>
     Ok(report(false, "diffs", &message))
 }
 
+/// Returns a unified diff from `reference` to `changed`, for the files that `patch` touches.
 fn render_diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources) -> String {
     patch
         .paths()
@@ -62,7 +66,7 @@ fn render_diff(lab: &Lab, patch: &Patch, reference: &Sources, changed: &Sources)
         .collect()
 }
 
-/// Puts `diff` into the page's one block.
+/// Replaces the contents of the page's only `diff` code block.
 fn replace_diff(page: &Path, diff: &str) -> Result<(), Error> {
     let text = read_text(page)?;
     let edits = lab::fences::diffs(&text).map(|block| (block.code, diff));

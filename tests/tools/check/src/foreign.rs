@@ -1,6 +1,12 @@
-//! A solution that was written from the chapters alone, with mistakes that were planted without a look at the tests.
+//! Implements `cargo lab check foreign`, which tries a lab's tests on code that they weren't
+//! written for.
 //!
-//! The tests were tuned on our own solutions, so killing our own wrong solutions says little about a learner's mistakes.
+//! The tests were tuned on our own solutions, so catching our own mistakes says little about a
+//! learner's. A foreign solution was written from the chapters alone, and its mistakes were planted
+//! without looking at the tests.
+//!
+//! Each one is a directory `foreign` or `foreign-NAME` in `tests/proofs/labs/LAB`. Its Markdown
+//! files list the mistakes, in the format of [`wrong`].
 
 mod probe;
 mod reports;
@@ -28,20 +34,20 @@ use std::iter::once;
 use std::path::Path;
 use std::slice;
 
-/// The id that means the solution without a mistake.
+/// The ID that selects the solution itself on the command line, instead of one of its mistakes.
 const UNMODIFIED_ID: &str = "right";
-/// The percentage of the mistakes that the default run must catch.
+/// How many of a lab's mistakes have to be caught for the check to pass.
 const MIN_CAUGHT_PERCENT: usize = 95;
 
-/// The files that replace those of the reference, and the mistakes in them.
 struct ForeignSolution {
     /// The name of its directory.
     name: String,
+    /// The source files, which replace the reference's.
     files: Sources,
     mistakes: Vec<WrongSolution>,
 }
 
-/// The lab's solutions in `foreign` and in each `foreign-NAME`.
+/// Reads the lab's foreign solutions, sorted by name.
 fn read_all(workbook: &Workbook, lab: &Lab) -> Result<Vec<ForeignSolution>, Error> {
     let proofs = workbook.proofs_folder(&lab.name);
     if !proofs.is_dir() {
@@ -82,7 +88,7 @@ fn read(proofs: &Path, name: String, lab: &Lab) -> Result<ForeignSolution, Error
     })
 }
 
-/// Whether each mistake still applies to its solution. This builds nothing.
+/// Checks that each mistake still applies to its solution, without building anything.
 pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let mut ok = true;
     for solution in read_all(workbook, lab)? {
@@ -98,8 +104,8 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     Ok(ok)
 }
 
-/// Whether the foreign solutions of the chosen labs pass, and enough of their mistakes are caught. The folder `screens` gets what a
-/// learner would see of each mistake.
+/// Checks that the chosen foreign solutions pass, and that enough of their mistakes are caught.
+/// What a learner would see of each mistake is saved in the directory `screens`.
 pub fn check(
     workbook: &Workbook,
     chosen: &Chosen<'_>,
@@ -111,7 +117,7 @@ pub fn check(
     let settings = Settings {
         seeds,
         failures: Some(failures),
-        // A learner sees the simplest failure of all tests.
+        // A learner sees the simplest of all the failures, so a screen needs every test to run.
         until_one_fails: screens.is_none(),
         ..Settings::default()
     };
@@ -145,7 +151,8 @@ pub fn check(
     Ok(ok)
 }
 
-/// Whether the solution passes and its mistakes compile. `tally` learns which of them are caught.
+/// Checks that the solution passes and that its mistakes compile. Whether they're caught is only
+/// recorded in `tally`.
 fn check_one(
     workbook: &Workbook,
     lab: &Lab,
@@ -187,16 +194,19 @@ fn check_one(
     Ok(ok)
 }
 
+/// What happened to one lab's mistakes.
 #[derive(Default)]
 struct Tally {
     caught_for_points: usize,
+    /// The IDs of the mistakes that would only cost the learner a star.
     caught_for_stars: Vec<String>,
     survivors: Vec<String>,
     reports: Reports,
 }
 
 impl Tally {
-    /// Runs the mistake's stage as a learner does, then the stages before it, and says what has happened.
+    /// Runs the mistake's stage the way a learner would, and then the earlier stages, until a test
+    /// fails. Returns a description of the outcome.
     fn try_to_catch(
         &mut self,
         workbook: &Workbook,
@@ -204,7 +214,7 @@ impl Tally {
         mistake: &WrongSolution,
         settings: &Settings,
     ) -> Result<String, Error> {
-        // A test that is missing, cannot tell or was stopped has noticed nothing.
+        // A test that's missing, inconclusive or was stopped hasn't caught anything.
         let caught_it =
             |test: &&TestResult| matches!(test.verdict, Verdict::Failed | Verdict::Panicked);
         for stage in mutant.stages.iter().rev().copied() {
@@ -241,6 +251,7 @@ impl Tally {
         Ok("SURVIVED".into())
     }
 
+    /// Prints the totals, and returns true if enough mistakes were caught.
     fn report(&self, lab: &Lab) -> bool {
         let caught = self.caught_for_points + self.caught_for_stars.len();
         let total = caught + self.survivors.len();

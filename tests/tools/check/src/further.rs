@@ -1,4 +1,8 @@
-//! Further wrong solutions, in one file of a lab: each must be killed, and not by a lucky seed.
+//! Checks that the tests catch every wrong solution in a lab's `further.md`, without relying on a
+//! lucky seed.
+//!
+//! Unlike a bug, a further wrong solution has no page of its own, and it doesn't matter which
+//! invariant catches it. See [`wrong`] for the file's format.
 
 use crate::chosen::Chosen;
 use crate::kills::{self, Mutant};
@@ -16,7 +20,8 @@ use lab_core::workbook::checksums::hash_of;
 use lab_core::workbook::manifest::{Kind, Lab};
 use std::collections::BTreeSet;
 
-/// Runs `cargo lab check further`. If `seeds` is set, the swarm tests also run with that many seeds. Their hit rate is printed, but doesn't count as catching anything.
+/// Runs `cargo lab check further`. If `seeds` is set, the swarm tests also run with that many
+/// seeds. Their hit rate is printed, but doesn't count as catching anything.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {
@@ -37,7 +42,8 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>, seeds: Option<u64>) -> Re
     Ok(ok)
 }
 
-/// The tenth of a lab's wrong solutions that the commit chooses; all of them where there is no commit.
+/// Returns a tenth of the lab's wrong solutions, or all of them if there's no git commit to seed
+/// the choice.
 pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
     let mut solutions = read(workbook, lab)?;
     if let Some(commit) = grade::commit(workbook) {
@@ -47,7 +53,8 @@ pub fn sample(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Erro
     Ok(solutions)
 }
 
-/// The tenth of `ids` that this commit chooses.
+/// Picks a tenth of `ids`, rounded up. The choice depends on `commit`, so it's reproducible, and
+/// every ID gets its turn over time.
 fn pick_tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<String> {
     let mut ids: Vec<&str> = ids.collect();
     ids.sort_by_cached_key(|id| hash_of(format!("{commit} {id}").as_bytes()));
@@ -55,6 +62,7 @@ fn pick_tenth<'i>(commit: &str, ids: impl Iterator<Item = &'i str>) -> BTreeSet<
     ids.into_iter().map(str::to_string).collect()
 }
 
+/// Reads all of the lab's further wrong solutions.
 pub fn read(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Error> {
     let mut solutions = Vec::new();
     for file in workbook.proofs(&lab.name, "further.md") {

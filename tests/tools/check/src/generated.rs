@@ -1,4 +1,5 @@
-//! The files that follow from `lab.toml` have not drifted: manifests, lists of stages, READMEs and the book's contents.
+//! Checks that the files generated from `lab.toml` are up to date: the manifests, the lists of
+//! stages, the READMEs and the book's table of contents.
 
 use crate::output::report;
 use lab::error::Error;
@@ -6,7 +7,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::generated::{self, contents, lock_file};
 use lab_core::workbook::manifest::Lab;
 
-/// `cargo lab check generated`; true if the files of all labs are current, or were written.
+/// Runs `cargo lab check generated`.
 pub fn check_all(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &workbook.labs {
@@ -15,6 +16,7 @@ pub fn check_all(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     Ok(ok)
 }
 
+/// Checks one lab's generated files. With `write`, regenerates the stale ones and passes.
 pub fn check(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let root = &workbook.root;
     let name = &lab.name;

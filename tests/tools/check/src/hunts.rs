@@ -1,4 +1,5 @@
-//! Each hunt fails as it is given, shows nothing but its behaviour, and is solved by our fix.
+//! Checks the bug hunts. Each one must fail as the learner gets it, must not give its bug away, and
+//! must pass with our fix.
 
 use crate::chosen::Chosen;
 use crate::output::{Outcome, report, summarize};
@@ -14,10 +15,12 @@ use lab_core::workbook::verdict::{StageResult, Verdict};
 use lab_core::workbook::{Workbook, durable};
 use std::{fs, mem};
 
-/// Each hunt is checked under this name, so that the author's own hunts stay as they are, and those of a lab share a build.
+/// Every hunt is checked under this name. That leaves the author's own hunts alone, and lets the
+/// hunts of a lab share a build.
 const SCRATCH_NAME: &str = "under-check";
 
-/// Whether the code of each hunt can be derived, and its name means nothing else. It compiles nothing.
+/// Checks that each hunt's code can be generated, and that its name is unambiguous. This doesn't
+/// compile anything.
 pub fn check_files(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let hunts = hunt::all(workbook)?;
     let mut ok = true;
@@ -33,6 +36,7 @@ pub fn check_files(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     Ok(ok)
 }
 
+/// Runs `cargo lab check hunts`.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let _lock = durable::lock_for_long(&workbook.root.join(hunt::CODE))?;
     let mut ok = true;
@@ -67,6 +71,7 @@ fn remove_dirs(workbook: &Workbook, hunt: &Hunt) -> Result<(), Error> {
     Ok(())
 }
 
+/// Checks that the hunt builds without warnings, and fails without revealing its bug.
 fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<Outcome, Error> {
     let (results, built) = lab_learn::judge_hunt(hunt_workbook, false, &NEVER_CANCEL)?;
     let is_diagnostic = |line: &&str| line.starts_with("warning") || line.starts_with("error");
@@ -90,7 +95,8 @@ fn check_with_bug(hunt_workbook: &Workbook, hunt: &Hunt) -> Result<Outcome, Erro
     )))
 }
 
-/// The bug's id, name or title, or a test's name or file, if the code or the text that is `visible` has it.
+/// Searches the `visible` output and the hunt's code for the bug's ID, name or title, or a test's
+/// name. The output must not mention a graded test's path either.
 fn find_spoiler(
     hunt_workbook: &Workbook,
     hunt: &Hunt,
@@ -119,6 +125,7 @@ fn find_spoiler(
     Ok(words.find(|word| spoilers.contains(word)).map(String::from))
 }
 
+/// Replaces the hunt's code with our fix, and checks that every test passes.
 fn check_with_fix(
     workbook: &Workbook,
     hunt_workbook: &Workbook,

@@ -1,5 +1,9 @@
-//! Checks that each bug is killed by a deterministic test of its stage: a script, the explorer, or a unit test if the stage has
-//! only pure functions.
+//! Finds out which test catches a mistake that we planted in a solution.
+//!
+//! Scripted tests, the explorer, a judge and unit tests all count. A swarm test doesn't, because it
+//! may only have been lucky with its seeds, so its hit rate is printed for information.
+//!
+//! The bugs in a lab's `bugs` directory have to meet the stricter rules of [`check_bug`].
 
 use crate::output::Outcome;
 use crate::program::{BuildResult, TestProgram};
@@ -14,7 +18,8 @@ use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 /// The default number of seeds for measuring a swarm test's hit rate.
 const SWARM_SEEDS: u64 = 2000;
 
-/// Checks that `bug` passes the fault-free tests, and that a test in its own stage catches it by reporting the invariant that its page names. That run is added to `traces`.
+/// Checks that `bug` passes the fault-free tests, and that a test in its own stage catches it by
+/// reporting the invariant that its page names. That run is added to `traces`.
 pub fn check_bug(
     program: BuildResult<'_>,
     bug: &Bug,
@@ -104,7 +109,8 @@ fn invariant_id(invariant: &str) -> &str {
 
 /// Returns a test in `stages` that catches the mistake in `program`, if there is one.
 ///
-/// Nearly every mistake is caught in `own_stage`, so the other stages only run if that one misses it.
+/// Nearly every mistake is caught in `own_stage`, so the other stages only run if that one misses
+/// it.
 pub fn find_catching_test<'l>(
     program: &TestProgram<'_>,
     stages: impl Iterator<Item = &'l Stage>,
@@ -155,7 +161,8 @@ impl<'a> Mutant<'a> {
         Mutant { program, stages }
     }
 
-    /// Runs the swarm tests of the mistake's stage, and describes the best hit rate, as in "swarm 12/2000".
+    /// Runs the swarm tests of the mistake's stage, and describes the best hit rate, as in "swarm
+    /// 12/2000".
     pub fn swarm_rate(&self, seeds: u64) -> Result<String, Error> {
         let settings = Settings {
             filter: Filter::Swarm,

@@ -73,7 +73,8 @@ fn find_tasks(workbook: &Workbook, lab: &Lab) -> Result<BTreeSet<String>, Error>
         found.extend(skeleton::labels(text).map(str::to_string));
     }
 
-    // A task that changes a whole node has no function to label, so its heading in the chapter counts instead.
+    // A task that changes a whole node has no function to label, so its heading in the chapter
+    // counts instead.
     if reference.values().any(|text| markers::any(text)) {
         for stage in &lab.stages {
             let chapter = read_chapter(workbook, lab, stage).unwrap_or_default();
@@ -87,7 +88,8 @@ fn find_tasks(workbook: &Workbook, lab: &Lab) -> Result<BTreeSet<String>, Error>
     Ok(found)
 }
 
-/// Checks that the lab's `mine.rs` matches the copy that the book shows, if there is one. The book needs its own copy because learners edit theirs.
+/// Checks that the lab's `mine.rs` matches the copy that the book shows, if there is one. The book
+/// needs its own copy because learners edit theirs.
 fn check_own_tests(workbook: &Workbook, lab: &Lab) -> bool {
     let Ok(in_book) = fs::read(workbook.graded_folder(&lab.name).join("mine.rs")) else {
         return true;
@@ -109,7 +111,8 @@ fn check_own_tests(workbook: &Workbook, lab: &Lab) -> bool {
     )
 }
 
-/// Checks that `labs/LAB/src` is the skeleton that the reference generates. With `write`, regenerates it first.
+/// Checks that `labs/LAB/src` is the skeleton that the reference generates. With `write`,
+/// regenerates it first.
 pub fn check_skeleton(workbook: &Workbook, lab: &Lab, write: bool) -> Result<bool, Error> {
     let derived = skeleton::derive(&workbook.solution_folder(&lab.name))?;
     let dir = workbook.lab_folder(&lab.name);

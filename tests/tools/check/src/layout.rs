@@ -1,4 +1,5 @@
-//! A skeleton is laid out as rustfmt would do it, so that a learner's first `cargo fmt` changes nothing.
+//! Checks that a generated skeleton is formatted, so that a learner's first `cargo fmt` doesn't
+//! change anything.
 
 use crate::output::report;
 use lab::error::Error;
@@ -9,7 +10,8 @@ use std::io::Write;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-/// True unless markers have turned a formatted file into one that rustfmt changes. Without rustfmt, nothing is checked.
+/// Reports each file that's formatted in the reference, but no longer once its markers have been
+/// applied. Passes if rustfmt isn't installed.
 pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let solution = workbook.solution_folder(&lab.name);
     let skeletons = skeleton::derive(&solution)?;
@@ -20,7 +22,7 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
             continue;
         };
 
-        // rustfmt gives an empty file a line end.
+        // Ignore trailing whitespace, because rustfmt adds a newline to an empty file.
         let differs = |formatted: &String| formatted.trim_end() != skeleton.trim_end();
         if let Some(formatted) = rustfmt(&solution, skeleton).filter(differs)
             && rustfmt(&solution, &reference).is_some_and(|formatted| formatted == reference)
@@ -48,7 +50,7 @@ pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     Ok(ok)
 }
 
-/// The formatted text; `None` if rustfmt is missing or cannot parse the text.
+/// Formats `text`. Returns `None` if rustfmt is missing or can't parse it.
 fn rustfmt(dir: &Path, text: &str) -> Option<String> {
     let mut rustfmt = Command::new("rustfmt")
         .args(["--edition", "2024"])
@@ -59,7 +61,7 @@ fn rustfmt(dir: &Path, text: &str) -> Option<String> {
         .spawn()
         .ok()?;
 
-    // rustfmt reads all of its input before it writes.
+    // This can't deadlock, because rustfmt reads all of its input before it writes anything.
     let written = rustfmt.stdin.take()?.write_all(text.as_bytes());
     let output = rustfmt.wait_with_output().ok()?;
     if written.is_err() || !output.status.success() {

@@ -1,4 +1,15 @@
-//! `cargo lab check`: for authors and CI. Skeletons are derived and red, references green, bugs killed, links whole.
+//! Implements `cargo lab check` and `cargo lab release`, the commands for lab authors and CI.
+//!
+//! The checks test the labs themselves: each skeleton must fail its tests, each reference solution
+//! must pass them, every known mistake must be caught, and the book must agree with the code.
+//!
+//! A check prints its findings as it goes (see `output`), and returns `Ok(true)` if it passed.
+//! After `Ok(false)`, the other checks still run. An `Err` means that the check couldn't be carried
+//! out, and ends the command.
+//!
+//! Start with `whole_lab`, which is `cargo lab check LAB`, and `lab_files`, which is the part of it
+//! that doesn't need a compiler. Most other subcommands have a module of the same name. The ones
+//! that test modified copies of a reference build them with `program`.
 
 mod anchors;
 mod args;

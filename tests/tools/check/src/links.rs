@@ -1,4 +1,5 @@
-//! Links inside of the book and the code that its pages include: each target is there, with its anchor.
+//! Checks the book's internal links and its `{{#include}}`s. Each target must exist, and so must
+//! the heading, anchor or lines that it refers to. External links aren't checked.
 
 use crate::output::report;
 use crate::text::read_text;
@@ -11,7 +12,7 @@ use lab_pages::markdown::{self, includes};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-/// Looks at every page; prints each target that is missing, and Markdown that would not be rendered.
+/// Runs `cargo lab check links`, which also looks for [`raw_markdown`].
 pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     let source = workbook.root.join("book/src");
     let paths = ["book/src", "README.md", "tests/README.md"];
@@ -42,6 +43,8 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     Ok(raw_markdown::check(workbook)? && links_ok)
 }
 
+/// Returns the line number and a description of each broken link or include. Adds the number that
+/// it checked to `count`.
 fn page_problems(
     page: &Path,
     text: &str,
@@ -67,6 +70,8 @@ fn page_problems(
     Ok(problems)
 }
 
+/// Describes what's wrong with an include, if anything. `include` has the form `path`,
+/// `path:first:last` or `path:anchor`.
 fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> {
     let (path, part) = match include.split_once(':') {
         Some((path, part)) => (path, Some(part)),
@@ -108,6 +113,7 @@ fn include_problem(page: &Path, include: &str) -> Result<Option<String>, Error> 
     )))
 }
 
+/// Describes what's wrong with a link from `page` to `target`, if anything.
 fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
     let is_external = target.contains("://") || target.starts_with("mailto:");
     if is_external || target.is_empty() || target.starts_with('/') {
@@ -138,13 +144,14 @@ fn link_problem(page: &Path, target: &str) -> Result<Option<String>, Error> {
     Ok(None)
 }
 
-/// The anchors of a page, including those of the pages that it includes.
+/// Returns the anchors of a page, along with those in the Markdown that it includes.
 pub fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
     let mut expanded = read_text(page)?;
     for include in includes(&expanded.clone()) {
         let mut parts = include.split(':');
         let path = parts.next().unwrap_or(include);
-        // A bug's page is included from a line below its front matter, which Markdown would take for a heading.
+        // The line range matters: it skips a bug page's front matter, which would parse as a
+        // heading.
         let first: usize = parts
             .next()
             .and_then(|number| number.parse().ok())
@@ -161,7 +168,8 @@ pub fn anchors_of(page: &Path) -> Result<BTreeSet<String>, Error> {
     Ok(anchors::page_ids(&expanded))
 }
 
-/// A message for each page that `SUMMARY.md` does not name, because mdBook never renders such a page.
+/// Returns a message for each page that's missing from `SUMMARY.md`, because mdBook won't render
+/// it.
 fn unlisted_pages(source: &Path, summary: &str, pages: &[PathBuf]) -> Vec<String> {
     let listed = markdown::links(summary);
     pages
@@ -173,7 +181,7 @@ fn unlisted_pages(source: &Path, summary: &str, pages: &[PathBuf]) -> Vec<String
         })
         .filter_map(|page| page.strip_prefix(source).ok())
         .map(|page| page.display().to_string().replace('\\', "/"))
-        // What stands under assets is included by pages.
+        // The files in `assets` are only there to be included by other pages.
         .filter(|page| page != "SUMMARY.md" && !page.starts_with("assets/"))
         .map(|page| format!("book/src/{page} is not in SUMMARY.md, so readers can't find it"))
         .collect()

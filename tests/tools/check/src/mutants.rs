@@ -1,7 +1,12 @@
-//! Checks that a deterministic test kills each small change that cargo-mutants makes to the learner's tasks. For each survivor,
-//! the lab's `survivors.md` must say why no test can kill it.
+//! Implements `cargo lab check mutants`, which is mutation testing for the code that learners
+//! write.
 //!
-//! cargo-mutants finds the changes; they are compiled as one program and run here, in minutes instead of hours.
+//! A deterministic test has to catch each mutation. If none can, the lab's `survivors.md` must
+//! explain why, in a list item that starts with the mutation's [description](Mutation::description)
+//! in backticks.
+//!
+//! We only use cargo-mutants to list the mutations. Compiling them into one program and running
+//! them ourselves takes minutes instead of hours.
 
 use crate::chosen::Chosen;
 use crate::kills;
@@ -18,10 +23,10 @@ use lab_core::workbook::manifest::{Lab, Stage};
 use serde::Deserialize;
 use std::path::Path;
 
-/// A change, as `cargo mutants --list --json` reports it.
+/// An entry in the output of `cargo mutants --list --json`.
 #[derive(Deserialize)]
 struct Mutation {
-    /// The place and the change, such as `src/log.rs:7:9: replace > with >= in Log::append`.
+    /// The location and the change, such as `src/log.rs:7:9: replace > with >= in Log::append`.
     name: String,
     span: Span,
     replacement: String,
@@ -33,7 +38,7 @@ struct Span {
     end: LineColumn,
 }
 
-/// Counted from 1, in lines and characters.
+/// A position in a file. Both fields count from 1, and `column` counts characters.
 #[derive(Deserialize)]
 struct LineColumn {
     line: usize,
@@ -41,7 +46,7 @@ struct LineColumn {
 }
 
 impl LineColumn {
-    /// The byte offset of this position in `text`.
+    /// Returns the byte offset of this position in `text`.
     fn offset(&self, text: &str) -> usize {
         let start: usize = text
             .split_inclusive('\n')
@@ -56,7 +61,7 @@ impl LineColumn {
 }
 
 impl Mutation {
-    /// The mutant's name without its line and column, which change when the file grows.
+    /// Returns the name without the location, which changes whenever the file is edited.
     fn description(&self) -> &str {
         self.name
             .split_once(": ")
@@ -70,14 +75,14 @@ impl Mutation {
     }
 }
 
-/// `cargo lab check mutants [LAB [FILE…]]`, a file as `src/log.rs`; true if every change is noticed or accounted for.
+/// Checks the chosen files, whose IDs are paths such as `src/log.rs`.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {
         let mut files: Vec<(&Stage, &str)> = Vec::new();
         for stage in &lab.stages {
             for file in stage.files.iter().filter(|file| chosen.includes(file)) {
-                // The first stage that has a file notices most.
+                // If stages share a file, the first one catches the most mutations.
                 if !files.iter().any(|(_, other)| other == file) {
                     files.push((stage, file));
                 }
@@ -89,6 +94,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     Ok(ok)
 }
 
+/// Mutates `files`, each of which comes with the stage to test first.
 fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result<bool, Error> {
     let scratch = Scratch::of(workbook, &lab.name)?;
     let mut known_survivors = String::new();
@@ -140,7 +146,7 @@ fn check_lab(workbook: &Workbook, lab: &Lab, files: &[(&Stage, &str)]) -> Result
         lab.name,
         mutations.len()
     );
-    // If no mutant was killed, the check has proved nothing.
+    // If nothing was caught, the check hasn't proved anything.
     Ok(report(unexplained == 0 && caught > 0, "mutants", &message))
 }
 

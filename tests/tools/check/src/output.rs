@@ -35,7 +35,8 @@ impl Outcome {
     }
 }
 
-/// Describes test results, as in "a: passed; b and 3 more: not_built error: …". A build error that consecutive tests share is only shown once.
+/// Describes test results, as in "a: passed; b and 3 more: not_built error: …". A build error that
+/// consecutive tests share is only shown once.
 pub fn summarize(tests: &[&TestResult]) -> String {
     let groups = tests.chunk_by(|a, b| a.is_unrun_like(b)).map(|group| {
         let first = group[0];

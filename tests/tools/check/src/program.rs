@@ -1,6 +1,8 @@
 //! Builds a lab's graded tests against modified copies of its reference solution, and runs them.
 //!
-//! A check hands all of its copies to [`Builds::new`] up front, so that the ones that only change function bodies can share one run of the compiler. It then asks for each copy's [`TestProgram`] by index.
+//! A check hands all of its copies to [`Builds::new`] up front, so that the ones that only change
+//! function bodies can share one run of the compiler. It then asks for each copy's [`TestProgram`]
+//! by index.
 
 use lab::error::Error;
 use lab::skeleton::Sources;
@@ -55,7 +57,8 @@ pub struct Builds<'a> {
 }
 
 impl<'a> Builds<'a> {
-    /// Compiles the copies that can share an executable. An `Err` in `sources` keeps its index, and [`Builds::program`] returns it.
+    /// Compiles the copies that can share an executable. An `Err` in `sources` keeps its index, and
+    /// [`Builds::program`] returns it.
     pub fn new(
         scratch: &'a Scratch,
         lab: &'a Lab,
@@ -70,7 +73,8 @@ impl<'a> Builds<'a> {
         Ok(Builds { lab, copies })
     }
 
-    /// Returns the program for the copy at `index`. A copy that isn't in the shared executable is compiled now.
+    /// Returns the program for the copy at `index`. A copy that isn't in the shared executable is
+    /// compiled now.
     pub fn program(&self, index: usize) -> Result<BuildResult<'a>, Error> {
         let result = self.copies.program(index)?;
         Ok(result.map(|(package, built)| TestProgram {
@@ -80,7 +84,8 @@ impl<'a> Builds<'a> {
         }))
     }
 
-    /// Returns the program for the unmodified reference, which is the copy at `index`. If that isn't in the shared executable, this builds the reference's own package instead.
+    /// Returns the program for the unmodified reference, which is the copy at `index`. If that
+    /// isn't in the shared executable, this builds the reference's own package instead.
     pub fn reference(&self, workbook: &Workbook, index: usize) -> Result<TestProgram<'a>, Error> {
         match self.program(index)? {
             Ok(program) if program.package.planted.is_some() => Ok(program),

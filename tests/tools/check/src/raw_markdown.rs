@@ -1,4 +1,12 @@
-//! Markdown inside of an HTML block, which the book would show raw. In CommonMark, such a block lasts until the next blank line.
+//! Finds Markdown that the book would show unrendered, because it's inside an HTML block.
+//!
+//! In CommonMark, such a block lasts until the next blank line. So a reader would see these
+//! asterisks:
+//!
+//! ```text
+//! </live-run>
+//! This is **important**.
+//! ```
 
 use crate::output::report;
 use crate::text::read_text;
@@ -10,7 +18,8 @@ use lab_pages::markdown::{self, Event, Tag};
 const ADVICE: &str = "this Markdown is part of an HTML block, so the book shows it raw. Put a \
     blank line between the HTML and the Markdown, or write HTML such as <b> and <code>";
 
-/// The start and the end of what is no text for the reader. The plain tag comes last, because it begins as the others do.
+/// The opening and closing delimiters of HTML that isn't prose. The plain tag has to come last,
+/// because `<` is a prefix of all the others.
 const NON_TEXT: [(&str, &str); 6] = [
     ("<!--", "-->"),
     ("<script", "</script>"),
@@ -31,7 +40,7 @@ pub fn check(workbook: &Workbook) -> Result<bool, Error> {
     Ok(ok)
 }
 
-/// For each HTML block that contains Markdown, the number of the first such line.
+/// Returns the number of the first line with Markdown in each HTML block that has any.
 fn raw_lines(page: &str) -> Vec<usize> {
     markdown::events(page)
         .filter(|(event, _)| *event == Event::Start(Tag::HtmlBlock))
@@ -43,7 +52,8 @@ fn raw_lines(page: &str) -> Vec<usize> {
         .collect()
 }
 
-/// The same lines, with a dot in the place of each piece of [`NON_TEXT`].
+/// Replaces each [`NON_TEXT`] span with a dot. Its newlines are kept, so that line numbers don't
+/// change.
 fn strip_non_text(mut html: &str) -> String {
     let mut text = String::new();
     while let Some(at) = html.find('<') {
@@ -60,9 +70,9 @@ fn strip_non_text(mut html: &str) -> String {
 }
 
 fn looks_like_markdown(line: &str) -> bool {
-    // In a quotation, each line of the block begins with `>`.
+    // Inside a block quote, every line starts with `>`.
     let line = line.trim_start_matches([' ', '>']);
-    // The parser would need more than one line to recognise these.
+    // The parser could need more than this one line to recognize these.
     let has_mark =
         line.starts_with('|') || ["**", "`", "]("].iter().any(|mark| line.contains(mark));
     has_mark

@@ -1,7 +1,10 @@
-//! `cargo lab check release`: a release has a number of its own, and its lists of files are current.
+//! Implements `cargo lab check release`, which checks that the workbook has a new version number,
+//! and that its file lists are up to date.
 //!
-//! `tests/release.sha256` follows from the files here, and a commit between releases does not have it. `tests/earlier-*.txt`
-//! follow from the released commits, so only a clone with their history can write or verify them.
+//! - `tests/release.sha256` has the hashes of the current files. A commit between releases doesn't
+//!   have this list.
+//! - `tests/earlier-*.txt` are generated from the released commits, so you need a clone with their
+//!   history to write or verify them.
 
 pub mod make;
 
@@ -14,7 +17,7 @@ use lab_core::workbook::checksums::version::Version;
 use lab_core::workbook::{Workbook, checksums, durable, git};
 use std::path::Path;
 
-/// The only place that names the released commits.
+/// The only record of the released commits. Each line looks like `40ba3967 0.1.0`.
 const RELEASES: &str = "tests/releases.txt";
 
 struct Release {
@@ -41,9 +44,9 @@ impl Release {
     }
 }
 
-/// `cargo lab check release`; true if nothing is wrong.
+/// Checks the version and all the lists. With `write`, regenerates the lists first.
 pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
-    // First, because `tests/release.sha256` has the hash of what this writes.
+    // This comes first, because `tests/release.sha256` has the hashes of the files that it writes.
     let ok = check_earlier_releases(workbook, write)?;
     if write {
         checksums::write(workbook)?;
@@ -69,7 +72,9 @@ pub fn check(workbook: &Workbook, write: bool) -> Result<bool, Error> {
     Ok(ok & report(changed.is_empty(), "release", &message))
 }
 
-/// The part of `cargo lab check`. A stale `tests/release.sha256` is only noted, because an instructor writes it when a lab is finished.
+/// Runs the release checks that are part of a plain `cargo lab check`. A stale
+/// `tests/release.sha256` is only a warning here, because an instructor doesn't write it until
+/// their lab is finished.
 pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
     if workbook.root.join(checksums::LIST).is_file() {
         let changed = checksums::differing_from_list(workbook)?;
@@ -80,6 +85,7 @@ pub fn check_between_releases(workbook: &Workbook) -> Result<bool, Error> {
     check_earlier_releases(workbook, false)
 }
 
+/// Prints a line in the layout of [`report`], for something that neither passed nor failed.
 fn warn(status: &str, message: &str) {
     let status = style::paint(style::Color::Yellow, &format!("{status:<8}"));
     style::put(&format!("{status}{:<10} {message}\n", "release"));
@@ -105,7 +111,8 @@ fn check_earlier_releases(workbook: &Workbook, write: bool) -> Result<bool, Erro
     }
 }
 
-/// Whether the version is higher than the last release's. No commit can list itself as released, so the files here always differ.
+/// Checks that the version is higher than the last release's. It can't be equal: a commit can't
+/// list itself as released, so the current files always differ from that release.
 fn check_version(workbook: &Workbook, last: &Release) -> bool {
     let current = workbook.version();
     let Release { commit, version } = last;
@@ -121,6 +128,8 @@ fn check_version(workbook: &Workbook, last: &Release) -> bool {
     report(is_new, "release", &message)
 }
 
+/// Checks `tests/earlier-*.txt` against the released commits. Passes with a warning if the git
+/// history isn't available.
 fn check_history(workbook: &Workbook, releases: &[Release], write: bool) -> Result<bool, Error> {
     let (present, missing): (Vec<_>, Vec<_>) = releases
         .iter()

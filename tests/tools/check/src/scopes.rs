@@ -1,4 +1,8 @@
-//! Explores the lab's full scopes on the reference, and prints the size of each. They are too large for the graded tests.
+//! Runs the model checker on the reference solution with a lab's full scopes, which are too large
+//! for the graded tests.
+//!
+//! The scopes are in the ignored test `full_scopes` in `tests/proofs/labs/LAB/scopes.rs`. It prints
+//! the size of each one on a line that starts with `scope: `.
 
 use crate::output::report;
 use crate::program::NEVER_CANCEL;
@@ -12,7 +16,7 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::Verdict;
 
-/// Runs the scopes of a lab that has some; true if nothing went wrong in them.
+/// Checks that the test passes and explores at least one scope. A lab without a `scopes.rs` passes.
 pub fn check(workbook: &Workbook, lab: &Lab) -> Result<bool, Error> {
     let file = workbook.proofs_folder(&lab.name).join("scopes.rs");
     if !file.is_file() {

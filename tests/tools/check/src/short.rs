@@ -1,9 +1,12 @@
-//! `cargo lab check short`: each step of the short course is red before its tasks and green after
-//! them, each obvious version fails as soon as the learner has written it, and the step catches
-//! each mistake in its tasks.
+//! Implements `cargo lab check short`, which walks through the short course the way a learner
+//! would.
 //!
-//! The tasks of later steps are open in every state. So a step can't pass with an extra test that
-//! needs one of them.
+//! A step's tests must be waiting for each of its tasks, and pass once they're all done. A task's
+//! *obvious version*, the tempting mistake that we ask the learner to try first, must fail as soon
+//! as it's written. The step must also catch every known mistake in its tasks.
+//!
+//! [`states`] produces the code for each of these situations. The tasks of later steps are always
+//! left open, so a step can't get away with an extra test that needs one of them.
 
 mod states;
 
@@ -80,7 +83,8 @@ fn check_lab(workbook: &Workbook, name: &str, steps: &[Step]) -> Result<bool, Er
     Ok(ok)
 }
 
-/// Random runs would slow down a save, and their failures have no room for the step's note.
+/// Checks that no step borrows a test with random runs from a later stage. Those would slow down
+/// every save, and their failures have no room for the step's note.
 fn check_borrowed_tests(lab: &Lab, steps: &[Step]) -> bool {
     let mut ok = true;
     for test in lab.stages.iter().flat_map(Stage::tests) {
@@ -103,8 +107,8 @@ fn is_random(test: &Test) -> bool {
     matches!(test.kind, Kind::Swarm | Kind::Judged)
 }
 
-/// A lucky seed must not count as catching a mistake. A judge has nothing but random runs, so those
-/// do count.
+/// Chooses the tests to run. A lucky seed must not count as catching a mistake, so swarm tests are
+/// left out for those. A judge's tests do count, because random runs are all that it has.
 fn settings(stage: &Stage, expected: &Expected<'_>) -> Settings {
     let Expected::Caught(_) = expected else {
         return Settings::default();
@@ -117,7 +121,7 @@ fn settings(stage: &Stage, expected: &Expected<'_>) -> Settings {
     }
 }
 
-/// The failure that the window shows.
+/// Returns the failure that `cargo lab` would show the learner.
 fn shown_failure(result: &StageResult) -> Option<&TestResult> {
     regressions::most_telling(slice::from_ref(result)).map(|(_, test)| test)
 }
@@ -159,7 +163,8 @@ fn expect_failure(result: &StageResult, step: &Step, task: &str, page: &str) -> 
     expect_explained(test, step, needs_why, page, &subject)
 }
 
-/// Checks that all the obvious versions together don't show `previous_failure`, which the last one shows on its own. The learner fixes the first task first, and has to see the screen change.
+/// Checks that all the obvious versions together don't show `previous_failure`, which the last one
+/// shows on its own. The learner fixes the first task first, and has to see the screen change.
 fn expect_different_failure(
     result: &StageResult,
     step: &Step,
@@ -175,7 +180,8 @@ fn expect_different_failure(
     }
 }
 
-/// Checks that the learner can make sense of the failure. The page must name the broken invariant, and if `needs_why` is set, the step's `why` table must have an entry for the test.
+/// Checks that the learner can make sense of the failure. The page must name the broken invariant,
+/// and if `needs_why` is set, the step's `why` table must have an entry for the test.
 fn expect_explained(
     test: &TestResult,
     step: &Step,

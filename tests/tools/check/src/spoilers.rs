@@ -1,4 +1,5 @@
-//! Each line of a reference on a page has a mark, so that a handout removes only what is marked.
+//! Finds pages that quote a reference solution without marking the quote. A handout only removes
+//! marked text, so students would get to see those lines.
 
 use crate::output::report;
 use crate::text::read_text;

@@ -1,4 +1,5 @@
-//! A stage can be completed with its own tasks and those before it: no learner is asked for what only comes later.
+//! Implements `cargo lab check stages`, which makes sure that a learner can pass each stage without
+//! solving any task of a later one.
 
 use crate::chosen::Chosen;
 use crate::output::{Outcome, report, summarize};
@@ -10,7 +11,8 @@ use lab_core::source::scratch::Scratch;
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Stage;
 
-/// Every stage of the chosen labs, on the reference without the tasks of the later stages; true if all pass.
+/// Tests each chosen stage on a copy of the reference from which the later stages' tasks have been
+/// removed.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {

@@ -1,4 +1,9 @@
-//! Progress shows early: the reference is applied task by task, and the tests turn green where `lab.toml` and the chapter say so.
+//! Implements `cargo lab check tasks`, which makes sure that a learner sees progress early and
+//! often.
+//!
+//! It adds the reference solution to the skeleton one task at a time ([`states`]), and runs the
+//! stage's tests after each. The results must match the chapter's [`checkpoints`], and the stage's
+//! `groundwork` in `lab.toml`, which lists the tasks that don't make any test pass.
 
 mod checkpoints;
 mod states;
@@ -16,7 +21,7 @@ use lab_core::workbook::verdict::{TestResult, Verdict};
 use states::{Change, State};
 use std::collections::BTreeSet;
 
-/// The most tasks in a row that don't make any test pass.
+/// How many tasks in a row may go by without making a test pass.
 const MAX_GROUNDWORK_TASKS: usize = 2;
 
 /// What a learner sees after one task.
@@ -28,7 +33,8 @@ struct Step<'l> {
     passes_new_test: bool,
 }
 
-/// Checks the chosen stages. Without a choice, it leaves out the labs of independent stages, where a task is a whole design.
+/// Checks the chosen stages. A lab with independent stages is skipped unless it's the only one
+/// chosen, because each of its tasks is a whole design.
 pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     let mut ok = true;
     for lab in &chosen.labs {
@@ -68,7 +74,7 @@ pub fn check(workbook: &Workbook, chosen: &Chosen<'_>) -> Result<bool, Error> {
     Ok(ok)
 }
 
-/// Whether each task can be taken out of the reference. This compiles nothing.
+/// Checks that the diffs in the lab's `tasks.md` still apply, without compiling anything.
 pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     let file = workbook.proofs_folder(&lab.name).join(states::FILE);
     if !file.is_file() {
@@ -78,7 +84,8 @@ pub fn check_diffs(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     states::derive(workbook, lab, &reference).map(drop)
 }
 
-/// Runs the stage's tests before its first task and after each task. The inner error says why the stage cannot be finished.
+/// Runs the stage's tests before its first task and after each task. The inner error says why the
+/// stage cannot be finished.
 fn test_each_task<'l>(
     stage: &Stage,
     states: &[State<'l>],
@@ -149,7 +156,7 @@ fn test_each_task<'l>(
     Ok(Ok(steps))
 }
 
-/// "0 after 1.1, 4 after 1.2"
+/// Lists the number of passing tests after each task, as in "0 after 1.1, 4 after 1.2".
 fn describe_progress(steps: &[Step<'_>]) -> String {
     steps
         .iter()
@@ -158,6 +165,8 @@ fn describe_progress(steps: &[Step<'_>]) -> String {
         .join(", ")
 }
 
+/// Checks the tasks that don't make any test pass. There can't be too many in a row, the stage
+/// can't end with one, and `lab.toml` has to list them.
 fn groundwork_problems(stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut groundwork = Vec::new();

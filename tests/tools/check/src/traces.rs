@@ -1,7 +1,9 @@
-//! The traces that the book plays: written by the simulator from the reference and from its bugs, never by hand.
+//! Keeps the traces in `book/src/assets/traces` identical to what the simulator writes. They're
+//! never edited by hand.
 //!
-//! A bug's killing schedule is played on the mutant (`d4-bug.json`) and, if a page includes that too, on the reference
-//! (`d4.json`). A lab's own figures (`[[figure]]` in `lab.toml`) are tests played on the reference.
+//! The test that catches a bug is recorded with the bug (`d4-bug.json`), and also on the reference
+//! (`d4.json`) if a page includes that trace. Each `[[figure]]` in `lab.toml` names another test to
+//! record on the reference.
 
 use crate::output::report;
 use crate::program::TestProgram;
@@ -14,16 +16,18 @@ use lab_core::workbook::manifest::{Figure, Lab, Stage};
 use std::fs;
 use std::path::PathBuf;
 
-/// The traces of one lab, compared with those in the book or written there.
+/// Compares one lab's traces with those in the book. Call [`Traces::add_bug`] for each bug, and
+/// then [`Traces::finish`].
 pub struct Traces<'a> {
     lab: &'a Lab,
     dir: PathBuf,
     root: PathBuf,
+    /// Whether to overwrite the traces that differ.
     write: bool,
     reference: TestProgram<'a>,
     compared: usize,
     differing: Vec<String>,
-    /// The tests that wrote no trace. `--write` cannot fix that.
+    /// The traces that no test wrote. `--write` can't fix those.
     missing: Vec<String>,
 }
 
@@ -42,7 +46,7 @@ impl<'a> Traces<'a> {
         }
     }
 
-    /// The schedule of `test`, with the bug and without it.
+    /// Records and compares the traces of `test`, which catches `bug` in `mutant`.
     pub fn add_bug(
         &mut self,
         bug: &Bug,
@@ -65,7 +69,8 @@ impl<'a> Traces<'a> {
             return Ok(());
         }
 
-        // A test may play several scripts. The mutant stops at the first that fails, but the reference goes on to the last.
+        // A test may play several scripts. The mutant stops at the first that fails, but the
+        // reference goes on to the last.
         let same_script = Settings {
             part: failing_part(mutant, stage, test)?,
             ..Settings::default()
@@ -74,7 +79,7 @@ impl<'a> Traces<'a> {
         self.compare(&name, without_bug)
     }
 
-    /// Whether a page of the book, or of a bug, includes the trace `name`.
+    /// Returns true if a page of the book or a bug's page includes the trace `name`.
     fn is_included(&self, name: &str) -> Result<bool, Error> {
         let path = format!("traces/{}/{name}.", self.lab.name);
         let graded = format!("tests/graded/{}", self.lab.name);
@@ -84,7 +89,7 @@ impl<'a> Traces<'a> {
             .any(|page| fs::read_to_string(page).is_ok_and(|text| text.contains(&path))))
     }
 
-    /// Checks the lab's own figures, and then prints the number of all traces.
+    /// Compares the lab's figures, and then reports the result for all of its traces.
     pub fn finish(mut self) -> Result<bool, Error> {
         for Figure { name, test } in &self.lab.figures {
             let stage = self
@@ -100,7 +105,8 @@ impl<'a> Traces<'a> {
         }
 
         let lab = &self.lab.name;
-        // A new lab has no traces until its author writes them. A page that needs one fails the check of the links.
+        // A new lab has no traces until its author generates them. If a page needs one, the link
+        // check fails instead.
         let may_differ = self.write || !self.dir.exists();
         let ok = self.missing.is_empty() && (self.differing.is_empty() || may_differ);
         let message = if !self.missing.is_empty() {
@@ -125,6 +131,7 @@ impl<'a> Traces<'a> {
         Ok(report(ok, "traces", &message))
     }
 
+    /// Compares `trace` with the book's copy, which it replaces if `write` is set.
     fn compare(&mut self, name: &str, trace: Option<Vec<u8>>) -> Result<(), Error> {
         self.compared += 1;
         let path = self.dir.join(format!("{name}.json"));
@@ -163,7 +170,8 @@ fn record(
     Ok(fs::read(&file).ok())
 }
 
-/// Returns the number of the script at which `test` stops. That takes another run, because only a trace for the debugger has this number.
+/// Returns the number of the script at which `test` stops. That takes another run, because only a
+/// trace for the debugger has this number.
 fn failing_part(
     mutant: &TestProgram<'_>,
     stage: &Stage,

@@ -1,4 +1,5 @@
-//! Checks that the tests accept a lab's variants, which are correct solutions that differ from the reference.
+//! Checks that the tests accept a lab's variants, which are correct solutions that differ from the
+//! reference.
 
 use crate::chosen::Chosen;
 use crate::output::{report, summarize};
@@ -41,7 +42,8 @@ pub fn check_variant(
     check_solution(program, &variant.id, variant.last_stage, seeds)
 }
 
-/// Checks that the solution `id` passes every test up to `last_stage`, including the ones that only earn a star.
+/// Checks that the solution `id` passes every test up to `last_stage`, including the ones that only
+/// earn a star.
 pub fn check_solution(
     program: BuildResult<'_>,
     id: &str,

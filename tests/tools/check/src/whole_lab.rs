@@ -1,4 +1,5 @@
-//! Implements `cargo lab check LAB`, which runs a lab's tests on its skeleton, its reference solution, its bugs and its correct variants.
+//! Implements `cargo lab check LAB`, which runs a lab's tests on its skeleton, its reference
+//! solution, its bugs and its correct variants.
 
 use crate::args::LabOptions;
 use crate::costs::Measurements;
@@ -14,7 +15,8 @@ use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 use lab_core::workbook::verdict::{StageResult, TestResult, Verdict};
 
-// Indexes into the lab's `Builds`. The variants follow the bugs, and the further wrong solutions come last.
+// Indexes into the lab's `Builds`. The variants follow the bugs, and the further wrong solutions
+// come last.
 const SKELETON: usize = 0;
 const REFERENCE: usize = 1;
 const FIRST_BUG: usize = 2;

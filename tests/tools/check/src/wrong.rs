@@ -1,4 +1,5 @@
-//! The format of `further.md`: wrong solutions, each a few changed lines at a named place of the reference.
+//! Parses and applies the diffs in `further.md` and similar files. Each section describes a wrong
+//! solution as a few changes to a correct one:
 //!
 //! ````text
 //! ## T2 (stage 1): A counter stops at nine
@@ -9,9 +10,9 @@
 //! ```
 //! ````
 //!
-//! A place is a file under `src` and a function in it. Without a function, it is the whole file. The lines without `+` must occur
-//! there exactly once, one directly after the other. Comments and white space do not count. An empty line separates two changes
-//! in the same place.
+//! An `@@` line names a file in `src`, and optionally a function to search in instead of the whole
+//! file. The lines without a `+` must appear there consecutively, and exactly once. Comments and
+//! whitespace are ignored. An empty line separates two changes under the same `@@` line.
 
 use lab::error::Error;
 use lab::portable::slashed;
@@ -21,6 +22,7 @@ use lab_core::source::function_path;
 use lab_core::workbook::manifest::Lab;
 use std::path::{Path, PathBuf};
 
+/// One section of the file.
 pub struct WrongSolution {
     pub id: String,
     pub stage: u32,
@@ -36,7 +38,7 @@ struct Change {
     edit: Edit,
 }
 
-/// A line, counted from 1, and what is wrong there.
+/// A line number, counted from 1, and a message.
 type ParseError = (usize, String);
 
 /// Parses `text`, the contents of `file`, and checks that `lab` has every stage that it names.
@@ -100,12 +102,14 @@ fn parse(text: &str) -> Result<Vec<WrongSolution>, ParseError> {
     Ok(solutions)
 }
 
+/// Splits `ID (stage N): title` into its three parts.
 fn parse_heading(heading: &str) -> Option<(&str, u32, &str)> {
     let (id, rest) = heading.split_once(" (stage ")?;
     let (stage, title) = rest.split_once("): ")?;
     Some((id, stage.parse().ok()?, title))
 }
 
+/// Parses the lines of a diff block, each of which comes with its line number.
 fn parse_changes<'t>(
     block: impl Iterator<Item = (&'t str, usize)>,
 ) -> Result<Vec<Change>, ParseError> {
@@ -153,7 +157,8 @@ fn parse_changes<'t>(
 }
 
 impl WrongSolution {
-    /// Returns `reference` with this mistake, or names the place that was not found.
+    /// Returns a copy of `reference` with the changes applied, or the reason that one of them
+    /// doesn't apply.
     pub fn apply(&self, reference: &Sources) -> Result<Sources, String> {
         let mut sources = reference.clone();
         for change in &self.changes {

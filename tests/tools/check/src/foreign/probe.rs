@@ -1,6 +1,8 @@
-//! Makes the code that a mistake changes report in which steps it runs.
+//! Instruments the code that a mistake changes, so that we can tell which steps of a run execute
+//! it.
 //!
-//! A probe prints [`MARK`], and the simulator turns what a handler prints into an event of its step.
+//! A probe is a statement that prints [`MARK`]. The simulator records whatever a handler prints as
+//! an event in the trace, which is where [`super::reports`] finds the marks.
 
 use lab::rust_text::{code_only, functions};
 use lab::skeleton::Sources;
@@ -8,7 +10,8 @@ use lab::skeleton::Sources;
 /// What a probe prints.
 pub const MARK: &str = "~probe";
 
-/// `changed` with a probe in each function that differs from `correct`. No line gets another number.
+/// Inserts a probe into each function of `changed` that differs from `correct`. Line numbers stay
+/// the same.
 pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
     // Only a replay needs the marks, and a search would print millions.
     let probe = format!(
@@ -25,7 +28,8 @@ pub fn with_probes(correct: &Sources, mut changed: Sources) -> Sources {
     changed
 }
 
-/// For each changed function, the beginning of the innermost match arm around its first change, or else of its body.
+/// Returns a byte offset in `changed` for each function that differs. That's the start of the
+/// innermost match arm around the first difference, or else the start of the function's body.
 fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
     let correct = code_only(correct);
     let changed = code_only(changed);
@@ -42,6 +46,7 @@ fn probe_offsets(correct: &str, changed: &str) -> Vec<usize> {
             continue;
         };
 
+        // Take the original with the longest common prefix to be this function's old version.
         let unchanged = originals
             .iter()
             .map(|original| common_prefix_len(&correct[original.start..], code))
@@ -56,7 +61,8 @@ fn common_prefix_len(a: &str, b: &str) -> usize {
     a.bytes().zip(b.bytes()).take_while(|(x, y)| x == y).count()
 }
 
-/// The brace of the last match arm that begins after `from`, and has not ended at `to`.
+/// Returns the offset of the `{` of the innermost match arm that opens after `from`, and is still
+/// open at `to`.
 fn enclosing_arm(code: &str, from: usize, to: usize) -> Option<usize> {
     let mut open_braces = Vec::new();
     for offset in from..to {

@@ -1,4 +1,9 @@
-//! Measures the reports of the caught mistakes without a reader, and saves them for one.
+//! Scores the debugger's explanations of the mistakes that were caught, and optionally saves them
+//! for someone to read.
+//!
+//! An explanation suggests a few steps to look at. It's a hit if such a step ran the code that the
+//! mistake changed, which we know from the [probes](super::probe). The baseline is picking the same
+//! number of steps at random.
 
 use super::probe::MARK;
 use lab::error::Error;
@@ -12,18 +17,19 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::{fs, slice};
 
-/// The reports of one lab.
+/// Statistics about the failure reports of one lab.
 #[derive(Default)]
 pub struct Reports {
-    /// Where they are saved.
+    /// Where to save the reports, if anywhere.
     dir: Option<PathBuf>,
-    /// The number of lines of each default replay.
+    /// The length of each failure's default replay.
     line_counts: Vec<usize>,
-    /// One for each failure in which a probe has run.
+    /// One entry for each failure in which a probe ran.
     hits: Vec<Hits>,
 }
 
-/// Whether the steps to look at run the changed code, and the chances that as many random steps do.
+/// Whether the first suggested step, or any of them, ran the changed code, and the probability that
+/// random steps would have.
 #[derive(Debug, PartialEq)]
 struct Hits {
     first: bool,
@@ -33,9 +39,10 @@ struct Hits {
 }
 
 impl Hits {
-    /// `changed` are those of the run's `step_count` steps that run the changed code.
+    /// Scores the `suggested` steps against the steps that ran `changed` code.
     fn new(suggested: &[usize], changed: &BTreeSet<usize>, step_count: usize) -> Hits {
         let others = step_count - changed.len();
+        // The chance that a random step misses, given that the `drawn` steps before it did.
         let miss_chance = |drawn| others.saturating_sub(drawn) as f64 / (step_count - drawn) as f64;
         Hits {
             first: suggested.first().is_some_and(|step| changed.contains(step)),
@@ -54,7 +61,8 @@ impl Reports {
         }
     }
 
-    /// Adds the simplest failure of the mistake `id`. `settings` are those that gave the result.
+    /// Adds the simplest failure of the mistake `id`. `settings` must be the ones that produced
+    /// `result`.
     pub fn add(
         &mut self,
         id: &str,
@@ -111,7 +119,7 @@ impl Reports {
         fs::write(&path, text).map_err(Error::file("write", &path))
     }
 
-    /// The figures. It is empty if no failure has a replay.
+    /// Formats the statistics. Returns an empty string if no failure had a replay.
     pub fn summary(mut self) -> String {
         self.line_counts.sort_unstable();
         let Some(median) = self.line_counts.get(self.line_counts.len() / 2) else {
@@ -136,7 +144,8 @@ impl Reports {
     }
 }
 
-/// Removes what the probes have printed, and returns the index of another event of each handler that has printed.
+/// Removes the probes' output from `events`. For each mark, returns the index of an adjacent event
+/// with the same time and node, which stands in for the handler that printed it.
 fn take_marks(events: &mut Vec<Event>) -> BTreeSet<usize> {
     let mut marks = Vec::new();
     for event in std::mem::take(events) {
@@ -160,7 +169,7 @@ fn take_marks(events: &mut Vec<Event>) -> BTreeSet<usize> {
     marks.into_iter().filter_map(neighbor).collect()
 }
 
-/// The numbers of the steps that have one of these events.
+/// Maps event indexes to the numbers of their steps, which count from 1.
 fn steps_containing(events: &BTreeSet<usize>, run: &Run) -> BTreeSet<usize> {
     let until = |number| run.events_until(number).unwrap_or(0);
     let has_event = |number: &usize| {

@@ -1,7 +1,8 @@
-//! `cargo lab release VERSION`: runs the jobs, and makes two commits.
+//! Implements `cargo lab release VERSION`, which runs the release jobs and then makes two commits.
 //!
-//! The first commit is the release, and only it has `tests/release.sha256`. The second begins the next version, so that no later
-//! change meets a list that it would make stale.
+//! The first commit is the release. It gets the tag, and it's the only one that has
+//! `tests/release.sha256`. The second starts the next version and renames that list, because any
+//! later change would make it stale.
 
 use super::{RELEASES, check_earlier_releases, read_releases};
 use lab::command_line::CommandLine;
@@ -13,7 +14,7 @@ use lab_core::workbook::generated::{self, lock_file};
 use lab_core::workbook::{Workbook, durable, git};
 use std::path::Path;
 
-/// Returns whether the release was made.
+/// Makes the release. Returns `Ok(false)` without committing anything if a check or a job fails.
 pub fn command(workbook: &Workbook, line: &CommandLine) -> Result<bool, Error> {
     let root = &workbook.root;
     let version = line.read(parse_version)?;
@@ -56,7 +57,7 @@ fn parse_version(line: &CommandLine) -> Result<Version, Error> {
         })
 }
 
-/// The commit that is checked out, if the files are exactly its files.
+/// Returns the hash of `HEAD`, or an error if there are uncommitted changes.
 fn require_clean_head(root: &Path) -> Result<String, Error> {
     if !git::is_repository(root) || checksums::is_handed_out(root) {
         return Err(Error::Usage(
@@ -73,7 +74,7 @@ fn require_clean_head(root: &Path) -> Result<String, Error> {
     git::run(root, &["rev-parse", "HEAD"])
 }
 
-/// Finds what would stop the release, before the jobs take their hours.
+/// Looks for anything that would stop the release, before the jobs run for hours.
 fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     let root = &workbook.root;
     let current = workbook.version();
@@ -100,10 +101,11 @@ fn check_can_release(workbook: &Workbook, version: &Version) -> Result<(), Error
         )));
     }
 
+    // This fails if git doesn't know who is committing.
     git::run(root, &["var", "GIT_COMMITTER_IDENT"]).map(drop)
 }
 
-/// Whether `cargo jobs` succeeds with this option.
+/// Runs `cargo jobs` with `option`, and returns true if it succeeds.
 fn run_jobs(root: &Path, option: &str) -> Result<bool, Error> {
     let status = lab::cargo::command()
         .current_dir(root)
@@ -120,7 +122,7 @@ fn commit_and_tag(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     }
 
     write_version(workbook, version)?;
-    // The list comes from git, because the folder can also have files that git ignores.
+    // Get the list from git, because the directory can also have files that git ignores.
     git::run(root, &["add", "--all"])?;
     let tree = git::run(root, &["write-tree"])?;
     let files = git::files(root, &tree, archive::is_of_workbook)?;
@@ -168,6 +170,7 @@ fn write_version(workbook: &Workbook, version: &Version) -> Result<(), Error> {
     Ok(())
 }
 
+/// Commits every change, and returns the new commit's hash.
 fn commit(root: &Path, subject: &str) -> Result<String, Error> {
     git::run(root, &["add", "--all"])?;
     git::run(

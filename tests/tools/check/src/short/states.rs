@@ -1,5 +1,8 @@
-//! The learner's code at each moment of a lab's steps, and with each mistake that they could make
-//! there.
+//! Generates the code that a learner has at each point of a lab's steps in the short course, along
+//! with what the tests should make of it.
+//!
+//! For a step whose only task is 1.2, the states are: 1.2 still open, 1.2 in its obvious version
+//! (if it has one), 1.2 solved, and then one state for each known mistake.
 
 use crate::further;
 use crate::text::read_text;
@@ -10,7 +13,7 @@ use lab_core::short::{self, Step};
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 
-/// Each obvious version, in the format of [`crate::wrong`] and with its task as the id.
+/// The tasks' obvious versions, in the format of [`wrong`]. A section's ID is its task's number.
 const OBVIOUS_FILE: &str = "obvious.md";
 
 /// Mistakes in the steps' tasks, in the same format. The full course doesn't have to catch them in
@@ -20,6 +23,7 @@ const MISTAKES_FILE: &str = "short.md";
 pub struct State<'s> {
     pub step: &'s Step,
     pub expected: Expected<'s>,
+    /// The code, or the reason that a diff didn't apply.
     pub sources: Result<Sources, String>,
 }
 
@@ -30,12 +34,13 @@ pub enum Expected<'s> {
     Failure(&'s str),
     /// Several tasks have their obvious versions. The previous state had only the last of them.
     DifferentFailure,
+    /// All of the step's tasks are solved.
     Pass,
-    /// The step is written, but with the mistake that this text names.
+    /// The step is finished, but has the mistake with this name.
     Caught(String),
 }
 
-/// `steps` are those of `lab`.
+/// Returns the states of each step in turn. All of `steps` must belong to `lab`.
 pub fn derive<'s>(
     workbook: &Workbook,
     lab: &Lab,
@@ -95,7 +100,7 @@ pub fn derive<'s>(
     Ok(states)
 }
 
-/// The sections of one of the lab's files. A lab doesn't need to have the file.
+/// Reads the file `name` from the lab's proofs directory. A missing file counts as empty.
 fn read(workbook: &Workbook, lab: &Lab, name: &str) -> Result<Vec<WrongSolution>, Error> {
     let file = workbook.proofs_folder(&lab.name).join(name);
     if !file.is_file() {
@@ -104,6 +109,7 @@ fn read(workbook: &Workbook, lab: &Lab, name: &str) -> Result<Vec<WrongSolution>
     wrong::parse_for_lab(&read_text(&file)?, &file, lab)
 }
 
+/// Applies the obvious version of each of `tasks`.
 fn with_obvious(
     sources: Sources,
     versions: &[WrongSolution],
@@ -118,8 +124,8 @@ fn with_obvious(
     })
 }
 
-/// Whether the mistake changes nothing but the step's tasks. `check further` reports one that
-/// doesn't apply.
+/// Returns true if the mistake only changes the step's own tasks. If it doesn't apply at all,
+/// `check further` reports that.
 fn is_within_step(wrong: &WrongSolution, step: &Step, reference: &Sources) -> bool {
     let outside_step = |sources: &Sources| with_open_tasks(sources, &step.tasks);
     wrong
@@ -127,6 +133,7 @@ fn is_within_step(wrong: &WrongSolution, step: &Step, reference: &Sources) -> bo
         .is_ok_and(|changed| outside_step(&changed) == outside_step(reference))
 }
 
+/// Returns `reference` without the solutions to the `open` tasks.
 fn with_open_tasks(reference: &Sources, open: &[String]) -> Sources {
     let mut sources = reference.clone();
     for text in sources.values_mut() {

@@ -1,8 +1,14 @@
-//! The checkpoints of a chapter: they are at most one evening apart, and give the true number of passing tests.
+//! Checks that a chapter's checkpoints are at most an evening apart, and that they give the right
+//! number of passing tests.
 //!
-//! The line below the title says "1 hour to read, 2 hours 40 minutes to code". A checkpoint between two tasks begins
-//! "> **Checkpoint** after about 90 minutes: 4 tests pass", and its time counts from the checkpoint before it.
-//! One before the first task ends the reading, and names no tests.
+//! The line below the title has the total time, as in "1 hour to read, 2 hours 40 minutes to code".
+//! A checkpoint's time counts from the previous checkpoint:
+//!
+//! ```text
+//! > **Checkpoint** after about 90 minutes: 4 tests pass
+//! ```
+//!
+//! A checkpoint before the first task marks the end of the reading, and doesn't mention tests.
 
 use super::Step;
 use crate::text::task_in_heading;
@@ -13,7 +19,8 @@ const EVENING_MINUTES: f64 = 120.0;
 
 const CHECKPOINT_PREFIX: &str = "> **Checkpoint** after ";
 
-/// What is wrong with the chapter of a stage whose tasks have these results.
+/// Returns a message for each problem in `chapter`. `steps` has the actual test results after each
+/// task.
 pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String> {
     let mut problems = Vec::new();
     let mut tasks = Vec::new();
@@ -57,7 +64,8 @@ pub fn problems(chapter: &str, stage: &Stage, steps: &[Step<'_>]) -> Vec<String>
     problems
 }
 
-/// `stretches` has the minutes before each checkpoint. The rest of the stage's time is the last stretch.
+/// Checks the length of each stretch of work. `stretches` has the minutes leading up to each
+/// checkpoint, and whatever is left of the total is the final stretch.
 fn time_problem(chapter: &str, mut stretches: Vec<f64>) -> Option<String> {
     let opening = chapter.split("\n## ").next().unwrap_or_default();
     let Some(times) = opening.split('·').find(|part| part.contains(" to code")) else {
@@ -75,7 +83,7 @@ fn time_problem(chapter: &str, mut stretches: Vec<f64>) -> Option<String> {
     ))
 }
 
-/// The sum of all hours and minutes in the text.
+/// Adds up all the durations in `text`. For example, "1 hour to read, 40 minutes to code" is 100.
 fn parse_minutes(text: &str) -> f64 {
     let words: Vec<&str> = text.split_whitespace().collect();
     words

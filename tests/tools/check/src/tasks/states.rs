@@ -1,7 +1,9 @@
-//! A learner's code after each task. It follows from the reference, from which the tasks are taken out, the last one first.
+//! Reconstructs the code that a learner has after each task, by starting from the reference
+//! solution and undoing the tasks in reverse order.
 //!
-//! A task's function gets the body that it has in the skeleton. A task that changes other code has a section in `tasks.md`
-//! instead, in the format of [`wrong`].
+//! Undoing a task normally means giving its functions their bodies from the skeleton. A task that
+//! changes other code needs a diff in the lab's `tasks.md` that undoes it, in the format of
+//! [`wrong`].
 
 use crate::text::read_text;
 use crate::wrong::{self, WrongSolution};
@@ -13,13 +15,14 @@ use lab_core::workbook::manifest::Lab;
 pub const FILE: &str = "tasks.md";
 
 pub struct State<'l> {
-    /// The latest task that is done. It is empty in the first state.
+    /// The task that was just solved, or "" in the initial state.
     pub last_task: &'l str,
     pub sources: Sources,
     pub change: Change,
 }
 
-/// What a task replaces.
+/// The kind of code that solving a task replaces. If the task has several functions, the greatest
+/// variant applies.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Change {
     /// Bodies that are nothing but a `todo!`.
@@ -30,7 +33,8 @@ pub enum Change {
     Other,
 }
 
-/// The state before the lab's first task, and after each task that changes code.
+/// Returns the state before the lab's first task, followed by the state after each task that
+/// changes code.
 pub fn derive<'l>(
     workbook: &Workbook,
     lab: &'l Lab,
@@ -89,10 +93,11 @@ fn read_diffs(workbook: &Workbook, lab: &Lab) -> Result<Vec<WrongSolution>, Erro
     wrong::parse_file(&read_text(&file)?, &file)
 }
 
-/// `sources` with the skeleton's body in each function of the task.
+/// Undoes the task `label` by giving each of its functions the body that it has in the skeleton.
 fn with_skeleton_bodies(sources: &Sources, skeleton: &Sources, label: &str) -> (Sources, Change) {
+    // The bodies come last to first, so that replacing one doesn't move the remaining ones.
     let bodies = |text: &str| {
-        // `skeleton::derive` has reported a file whose tasks cannot be read.
+        // If a file's tasks can't be parsed, `skeleton::derive` has already reported that.
         skeleton::tasks(text)
             .unwrap_or_default()
             .into_iter()
