@@ -1,7 +1,8 @@
-//! The skeleton with which a learner began a lab: the base of the merge.
+//! Finds the skeleton that a learner started a lab from, which is the base of the three-way merge.
 //!
-//! It is derived from the reference in the workbook. Where an update could not merge a lab, the reference is newer than the lab.
-//! Then the skeleton stands in `.lab/merge-base`, until a later update merges the lab.
+//! Normally we derive it from the workbook's reference solution. But if an update can't merge a
+//! lab, it still replaces the reference, which is then newer than the lab. So that update saves the
+//! old skeleton in `.lab/merge-base`, where it stays until a later one merges the lab.
 
 use crate::plan::{Action, Plan, Step};
 use lab::archive::{self, File, Files};
@@ -10,7 +11,7 @@ use lab::skeleton;
 use lab_core::workbook::merge_base;
 use std::path::Path;
 
-/// The skeleton's files, by their path in the lab's folder.
+/// Returns the base's files, keyed by their paths relative to the lab's directory.
 pub fn read(root: &Path, lab: &str) -> Result<Files, Error> {
     let saved = read_saved(root, lab)?;
     if !saved.is_empty() {
@@ -38,7 +39,7 @@ fn read_saved(root: &Path, lab: &str) -> Result<Files, Error> {
         .collect())
 }
 
-/// Keeps `base` for the next update, because this one does not merge the lab.
+/// Plans to save `base` for the next update, unless an earlier update already saved one.
 pub fn save(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
     if !read_saved(root, lab)?.is_empty() {
         return Ok(Plan::new());
@@ -51,7 +52,7 @@ pub fn save(root: &Path, lab: &str, base: &Files) -> Result<Plan, Error> {
     Ok(base.iter().map(step).collect())
 }
 
-/// Removes the kept base. From now on, the base is derived from the workbook's reference again.
+/// Plans to delete the saved base, so that the next update derives it from the reference again.
 pub fn discard_saved(root: &Path, lab: &str) -> Result<Plan, Error> {
     let prefix = merge_base::folder(lab);
     Ok(read_saved(root, lab)?

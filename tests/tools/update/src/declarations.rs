@@ -1,10 +1,14 @@
-//! Merges `use` and `mod` lines that the learner and the new release have both changed. Each declaration of either side stays,
-//! once.
+//! Resolves a merge conflict that only consists of `use` and `mod` declarations.
+//!
+//! The result has the release's lines, followed by whatever the learner added. For example, if the
+//! learner changed `use a::B;` to `use a::{B, E};`, and the release changed it to `use a::{B, C};`,
+//! the result is `use a::{B, C}; use a::E;`.
 
 use lab::rust_text::words;
 use std::collections::BTreeSet;
 
-/// The release's lines with what the learner has added to `base`; `None` if there is any other code.
+/// Returns `new` plus the declarations that `yours` adds to `base`, or `None` if any of the three
+/// contains other code.
 pub fn merge(yours: &str, base: &str, new: &str) -> Option<String> {
     let in_yours = parse(yours)?;
     let in_base = parse(base)?;
@@ -23,7 +27,8 @@ pub fn merge(yours: &str, base: &str, new: &str) -> Option<String> {
     })
 }
 
-/// `use a::{b, c as d}; mod e;` as `use a::b`, `use a::c as d` and `mod e`.
+/// Splits `use a::{b, c as d}; mod e;` into `use a::b`, `use a::c as d` and `mod e`. Returns `None`
+/// if `text` contains any other code.
 fn parse(text: &str) -> Option<BTreeSet<String>> {
     let mut found = BTreeSet::new();
     let words = words(text);
@@ -45,7 +50,8 @@ fn parse(text: &str) -> Option<BTreeSet<String>> {
     Some(found)
 }
 
-/// Reads one path or a list of them, each below `prefix`.
+/// Adds each leaf of a comma-separated list of use trees to `found`, with `prefix` in front.
+/// Returns `None` if a tree has a `{` but doesn't end with `}`.
 fn expand_trees(words: &[&str], prefix: &str, found: &mut BTreeSet<String>) -> Option<()> {
     let mut depth = 0;
     let is_separator = |word: &&str| {
@@ -70,7 +76,7 @@ fn expand_trees(words: &[&str], prefix: &str, found: &mut BTreeSet<String>) -> O
             None => {
                 let as_index = tree.iter().position(|word| *word == "as");
                 let path = prefix.to_string() + &tree[..as_index.unwrap_or(tree.len())].concat();
-                // Alone, `a::self` is written `a`.
+                // Outside of braces, `a::self` has to be written as `a`.
                 let path = path.strip_suffix("::self").unwrap_or(&path);
                 found.insert(match as_index {
                     Some(at) => format!("{path} as {}", tree[at + 1..].concat()),

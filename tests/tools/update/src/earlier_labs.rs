@@ -1,7 +1,8 @@
-//! Keeps the labs and hunts of a student's earlier handouts, if the new handout lacks them.
+//! Keeps the labs and hunts from a student's earlier handouts when the new handout doesn't include
+//! them.
 //!
-//! Their files are added to the new release, and so are their entries in the files that list all labs. The plan then finds nothing
-//! to remove.
+//! Before the update is planned, we copy their files into the new release, and add their entries to
+//! the files that list every lab. The plan then doesn't find anything to remove.
 
 use crate::manifests::{self, LOCK_FILE};
 use crate::plan::{self, Action, Plan};
@@ -21,8 +22,8 @@ use toml::Table;
 
 pub const CATALOGUE: &str = "tests/graded/catalogue.toml";
 
-/// Adds to `release`, a handout, what the handout at `root` must not lose. Returns the labs that it has added, and whether
-/// it has joined cargo's files.
+/// Extends `release` with whatever the handout at `root` has to keep. Returns the names of the kept
+/// labs, and whether cargo's manifests and lock files were merged.
 pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Error> {
     if !checksums::is_handed_out(root) {
         return Ok((Vec::new(), false));
@@ -44,14 +45,16 @@ pub fn add(root: &Path, release: &mut Release) -> Result<(Vec<String>, bool), Er
         Hashes::new()
     };
 
-    // A kept file keeps its listed hash, so that a report still shows whether the student has changed it.
+    // A kept file keeps its listed hash, so that a report still shows whether the student has
+    // changed it.
     let mut hashes = file_list::of(files);
     hashes.extend(carried);
     insert_text(files, file_list::LIST, file_list::text(&hashes));
     Ok((labs, cargo_files_merged))
 }
 
-/// The folders of bugs to keep, because the student has hunts of these labs and the new handout has none.
+/// Returns the `bugs` directories of the labs that have hunts in the old handout, but none in the
+/// new one. They can only be kept if both handouts come from the same release.
 fn hunt_dirs_to_keep(
     root: &Path,
     files: &Files,
@@ -90,7 +93,8 @@ fn is_same_release(root: &Path, files: &Files) -> Result<bool, Error> {
     Ok(old == new.and_then(|file| Version::of_manifest(&file.bytes)))
 }
 
-/// The student's files of these labs are in no list, so the plan may take an unchanged one for a leftover of an earlier release.
+/// Drops every step that touches the student's code in the kept `labs`. Those files aren't in any
+/// list, so the plan may have mistaken an unchanged one for a leftover from an earlier release.
 pub fn protect_kept_labs(plan: &mut Plan, labs: &[String]) {
     plan.retain(|path, _| {
         !labs
@@ -99,8 +103,9 @@ pub fn protect_kept_labs(plan: &mut Plan, labs: &[String]) {
     });
 }
 
-/// Cargo itself rewrites a joined lock file, and that of a handout up to release 0.2.0. This is no change by the student, and no
-/// reason for another update.
+/// Keeps a rewritten lock file from counting as the student's change, or as a reason to update
+/// again. Cargo itself rewrites a merged lock file, and the lock file of any handout up to release
+/// 0.2.0.
 pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged: bool) {
     if checksums::is_handed_out(root)
         && let Some(step) = plan.get_mut(LOCK_FILE)
@@ -117,12 +122,13 @@ pub fn ignore_lock_file_changes(root: &Path, plan: &mut Plan, cargo_files_merged
     }
 }
 
-/// Returns the files that were added, as the workbook lists them.
+/// Copies the workbook's files in `dirs` into `files`, along with what they depend on. Returns the
+/// hashes that the workbook lists for the copied files.
 fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<Hashes, Error> {
     let is_same_release = is_same_release(root, files)?;
     let mut carried = checksums::listed(root)?;
 
-    // The references and servers that the kept labs and hunts are compiled with.
+    // Also keep the references and servers that the kept labs and hunts are compiled with.
     let packages = carried
         .keys()
         .filter(|path| !files.contains_key(*path))
@@ -142,7 +148,8 @@ fn carry_over(root: &Path, files: &mut Files, mut dirs: Vec<String>) -> Result<H
             && (is_in_kept_dir || (may_be_needed && !files.contains_key(path)))
     });
 
-    // These packages have a feature for each lab. Another release may have other targets, so its manifests stay as they are.
+    // These packages have a feature for each lab. Another release may have other targets, so its
+    // manifests stay as they are.
     let is_shared = |path: &&String| {
         is_same_release && path.starts_with("tests/exercises/") && path.ends_with("/Cargo.toml")
     };
@@ -181,7 +188,7 @@ fn merge_indexes(root: &Path, files: &mut Files) -> Result<(), Error> {
     })
 }
 
-/// The workspace's dependencies that the packages among `files` take.
+/// Returns the names of the workspace dependencies that the packages in `files` use.
 fn inherited_dependencies(files: &Files) -> Result<BTreeSet<String>, Error> {
     let mut names = BTreeSet::new();
     for (path, file) in files
@@ -194,13 +201,14 @@ fn inherited_dependencies(files: &Files) -> Result<BTreeSet<String>, Error> {
     Ok(names)
 }
 
-/// `solutions/raft/Cargo.toml` for `solutions/raft/src/lib.rs`.
+/// Returns `solutions/raft/Cargo.toml` for `solutions/raft/src/lib.rs`.
 fn package_manifest(path: &str) -> String {
     let parts: Vec<&str> = path.split('/').take(2).chain(["Cargo.toml"]).collect();
     parts.join("/")
 }
 
-/// Replaces the release's file with what `join` makes of the old and the new text, if both exist.
+/// If the workbook and the release have different files at `path`, replaces the release's with
+/// `merge(path, old, new)`.
 fn merge_file(
     root: &Path,
     files: &mut Files,
@@ -230,6 +238,7 @@ fn insert_text(files: &mut Files, path: &str, text: String) {
     );
 }
 
+/// Adds the old catalogue's assignments to the new one, and keeps the comment at its top.
 fn merge_catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut assignments: Assignments = manifest::parse(path, old)?;
     assignments.extend(manifest::parse(path, new)?);
@@ -246,7 +255,8 @@ fn merge_catalogue(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     Ok(comment.collect::<String>() + &merged.to_string())
 }
 
-/// The new table of contents. Each heading and each kept page that it lacks follows the line that it followed in the old one.
+/// Adds the old table of contents' headings and kept pages to the new one. Each goes after the
+/// entry that it used to follow.
 fn merge_contents(old: &str, new: &str, has_page: &dyn Fn(&str) -> bool) -> String {
     fn link_target(line: &str) -> Option<&str> {
         line.rsplit_once("](")?.1.strip_suffix(')')

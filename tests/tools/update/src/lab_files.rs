@@ -1,4 +1,8 @@
-//! Plans the update of one lab's files, when the release has another skeleton than the one that the learner began with.
+//! Plans the update of `labs/LAB`, the directory in which the learner works.
+//!
+//! The sources get a three-way merge between `base` (the skeleton that the learner started from),
+//! `yours` (the learner's files) and `new` (the release's skeleton). If any file has a conflict,
+//! all of the lab's sources are left as they are.
 
 use crate::base;
 use crate::lent_code;
@@ -47,8 +51,8 @@ pub fn plan(
     Ok(planner.plan)
 }
 
-/// Finds a symbolic link on the path to a file of the release in `dir`. Writing through it would change files outside the
-/// workbook.
+/// Finds a symbolic link on the path to a file of the release in `dir`. Writing through it would
+/// change files outside the workbook.
 fn find_symlink(root: &Path, release: &Release, dir: &str) -> Option<String> {
     let prefix = format!("{dir}/");
     let link = release
@@ -66,11 +70,12 @@ struct LabPlanner<'u> {
     originals: &'u Originals,
     lab: &'u str,
     plan: Plan,
-    /// What stands in the lab's folder.
+    /// The files that are in the lab's directory now, keyed by their paths in the workbook.
     yours: Files,
 }
 
 impl LabPlanner<'_> {
+    /// Replaces `tests/mine.rs`, unless the learner has edited it.
     fn plan_own_tests(&mut self) -> Result<(), Error> {
         let path = format!("labs/{}/tests/mine.rs", self.lab);
         let Some(new) = self.release.files.get(&path) else {
@@ -94,7 +99,7 @@ impl LabPlanner<'_> {
         Ok(())
     }
 
-    /// The manifest, the lock file and the README come from the release.
+    /// Takes the manifest, the lock file and the README from the release.
     fn plan_generated_files(&mut self) {
         for name in GENERATED {
             let path = format!("labs/{}/{name}", self.lab);
@@ -104,7 +109,7 @@ impl LabPlanner<'_> {
             let step = match self.yours.get(&path) {
                 None => Step::new(Action::Added, Some(new.clone())),
                 Some(yours) if same_contents(&yours.bytes, &new.bytes) => continue,
-                // A learner's own notes can have this name.
+                // If it doesn't start like ours, it may be the learner's own notes.
                 Some(yours) if name == "README.md" && !yours.bytes.starts_with(b"# [") => {
                     Step::new(Action::Kept, None).with_note("yours")
                 }
@@ -143,7 +148,7 @@ impl LabPlanner<'_> {
                 self.plan.extend(base::discard_saved(self.root, self.lab)?);
                 steps
             }
-            // Half a lab would not compile, so it stays whole.
+            // A half-updated lab wouldn't compile, so don't touch any of it.
             Err(reason) => {
                 if let Ok(base) = &base {
                     self.plan.extend(base::save(self.root, self.lab, base)?);
@@ -167,7 +172,8 @@ fn all_added(new: &Files) -> Plan {
         .collect()
 }
 
-/// As [`steps`], but without the new code in open tasks that may not compile in this lab.
+/// Merges the sources, but leaves out any new starter code that may not compile with the learner's
+/// changes.
 fn merge_without_breaking(base: &Files, yours: &Files, mut new: Files) -> Result<Plan, String> {
     let notes = starter_code::withhold(base, yours, &mut new);
     let mut plan = merge_sources(base, yours, &new)?;
@@ -178,7 +184,8 @@ fn merge_without_breaking(base: &Files, yours: &Files, mut new: Files) -> Result
     Ok(plan)
 }
 
-/// An error says why the lab cannot be merged.
+/// Decides what happens to each source file. An error tells the learner why the lab can't be
+/// merged.
 fn merge_sources(
     base_files: &Files,
     your_files: &Files,
@@ -218,7 +225,7 @@ fn merge_sources(
             (Some(_), Some(_), None) => Step::new(Action::Kept, None)
                 .with_note("yours; the release no longer has this file"),
             (None, Some(_), None) => Step::new(Action::Kept, None).with_note("yours"),
-            // A module may have moved to a folder of its own.
+            // The learner moved the module into a directory of its own.
             (Some(_), None, Some(_))
                 if your_files.contains_key(&path.replace(".rs", "/mod.rs")) =>
             {

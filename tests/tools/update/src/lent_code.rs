@@ -1,5 +1,8 @@
-//! Gives a lab on the short course the new release's code in its lent tasks. The merge has kept them, like every solved task.
-//! If the release has other steps, this also opens their tasks, and fills in the untouched tasks of a dropped step.
+//! Updates the tasks that we fill in for a learner on the short course.
+//!
+//! The merge treats them like any other solved task, so it keeps their old code. This pass replaces
+//! that with the new release's. If the course's steps have changed, it also opens the tasks of the
+//! new steps, and fills in the untouched tasks of the dropped ones.
 
 use crate::plan::{Action, Plan, Step};
 use lab::archive::{File, Files};
@@ -13,7 +16,8 @@ use lab_core::short::lending::{self, Originals};
 use lab_core::workbook::manifest::{self, Lab};
 use std::path::{Path, PathBuf};
 
-/// Adds the new lent code to `plan`. The paths of `plan` and `yours` begin with `src/`.
+/// Adds those changes to `plan`, the result of the merge. Does nothing if the lab has no tasks that
+/// we filled in. The paths in `plan` and `yours` start with `src/`.
 pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> Result<(), Error> {
     let mut merged = text_files(yours, "");
     if lending::tasks(&modules::compiled(merged.clone())).is_empty() {
@@ -44,6 +48,8 @@ pub fn refresh(release: &Release, lab: &str, yours: &Files, plan: &mut Plan) -> 
     Ok(())
 }
 
+/// Returns the tasks of `lab` that the learner writes in the release's short course, or `None` if
+/// the release doesn't fill in any.
 fn read_own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, Error> {
     let text = |path: &str| Some(String::from_utf8_lossy(&release.files.get(path)?.bytes));
     let file = format!("tests/graded/{lab}/lab.toml");
@@ -54,7 +60,7 @@ fn read_own_tasks(release: &Release, lab: &str) -> Result<Option<Vec<String>>, E
     Ok(short::own_tasks(&short::parse(&course)?, &lab))
 }
 
-/// The text files below `prefix`, by their paths in it.
+/// Returns the UTF-8 files whose paths start with `prefix`, with that prefix removed.
 pub fn text_files(files: &Files, prefix: &str) -> Sources {
     files
         .iter()

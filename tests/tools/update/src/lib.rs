@@ -1,11 +1,15 @@
-//! `lab update`: a workbook takes this program's release, and its learner loses no line.
+//! Implements `lab update`, which moves a workbook to the release that this program contains,
+//! without losing any of the learner's work.
 //!
-//! The workbook's files are replaced, the learner's files stay, and files that both have changed are merged. `plan` decides
-//! this for each file, `lab_files` for the files of a lab, and `merge` merges one text. `originals` recognises the files
-//! that a release has brought, and `base` is the skeleton that the learner began with. `record` backs up each file before it
-//! changes, so that the update can be undone. `points` keeps the earned points, and `short_steps` the finished steps.
-//! `starter_code` withholds new given code that does not fit the learner's types, and `lent_code` refreshes the short course.
-//! `earlier_labs` keeps the labs of a course's earlier handouts, and joins their `manifests`.
+//! Our files are replaced, the learner's are kept, and those that we both changed are merged. An
+//! update has four steps:
+//!
+//! 1. In a handout, `earlier_labs` adds the labs of the course's earlier handouts to the release,
+//!    so that they aren't removed.
+//! 2. `planner` decides what happens to each file, without touching any. It asks `originals`
+//!    whether the learner changed a file, and leaves the labs to `lab_files` and `merge`.
+//! 3. `record` backs up the affected files and carries out the plan. `--undo` restores that backup.
+//! 4. `points` and `short_steps` preserve the learner's progress, even if the tests have changed.
 
 mod base;
 mod declarations;
@@ -35,7 +39,6 @@ use plan::{Action, Plan};
 use record::Records;
 use std::path::{Path, PathBuf};
 
-/// What `update` reads from its command line.
 struct Args {
     dir: Option<PathBuf>,
     undo: bool,
@@ -80,6 +83,7 @@ fn update(args: &Args) -> Result<(), Error> {
         return Ok(());
     }
 
+    // Read the progress while the workbook still has the tests that it was earned with.
     let earned = points::earned(&root)?;
     let steps = short_steps::Earlier::read(&root)?;
     let record = records.apply(&plan, || {
@@ -113,7 +117,8 @@ fn print_due_assignment(root: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// The workbook to update: the one that is named, or the one around the current folder.
+/// Returns the workbook that the command line names, or else the one that contains the current
+/// directory.
 fn find_workbook(args: &Args) -> Result<PathBuf, Error> {
     if let Some(named) = &args.dir {
         return root::named(named);
@@ -159,8 +164,8 @@ fn reject_full_release(root: &Path, release: &Release) -> Result<(), Error> {
     Ok(())
 }
 
-/// Takes an interrupted update back, so that the next one begins with whole files. The learner may have worked on since: the lab
-/// files that they have changed stay.
+/// Undoes an interrupted update, so that the next one starts from a consistent workbook. Lab files
+/// that the learner has edited since then are kept.
 fn undo_interrupted(records: &Records, record: &Path) -> Result<(), Error> {
     style::put("the last update was interrupted, so it's being undone first\n");
     let mut plan = records.reverse(record)?;
@@ -196,7 +201,8 @@ fn relative_path(root: &Path, dir: &Path) -> String {
     lab::portable::slashed(dir.strip_prefix(root).unwrap_or(dir))
 }
 
-/// Names each file in which the learner has a part. The files in doubt can be hundreds, so they are counted.
+/// Prints each file that has a note for the learner. The files that they only may have changed are
+/// counted instead, because there can be hundreds.
 fn print_notes(plan: &Plan) {
     let mut maybe_changed = 0;
     for (path, step) in plan {
@@ -220,7 +226,7 @@ fn print_notes(plan: &Plan) {
     }
 }
 
-/// Says what was done, and how to take it back.
+/// Prints what the update did, and how to undo it.
 fn print_summary(root: &Path, plan: &Plan, record: &Path) {
     print_notes(plan);
 

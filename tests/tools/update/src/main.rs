@@ -1,4 +1,4 @@
-//! The program to which `lab` hands over.
+//! The executable that `lab` starts for `update`.
 
 fn main() -> std::process::ExitCode {
     lab_core::program::main(lab_refresh::run)

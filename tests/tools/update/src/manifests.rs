@@ -1,4 +1,7 @@
-//! Joins cargo's files of two handouts. Each handout has a part of the full workbook's packages, features and crates.
+//! Merges the cargo manifests and lock files of two handouts, for [`crate::earlier_labs`]. Each
+//! handout only has some of the full workbook's packages, features and dependencies.
+//!
+//! Where the two disagree, the new handout wins. The `path` arguments are only used in errors.
 
 use lab::error::Error;
 use lab_core::workbook::manifest::parse;
@@ -8,7 +11,7 @@ use toml::{Table, Value};
 
 pub const LOCK_FILE: &str = "Cargo.lock";
 
-/// Adds to `new` the keys and items that only `old` has.
+/// Recursively copies the keys and array items that only `old` has into `new`.
 fn add_missing(new: &mut Value, old: &Value) {
     match (new, old) {
         (Value::Table(new), Value::Table(old)) => {
@@ -18,7 +21,8 @@ fn add_missing(new: &mut Value, old: &Value) {
         }
         (Value::Array(new), Value::Array(old)) => {
             for item in old {
-                // A target is a table with a name.
+                // Targets such as `[[test]]` are identified by their name, and anything else by its
+                // value.
                 let name = item.get("name").unwrap_or(item);
                 let is_same = |other: &Value| other.get("name").unwrap_or(other) == name;
                 if !new.iter().any(is_same) {
@@ -37,15 +41,15 @@ fn to_toml(document: &Value) -> String {
         .unwrap_or_default()
 }
 
-/// A package's manifest with the dependencies, features and targets of both.
+/// Merges two manifests of a package, keeping the dependencies, features and targets of both.
 pub fn package(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut manifest = parse(path, new)?;
     add_missing(&mut manifest, &parse(path, old)?);
     Ok(to_toml(&manifest))
 }
 
-/// The workspace's manifest with the members of both that are still there, the
-/// profiles of both, and those of the old dependencies that are `inherited` by a member.
+/// Merges two workspace manifests. From `old`, this only takes the profiles, the members that still
+/// exist, and the dependencies that some member has `inherited`.
 pub fn workspace(
     path: &Path,
     old: &str,
@@ -70,9 +74,10 @@ pub fn workspace(
     Ok(to_toml(&manifest))
 }
 
-/// A `Cargo.lock` with the packages of both, so that the kept labs keep the versions of their crates.
+/// Merges two lock files, so that the kept labs stay on the same versions of their dependencies.
 ///
-/// Cargo doesn't allow two compatible versions of a crate, such as 1.0.1 and 1.0.2, so in that case we take the one from `new`.
+/// Cargo doesn't allow two compatible versions of a crate, such as 1.0.1 and 1.0.2, so in that case
+/// we take the one from `new`.
 pub fn lock_file(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     let mut lock: Table = parse(path, new)?;
     let mut merged = BTreeMap::new();
@@ -87,9 +92,11 @@ pub fn lock_file(path: &Path, old: &str, new: &str) -> Result<String, Error> {
     Ok(lock.to_string())
 }
 
-/// Adds one file's packages to `merged`, by [`compatibility_key`]. A package that's already there only gains dependencies.
+/// Adds one file's packages to `merged`, under their [`compatibility_key`]. A package that's
+/// already there only gains dependencies.
 fn add_packages(merged: &mut BTreeMap<String, Value>, packages: &[Value]) {
-    // A file only gives a dependency's version if it has two of them, and the other file may bring a second one.
+    // A lock file leaves out a dependency's version if it only has one. The other file may add a
+    // second, so spell out the version that we chose.
     let mut ids = BTreeMap::new();
     for package in packages {
         let chosen = id(merged.get(&compatibility_key(package)).unwrap_or(package));
@@ -116,7 +123,8 @@ fn field<'a>(package: &'a Value, key: &str) -> &'a str {
     package.get(key).and_then(Value::as_str).unwrap_or_default()
 }
 
-/// How a list of dependencies names this package: `serde 1.0.2` for a downloaded crate, and `node` for one of ours.
+/// Returns the name that a list of dependencies uses for `package`: `serde 1.0.2` for a downloaded
+/// crate, and `node` for one of ours.
 fn id(package: &Value) -> String {
     match package.get("source") {
         Some(_) => format!("{} {}", field(package, "name"), field(package, "version")),
@@ -124,7 +132,8 @@ fn id(package: &Value) -> String {
     }
 }
 
-/// What all compatible versions of this package have in common, such as `serde 1` or `rand 0.9`.
+/// Returns what all compatible versions of `package` have in common, such as `serde 1` or
+/// `rand 0.9`.
 fn compatibility_key(package: &Value) -> String {
     let id = id(package);
     let Some((name, version)) = id.split_once(' ') else {
@@ -139,7 +148,7 @@ fn compatibility_key(package: &Value) -> String {
 mod tests {
     use super::*;
 
-    /// A lock file with our package `lab`, which depends on each of these crates.
+    /// Returns a lock file in which our package `lab` depends on each of `crates`.
     fn lock(lab: &str, crates: &[(&str, &str)]) -> String {
         let names: Vec<_> = crates.iter().map(|(name, _)| name).collect();
         let mut text = format!("[[package]]\nname = {lab:?}\ndependencies = {names:?}\n");

@@ -1,8 +1,9 @@
-//! A file of a lab that the learner and the new release have both changed.
+//! A three-way merge for a lab's source file that both the learner and the new release have
+//! changed.
 //!
-//! Both began with the same skeleton. The bodies of tasks always come from the learner. The rest is merged line by line. Where
-//! both changed the same lines, only changes to code are a conflict, because a release rewrites comments and a learner adds
-//! notes.
+//! The body of a task that the learner has worked on is always kept as it is. The rest is merged
+//! line by line. If both sides changed the same lines, it's only a conflict if they both changed
+//! the code there, because releases rewrite comments and learners add notes.
 
 use crate::declarations;
 use diffy::{ConflictStyle, IncompleteHunkStyle, MergeOptions};
@@ -12,11 +13,13 @@ use lab_core::source::function_path;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-/// Both sides changed the same code. It holds one of the learner's lines.
+/// Both sides changed the same code. The string is one of the learner's lines, to help them find
+/// the spot.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Conflict(pub String);
 
-/// The learner's file with what changed from the skeleton `base` to the skeleton `new`.
+/// Applies the changes between the skeletons `base` and `new` to the learner's file. If that file
+/// has CRLF line endings, so does the result.
 pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     let uses_crlf = yours.contains("\r\n");
     let [base, yours, new] = [base, yours, new].map(|text| text.replace("\r\n", "\n"));
@@ -54,10 +57,11 @@ pub fn merge(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     })
 }
 
-/// The path of a function, and which it is of several with that path, such as the `from` of two conversions.
+/// A function's path, and its index among the functions with that path. For example, a type can
+/// have several `from`s.
 pub type FunctionId = (String, usize);
 
-/// Where the body of each function stands.
+/// Returns the byte range of each function's body.
 pub fn functions(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
     let mut seen: BTreeMap<String, usize> = BTreeMap::new();
     let mut bodies = BTreeMap::new();
@@ -72,7 +76,7 @@ pub fn functions(text: &str) -> BTreeMap<FunctionId, Range<usize>> {
     bodies
 }
 
-/// Those functions of a skeleton that are tasks.
+/// Returns the byte range of each task's body in the skeleton `base`.
 pub fn tasks(base: &str) -> BTreeMap<FunctionId, Range<usize>> {
     let tasks = skeleton::tasks(base).unwrap_or_default();
     let mut functions = functions(base);
@@ -80,7 +84,7 @@ pub fn tasks(base: &str) -> BTreeMap<FunctionId, Range<usize>> {
     functions
 }
 
-/// Replaces these ranges of `text`.
+/// Applies `edits` to `text`. They can be in any order, but must not overlap.
 pub fn replace_ranges(text: &str, mut edits: Vec<(Range<usize>, &str)>) -> String {
     edits.sort_by_key(|(range, _)| range.start);
     let mut result = String::with_capacity(text.len());
@@ -94,7 +98,7 @@ pub fn replace_ranges(text: &str, mut edits: Vec<(Range<usize>, &str)>) -> Strin
 }
 
 fn merge_lines(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
-    // No line of a file can be taken for a mark: each mark is longer.
+    // Make the conflict markers longer than any line, so that no line can be mistaken for one.
     let lines = [base, yours, new].into_iter().flat_map(str::lines);
     let marker_len = 1 + lines.map(str::len).max().unwrap_or_default();
 
@@ -109,7 +113,8 @@ fn merge_lines(base: &str, yours: &str, new: &str) -> Result<String, Conflict> {
     }
 }
 
-/// Resolves each conflict that diffy has marked.
+/// Resolves each conflict in diffy's output. The four markers of a conflict surround the learner's,
+/// the base's and the release's version, in that order.
 fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict> {
     const END_MARKER: usize = 3;
     let markers = ['<', '|', '=', '>'].map(|marker| marker.to_string().repeat(marker_len));
@@ -132,12 +137,13 @@ fn resolve_conflicts(marked: &str, marker_len: usize) -> Result<String, Conflict
     Ok(text)
 }
 
+/// Resolves one conflict by comparing the three versions without their comments and whitespace.
 fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
     let in_yours = words(yours);
     let in_base = words(base);
     let in_new = words(new);
     if in_new == in_base || in_new == in_yours {
-        // The release has changed comments, or the same code in the same way.
+        // The release only changed comments, or made the same change as the learner.
         return Ok(yours.clone());
     }
     if in_yours == in_base {
@@ -152,7 +158,8 @@ fn resolve([yours, base, new]: &[String; 3]) -> Result<String, Conflict> {
     Err(Conflict(your_line.trim().to_string()))
 }
 
-/// The learner's comments in lines whose code has changed. Doc comments become plain comments, which are valid anywhere.
+/// Returns the comments that the learner added, one per line. Doc comments become plain comments,
+/// which are valid anywhere.
 fn added_comments(yours: &str, base: &str) -> String {
     let base_comments = strip_code(base);
     let as_plain_comment = |line: &str| {
@@ -171,7 +178,7 @@ fn added_comments(yours: &str, base: &str) -> String {
         .collect()
 }
 
-/// What is left of each line without its code.
+/// Removes the code from `text`, leaving its comments and indentation.
 fn strip_code(text: &str) -> String {
     let code = tokens(text).into_iter().map(|token| {
         let after = &text[token.end..];

@@ -1,4 +1,8 @@
-//! Which files of a workbook are as a release has brought them, and which contain something of the learner.
+//! Tells the files that came with a release from those that the learner has changed or added.
+//!
+//! Most workbooks have a list of their files' hashes. A copy from between two releases doesn't, so
+//! we fall back on its upstream commit and on the lists of earlier releases. When that isn't
+//! enough, the update goes ahead and points the learner to the backup.
 
 use crate::plan::{Action, Step};
 use lab::archive::{self, File};
@@ -17,12 +21,14 @@ pub const MAYBE_CHANGED: &str = "can't tell whether you changed it, so a copy is
 const MAYBE_ADDED: &str = "can't tell whether it's yours, so a copy is in the backup";
 
 pub struct Originals {
+    /// The workbook's files as the learner received them.
     pub baseline: Baseline,
-    /// In a workbook without a list: the list of the release before it.
+    /// The previous release's list. It's empty if the workbook has a list of its own.
     last_release: Hashes,
-    /// What these may lack, by the new release.
+    /// The new release's record of the files that earlier releases shipped without listing them.
     earlier: Earlier,
-    /// Without a baseline: the files in the given folders. We may have added any of them since the last release.
+    /// If the baseline is unknown, every file in the directories that we provide. We may have added
+    /// any of them since the last release.
     maybe_ours: BTreeSet<String>,
 }
 
@@ -35,7 +41,8 @@ impl Originals {
         };
         let earlier = Earlier::of(&release.files)?;
 
-        // A release without a list is known by the older list that it has. `earlier` has all that this list lacks.
+        // A release that shipped without a list can be recognized by the older list that it
+        // contains. `earlier` has everything that's missing from that one.
         let older_list = checksums::read_if_there(&root.join(LAST_RELEASE))?;
         if baseline.source == Source::Unknown
             && earlier.has(LAST_RELEASE, &hash_of(older_list.as_bytes()))
@@ -60,7 +67,7 @@ impl Originals {
         })
     }
 
-    /// Whether the workbook is known to have come with these bytes at this path.
+    /// Returns true if we know that we shipped these `bytes` at `path`.
     pub fn is_unmodified(&self, path: &str, bytes: &[u8]) -> bool {
         let is_in = |list: &Hashes| list.get(path).is_some_and(|hash| is_hash_of(hash, bytes));
         is_in(&self.baseline.hashes)
@@ -68,16 +75,17 @@ impl Originals {
             || self.earlier.has(path, &hash_of(bytes))
     }
 
-    /// Every path at which the workbook can have a file of ours.
+    /// Returns every path at which the workbook may have one of our files. There can be duplicates.
     pub fn paths(&self) -> impl Iterator<Item = &String> {
         let listed = self.baseline.hashes.keys().chain(self.last_release.keys());
         listed.chain(self.earlier.paths()).chain(&self.maybe_ours)
     }
 
-    /// The step for a file `old` of which the release has another version. It names the file if the learner may have a part in it.
+    /// Decides what to do with a file that's different in the new release. The step has a note if
+    /// the learner may have changed the file.
     pub fn replace(&self, path: &str, old: &[u8], new: &File) -> Step {
         let step = Step::new(Action::Replaced, Some(new.clone()));
-        // No list has its own hash, and cargo rewrites lock files.
+        // A list can't contain its own hash, and cargo rewrites lock files.
         if path == LIST || Path::new(path).ends_with("Cargo.lock") || self.is_unmodified(path, old)
         {
             step
@@ -93,7 +101,8 @@ impl Originals {
         }
     }
 
-    /// The step for a file at one of [`Originals::paths`] that the new release does not have.
+    /// Decides what to do with a file at one of [`Originals::paths`] that the new release doesn't
+    /// have.
     pub fn remove(&self, path: &str, old: &[u8]) -> Step {
         let step = Step::new(Action::Removed, None);
         let was_released =
@@ -106,7 +115,7 @@ impl Originals {
             (true, _) => step,
             (false, _) if self.baseline.hashes.contains_key(path) => step.with_note(CHANGED),
             (false, Source::Unknown) if was_released => step.with_note(MAYBE_CHANGED),
-            // A test or a module of ours that stayed behind could break the new release.
+            // If it's one of our tests or modules, leaving it behind could break the new release.
             (false, _) if self.maybe_ours.contains(path) => step.with_note(MAYBE_ADDED),
             // It may be the learner's own file, with a name that an earlier release used.
             (false, _) => {

@@ -1,4 +1,5 @@
-//! The labs that an instructor has added to a workbook. An update leaves their files alone, and keeps them in the book's contents.
+//! Protects the labs that an instructor has added to a workbook. An update leaves their files
+//! alone, and keeps them in the book's table of contents.
 
 use crate::plan::{Action, Step};
 use crate::points;
@@ -17,10 +18,11 @@ pub struct OwnLabs {
 }
 
 impl OwnLabs {
-    /// Finds the added labs. If the release has another lab under one of their names, it's taken out of the release, because the
-    /// students' work and results are stored under that name.
+    /// Finds the added labs. If `release` has a different lab with one of their names, that lab is
+    /// removed from it, because the students' work and results are stored under the name.
     ///
-    /// `listed` are the files of the workbook's release. A handout has no added labs, because its course chooses the labs.
+    /// `listed` is the workbook's list of file hashes. A handout never has added labs, because its
+    /// course chooses them.
     pub fn find(
         root: &Path,
         release: &mut Release,
@@ -41,7 +43,8 @@ impl OwnLabs {
             let is_added = !listed.is_empty()
                 && !listed.contains_key(&path)
                 && fs::read(root.join(&path)).is_ok_and(|old| old != new.bytes);
-            // An instructor lists their own lab before handing it out, so the list alone can't tell.
+            // An instructor lists their own lab before handing it out, so the list alone can't
+            // tell.
             if is_added || is_different_lab(root, &path, &new.bytes)? {
                 lab::notes::say(&format!(
                     "keeping your own lab `{name}`, so the release's lab with that name isn't \
@@ -56,12 +59,13 @@ impl OwnLabs {
         Ok(own)
     }
 
-    /// Whether the file belongs to one of these labs.
+    /// Returns true if the file at `path` belongs to one of these labs.
     pub fn contains(&self, path: &str) -> bool {
         self.names.iter().any(|lab| is_in_lab(lab, path))
     }
 
-    /// The release's table of contents with these labs in it; `None` if there are none.
+    /// Plans to add these labs to the release's table of contents. Returns `None` if there aren't
+    /// any.
     pub fn contents(&self, root: &Path, release: &Release) -> Result<Option<Step>, Error> {
         if self.names.is_empty() {
             return Ok(None);
@@ -101,8 +105,8 @@ fn is_in_lab(lab: &str, path: &str) -> bool {
         .any(|parent| path.starts_with(&format!("{parent}/{lab}/")))
 }
 
-/// Whether the `lab.toml` at `path` and the release's describe different labs. A test's name never changes, so two versions of one lab
-/// always have some in common.
+/// Returns true if the workbook's `lab.toml` at `path` and the release's have no test in common. A
+/// test's name never changes, so two versions of one lab always share some.
 fn is_different_lab(root: &Path, path: &str, new: &[u8]) -> Result<bool, Error> {
     let test_names = |lab: Lab| -> BTreeSet<String> {
         lab.stages

@@ -1,4 +1,5 @@
-//! What an update does with each file, before any is touched.
+//! A [`Plan`] describes what an update will do to each file. [`crate::planner`] makes one, and
+//! [`crate::record`] carries it out.
 
 use lab::archive::File;
 use lab::error::Error;
@@ -8,7 +9,8 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-/// Path below the workbook's folder → what becomes of the file. A file that is the same in both releases has no step.
+/// The step for each file, keyed by its path in the workbook. A file that's already up to date
+/// doesn't have one.
 pub type Plan = BTreeMap<String, Step>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -21,6 +23,7 @@ pub enum Action {
 }
 
 impl Action {
+    /// Returns the word that's shown to the learner, and stored in a backup's `files.txt`.
     pub fn as_str(self) -> &'static str {
         match self {
             Action::Kept => "kept",
@@ -34,9 +37,9 @@ impl Action {
 
 pub struct Step {
     pub action: Action,
-    /// The file's new content, if it changes. `None` if the file is removed.
+    /// The file's new contents, or `None` if it's kept or removed.
     pub file: Option<File>,
-    /// An explanation, if the learner has changed or added the file.
+    /// An explanation for the learner. The update's output only names the files that have one.
     pub note: Option<String>,
 }
 
@@ -55,6 +58,7 @@ impl Step {
     }
 }
 
+/// Reads a file of the workbook at `root`. Returns `None` if there's no file at `path`.
 pub fn read(root: &Path, path: &str) -> Result<Option<Vec<u8>>, Error> {
     let path = root.join(path);
     match fs::read(&path) {
@@ -64,13 +68,14 @@ pub fn read(root: &Path, path: &str) -> Result<Option<Vec<u8>>, Error> {
     }
 }
 
-/// Whether the path is missing, or is a folder that disappears with its files.
+/// Returns true if `error` means that there's no file at the path. A directory counts as missing,
+/// because it disappears along with its files.
 pub fn is_missing(error: &io::Error) -> bool {
     use ErrorKind::{IsADirectory, NotADirectory, NotFound};
     matches!(error.kind(), NotFound | NotADirectory | IsADirectory)
 }
 
-/// Compares without line ends, because git may have converted them.
+/// Compares two files, ignoring line endings because git may have converted them.
 pub fn same_contents(old: &[u8], new: &[u8]) -> bool {
     old == new || hash_of(old) == hash_of(new)
 }

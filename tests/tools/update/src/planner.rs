@@ -1,4 +1,5 @@
-//! Compares a workbook with the new release, and decides what happens to each file. Nothing is written yet.
+//! Compares a workbook with the new release, and decides what happens to each file. Nothing is
+//! written yet.
 
 use crate::lab_files;
 use crate::originals::Originals;
@@ -11,7 +12,8 @@ use lab_core::workbook::generated::contents;
 use lab_core::workbook::pin::{self, MINIMUM_RUST, Pin};
 use std::path::Path;
 
-/// Plans the update of the workbook at `root`. Any lab whose name clashes with an instructor's own lab is removed from `release`.
+/// Plans the update of the workbook at `root`. Any lab whose name clashes with an instructor's own
+/// lab is removed from `release`.
 pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
     let originals = Originals::read(root, release)?;
     let own_labs = OwnLabs::find(root, release, &originals.baseline.hashes)?;
@@ -27,7 +29,8 @@ pub fn plan(root: &Path, release: &mut Release) -> Result<Plan, Error> {
         plan.insert(path.clone(), step);
     }
 
-    // Never remove the file that pins a Rust version. Finished code may use that version's features, and a class has to stay on one compiler.
+    // Never remove the file that pins a Rust version. Finished code may use that version's
+    // features, and a class has to stay on one compiler.
     let is_dropped =
         |path: &&String| is_ours(path) && !release.files.contains_key(*path) && *path != PIN;
     for path in originals.paths().filter(is_dropped) {

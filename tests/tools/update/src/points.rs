@@ -1,4 +1,6 @@
-//! What a learner has earned stays, whatever tests the new release adds to a stage.
+//! Makes sure that a learner keeps their points when a release adds tests to a stage.
+//!
+//! Call [`earned`] before the workbook's files change, and pass its result to [`keep`] afterward.
 
 use lab::error::Error;
 use lab_core::workbook::Workbook;
@@ -11,10 +13,12 @@ use std::fs;
 use std::path::Path;
 use toml::{Table, Value};
 
-/// Lab and stage → its points without what hints cost, and whether it is done.
+/// Maps a lab's name and a stage's number to the stage's points before hints are deducted, and
+/// whether the stage is done.
 pub type Earned = BTreeMap<(String, u32), (Points, bool)>;
 
-/// The earned points of each stage, by the tests of the workbook's present release.
+/// Scores each stage with the tests that the workbook has now. Stages without any points are left
+/// out.
 pub fn earned(root: &Path) -> Result<Earned, Error> {
     let workbook = read_workbook(root)?;
     let mut progress = Progress::load(&workbook)?.progress;
@@ -35,7 +39,7 @@ pub fn earned(root: &Path) -> Result<Earned, Error> {
     Ok(earned)
 }
 
-/// Stores the earned points in the progress, after the update.
+/// Stores `earned` in the learner's progress, for the stages that still exist.
 pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
     if earned.is_empty() {
         return Ok(());
@@ -55,7 +59,8 @@ pub fn keep(root: &Path, earned: &Earned) -> Result<(), Error> {
     Ok(())
 }
 
-/// The workbook at `root`, whose manifests may be of an earlier release.
+/// Reads the labs of the workbook at `root`, which may be from an earlier release. The catalogue is
+/// left empty.
 pub fn read_workbook(root: &Path) -> Result<Workbook, Error> {
     let graded = root.join("tests/graded");
     let labs = manifest::lab_names(&graded)?
@@ -71,7 +76,7 @@ pub fn read_workbook(root: &Path) -> Result<Workbook, Error> {
     })
 }
 
-/// Reads a `lab.toml` of any release. The first release called a stage's list of tests `test`.
+/// Reads a `lab.toml` from any release.
 pub fn read_lab(file: &Path) -> Result<Lab, Error> {
     let text = fs::read_to_string(file).map_err(Error::file("read", file))?;
     let invalid = |message: &str| Error::Manifest {
@@ -83,6 +88,7 @@ pub fn read_lab(file: &Path) -> Result<Lab, Error> {
         .parse()
         .map_err(|error: toml::de::Error| invalid(error.message()))?;
 
+    // The first release used the key `test` instead of `tests`.
     let stages = lab.get_mut("stage").and_then(Value::as_array_mut);
     for stage in stages.into_iter().flatten().filter_map(Value::as_table_mut) {
         if let Some(tests) = stage.remove("test") {

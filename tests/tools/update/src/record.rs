@@ -1,7 +1,13 @@
-//! `.lab/backup/update/<time>`: what an update changes, as it was before. From it the update is taken back.
+//! Carries out a plan, and keeps a record from which it can be undone.
 //!
-//! `files.txt` says for each file what was done; it is written when all copies are there, and before the first file changes.
-//! `complete` is written last: without it, the update was interrupted.
+//! Each record is a directory `.lab/backup/update/<time>`:
+//!
+//! - `before/` has the old version of each file that changes.
+//! - `written/` has the new version of each file in `labs`. If such a file differs from both
+//!   versions later, the learner has edited it.
+//! - `files.txt` has each file's action, path and note, separated by tabs. It's written after those
+//!   copies, and before the workbook is touched.
+//! - `complete` is written last. If it's missing, the update was interrupted.
 
 use crate::plan::{Action, Plan, Step, is_missing};
 use lab::archive::{self, File};
@@ -15,7 +21,7 @@ use std::path::{Path, PathBuf};
 pub struct Records {
     root: PathBuf,
     dir: PathBuf,
-    /// One update at a time.
+    /// Keeps two updates from running at the same time.
     _lock: fs::File,
 }
 
@@ -34,7 +40,7 @@ impl Records {
         })
     }
 
-    /// The last record, and whether its update came to its end.
+    /// Returns the newest record's directory, and whether its update completed.
     pub fn last(&self) -> Result<Option<(PathBuf, bool)>, Error> {
         let entries = fs::read_dir(&self.dir).map_err(Error::file("read", &self.dir))?;
         let last = entries
@@ -48,8 +54,8 @@ impl Records {
         }))
     }
 
-    /// Backs up what `plan` changes, changes it, and calls `finish`. Only then is the update marked complete. Returns the record's
-    /// folder.
+    /// Backs up the files that `plan` changes, changes them, and calls `finish`. The update is only
+    /// marked as complete if that succeeds. Returns the new record's directory.
     pub fn apply(
         &self,
         plan: &Plan,
@@ -76,7 +82,7 @@ impl Records {
             .collect();
         durable::replace(&record.join(LIST_FILE), list.as_bytes())?;
 
-        // A file may stand where a new folder is due.
+        // Remove files first, because one may be in the way of a new directory.
         for (path, _) in changed().filter(|(_, step)| step.file.is_none()) {
             self.remove(path)?;
         }
@@ -91,7 +97,7 @@ impl Records {
         Ok(record)
     }
 
-    /// The plan that undoes the recorded update.
+    /// Returns a plan that undoes the update in `record`.
     pub fn reverse(&self, record: &Path) -> Result<Plan, Error> {
         let list = record.join(LIST_FILE);
         let text = fs::read_to_string(&list).map_err(Error::file("read", &list))?;
@@ -119,7 +125,9 @@ impl Records {
         Ok(plan)
     }
 
-    /// The lab files in `plan` that are neither as they were before the recorded update nor as it wrote them.
+    /// Returns the lab files that the learner has edited since the update in `record`. `plan` must
+    /// come from [`Records::reverse`], which leaves out the files that still have their old
+    /// contents.
     pub fn changed_since(&self, record: &Path, plan: &Plan) -> Result<Vec<String>, Error> {
         let mut changed = Vec::new();
         for path in plan.keys().filter(|path| is_lab_file(path)) {
@@ -141,7 +149,7 @@ impl Records {
         }
     }
 
-    /// Removes the file, and the folders that become empty.
+    /// Removes a file, and any directories that this leaves empty.
     fn remove(&self, path: &str) -> Result<(), Error> {
         let path = self.root.join(path);
         if let Err(error) = fs::remove_file(&path)
@@ -163,11 +171,12 @@ fn is_lab_file(path: &str) -> bool {
     path.starts_with("labs/")
 }
 
-/// Writes a file. Only the learner's files are synced, because the workbook has too many files to wait for each.
+/// Writes a file. Only the files in `labs` are synced, because the workbook has too many to wait
+/// for each one.
 fn write(dir: &Path, path: &str, file: &File) -> Result<(), Error> {
     let target = dir.join(path);
     if !is_lab_file(path) {
-        // A link's other end, and another name of the same file, stay as they are.
+        // Unlink it first, so that we don't write through a symlink or a hard link.
         let _ = fs::remove_file(&target);
         return file.put(&target).map_err(Error::file("write", &target));
     }

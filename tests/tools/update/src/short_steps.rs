@@ -1,5 +1,6 @@
 //! Carries a learner on the short course over to the new release's steps. A finished step stays
-//! finished, whatever tests its stage gains. `lent_code` opens the tasks of the new steps.
+//! finished, even if its stage gains tests. The matching changes to the code are in
+//! [`crate::lent_code`].
 
 use crate::points;
 use lab::error::Error;
@@ -9,7 +10,7 @@ use lab_core::workbook::points::Points;
 use lab_core::workbook::progress::Progress;
 use std::path::Path;
 
-/// The steps before the update, each with whether it's done. Empty in the full course.
+/// The learner's steps before the update.
 pub struct Earlier {
     /// Each step, and whether it was done. This is empty for a learner on the full course.
     steps: Vec<(Step, bool)>,
@@ -31,7 +32,7 @@ impl Earlier {
         Ok(Earlier { steps })
     }
 
-    /// Stores the finished steps in the progress, after the update.
+    /// Marks the finished steps as done in the updated workbook.
     pub fn keep(&self, root: &Path) -> Result<(), Error> {
         if self.steps.is_empty() {
             return Ok(());
@@ -52,7 +53,8 @@ impl Earlier {
         Ok(())
     }
 
-    /// What the learner has to know about the steps after the update. Empty if they're the same.
+    /// Returns a message about how the update changed the steps, or an empty string if there's
+    /// nothing that the learner needs to know.
     pub fn news(&self, root: &Path) -> Result<String, Error> {
         if self.steps.is_empty() {
             return Ok(String::new());
@@ -75,7 +77,8 @@ impl Earlier {
         }
     }
 
-    /// The lab's other steps run the code of a dropped step, which the learner can no longer test.
+    /// Warns about unfinished code in a step that was dropped. The lab's other steps still run that
+    /// code, but the learner can no longer test it.
     fn describe_abandoned_work(&self, view: &Workbook) -> String {
         let mut lines = String::new();
         for lab in &view.labs {
@@ -100,6 +103,7 @@ fn is_same_stage(a: &Step, b: &Step) -> bool {
     a.lab == b.lab && a.stage == b.stage
 }
 
+/// Reads the workbook, cut down to the tasks of the short course.
 fn read_short_view(root: &Path) -> Result<Workbook, Error> {
     short::view(points::read_workbook(root)?)
 }

@@ -1,7 +1,10 @@
-//! Withholds code that the release adds to an open task, if that code may not compile in the learner's lab.
+//! Holds back starter code that a release adds to an unsolved task, if it may not compile in the
+//! learner's lab.
 //!
-//! A learner may add a field to a struct, or remove an unused import. New code that builds this struct or needs this import
-//! then merges without a conflict, but breaks the build. Such a task keeps the body that it has.
+//! For example, suppose that the learner has added a field to `Bank`, and the release adds a
+//! `Bank { … }` expression to a task. The two changes merge cleanly, but break the build. The same
+//! happens if the new code needs an import that the learner removed as unused. In both cases, the
+//! task keeps its old body.
 
 use crate::lent_code::text_files;
 use crate::merge::{functions, replace_ranges, tasks};
@@ -11,7 +14,8 @@ use lab::rust_text::words;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
-/// Gives such tasks in `new` their bodies from `base`. Returns a note for each file that has one.
+/// Reverts the affected tasks in `new` to their bodies in `base`. Returns a note for the learner
+/// about each file that this changed, keyed by its path.
 pub fn withhold(base: &Files, yours: &Files, new: &mut Files) -> BTreeMap<String, String> {
     let compiled = modules::compiled(text_files(yours, ""));
     let mut in_use = yours.clone();
@@ -46,7 +50,8 @@ pub fn withhold(base: &Files, yours: &Files, new: &mut Files) -> BTreeMap<String
     notes
 }
 
-/// `new` with the old body of each open task that would begin to use an `risky_names` name, and the note for the learner.
+/// Reverts each unsolved task in `new` that starts to use one of `risky_names`. Returns the
+/// resulting text and the note, or `None` if there's no such task.
 fn revert_risky_tasks(
     base: &str,
     yours: &str,
@@ -86,7 +91,7 @@ fn text<'f>(files: &'f Files, path: &str) -> Option<&'f str> {
     std::str::from_utf8(&files.get(path)?.bytes).ok()
 }
 
-/// The words of all `use` declarations.
+/// Returns every identifier and keyword in the `use` declarations of `text`.
 fn imported_names(text: &str) -> impl Iterator<Item = &str> {
     let mut in_use_declaration = false;
     words(text).into_iter().filter(move |word| {
@@ -95,7 +100,7 @@ fn imported_names(text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// The name of each struct, and the words of its fields.
+/// Maps each struct's name to the tokens of its fields.
 fn structs(files: &Files) -> BTreeMap<&str, Vec<&str>> {
     let mut found: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
     for text in files.keys().filter_map(|path| text(files, path)) {
@@ -141,7 +146,7 @@ fn recover() -> Bank {
         ])
     }
 
-    /// The release's `recovery.rs` for a learner with these files, and the notes.
+    /// Returns the `recovery.rs` that a learner with these files is offered, and the notes.
     fn offered(bank: &str, recovery: &str) -> (String, Vec<String>) {
         let newer = RECOVERY.replace("recovers", "restarts");
         let mut new = lab(BANK, &newer.replace("todo!", STARTER_CODE));
