@@ -1,5 +1,5 @@
-//! `stock build DIR --dest-dir OUT`: what the program `mdbook` does with these words, by the library that it is made of, so that a
-//! check of the stock book need not compile that program.
+//! A stand-in for `mdbook build DIR --dest-dir OUT`. It calls the same library, so we can check the
+//! book that stock mdBook builds without compiling the `mdbook` binary.
 
 use mdbook_driver::MDBook;
 use mdbook_driver::errors::Result;

@@ -1,21 +1,26 @@
-//! Builds the workbook's book and serves it, with test results in the open page.
+//! Builds the book, and serves it with the learner's test results on the page.
 //!
-//! # Idea
+//! # Design
 //!
-//! A page is Markdown that the stock `mdbook build book` understands as it is. Its figures are lists, tables and folded
-//! answers inside custom elements; a few plain JavaScript files under `book/theme` make players, charts and quizzes of
-//! them. The only thing that this crate adds to mdBook's output is data: the JSON of each trace is put into the page
-//! beside its list, so that the player works from `file://`, where nothing can be fetched. If the site's address is known,
-//! the preview image gets it too.
+//! Every page is Markdown that a stock `mdbook build book` can render. Figures are ordinary lists,
+//! tables and collapsed sections inside custom elements, which the scripts in `book/theme` turn
+//! into players, charts and quizzes.
 //!
-//! Every page `NAME.md` becomes `NAME.html`, also a lab's `README.md`, so one link works on a git host and in the book. This
-//! crate also writes that page as its folder's `index.html`; in the stock book, a small file of this name leads to it.
+//! This crate adds very little to mdBook's output:
+//!
+//! - Each trace's JSON is embedded in the page, next to its list of events. That lets the player
+//!   work from `file://`, where it can't fetch anything.
+//! - If the site's URL is known, the preview image gets an absolute URL.
+//! - A lab's `README.md` is also written as its directory's `index.html`, where the stock book has
+//!   a redirect. It still becomes `README.html` like any other page, so that one link works both on
+//!   a git host and in the book.
 //!
 //! # How to write a figure
 //!
-//! **A run**, or two runs as tabs. The simulator's trace command writes `book/src/assets/traces/<lab>/<name>.json`. A page
-//! includes `<name>.md`, the list with one sentence an event, which the build makes from it ([`lab_figures`]); no
-//! blank line is needed, the paths are relative to the page:
+//! **A run**, or two runs as tabs. The simulator writes each trace to
+//! `book/src/assets/traces/<lab>/<name>.json`. A page includes `<name>.md`, a list of the events
+//! that [`lab_figures`] generates from it. Paths are relative to the page, and you don't need blank
+//! lines:
 //!
 //! ```text
 //! <trace-player>
@@ -28,8 +33,9 @@
 //! </trace-player>
 //! ```
 //!
-//! **A chart** draws the table inside it: the first column is the horizontal axis, every other column a series. `type`
-//! is `line` (default) or `bar`; `log-x` and `log-y` are logarithmic axes; `y` names the vertical axis.
+//! **A chart** plots the table inside it. The first column is the x-axis, and every other column is
+//! a series. `type` is `line` (the default) or `bar`, `y` labels the y-axis, and `log-x` and
+//! `log-y` make the axes logarithmic.
 //!
 //! ```text
 //! <lab-chart type="line" title="Renewals cost traffic" y="renewals per second" log-x log-y>
@@ -42,8 +48,8 @@
 //! </lab-chart>
 //! ```
 //!
-//! **A question**: what stands before the list is the question, `answer` counts the options from 1, and the explanation
-//! is folded.
+//! **A quiz** has a question, a list of options and a collapsed explanation. `answer` is the number
+//! of the correct option, counted from 1.
 //!
 //! ```text
 //! <lab-quiz answer="2">
@@ -63,22 +69,25 @@
 //!
 //! # Trade-offs
 //!
-//! The sentences are made once, in Rust, and the player reads them from the page: a page carries each trace twice, as
-//! text and as data, and in return terminal, list and player cannot disagree. The server is a hundred lines over `std`
-//! and not a framework: it serves one reader on one machine, and the runner waits for this crate to compile.
+//! A page carries each trace twice, as text and as data. In return, the sentences are only
+//! generated in one place, in Rust, so the terminal, the list and the player can't disagree.
+//!
+//! The server uses `std` instead of a web framework. It only serves one reader on one machine, and
+//! `cargo lab` has to wait for this crate to compile.
 //!
 //! # Where to look
 //!
-//! [`render`] builds, [`lab_figures`] makes the lists of the traces, [`serve`] serves, also the page of `cargo lab
-//! explore` (`serve/explore.*`). The elements are `book/theme/trace-*.js` (runs) and
-//! `book/theme/elements.js` (charts, questions). `book/theme/trace-labs.js` says, in a line each, which fields of a lab's
-//! nodes a reader sees first and what its protocol calls its messages. `book/theme/repairs.css` mends
-//! what stock mdBook fails of WCAG 2.2. `tests/proofs/browser/run.sh` builds the book and a small one with every kind of figure
-//! (`tests/fixture`), serves it, and lets a browser check both; with `MDBOOK=path` of the stock binary it also compares
-//! the two books, page by page.
+//! - [`render`] builds the book, and [`serve`] serves it, along with the page of
+//!   `cargo lab explore`.
+//! - In `book/theme`, `trace-*.js` implement the player, and `elements.js` the charts and quizzes.
+//!   `trace-labs.js` says which fields of each lab's nodes to show first, and what its protocol
+//!   calls its messages. `repairs.css` fixes mdBook's violations of WCAG 2.2.
+//! - `tests/proofs/browser/run.sh` checks the book in a browser, along with a small one that has
+//!   every kind of figure (`tests/fixture`). If `MDBOOK` is the path of a stock binary, it also
+//!   compares the two builds page by page.
 //!
-//! Architecture invariant: nothing here knows how a lab is graded. Results come from a file that the runner writes;
-//! a hint is asked of the runner, which counts it.
+//! Architecture invariant: nothing here knows how a lab is graded. Results come from a file that
+//! `cargo lab` writes, and hints come from running `cargo lab hint`, which counts them.
 
 pub mod render;
 pub mod serve;

@@ -1,4 +1,5 @@
-//! `lab-book build`, `lab-book serve`.
+//! The command line of `lab-book`, which builds and serves the book. Learners don't run it
+//! directly: `cargo lab` starts it for them.
 
 use std::path::PathBuf;
 use std::process::ExitCode;
@@ -30,6 +31,7 @@ fn main() -> ExitCode {
 }
 
 enum Failure {
+    /// The command line is invalid, so we print [`USAGE`] too.
     Usage(String),
     Runtime(String),
 }
@@ -42,6 +44,7 @@ impl From<lexopt::Error> for Failure {
 
 #[derive(Default)]
 struct Args {
+    /// The subcommand and its positional arguments.
     words: Vec<String>,
     book: Option<PathBuf>,
     out: Option<PathBuf>,
@@ -93,7 +96,7 @@ fn run() -> Result<(), Failure> {
         None => render::find_book(&current_dir).map_err(Failure::Runtime)?,
     };
     let book = current_dir.join(book);
-    // mdBook takes a relative output folder as one inside the book.
+    // Make the path absolute, because mdBook would resolve a relative one against the book.
     let out = current_dir.join(args.out.unwrap_or_else(|| book.join("book")));
 
     let result = match words[..] {

@@ -1,4 +1,5 @@
-//! mdBook's build, and the data of the figures put into its pages.
+//! Builds the book. This runs mdBook as a library, and then embeds each trace's data in the pages
+//! that show it.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -12,7 +13,7 @@ use mdbook_html::HtmlHandlebars;
 use mdbook_renderer::{RenderContext, Renderer};
 use sim::trace::Trace;
 
-/// Finds the folder with `book.toml`: `book` in this folder or in one above it.
+/// Searches `from` and its ancestors for `book/book.toml`, and returns that `book` directory.
 pub fn find_book(from: &Path) -> Result<PathBuf, String> {
     from.ancestors()
         .map(|dir| dir.join("book"))
@@ -25,8 +26,10 @@ pub fn find_book(from: &Path) -> Result<PathBuf, String> {
         })
 }
 
-/// Builds the book at `book` into `out`. A page that names a trace or an include that is not there is an error, and the
-/// others are built all the same.
+/// Builds the book at `book` into `out`.
+///
+/// A missing trace or include doesn't keep the other pages from being built. All such problems are
+/// returned together at the end, one per line.
 pub fn build(book: &Path, out: &Path) -> Result<(), String> {
     let mut errors =
         render_pages(book, out).map_err(|error| format!("{}: {error:#}", book.display()))?;
@@ -58,12 +61,13 @@ fn file_error(path: &Path) -> impl FnOnce(std::io::Error) -> String {
     move |error| format!("{}: {error}", path.display())
 }
 
-/// Writes the pages, without the files beside them. Returns what is wrong with their traces.
+/// Renders the pages, without copying their assets. Returns our preprocessor's errors, which only
+/// affect single pages.
 fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     let out = std::path::absolute(out)?;
     let mut config = Config::from_disk(book.join("book.toml"))?;
     config.update_from_env()?;
-    // The stock mdBook starts cargo for this preprocessor. Here it is a function.
+    // Stock mdBook runs this preprocessor through cargo. Turn it off, and call it directly.
     config.set("preprocessor.figures.renderers", Vec::<String>::new())?;
     let mut driver = MDBook::load_with_config(book, config)?;
 
@@ -84,12 +88,14 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
 
     let html = HtmlHandlebars::new();
     let (mut pages, preprocessed) = driver.preprocess_book(&html)?;
-    // Links to a README.md lead to README.html, also if an instructor's own book.toml lets mdBook rename the page.
+    // Keep `README.md` as `README.html`, where links expect it, even if an instructor's `book.toml`
+    // lets mdBook rename the page.
     pages.for_each_chapter_mut(|page| page.path = page.source_path.clone().or(page.path.take()));
 
     let mut config = driver.config.clone();
-    // mdBook would copy every file beside the pages and stop at the first that it cannot read, such as an editor's lock. It
-    // copies nothing where source and destination are one folder.
+    // mdBook would copy every other file in the source directory, and stop at the first one that it
+    // can't read, such as an editor's lock file. It skips that step if the source and the
+    // destination are the same.
     config.book.src.clone_from(&out);
     let mut context = RenderContext::new(&driver.root, pages, config, out);
     let titles = preprocessed.chapter_titles.take();
@@ -103,7 +109,8 @@ fn render_pages(book: &Path, out: &Path) -> Result<Vec<String>, Error> {
     Ok(errors)
 }
 
-/// Gives the preview image its whole address, which most chat programs need. A theme's templates do not know the site's address.
+/// Gives each page's preview image an absolute URL, which most chat apps require. The theme can't
+/// do that, because its templates don't know the site's URL.
 fn make_previews_absolute(out: &Path, site_url: &str) -> Result<(), Error> {
     const IMAGE: &str = "property=\"og:image\" content=\"";
     let site_url = site_url.trim_end_matches('/');
@@ -116,13 +123,14 @@ fn make_previews_absolute(out: &Path, site_url: &str) -> Result<(), Error> {
     Ok(())
 }
 
-/// Shows the page's own address in place of its folder's, because the sidebar finds the open page by its address.
+/// Changes the browser's URL from `lab/` to `lab/README.html`, because the sidebar finds the
+/// current page by its URL.
 const HEAD_WITH_README_URL: &str = r#"<head><script>
 if (location.protocol !== "file:") history.replaceState(null, "",
     location.pathname.replace(/\/(index(\.html)?)?$/, "") + "/README.html" + location.search + location.hash);
 </script>"#;
 
-/// Makes each folder's README its `index.html` too, so that the folder's address shows the page.
+/// Copies each directory's `README.html` to `index.html`, so that the directory's URL shows it.
 fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
     for page in find_files(out, "html")? {
         let index = page.with_file_name("index.html");
@@ -141,7 +149,7 @@ fn write_index_pages(book: &Path, out: &Path) -> Result<(), String> {
     Ok(())
 }
 
-/// Copies what pages show and link to: everything but the pages themselves and what editors leave beside them.
+/// Recursively copies everything except Markdown, hidden files and editors' temporary files.
 fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
     for entry in fs::read_dir(from)? {
         let entry = entry?;
@@ -158,7 +166,7 @@ fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
             copy_assets(&path, &to)?;
         } else if path.is_file() {
             match fs::copy(&path, to) {
-                // An editor's file that was there for a moment.
+                // An editor's temporary file can disappear while we're copying.
                 Err(error) if error.kind() == std::io::ErrorKind::NotFound => {}
                 copied => drop(copied?),
             }
@@ -167,7 +175,7 @@ fn copy_assets(from: &Path, to: &Path) -> std::io::Result<()> {
     Ok(())
 }
 
-/// Reads every trace of the book, and returns their number.
+/// Checks that every trace in the book can be read, and returns how many there are.
 pub fn read_traces(book: &Path) -> Result<usize, String> {
     let traces = find_files(&book.join("src/assets/traces"), "json")?;
     for path in &traces {
@@ -176,7 +184,7 @@ pub fn read_traces(book: &Path) -> Result<usize, String> {
     Ok(traces.len())
 }
 
-/// Every file below `out` with this ending.
+/// Returns every file under `root` with this extension, sorted.
 fn find_files(root: &Path, extension: &str) -> Result<Vec<PathBuf>, String> {
     let mut found = Vec::new();
     let mut pending = vec![root.to_path_buf()];
@@ -196,7 +204,8 @@ fn find_files(root: &Path, extension: &str) -> Result<Vec<PathBuf>, String> {
 
 const TRACE_ATTRIBUTE: &str = "data-trace=\"";
 
-/// The page with each trace's JSON inside its figure; `None` if it has none.
+/// Inserts a trace's JSON after each tag that has a `data-trace="NAME"` attribute. Returns `None`
+/// if the page has no such tag, and an error if mdBook left an include unresolved.
 fn embed_traces(html: &str, traces: &Path) -> Result<Option<String>, String> {
     if let Some(offset) = html.find("{{#include") {
         let line = html[offset..].lines().next().unwrap_or_default();
@@ -234,7 +243,8 @@ fn read_trace(traces: &Path, name: &str) -> Result<Trace, String> {
     Trace::from_json(&text).map_err(|error| format!("trace {name}: {error}"))
 }
 
-/// The trace as a script's text, which no `<` can end early.
+/// Returns a `<script>` element with the trace's JSON. Every `<` is escaped, so that the data can't
+/// close the element.
 pub fn script(trace: &Trace) -> String {
     let json = trace.to_json().replace('<', "\\u003c");
     format!("<script type=\"application/json\">{json}</script>")

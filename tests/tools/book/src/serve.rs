@@ -1,9 +1,11 @@
-//! A small server for one reader on one machine.
+//! A small HTTP server for one reader on one machine.
 //!
-//! It serves the built book, rebuilds it when a page changes, and tells open pages over Server-Sent Events: to load
-//! again, what the tests said, that there is a new trace to replay. It listens on the loopback only and refuses a
-//! foreign `Host`, so that no other site can read it through a name that it points at this machine; a `POST` must also
-//! come from a page of this very server.
+//! It serves the built book, and rebuilds it when a page changes. It uses server-sent events to
+//! tell open pages to reload, and to send them test results and news of a trace to replay.
+//!
+//! The server only listens on the loopback interface. It also rejects any request with a foreign
+//! `Host`, so that another site can't read it by pointing a domain name at this machine. A `POST`
+//! must come from one of our own pages.
 
 mod answer;
 mod engines;
@@ -29,42 +31,45 @@ use live::Live;
 
 /// What to serve, and where.
 pub struct Options {
-    /// The folder of `book.toml`.
+    /// The directory that contains `book.toml`.
     pub book: PathBuf,
     /// Where the built book goes.
     pub out: PathBuf,
-    /// The first port to try; 0 takes any.
+    /// The first port to try, or 0 for any free port.
     pub port: u16,
-    /// The runner's results; default `.lab/results.json` beside the book's folder.
+    /// The test results that `cargo lab` writes. Defaults to `.lab/results.json` in the workbook.
     pub results: Option<PathBuf>,
-    /// The trace of the replay page; default `.lab/traces/last.json` beside the book's folder.
+    /// The trace for the replay page. Defaults to `.lab/traces/last.json` in the workbook.
     pub trace: Option<PathBuf>,
 }
 
-/// What all threads of one server share.
+/// The state that the server's threads share. The paths come from [`Options`].
 struct Site {
     book: PathBuf,
     out: PathBuf,
-    /// The workbook's folder, where the runner is asked for a hint.
+    /// The workbook's directory, in which we run `cargo lab`.
     root: PathBuf,
     results: PathBuf,
     trace: PathBuf,
     live: Live,
     engines: engines::Engines,
+    /// The state of the replay page.
     shown: Shown,
-    /// Held for writing while mdBook empties and fills the folder.
+    /// Held for writing while mdBook empties and refills `out`, and for reading while we serve a
+    /// file from it.
     out_lock: RwLock<()>,
 }
 
-/// Connections that are served at once; a browser holds six a host.
+/// Each connection has its own thread. A browser opens up to six per host.
 const MAX_CONNECTIONS: usize = 128;
-/// How many ports are tried after a taken one.
+/// How many of the following ports to try if the first one is in use.
 const MAX_EXTRA_PORTS: u16 = 50;
 
-/// Set by who wants the server to end with its standard input.
+/// If this variable is set, the server exits when its stdin is closed.
 const EXIT_ON_EOF_VAR: &str = "LAB_ENDS_WITH_INPUT";
 
-/// Set by the runner, whose waiting page holds the port until this server prints "rendered".
+/// `cargo lab` sets this variable if it's serving a waiting page on our port. It releases the port
+/// when we print "rendered".
 const HOLDS_PORT_VAR: &str = "LAB_HOLDS_PORT";
 
 /// Builds the book and serves it until the process ends.
@@ -95,7 +100,7 @@ pub fn serve(options: Options) -> Result<(), String> {
 
     let initial_stamp = watch::stamp(&site.book);
     if let Err(problem) = render::build(&site.book, &site.out) {
-        // One page may be broken, or an older book may be there: both are better than none.
+        // A book with a broken page, or one from an earlier build, is better than none.
         if !site.out.join("index.html").is_file() {
             return Err(problem);
         }
@@ -120,7 +125,7 @@ pub fn serve(options: Options) -> Result<(), String> {
     Ok(())
 }
 
-/// Asks the runner for its port, and waits up to two seconds until the port is free.
+/// Asks `cargo lab` to release `port`, and waits up to two seconds for it.
 fn take_over_port(port: u16) -> Option<TcpListener> {
     println!("rendered");
     (0..200).find_map(|_| {
@@ -150,7 +155,7 @@ fn bind(first: u16) -> Result<TcpListener, String> {
 
 fn describe_bind_error(port: u16, error: &io::Error) -> String {
     match error.kind() {
-        // In a container, say: no other port would help.
+        // This can happen in a container, and a different port wouldn't help.
         io::ErrorKind::AddrNotAvailable => format!(
             "this machine doesn't have the address 127.0.0.1 ({error}): run `ip link set lo up`"
         ),
@@ -180,7 +185,7 @@ fn accept_loop(listener: &TcpListener, site: &Arc<Site>) {
     }
 }
 
-/// One request a connection: the network is this machine, and a thread that waits for a next one would be for nothing.
+/// Serves a single request. Local connections are cheap, so keep-alive would only tie up a thread.
 fn handle_connection(stream: &TcpStream, site: &Site) {
     match http::Request::read(stream) {
         Ok(request) if request.path.starts_with("/.lab/events") && request.is_from_here() => {

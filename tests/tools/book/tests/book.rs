@@ -1,4 +1,5 @@
-//! The book's program from outside: a book with every kind of figure, built and served.
+//! End-to-end tests for `lab-book`. Most of them build or serve `tests/fixture`, a small book that
+//! has every kind of figure.
 
 use std::fs;
 use std::io::{BufRead, BufReader, Read, Write};
@@ -10,7 +11,7 @@ use std::time::Duration;
 use lab_book::render;
 use tempfile::TempDir;
 
-/// A copy of the fixture with the real book's theme, removed at the end.
+/// A temporary workbook whose `book` is a copy of the fixture, with the real book's theme.
 struct Fixture(TempDir);
 
 impl Fixture {
@@ -44,16 +45,18 @@ fn copy_dir(from: &Path, to: &Path) {
     }
 }
 
-/// The served fixture, stopped at the end.
+/// A `lab-book serve` process, which is killed on drop.
 struct Server {
     child: Child,
     port: u16,
 }
 
 impl Server {
+    /// Starts the server, and waits until it's listening. In place of `cargo lab`, it runs the
+    /// script `runner` in the fixture's root, which a test has to write if it needs one.
     fn start(fixture: &Fixture, port: u16) -> Self {
         let mut child = Command::new(env!("CARGO_BIN_EXE_lab-book"))
-            // Relative folders, as a person types them.
+            // Use relative paths, the way a person would type them.
             .args(["serve", "--port", &port.to_string(), "--book", "book"])
             .args(["--out", &format!("out-{port}")])
             .current_dir(&fixture.0)
@@ -80,6 +83,7 @@ impl Server {
         Self { child, port }
     }
 
+    /// Sends `head` and the blank line that ends it, and returns the open connection.
     fn send(&self, head: &str) -> TcpStream {
         let mut stream = TcpStream::connect(("127.0.0.1", self.port)).expect("it listens");
         stream
@@ -91,6 +95,7 @@ impl Server {
         stream
     }
 
+    /// Sends a request, and returns the whole response, including its headers.
     fn request(&self, head: &str) -> String {
         let mut text = Vec::new();
         self.send(head).read_to_end(&mut text).expect("it answers");
@@ -109,7 +114,7 @@ impl Drop for Server {
 fn the_first_page_of_a_lab_is_where_links_lead_and_at_the_address_of_its_folder() {
     let fixture = Fixture::new();
     let out = fixture.0.path().join("out");
-    // The fixture's book.toml leaves mdBook's preprocessor `index` on, as an instructor's own may.
+    // The fixture's `book.toml` leaves mdBook's `index` preprocessor on, as an instructor's might.
     render::build(&fixture.book(), &out).expect("it builds");
 
     let main = |page: &str| {
@@ -159,7 +164,7 @@ fn a_page_that_names_no_trace_is_an_error_with_both_names() {
 fn what_editors_leave_beside_the_pages_is_no_part_of_the_book() {
     let fixture = Fixture::new();
     let src = fixture.book().join("src");
-    // Emacs locks a file with a link that leads nowhere.
+    // Emacs locks a file with a dangling symlink.
     std::os::unix::fs::symlink("me@here.4711:1", src.join(".#welcome.md")).expect("a link");
     fs::write(src.join("welcome.md~"), "old").expect("a file");
     fs::write(src.join("picture.svg"), "<svg/>").expect("a file");
@@ -189,7 +194,7 @@ fn a_page_with_an_include_that_is_gone_keeps_no_other_from_being_served() {
     assert!(lines.any(|line| line.starts_with(expected)));
 }
 
-/// The Rust listings of a page of the real book, as a reader sees them.
+/// Returns the Rust code blocks on a page of the real book, with their includes resolved.
 fn listings(page: &str) -> Vec<String> {
     let book = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../book");
     let driver = mdbook_driver::MDBook::load(book).expect("it loads");
@@ -206,7 +211,8 @@ fn listings(page: &str) -> Vec<String> {
     blocks.map(code).collect()
 }
 
-/// A file that is compiled: what stands above its first part, and its parts without their marks.
+/// Returns the text above a source file's first `ANCHOR`, and the code from there on without the
+/// anchor comments.
 fn split_at_first_anchor(file: &str) -> (String, String) {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../..");
     let text = fs::read_to_string(root.join(file)).expect("it is there");
@@ -229,7 +235,8 @@ fn the_examples_of_the_page_on_ones_own_tests_compile_as_they_are_printed() {
     let (_, mine) = split_at_first_anchor("labs/lock/tests/mine.rs");
     assert_eq!(printed(0..2), mine);
 
-    // The further ones are added to that file, which has the names that they are compiled with.
+    // The reader adds the other examples to `mine.rs`, so it has to import everything that they're
+    // compiled with.
     let (preamble, extra_tests) = split_at_first_anchor("tests/graded/lock/own_tests.rs");
     assert_eq!(printed(2..7), extra_tests);
     for line in preamble.lines().filter(|line| !line.starts_with("//")) {
@@ -322,7 +329,7 @@ fn a_page_that_did_not_listen_hears_what_was_said_meanwhile() {
 
     let source = fixture.book().join("src/welcome.md");
     fs::write(&source, "# Welcome\n\nAnother text.\n").expect("a file");
-    // The first one waits for the event, so the second one comes after it.
+    // The first connection waits for the event, so the second one is sure to start after it.
     for when in ["while it listens", "later"] {
         let head = format!("GET /.lab/events/{last_event_id} HTTP/1.1\r\nHost: localhost");
         let lines = BufReader::new(server.send(&head)).lines();
@@ -340,7 +347,7 @@ fn a_server_ends_with_the_input_that_it_was_given_for_that() {
     assert!(lines.any(|line| line.starts_with("retry")));
 
     drop(server.child.stdin.take());
-    // One that lives on says so every few seconds.
+    // A server that's still running would keep sending heartbeats.
     assert_eq!(lines.filter(|line| line == ": alive").take(2).count(), 0);
 }
 

@@ -1,11 +1,14 @@
-//! Replaces each line `{{#NAME FILE WORD…}}` of a page with the part of the file that the words name.
+//! Expands our own directives, which quote part of another file in a page.
+//!
+//! A directive is a line of the form `{{#NAME FILE ITEM…}}`, where `FILE` is relative to the page.
+//! For example, `{{#signature ../table.rs 1.2}}` shows the signature of task 1.2.
 
 use crate::source::Source;
 use crate::{invariant, signature, types};
 use std::fs;
 use std::path::Path;
 
-/// Makes the Markdown for a directive's words.
+/// Renders the given items of a file as Markdown.
 type Directive = fn(&Source, &str) -> Result<String, String>;
 
 const DIRECTIVES: [(&str, Directive); 3] = [
@@ -14,7 +17,7 @@ const DIRECTIVES: [(&str, Directive); 3] = [
     ("{{#types ", types::listing),
 ];
 
-/// The text of `page`, with each directive replaced.
+/// Expands every directive in `text`, the contents of `page`.
 pub fn expand(page: &Path, text: &str) -> Result<String, String> {
     text.split_inclusive('\n')
         .map(|line| {

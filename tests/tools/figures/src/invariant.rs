@@ -1,8 +1,9 @@
-//! Quotes an invariant from its lab's table: `{{#invariant ../invariants.md LogMatching}}`.
+//! Implements `{{#invariant ../invariants.md LogMatching}}`, which quotes an invariant from its
+//! lab's table.
 
 use crate::source::Source;
 
-/// The second cell of the row that begins with `name`, as a block quote.
+/// Finds the table row whose first cell is `name`, and returns its second cell as a block quote.
 pub fn quotation(table: &Source, name: &str) -> Result<String, String> {
     for row in table.text.lines() {
         let mut cells = row.split('|').skip(1).map(str::trim);

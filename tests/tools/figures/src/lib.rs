@@ -1,8 +1,14 @@
-//! Writes the events of a recorded run into the pages that show it, one sentence for each event. It also fills in the
-//! given types, signatures and invariants that a page names. [`short`] adds the short course, and [`opening`] the lab's name.
+//! The book's mdBook preprocessor.
 //!
-//! A page says `{{#include ../assets/traces/lock/d4.md}}`. That file does not exist: its text follows from `d4.json` beside it. This
-//! package is apart from `lab-book`, so that the stock `mdbook build` compiles only the simulator for it.
+//! Its main job is to show recorded runs. When a page says
+//! `{{#include ../assets/traces/lock/d4.md}}`, that file doesn't exist. We generate it from the
+//! trace `d4.json`, as a list with one sentence per event.
+//!
+//! It also expands the directives that quote types, signatures and invariants. [`short`] adds the
+//! short course, and [`opening`] puts the lab's name on each of its pages.
+//!
+//! This crate is separate from `lab-book`, so that a plain `mdbook build` only has to compile the
+//! simulator for it.
 
 mod directives;
 mod invariant;
@@ -20,14 +26,16 @@ use std::path::Path;
 const INCLUDE: &str = "{{#include ";
 const TRACES: &str = "assets/traces/";
 
-/// The list of the trace at `path`, which pages know as `name`.
+/// Renders the trace at `path` as a list of its events. `name` identifies it on the page, as in
+/// `lock/d4`.
 pub fn list(name: &str, path: &Path) -> Result<String, String> {
     let text = fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))?;
     let trace = Trace::from_json(&text).map_err(|error| format!("{}: {error}", path.display()))?;
     Ok(figure(&without_nested_fields(trace), name))
 }
 
-/// A list says what each event has changed, but a nested record is unreadable in a line of text. The player draws those fields.
+/// Drops nested values from the state changes of each event, because they're unreadable in a line
+/// of text. The player draws those fields instead.
 fn without_nested_fields(mut trace: Trace) -> Trace {
     let is_scalar = |value: &Value| !value.is_object() && !value.is_array();
     for event in &mut trace.events {
@@ -39,8 +47,10 @@ fn without_nested_fields(mut trace: Trace) -> Trace {
     trace
 }
 
-/// The text of the page `file`, with each list in the place of its `#include`. The include of a missing trace stays, for mdBook to
-/// report. Each of our own directives is replaced, and a bug's page is included without its hunt.
+/// Expands the trace includes and our own directives in `text`, the contents of the page `file`.
+///
+/// Other includes are left to mdBook, which also reports a missing trace. An include of a bug's
+/// page is first cut short, to leave out the bug's hunt.
 pub fn filled(file: &Path, text: &str) -> Result<String, String> {
     let mut output = String::new();
     let mut rest = text;
@@ -71,11 +81,12 @@ pub fn filled(file: &Path, text: &str) -> Result<String, String> {
     directives::expand(file, &(output + rest))
 }
 
-/// For an include that reads a bug's page to its end: the same include, but only of the lines above the hunt's name and hints.
+/// If `include` runs to the end of a bug's page, returns one that stops above the hunt's name and
+/// hints. For example, `D4.md:8:` becomes `D4.md:8:40` if the hunt starts on line 41.
 fn without_hunt(file: &Path, include: &str) -> Option<String> {
     let (path, lines) = include.split_once(':').unwrap_or((include, ":"));
     let first = lines.strip_suffix(':')?;
-    // mdBook reports a file that cannot be read.
+    // If the file can't be read, mdBook reports that.
     let page = fs::read_to_string(file.with_file_name(path)).ok()?;
     let last = page
         .lines()

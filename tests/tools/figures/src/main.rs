@@ -1,4 +1,5 @@
-//! Speaks mdBook's protocol for preprocessors: `[context, book]` on the standard input, and the book on the standard output.
+//! The preprocessor that a plain `mdbook build` runs. It reads `[context, book]` as JSON from
+//! stdin, and writes the modified book to stdout.
 
 use lab_figures::opening;
 use lab_figures::short::Course;
@@ -10,7 +11,8 @@ use std::path::Path;
 use std::process::ExitCode;
 
 fn main() -> ExitCode {
-    // `supports RENDERER`: the lists are HTML, which every renderer gets in a page.
+    // mdBook first calls us with `supports RENDERER`. We support them all, because any page can
+    // contain HTML.
     if std::env::args().nth(1).is_some() {
         return ExitCode::SUCCESS;
     }
@@ -37,7 +39,7 @@ fn preprocess() -> Result<(), Box<dyn Error>> {
     Ok(())
 }
 
-/// Fills each chapter at any depth.
+/// Walks the book's JSON, and rewrites the content of every chapter in it.
 fn process_chapters(node: &mut Value, source_dir: &Path, course: &Course) -> Result<(), String> {
     if let (Some(page), Some(text)) = (node["source_path"].as_str(), node["content"].as_str()) {
         let text = course.marked(Path::new(page), text)?;

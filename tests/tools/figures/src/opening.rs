@@ -1,10 +1,13 @@
-//! The top of a lab's page: it names the lab, and leaves the line with the points and the files to the tasks.
+//! Rearranges the top of a lab's pages. The lab's name goes above the heading and into the browser
+//! tab's title, and a stage's line of facts, such as its points and files, moves down to the tasks.
 
 use std::path::Path;
 
 const FIRST_TASK: &str = "\n### Task ";
 
-/// The text of the page `file`, which the contents list as `name` below `parents`. A page outside a lab stays as it is.
+/// Rearranges `text`, the contents of the page `file`. `name` and `parents` are the page's title
+/// and its ancestors' in the table of contents. A page that isn't part of a lab is returned
+/// unchanged.
 pub fn arranged(file: &Path, name: &str, parents: &[String], text: &str) -> String {
     let has_overview = file.with_file_name("README.md").is_file();
     let Some(lab) = parents.first().filter(|_| has_overview) else {
@@ -16,7 +19,8 @@ pub fn arranged(file: &Path, name: &str, parents: &[String], text: &str) -> Stri
     format!("{title}\n<div class=\"lab-name\">\n\n[{lab}](README.md)\n\n</div>\n\n{text}")
 }
 
-/// Moves a stage's opening line, which is in italics and has the points, to its first task.
+/// Moves the facts to just above the first task. They're recognized as an italic paragraph in the
+/// introduction that mentions points.
 fn move_facts_to_tasks(text: &str) -> String {
     let Some((lesson, tasks)) = text.split_once(FIRST_TASK) else {
         return text.to_string();

@@ -1,14 +1,16 @@
-//! Writes what `tests/graded/short-course.toml` says about a step into its chapter, and the list of all steps into a page.
+//! Adds the short course to the book. Each step in `tests/graded/short-course.toml` is written into
+//! its chapter, and `{{#steps}}` becomes a table of all the steps.
 //!
-//! The result has both views of the chapter. `book/theme/short.js` shows one of them, by these classes:
+//! A chapter then contains both its full view and its short view. `book/theme/short.js` shows one
+//! of them, based on these classes:
 //!
-//! | class | in the short view |
+//! | class | meaning in the short view |
 //! |---|---|
-//! | `short-only` | is shown. It is hidden everywhere else |
-//! | `full-only` | is hidden. On a heading, this holds for its section |
-//! | `lent`, `optional` | the heading's section is folded |
-//! | `short-attempt` | asks for an obvious version. What follows is hidden until the reader goes on |
-//! | `short-end` | its `data-order` has the IDs of the parts that come first |
+//! | `short-only` | Shown here, and hidden in the full view. |
+//! | `full-only` | Hidden. On a heading, this applies to the whole section. |
+//! | `lent`, `optional` | The heading's section is collapsed. |
+//! | `short-attempt` | Asks for an obvious version, and hides the rest until the reader continues. |
+//! | `short-end` | Its `data-order` lists the IDs of the parts to show first. |
 
 mod body;
 mod step;
@@ -18,9 +20,10 @@ use std::fs;
 use std::path::Path;
 use step::Step;
 
-/// The steps, from the folder of the book's pages. No handout has this file.
+/// The file that defines the steps, relative to the book's source directory. Handouts don't have
+/// it.
 pub const FILE: &str = "../../tests/graded/short-course.toml";
-/// The page about the course, from a chapter's folder.
+/// The page about the course, relative to a chapter.
 const OVERVIEW: &str = "../short-course.md";
 const STEPS_DIRECTIVE: &str = "{{#steps}}";
 const VIEW_SWITCH: &str = "<div class=\"short-switch\"></div>";
@@ -31,7 +34,8 @@ pub struct Course {
 }
 
 impl Course {
-    /// Reads the course of the book whose pages are in `source`. Without [`FILE`], it has no steps.
+    /// Reads the course for the book whose pages are in `source`. If [`FILE`] is missing, the
+    /// course has no steps.
     pub fn read(source: &Path) -> Result<Course, String> {
         let file = source.join(FILE);
         if !file.is_file() {
@@ -45,7 +49,8 @@ impl Course {
         Ok(Course { steps })
     }
 
-    /// The text of `page`, which is a path such as `lock/1-table.md`, with its part of the course.
+    /// Adds the course's markup to `text`, the contents of `page`. That's a relative path such as
+    /// `lock/1-table.md`.
     pub fn marked(&self, page: &Path, text: &str) -> Result<String, String> {
         let is_this_page = |step: &Step| Path::new(&step.page) == page;
         match self.steps.iter().position(is_this_page) {
@@ -84,6 +89,7 @@ impl Course {
         Ok(format!("{title}\n\n{opening}\n{marked}\n{closing}"))
     }
 
+    /// Renders the view switch, and the box that introduces the step.
     fn opening(&self, index: usize) -> String {
         let step = &self.steps[index];
         let number = index + 1;
@@ -98,7 +104,8 @@ impl Course {
         format!("{VIEW_SWITCH}\n{}", div("class=\"short-only\"", &text))
     }
 
-    /// Also tells the script the `order`, and where the buttons "previous" and "next" lead.
+    /// Renders the box that ends the step. Its attributes tell the script the `order` of the
+    /// chapter's parts, and where the "previous" and "next" buttons lead.
     fn closing(&self, index: usize, order: &[String]) -> String {
         let step = &self.steps[index];
         let mut text = String::new();
@@ -133,6 +140,7 @@ impl Course {
     }
 }
 
+/// Wraps `markdown` in a `<div>`. Without the blank lines, it wouldn't be rendered as Markdown.
 fn div(attributes: &str, markdown: &str) -> String {
     format!("<div {attributes}>\n\n{markdown}\n\n</div>\n")
 }

@@ -1,12 +1,13 @@
-//! Shows the signatures of a task: `{{#signature ../table.rs 1.2}}`.
+//! Implements `{{#signature ../table.rs 1.2}}`, which shows functions without their bodies.
 //!
-//! A word is a function's name, or a task's number as its doc comment has it. Pages name the reference's file, from which the
-//! skeleton is derived, because the learner changes the other copy. The source must be laid out as rustfmt does it.
+//! Each item is a function's name, or the task number in its doc comment. Pages name the file in
+//! the reference solution, because the learner edits the other copy. We don't really parse the
+//! source, so it has to be formatted with rustfmt.
 
 use crate::source::Source;
 use crate::types::MAX_COLUMNS;
 
-/// A listing of the signatures that `words` name.
+/// Returns a code block with the signatures of `items`, which are separated by whitespace.
 pub fn listing(source: &Source, items: &str) -> Result<String, String> {
     let lines: Vec<&str> = source.text.lines().collect();
     let mut signatures = Vec::new();
@@ -20,7 +21,7 @@ pub fn listing(source: &Source, items: &str) -> Result<String, String> {
     Ok(format!("```rust,ignore\n{}\n```\n", signatures.join("\n")))
 }
 
-/// The first line of each function that has this name, or belongs to the task with this number.
+/// Returns the index of the first line of each function whose name or task number is `item`.
 fn find_functions(lines: &[&str], item: &str) -> Vec<usize> {
     let label = format!("/// **Task {item}**");
     let mut starts = Vec::new();
@@ -43,7 +44,7 @@ fn function_name(line: &str) -> Option<&str> {
     words.nth(1)?.split(['(', '<']).next()
 }
 
-/// The signature with which `lines` begin, without its visibility.
+/// Returns the signature at the start of `lines`, without its indentation and visibility.
 fn signature(lines: &[&str]) -> String {
     let indent = &lines[0][..lines[0].len() - lines[0].trim_start().len()];
     let mut text = String::new();
@@ -51,6 +52,7 @@ fn signature(lines: &[&str]) -> String {
         let line = line.strip_prefix(indent).unwrap_or(line);
         let head = line.split('{').next().unwrap_or(line).trim_end_matches(';');
         text += &format!("{head}\n");
+        // A `{` or a final `;` ends the signature.
         if head != line {
             break;
         }
@@ -66,13 +68,14 @@ fn signature(lines: &[&str]) -> String {
     wrap_parameters(text)
 }
 
-/// Breaks a signature as rustfmt would on a narrower page.
+/// Puts each parameter on its own line, as rustfmt would on a narrower page.
 fn wrap_parameters(signature: &str) -> String {
     let mut text = String::new();
     let mut depth = 0;
     for (offset, c) in signature.char_indices() {
         match c {
             '(' | '[' | '<' => depth += 1,
+            // The `>` of an arrow doesn't close anything.
             ')' | ']' | '>' if !text.ends_with('-') => depth -= 1,
             _ => {}
         }
@@ -80,6 +83,7 @@ fn wrap_parameters(signature: &str) -> String {
         match (c, depth) {
             ('(', 1) => text += "(\n    ",
             (',', 1) if text.contains('\n') => text += ",\n   ",
+            // There are no parameters to wrap.
             (')', 0) if text.ends_with(' ') => break,
             (')', 0) => return format!("{text},\n{}", &signature[offset..]),
             _ => text.push(c),

@@ -1,14 +1,16 @@
-//! Shows given types in a page, as their source has them.
+//! Implements `{{#types …}}`, which shows the definitions of provided types in a page.
 //!
-//! The line `{{#types ../table.rs Lease Table:leases,tokens}}` becomes a listing of `Lease`, and of two members of `Table`. The types
-//! are found by name, so the learner's files need no anchors. The source must be laid out as rustfmt does it.
+//! For example, `{{#types ../table.rs Lease
+//! Table:leases,tokens}}` shows all of `Lease`, and two members of `Table`. Types are found by
+//! name, so the learner's files don't need anchors. We don't really parse the source, so it has to
+//! be formatted with rustfmt.
 
 use crate::source::Source;
 
-/// The columns that a listing has on a desktop.
+/// The width of a code block on a desktop screen.
 pub const MAX_COLUMNS: usize = 80;
 
-/// A listing of the types with these names.
+/// Returns a code block with the types in `names`, which are separated by whitespace.
 pub fn listing(Source { path, text }: &Source, names: &str) -> Result<String, String> {
     let types = names
         .split_whitespace()
@@ -20,7 +22,7 @@ pub fn listing(Source { path, text }: &Source, names: &str) -> Result<String, St
     ))
 }
 
-/// The type `Name` or `Name:member,member`, without attributes, and with the first paragraph of each comment.
+/// Renders one type. `spec` is either `Name` or `Name:member,member`.
 fn render_type(source: &str, spec: &str) -> Result<String, String> {
     let (name, members) = spec.split_once(':').unwrap_or((spec, ""));
     let lines: Vec<&str> = source.lines().collect();
@@ -32,6 +34,7 @@ fn render_type(source: &str, spec: &str) -> Result<String, String> {
         return Ok(simplify(item));
     }
 
+    // Of the lines above the first member, only keep the one that opens the type.
     let head = item
         .iter()
         .take_while(|line| !line.starts_with(' '))
@@ -43,7 +46,8 @@ fn render_type(source: &str, spec: &str) -> Result<String, String> {
     Ok(text + "    // …\n}\n")
 }
 
-/// The lines of the type or member that is declared with this indent, from its comment to its end.
+/// Returns the lines of the type or member `name`, including its comments and attributes. Only
+/// declarations with exactly this `indent` count.
 fn find_declaration<'l>(
     lines: &'l [&'l str],
     indent: &str,
@@ -74,7 +78,7 @@ fn find_declaration<'l>(
     Ok(&lines[head - lines_above..=head + lines_below])
 }
 
-/// The first word of the code that is no keyword of a declaration.
+/// Returns the first word in `code` that isn't one of a declaration's keywords.
 fn declared_name(code: &str) -> Option<&str> {
     let keywords = [
         "pub", "crate", "super", "struct", "enum", "trait", "type", "async", "fn",
@@ -83,6 +87,7 @@ fn declared_name(code: &str) -> Option<&str> {
         .find(|word| !word.is_empty() && !keywords.contains(word))
 }
 
+/// Drops the attributes from `lines`, and shortens each doc comment to its first paragraph.
 fn simplify(lines: &[&str]) -> String {
     let is_comment = |line: &str| line.trim_start().starts_with("///");
     let mut text = String::new();
@@ -100,7 +105,7 @@ fn simplify(lines: &[&str]) -> String {
     text
 }
 
-/// The first paragraph of a doc comment, without links, and broken at [`MAX_COLUMNS`].
+/// Returns the first paragraph of a doc comment, without its links, and wrapped to [`MAX_COLUMNS`].
 fn first_paragraph(comment: &[&str]) -> String {
     let indent = comment[0].split("///").next().unwrap_or_default();
     let lines = comment.iter().take_while(|line| line.trim() != "///");

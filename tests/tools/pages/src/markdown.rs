@@ -1,4 +1,5 @@
-//! The parts of a page, as mdBook reads them. A place is a range of bytes.
+//! Finds links, HTML and includes in a page, parsing its Markdown the way mdBook does. All offsets
+//! and ranges are in bytes.
 
 use lab::error::Error;
 use lab_core::workbook::checksums;
@@ -8,7 +9,8 @@ pub use pulldown_cmark::{Event, Tag, TagEnd};
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 
-/// The Markdown files at these places below `root`, in order.
+/// Returns the Markdown files in `paths`, sorted. Each path is a file or a directory, relative to
+/// `root`.
 pub fn pages(root: &Path, paths: &[&str]) -> Result<Vec<PathBuf>, Error> {
     let paths: Vec<PathBuf> = paths.iter().map(|path| root.join(path)).collect();
     let mut pages = checksums::files_below(&paths)?;
@@ -17,6 +19,7 @@ pub fn pages(root: &Path, paths: &[&str]) -> Result<Vec<PathBuf>, Error> {
     Ok(pages)
 }
 
+/// Parses `page`, and returns each event with the range that it came from.
 pub fn events(page: &str) -> impl Iterator<Item = (Event<'_>, Range<usize>)> {
     let options =
         Options::ENABLE_TABLES | Options::ENABLE_FOOTNOTES | Options::ENABLE_HEADING_ATTRIBUTES;
@@ -25,15 +28,19 @@ pub fn events(page: &str) -> impl Iterator<Item = (Event<'_>, Range<usize>)> {
 
 /// A link or an image.
 pub struct Link {
+    /// The range of the whole link.
     pub place: Range<usize>,
-    /// The Markdown between its brackets.
+    /// The range of the text between its brackets.
     pub words: Range<usize>,
+    /// The destination, percent-decoded.
     pub target: String,
 }
 
+/// Returns the Markdown links and images in `page`. Use [`attributes`] for the ones in HTML.
 pub fn links(page: &str) -> Vec<Link> {
     let mut links: Vec<Link> = Vec::new();
     for (event, mut place) in events(page) {
+        // A link's text starts out empty, and grows with each event inside the link.
         let enclosing = links
             .iter_mut()
             .find(|link| link.place.contains(&place.end));
@@ -45,11 +52,11 @@ pub fn links(page: &str) -> Vec<Link> {
             Event::Start(Tag::Link { dest_url, .. } | Tag::Image { dest_url, .. }) => dest_url,
             _ => continue,
         };
-        // `<ann@example.org>` names no file.
+        // An autolink such as `<ann@example.org>` doesn't refer to a file.
         if page[place.start..].starts_with('<') {
             continue;
         }
-        // The parser leaves out the end of `[words][]`.
+        // The parser's range leaves out the final `[]` of `[text][]`.
         if page[place.end..].starts_with("[]") {
             place.end += 2;
         }
@@ -66,7 +73,8 @@ fn percent_decode(url: &str) -> String {
     percent_decode_str(url).decode_utf8_lossy().into()
 }
 
-/// The position and the value of each HTML attribute with one of these names.
+/// Finds the quoted HTML attributes with one of these `names`. Returns the offset of each one's
+/// `=`, and its percent-decoded value.
 pub fn attributes(page: &str, names: &[&str]) -> Vec<(usize, String)> {
     let html = searchable_html(page);
     let mut found = Vec::new();
@@ -82,11 +90,12 @@ pub fn attributes(page: &str, names: &[&str]) -> Vec<(usize, String)> {
     found
 }
 
-/// The page in lower case, with spaces in the place of code.
+/// Returns `page` in lowercase, with inline and fenced code blanked out. Offsets stay the same.
 fn searchable_html(page: &str) -> String {
     let mut html = page.to_ascii_lowercase();
     for (event, range) in events(page) {
-        // An author who indents a tag too far still means a tag.
+        // Indented code blocks are kept, because a tag that's indented too far is still meant as a
+        // tag.
         if let Event::Code(_) | Event::Start(Tag::CodeBlock(CodeBlockKind::Fenced(_))) = event {
             html.replace_range(range.clone(), &" ".repeat(range.len()));
         }
@@ -94,7 +103,8 @@ fn searchable_html(page: &str) -> String {
     html
 }
 
-/// Each `<details>` element, also a nested one. One that is not closed lasts to the page's end.
+/// Returns the range of each `<details>` element, including nested ones. An element that's never
+/// closed runs to the end of the page.
 pub fn folds(page: &str) -> Vec<Range<usize>> {
     let html = searchable_html(page);
     let mut folds = Vec::new();
@@ -123,7 +133,7 @@ pub fn folds(page: &str) -> Vec<Range<usize>> {
     folds
 }
 
-/// The argument of each `{{#include path:part}}` that no backslash escapes.
+/// Returns the argument of each `{{#include path:part}}` that isn't escaped with a backslash.
 pub fn includes(text: &str) -> Vec<&str> {
     let mut found = Vec::new();
     for (offset, start) in text.match_indices("{{#") {
@@ -137,7 +147,7 @@ pub fn includes(text: &str) -> Vec<&str> {
     found
 }
 
-/// The file that the line names, if it is a directive of `lab-figures`.
+/// If `line` is one of the directives of `lab-figures`, returns the file that it quotes.
 pub fn directive_file(line: &str) -> Option<&str> {
     let mut words = line.strip_prefix("{{#")?.split([' ', '}']);
     match words.next()? {
@@ -146,7 +156,8 @@ pub fn directive_file(line: &str) -> Option<&str> {
     }
 }
 
-/// The page with new text at these places. Of two nested places, the outer one counts.
+/// Applies `edits` to `page`. If two ranges overlap, both are removed, and only the one that starts
+/// first gets its replacement.
 pub fn replaced<'n>(page: &str, edits: impl Iterator<Item = (Range<usize>, &'n str)>) -> String {
     let mut edits: Vec<_> = edits.collect();
     edits.sort_by_key(|(range, _)| range.start);

@@ -1,21 +1,30 @@
-//! The marks that keep text out of a handout. The book's page "Writing a lab" describes them for authors.
+//! Finds the parts of a page that an author has marked to keep them out of a handout, such as:
+//!
+//! ```text
+//! <!-- design -->
+//! Our solution keeps the leases in a map.
+//! <!-- /design -->
+//! ```
+//!
+//! The book's page "Writing a lab" describes the markers for authors.
 
 use crate::markdown;
 use std::ops::Range;
 
-/// The marker of text that describes a reference solution.
+/// Marks text that describes a reference solution.
 pub const DESIGN: &str = "design";
-/// The marker of text that is useful only with a reference solution, such as a command that runs it.
+/// Marks text that's only useful with a reference solution, such as a command that runs it.
 pub const REFERENCE: &str = "reference";
 
-/// Whether the page is for authors or instructors.
+/// Returns true if `<!-- authors -->` is on a line of its own, which means that the whole page is
+/// for authors or instructors.
 pub fn is_for_authors(page: &str) -> bool {
     page.lines()
         .map(str::trim)
         .any(|line| comments(line, "authors").next() == Some(0..line.len()))
 }
 
-/// Each `<!-- name -->`, in any letter case.
+/// Returns the byte range of each `<!-- name -->`, ignoring case.
 pub fn comments(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
     page.match_indices("<!--")
         .filter_map(move |(offset, opener)| {
@@ -28,7 +37,8 @@ pub fn comments(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
         })
 }
 
-/// The text from each `<!-- name -->` to `<!-- /name -->`, or else to the page's end.
+/// Returns the byte range from each `<!-- name -->` through the next `<!-- /name -->`, or through
+/// the end of the page if there isn't one.
 pub fn marked(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
     comments(page, name).map(move |begin| {
         let end = comments(page, &format!("/{name}")).find(|end| end.start > begin.start);
@@ -36,7 +46,8 @@ pub fn marked(page: &str, name: &str) -> impl Iterator<Item = Range<usize>> {
     })
 }
 
-/// Each fold whose summary has the words "our solution".
+/// Returns the byte range of each collapsed section whose summary contains the words "our
+/// solution".
 pub fn solution_folds(page: &str) -> impl Iterator<Item = Range<usize>> {
     markdown::folds(page).into_iter().filter(|fold| {
         let fold = page[fold.clone()].to_lowercase().replace("&nbsp;", " ");

@@ -1,4 +1,8 @@
-//! Guesses which lines of a page quote a reference solution. `<!-- may stay -->` above a code block overrules the guess.
+//! Guesses which lines of a page quote a reference solution.
+//!
+//! A line is suspect if, apart from whitespace, it's a line of the reference that the skeleton
+//! doesn't have. An author can overrule the guess by writing `<!-- may stay -->` above a code
+//! block.
 
 use crate::markdown::{self, Event, Tag};
 use crate::marks;
@@ -8,14 +12,16 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 use std::path::Path;
 
-/// A shorter line, counted without white space, occurs in many programs and gives nothing away.
+/// Shorter lines occur in many programs, so they don't give anything away. Whitespace doesn't
+/// count.
 const MIN_LINE_LEN: usize = 24;
 
 fn strip_whitespace(text: &str) -> String {
     text.split_whitespace().collect()
 }
 
-/// The lines of code that a reference has and its skeleton lacks, without white space.
+/// Returns the lines of code that would give away the reference in `solution`, without their
+/// whitespace.
 pub fn reference_lines(solution: &Path) -> Result<BTreeSet<String>, Error> {
     let provided: String = skeleton::derive(solution)?
         .values()
@@ -33,10 +39,12 @@ pub fn reference_lines(solution: &Path) -> Result<BTreeSet<String>, Error> {
     Ok(lines.filter(is_spoiler).collect())
 }
 
-/// The code of each line that is among the `spoilers` ones. A line outside of a code block counts too.
+/// Returns the byte range of each line of code in `page` that's in `spoilers`, a set from
+/// [`reference_lines`]. Lines outside of code blocks count too.
 pub fn suspects(page: &str, spoilers: &BTreeSet<String>) -> Vec<Range<usize>> {
     let mut found = Vec::new();
     for (range, line) in fences::lines(page) {
+        // The line may be part of a diff or a block quote.
         let code = line
             .trim_end()
             .trim_start_matches(['+', '-', '>', ' ', '\t']);

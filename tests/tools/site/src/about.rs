@@ -1,4 +1,7 @@
-//! What a lab's program knows besides its scenes: the bugs that it can switch on, and the puzzles.
+//! Generates a live program's `about.json`, which lists its puzzles and the bugs that a reader can
+//! switch on.
+//!
+//! Each puzzle is a TOML file. `Puzzle` in `tests/live/src/protocol.rs` describes its fields.
 
 use crate::live_program::Program;
 use lab::error::Error;
@@ -9,7 +12,7 @@ use lab_core::workbook::{Workbook, checksums};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 
-/// The fields of a puzzle's file that must be texts. `Puzzle` in `tests/live/src/protocol.rs` describes all fields.
+/// The string fields that every kind of puzzle has.
 const STRING_FIELDS: [&str; 7] = [
     "title",
     "goal",
@@ -19,15 +22,17 @@ const STRING_FIELDS: [&str; 7] = [
     "scene",
     "invariant",
 ];
-/// The fields that are numbers, each with its factor: the file has milliseconds, and the program microseconds.
+/// The numeric fields, and what to multiply them by. Times are in milliseconds in the file, and in
+/// microseconds in the program.
 const NUMBER_FIELDS: [(&str, u64); 3] = [("seed", 1), ("start", 1_000), ("until", 1_000)];
 const LIST_FIELDS: [&str; 2] = ["before", "solution"];
 
-/// The reference with the bodies of its bugs, and the JSON that lists these bugs and the puzzles.
+/// Returns the reference solution with its bugs built in, and the lab's `about.json`. A bug is only
+/// included if it changes nothing but function bodies.
 pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
     let graded = workbook.graded_folder(&lab.name);
     let reference = skeleton::read_sources(&workbook.solution_folder(&lab.name))?;
-    // In a handout, the pages of the bugs have no diffs.
+    // In a handout, the bugs' pages don't have their diffs.
     let bugs = if lab::root::is_handed_out(&workbook.root) {
         Vec::new()
     } else {
@@ -57,7 +62,7 @@ pub fn read(workbook: &Workbook, lab: &Lab) -> Result<(Sources, Value), Error> {
     Ok((schemata::switchable(&reference, &copies), about))
 }
 
-/// The JSON that lists the puzzles of the toys in this package.
+/// Returns the `about.json` for the toy systems in `package`.
 pub fn read_toys(package: &Path) -> Result<Value, Error> {
     let files = puzzle_files(&[package.join("puzzles")])?;
     let puzzles = files
@@ -74,16 +79,18 @@ fn puzzle_files(dirs: &[PathBuf]) -> Result<Vec<PathBuf>, Error> {
     Ok(files)
 }
 
-/// `required` and `optional` are the texts that this kind of puzzle has besides [`STRING_FIELDS`].
+/// Validates a puzzle and converts it to JSON. `required` and `optional` are the string fields that
+/// this kind of puzzle has in addition to [`STRING_FIELDS`].
 fn read_puzzle(file: &Path, required: &[&str], optional: &[&str]) -> Result<Value, Error> {
     let mut fields: serde_json::Map<String, Value> = manifest::read_toml(file)?;
     fields.entry("before").or_insert(json!([]));
-    // An instructor's puzzle may lack it. The browser's checks demand it of ours.
+    // This is optional in an instructor's puzzle. The browser tests require it in ours.
     fields.entry("ending").or_insert(json!(""));
     let mut string_fields = [&STRING_FIELDS, required].concat();
     string_fields.extend(optional.iter().filter(|field| fields.contains_key(**field)));
 
     let mut puzzle = json!({ "id": file.file_stem().map(|stem| stem.to_string_lossy()) });
+    // Moves a field from `fields` to `puzzle`, so whatever is left at the end is unknown.
     let mut take = |field: &str, kind: &str, convert: &dyn Fn(Value) -> Option<Value>| {
         let value = fields.remove(field).and_then(convert);
         puzzle[field] = value.ok_or_else(|| invalid(file, format!("`{field}` must be {kind}")))?;

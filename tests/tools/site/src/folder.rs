@@ -1,4 +1,5 @@
-//! [`SiteDir`]: the folder that a user has named for a site. Only files of an earlier site are ever removed from it.
+//! Writes a site into the directory that the user chose, and leaves their own files there, such as
+//! `CNAME` or `.git`. The only files that we ever remove are those of a site that we wrote earlier.
 
 use lab::archive::{self, Files};
 use lab::command_line::resolved;
@@ -6,17 +7,19 @@ use lab::error::Error;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
-/// The file that lists the files of a site, one a line. Other files in the folder, such as `CNAME`, are the user's.
+/// Lists the files that we wrote, one per line.
 const LIST_FILE: &str = ".lab-site";
 
+/// A directory that it's safe to write a site to.
 pub struct SiteDir {
     path: PathBuf,
-    /// The files of the site that is there now.
+    /// The files of the site that's there now, relative to `path`.
     old_files: Vec<PathBuf>,
 }
 
 impl SiteDir {
-    /// Accepts a new folder, an earlier site, or a folder that is empty except for git's.
+    /// Accepts a directory that doesn't exist yet, has an earlier site, or is empty except for
+    /// `.git`.
     pub fn check(requested: &Path, workbook: &Path) -> Result<SiteDir, Error> {
         let reject = |reason: &str| Err(Error::Usage(format!("{} {reason}", requested.display())));
         let path = resolved(requested)?;
@@ -49,12 +52,13 @@ impl SiteDir {
         Ok(SiteDir { path, old_files })
     }
 
-    /// Removes the earlier site, and copies the one in `from`.
+    /// Removes the old site, and copies the one in `from` to its place.
     pub fn replace_with(&self, from: &Path) -> Result<(), Error> {
         let files = read_site(from).map_err(Error::file("read", from))?;
 
         for file in &self.old_files {
-            // The user may have removed the file. A folder goes only if it is empty.
+            // Errors are expected: the user may have deleted the file, or a directory may not be
+            // empty.
             let _ = fs::remove_file(self.path.join(file));
             for dir in file
                 .ancestors()
@@ -65,7 +69,7 @@ impl SiteDir {
             }
         }
 
-        // The list comes first, so that the command can run again after a failure.
+        // Write the list first, so that the directory is still accepted if copying fails halfway.
         let list: String = files.keys().map(|name| format!("{name}\n")).collect();
         fs::create_dir_all(&self.path)
             .and_then(|()| fs::write(self.path.join(LIST_FILE), list))
@@ -78,7 +82,8 @@ impl SiteDir {
     }
 }
 
-/// The files of a site. Each entry of the folder is named, because [`archive::below`] leaves out hidden ones such as `.nojekyll`.
+/// Reads every file in `dir`. The entries are passed by name, because [`archive::below`] would
+/// otherwise skip hidden ones such as `.nojekyll`.
 fn read_site(dir: &Path) -> io::Result<Files> {
     let names = fs::read_dir(dir)?
         .map(|entry| Ok(entry?.file_name().display().to_string()))

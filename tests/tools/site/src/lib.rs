@@ -1,8 +1,13 @@
-//! `cargo lab site` writes the book as a static site, and `cargo lab live` runs a lab's live program on this machine.
+//! Implements the two commands behind the book's interactive diagrams. `cargo lab site` writes the
+//! book as a static site, with each lab's *live program* compiled to WebAssembly. `cargo lab live`
+//! runs one of those programs natively.
 //!
-//! Both build the same program for each lab: the reference with all its bugs, its scenes and its puzzles. `workspace.rs`
-//! writes the sources, and `programs.rs` compiles them. The documentation of the package `live` says what the program does.
-//! One more program, `toys`, has the small systems that belong to no lab. `yours.rs` runs the learner's code instead.
+//! A lab's live program contains its reference solution, bugs, scenes and puzzles. One more,
+//! `toys`, has the small systems that don't belong to any lab. The `live` package documents what
+//! the programs do.
+//!
+//! `workspace` generates their sources, and `programs` compiles them. `yours` runs the learner's
+//! code in place of the reference.
 
 mod about;
 mod folder;
@@ -21,7 +26,7 @@ use programs::Platform;
 use std::path::PathBuf;
 use std::process::Command;
 
-/// Runs a command, and returns its exit code.
+/// Runs `cargo lab site` or `cargo lab live`, and returns its exit code.
 pub fn run(line: &CommandLine) -> Result<u8, Error> {
     let workbook = Workbook::open()?;
     let first_arg = |what: &str| {
@@ -44,7 +49,7 @@ pub fn run(line: &CommandLine) -> Result<u8, Error> {
     Ok(GOOD)
 }
 
-/// Builds the lab's native program, and runs it with these words.
+/// Builds the lab's live program for this machine, and runs it with `args`.
 fn live(workbook: &Workbook, lab: &str, args: Vec<String>) -> Result<u8, Error> {
     if args == ["yours"] {
         yours::serve(workbook, names::find(workbook, lab)?.whole_lab())?;

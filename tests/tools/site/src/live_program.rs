@@ -3,7 +3,8 @@
 use lab_core::workbook::Workbook;
 use lab_core::workbook::manifest::Lab;
 
-/// The package of the toy systems. They don't need a reference solution, so a handout can run them too.
+/// The package of the toy systems. They don't need a reference solution, so a handout can run them
+/// too.
 pub const TOYS: &str = "tests/exercises/toys";
 
 /// What a live program runs.

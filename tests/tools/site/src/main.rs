@@ -1,4 +1,4 @@
-//! The program to which `lab` hands over.
+//! The executable that `cargo lab` starts for `site` and `live`.
 
 fn main() -> std::process::ExitCode {
     lab_core::program::main(lab_site::run)

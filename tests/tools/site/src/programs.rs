@@ -1,4 +1,5 @@
-//! Compiles the labs' live programs, for this machine or as WebAssembly.
+//! Compiles the live programs that [`workspace`] generates, either for this machine or to
+//! WebAssembly.
 
 use crate::live_program::Program;
 use crate::workspace;
@@ -15,7 +16,8 @@ use std::sync::atomic::AtomicBool;
 
 const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-/// The settings of a module, which a page must download. Link-time optimisation makes it no smaller.
+/// Cargo's settings for a WebAssembly module, which readers have to download. Link-time
+/// optimization doesn't make it any smaller.
 const OPTIMIZE_FOR_SIZE: [&str; 2] = ["profile.dev.opt-level='z'", "profile.dev.codegen-units=1"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -24,7 +26,7 @@ pub enum Platform {
     Wasm,
 }
 
-/// Why a lab cannot run live in this workbook.
+/// Explains why this workbook can't build the lab's live program, or returns `None` if it can.
 pub fn unavailable_reason(workbook: &Workbook, lab: &Lab) -> Option<String> {
     let name = &lab.name;
     if !workbook.graded_folder(name).join("live.rs").is_file() {
@@ -40,7 +42,7 @@ pub fn unavailable_reason(workbook: &Workbook, lab: &Lab) -> Option<String> {
     None
 }
 
-/// Says what to install, unless the compiler can build WebAssembly.
+/// Returns an error that says what to install if rustc doesn't have the WebAssembly target.
 pub fn require_wasm(root: &Path) -> Result<(), Error> {
     let output = Command::new(std::env::var_os("RUSTC").unwrap_or_else(|| "rustc".into()))
         .args(["--print", "target-libdir", "--target", WASM_TARGET])
@@ -59,7 +61,7 @@ pub fn require_wasm(root: &Path) -> Result<(), Error> {
     Ok(())
 }
 
-/// Builds the programs, and returns their files in the same order.
+/// Builds `programs`, and returns the paths of their executables or modules in the same order.
 pub fn build(
     workbook: &Workbook,
     programs: &[Program],
@@ -89,7 +91,7 @@ pub fn build(
     } else {
         cargo::build_in(command.arg("--quiet"), &dir);
     }
-    // It would override the workspace's profile.
+    // This variable would override the generated workspace's profile.
     command.env_remove("CARGO_INCREMENTAL");
 
     let mut built = compile(command, &workbook.root)?;
@@ -108,7 +110,8 @@ pub fn build(
         .collect()
 }
 
-/// A module is published, so it has no symbols, and its panic messages name no folder of this machine.
+/// Returns the value of `CARGO_ENCODED_RUSTFLAGS` for a module. Modules get published, so we strip
+/// their symbols, and keep this machine's paths out of their panic messages.
 fn wasm_flags(root: &Path) -> String {
     let cargo_home = std::env::var_os("CARGO_HOME").map(PathBuf::from);
     let dirs = [std::env::home_dir(), cargo_home, Some(root.to_path_buf())];
@@ -118,7 +121,8 @@ fn wasm_flags(root: &Path) -> String {
     flags.join("\x1f")
 }
 
-/// Runs `cargo build`, whose messages go to standard error. Returns the programs by their names.
+/// Runs `command`, a `cargo build`, and returns the executables by name. Cargo's messages go to
+/// stderr.
 pub fn compile(mut command: Command, root: &Path) -> Result<BTreeMap<String, PathBuf>, Error> {
     let output = command
         .arg("--message-format=json-render-diagnostics")

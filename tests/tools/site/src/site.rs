@@ -1,4 +1,5 @@
-//! `cargo lab site FOLDER`: the book with a WebAssembly module for each lab that can run live.
+//! Implements `cargo lab site`, which renders the book and adds a WebAssembly module for each lab's
+//! interactive diagrams.
 
 use crate::folder::SiteDir;
 use crate::live_program::Program;
@@ -13,7 +14,8 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
-/// Writes the site. `references` names another workbook, from which the modules are built.
+/// Writes the site to `destination`. If `references` is set, the modules are built from that
+/// workbook instead, such as the one that a handout was made from.
 pub fn write(
     workbook: &Workbook,
     destination: &Path,
@@ -25,7 +27,8 @@ pub fn write(
         .transpose()?;
     let source = other.as_ref().unwrap_or(workbook);
 
-    // A module contains the compiled reference, and students hand in every lab of a handout.
+    // A module contains the compiled reference solution, and every lab in a handout is an
+    // assignment.
     let is_withheld = other.is_none() && root::is_handed_out(&workbook.root);
     let is_in_book = |lab: &&Lab| workbook.labs.iter().any(|own| own.name == lab.name);
     let mut labs: Vec<&Lab> = source.labs.iter().filter(is_in_book).collect();
@@ -42,7 +45,8 @@ pub fn write(
 
     let mut live_programs: Vec<Program> = labs.into_iter().map(Program::Reference).collect();
     if let Some(toys) = Program::toys(source) {
-        // A handout's site can be written without the target, because each toy has a drawing in its place.
+        // A handout's site doesn't require the WebAssembly target, because each toy has a static
+        // diagram to fall back on.
         match programs::require_wasm(&source.root) {
             Ok(()) => live_programs.push(toys),
             Err(err) => eprintln!("warning: {err}"),
@@ -79,9 +83,9 @@ fn print_summary(destination: &Path, live_programs: &[Program], is_withheld: boo
     ));
 }
 
-/// Renders the book in the build folder, and returns where.
+/// Renders the book into the build directory, and returns its path there.
 fn render(root: &Path) -> Result<PathBuf, Error> {
-    // A script that has built the book's program names it.
+    // A script that has already built `lab-book` passes its path in this variable.
     let program = match std::env::var_os("LAB_BOOK") {
         Some(program) => PathBuf::from(program),
         None => programs::compile(cargo::build_book(root), root)?
@@ -107,7 +111,8 @@ fn render(root: &Path) -> Result<PathBuf, Error> {
     Ok(out)
 }
 
-/// Copies the modules into the rendered book, and lists them for its pages.
+/// Copies the modules into the rendered book, and lists them in `engines.json`, where the pages
+/// look them up.
 fn add_modules(dir: &Path, live_programs: &[Program], modules: &[PathBuf]) -> Result<(), Error> {
     fs::create_dir_all(dir.join("modules")).map_err(Error::file("create", dir))?;
     let mut engines = Map::new();

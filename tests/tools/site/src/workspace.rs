@@ -1,7 +1,10 @@
-//! Writes the cargo workspace of the labs' live programs into the build folder.
+//! Generates the cargo workspace from which the live programs are built.
 //!
-//! Each lab has two packages: `LAB/woven` is the reference with its bugs, and `LAB/program` has the scenes as its library. The
-//! puzzles are in the program's `main`, so a changed puzzle compiles no scene again.
+//! Each lab gets two packages:
+//!
+//! - `LAB/woven` is the reference solution, with its bugs behind a runtime switch.
+//! - `LAB/program` has the lab's scenes as its library. The puzzles go into its binary, so that
+//!   editing a puzzle doesn't recompile the scenes.
 
 use crate::about;
 use crate::live_program::{Program, TOYS};
@@ -16,12 +19,13 @@ use std::path::Path;
 use std::sync::LazyLock;
 use toml::{Table, Value, toml};
 
-/// The package and the binary of a program.
+/// Returns the name of the program's package and binary.
 pub fn program_name(program: Program) -> String {
     format!("{}-live", program.name())
 }
 
-/// Writes the workspace of these programs into `dir`. A file that is right already is not touched.
+/// Writes the workspace for `programs` into `dir`. Sources and manifests that are already up to
+/// date aren't touched.
 pub fn write(workbook: &Workbook, programs: &[Program], dir: &Path) -> Result<(), Error> {
     for program in programs {
         let dir = dir.join(program.name());
@@ -38,7 +42,8 @@ pub fn write(workbook: &Workbook, programs: &[Program], dir: &Path) -> Result<()
     write_root(workbook, members, Table::new(), dir)
 }
 
-/// Writes the manifest and the lock file of a workspace. `profiles` has the compiler's settings for single packages.
+/// Writes a workspace's manifest and lock file. `profiles` has the compiler settings for individual
+/// packages.
 pub fn write_root(
     workbook: &Workbook,
     members: Vec<String>,
@@ -52,14 +57,17 @@ pub fn write_root(
     let package = take_table(&mut workspace, "package");
 
     let mut runner = take_table(&mut take_table(&mut root, "profile"), PROFILE);
-    // With the runner's settings for the simulator's crates, the native programs can reuse what was compiled for the book.
+    // Copy the `runner` profile's settings for the simulator's crates, so that the native programs
+    // can reuse what was compiled for the book.
     let mut simulator_profiles = take_table(&mut runner, "package");
     simulator_profiles.retain(|name, settings| name != "*" && settings.get("debug").is_none());
     profiles.extend(simulator_profiles);
 
-    // The dependencies and the package's fields are copied wholesale, so each program uses only some of them.
+    // The dependencies and the package's fields are copied wholesale, so each program uses only
+    // some of them.
     let lints = allow_unused_entries();
-    // A run must be the same on both platforms, so both check for overflows, and neither has debug assertions.
+    // A run must be the same on both platforms, so both check for overflows, and neither has debug
+    // assertions.
     let manifest = toml! {
         [workspace]
         resolver = "3"
@@ -82,13 +90,13 @@ pub fn write_root(
     };
     write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())?;
 
-    // The same versions as everywhere. Cargo removes from the copy what these labs do not need.
+    // Use the workbook's versions of all dependencies. Cargo prunes the ones that we don't need.
     let lock = workbook.root.join("Cargo.lock");
     fs::copy(&lock, dir.join("Cargo.lock")).map_err(Error::file("copy", &lock))?;
     Ok(())
 }
 
-/// A `[lints]` table that keeps cargo from warning about a manifest's unused entries.
+/// Returns a `[lints]` table that keeps cargo from warning about a manifest's unused entries.
 fn allow_unused_entries() -> Table {
     // Before 1.100, cargo doesn't have these lints, and warns about their table instead.
     static HAS_LINTS: LazyLock<bool> =
@@ -130,7 +138,7 @@ fn write_lab(workbook: &Workbook, lab: &Lab, dir: &Path) -> Result<(), Error> {
     )
 }
 
-/// The name of the library of the package in `dir`, and the dependencies that it always has.
+/// Returns the library name and the non-optional dependencies of the package in `dir`.
 pub fn read_library(lab: &Lab, dir: &Path) -> Result<(String, Table), Error> {
     let mut manifest = read_table(&dir.join("Cargo.toml"))?;
     let library = take_table(&mut manifest, "lib").remove("name");
@@ -145,7 +153,7 @@ pub fn read_library(lab: &Lab, dir: &Path) -> Result<(String, Table), Error> {
     Ok((library.to_owned(), dependencies))
 }
 
-/// What scenes and figures can use besides the lab's own dependencies.
+/// Returns the crates that scenes and figures can use in addition to the lab's own dependencies.
 pub fn scene_dependencies(workbook: &Workbook) -> Table {
     let live = workbook.root.join("tests/live").display().to_string();
     toml! {
@@ -164,7 +172,8 @@ fn write_toys(workbook: &Workbook, dir: &Path) -> Result<(), Error> {
     write_program(Program::Toys, &scenes, dependencies, &about, "drop", dir)
 }
 
-/// `scenes` is the root file of the library, and `plant` names the function that switches a bug on.
+/// Writes the package `program`. `scenes` is the root file of its library, and `plant` is the path
+/// of the function that switches a bug on.
 fn write_program(
     program: Program,
     scenes: &Path,
@@ -195,6 +204,7 @@ fn write_program(
     write_package(&dir.join("program"), &manifest, &sources)
 }
 
+/// Returns a minimal manifest for a member of a generated workspace.
 pub fn package(name: &str, library: &str, dependencies: Table) -> Table {
     toml! {
         package = { name = name, version = "0.0.0", edition = { workspace = true } }
@@ -209,6 +219,7 @@ pub fn write_package(dir: &Path, manifest: &Table, sources: &Sources) -> Result<
     write_if_new(&dir.join("Cargo.toml"), &manifest.to_string())
 }
 
+/// Removes and returns the table `name`, or returns an empty one if it's missing.
 pub fn take_table(table: &mut Table, name: &str) -> Table {
     match table.remove(name) {
         Some(Value::Table(inner)) => inner,

@@ -1,10 +1,12 @@
-//! `cargo lab live LAB yours`: the learner's code answers the questions of the book's pictures, one on each line.
+//! Implements `cargo lab live LAB yours`, which runs the book's interactive diagrams on the
+//! learner's code. It reads one JSON request per line from stdin, and writes one response per line.
 //!
-//! When a source has changed, `program.rs` builds the lab's scenes or figures against a copy of the learner's code. As in
-//! `cargo lab explore`, each question then gets a process of its own, within limits. `live::yours` is that process.
+//! Whenever a source file has changed, [`program`] rebuilds the lab's scenes or figures against a
+//! copy of the learner's code. As in `cargo lab explore`, each request then runs in its own
+//! process, with resource limits. That process runs `live::yours`.
 //!
-//! There is one more question than in the protocol: `{"ask":"build","of":"figure"}` waits until questions of that kind can be
-//! answered. Its answer is `{}`, or the compiler's error.
+//! We add one request to the protocol: `{"ask":"build","of":"figure"}` waits until requests of that
+//! kind can be served. The response is `{}`, or the compiler's error.
 
 mod functions;
 mod program;
@@ -27,16 +29,17 @@ use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 use std::{fs, io};
 
-/// How many of the last printed lines the page shows.
+/// The page shows this many lines from the end of the learner's output.
 const MAX_PRINTED_LINES: usize = 40;
 
-/// Answers until standard input ends. What is wrong with the learner's code is an answer too.
+/// Serves requests until stdin is closed. A problem with the learner's code becomes a response, not
+/// an `Err`.
 pub fn serve(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     workbook.require_lib(&lab.name)?;
     let mut builds = BTreeMap::new();
     for request in io::stdin().lines() {
         let request = request.map_err(Error::file("read", Path::new("standard input")))?;
-        // The program says what is wrong with a malformed question.
+        // A malformed request is passed on, and the program explains what's wrong with it.
         let fields: Value = serde_json::from_str(&request).unwrap_or_default();
         let content = if fields["ask"] == "figure" || fields["of"] == "figure" {
             Content::Figures
@@ -61,6 +64,11 @@ pub fn serve(workbook: &Workbook, lab: &Lab) -> Result<(), Error> {
     Ok(())
 }
 
+/// Runs `program` on one request.
+///
+/// The two processes talk through files in a temporary directory. We write `question`, and the
+/// program writes `answer`. It may also leave the details of a panic in `panic`, or the number of
+/// the function that it was running in `stuck`.
 fn handle(
     workbook: &Workbook,
     lab: &Lab,
@@ -115,7 +123,8 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
 
     let location = match (function, paths::in_lab(panic_location, &lab.name)) {
         (Some(function), Some(line)) => format!("in {}, at {line}", function.name),
-        // A line of the standard library would tell the learner nothing.
+        // A line in the standard library wouldn't help the learner, so give the function's
+        // location.
         (Some(function), None) => format!("in {function}"),
         (None, Some(line)) => format!("at {line}"),
         (None, None) => return format!("The diagram can't use a result from your code: {message}"),
@@ -128,7 +137,7 @@ fn describe_panic(panic: &Value, lab: &Lab, program: &Program) -> String {
     }
 }
 
-/// Says why the program has ended without an answer.
+/// Explains why the program exited without a response.
 fn describe_exit(finished: &ProcessOutput, function: Option<&functions::Function>) -> String {
     let (_, reason) = channel::judge(finished, None);
     let subject = functions::subject(function);

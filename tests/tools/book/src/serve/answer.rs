@@ -1,4 +1,7 @@
-//! What each path answers.
+//! Routes each request to its handler, and serves the book's static files.
+//!
+//! The explorer, the interactive diagrams and the replay page get the first look at a request.
+//! Their `respond` functions return `None` if the path isn't theirs.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -13,14 +16,13 @@ use super::{engines, explore, replay};
 
 const LIVE_SCRIPT: &str = include_str!("live.js");
 
-/// Answers one request.
 pub fn respond(request: &Request, site: &Site) -> Response {
-    // Before anything is read: the page is to hear of every change after that.
+    // Take the ID before reading any file, so that the page can't miss a later change.
     let last_event_id = site.live.last_id();
     let mut response = route(request, site);
     response.head_only = request.method == "HEAD";
 
-    // The error page has none of the book's scripts, which ours needs.
+    // The error page doesn't load the book's scripts, which ours depends on.
     if response.kind == HTML && response.status == 200 {
         response.body =
             with_live_script(&String::from_utf8_lossy(&response.body), last_event_id).into_bytes();
@@ -58,6 +60,7 @@ fn route(request: &Request, site: &Site) -> Response {
 
 fn get(path: &str, site: &Site) -> Response {
     if path == "/.lab/live.js" {
+        // The first `[]` in the script is the placeholder for this list.
         let scenes = json!(explore::explorable_labs(site)).to_string();
         return Response::new(200, SCRIPT, LIVE_SCRIPT.replacen("[]", &scenes, 1));
     }
@@ -69,7 +72,8 @@ fn get(path: &str, site: &Site) -> Response {
     }
 }
 
-/// The file that `path` names, if it lies inside `out`, links followed.
+/// Maps a URL path to a file in `out`. Returns `None` if there's no such file, or if the path or a
+/// symlink leads outside of `out`.
 fn locate(out: &Path, path: &str) -> Option<PathBuf> {
     let is_plain = |part: &str| !part.starts_with('.') && !part.contains(['\\', ':']);
     let parts: Vec<&str> = path.split('/').filter(|part| !part.is_empty()).collect();
@@ -112,15 +116,15 @@ fn serve_file(status: u16, file: &Path) -> Response {
     Response::new(status, content_type, bytes)
 }
 
-/// The page with the script that listens for what is said after number `last_event_id`: only a served page has it, so that a page on disk
-/// asks for nothing.
+/// Adds the script that subscribes to the events after `last_event_id`. It's added here instead of
+/// in the build, so that a page opened from disk doesn't try to reach a server.
 fn with_live_script(html: &str, last_event_id: u64) -> String {
     let script =
         format!("<script src=\"/.lab/live.js\" data-known=\"{last_event_id}\"></script></body>");
     html.replacen("</body>", &script, 1)
 }
 
-/// Asks the runner, which counts the hint.
+/// Gets a hint from `cargo lab hint`, which also records that the learner used it.
 fn hint(body: &[u8], site: &Site) -> Response {
     let request: Value = serde_json::from_slice(body).unwrap_or_default();
     let lab = request["lab"].as_str().filter(|lab| is_lab_name(lab));

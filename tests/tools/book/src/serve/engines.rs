@@ -1,6 +1,15 @@
-//! The live pictures under `cargo lab`: each lab's native program answers the page's questions, so no WebAssembly is needed.
+//! Serves the interactive diagrams under `cargo lab`, without WebAssembly. A page's queries are
+//! forwarded to an *engine*, which is a `cargo lab live` process for that lab.
 //!
-//! Architecture invariant: nothing here knows the protocol (`tests/live/src/protocol.rs`), except for the form of an error.
+//! | request | response |
+//! |---|---|
+//! | `GET /assets/live/engines.json` | the engines that can run here, and their URLs |
+//! | `POST /.lab/live/LAB` | the result of a query on the reference solution |
+//! | `POST /.lab/yours/LAB` | the result of a query on the learner's code |
+//! | `GET /.lab/yours/LAB` | the version of the learner's code |
+//!
+//! Architecture invariant: nothing here knows the protocol (`tests/live/src/protocol.rs`), except
+//! for the format of an error.
 
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
@@ -18,23 +27,24 @@ use super::runner::{self, is_lab_name};
 
 const OURS_PREFIX: &str = "/.lab/live/";
 const YOURS_PREFIX: &str = "/.lab/yours/";
-/// The program of the toy systems, which needs no reference.
+/// The engine for the toy systems, which doesn't need a reference solution.
 const TOYS: &str = "toys";
 
-/// The programs that have been started, by their words after `cargo lab live`. A lab's first question waits for the compiler,
-/// and other programs go on.
+/// The running engines, keyed by their arguments to `cargo lab live`. Each has its own lock,
+/// because its first query waits for the compiler, and that shouldn't hold up the others.
 #[derive(Default)]
 pub struct Engines(Mutex<BTreeMap<String, Arc<Mutex<Option<Engine>>>>>);
 
-/// A running `cargo lab live LAB`. It ends with its input, and so with this server.
+/// A `cargo lab live` process. It exits when its stdin is closed, so it doesn't outlive the server.
 struct Engine {
     child: Child,
     stdin: ChildStdin,
     stdout: BufReader<ChildStdout>,
+    /// The thread that collects the process's stderr.
     stderr: JoinHandle<String>,
 }
 
-/// The answer, if the path belongs to the live pictures.
+/// Handles `request` if it's for one of the routes above.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     let body = match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/assets/live/engines.json") => list_engines(&site.root).to_string(),
@@ -66,7 +76,7 @@ fn lab_after<'p>(prefix: &str, path: &'p str) -> Option<&'p str> {
     path.strip_prefix(prefix).filter(|lab| is_lab_name(lab))
 }
 
-/// A text that changes whenever the learner saves a source of this lab.
+/// Returns a string that changes whenever the learner saves one of the lab's source files.
 fn source_version(root: &Path, lab: &str) -> Value {
     let mut hasher = DefaultHasher::new();
     lab_replay::stamp::below(vec![root.join("labs").join(lab).join("src")]).hash(&mut hasher);
@@ -84,7 +94,8 @@ fn has_scenes(root: &Path, lab: &str) -> bool {
         .is_file()
 }
 
-/// A handout has the skeleton in the place of a reference, without a manifest.
+/// Returns false if a handout has put the skeleton, which has no manifest, in the reference's
+/// place.
 fn has_reference(root: &Path, lab: &str) -> bool {
     root.join("solutions")
         .join(lab)
@@ -92,7 +103,7 @@ fn has_reference(root: &Path, lab: &str) -> bool {
         .is_file()
 }
 
-/// The words after `cargo lab live` that start this program, or why it cannot run here.
+/// Returns the arguments to `cargo lab live` for an engine, or the reason that it can't run here.
 fn engine_args(root: &Path, lab: &str, is_yours: bool) -> Result<String, String> {
     if lab == TOYS && !is_yours && root.join("tests/exercises").join(TOYS).is_dir() {
         return Ok(lab.to_owned());
@@ -114,7 +125,6 @@ fn engine_args(root: &Path, lab: &str, is_yours: bool) -> Result<String, String>
     }
 }
 
-/// The labs that can run here, each with the addresses for its questions.
 fn list_engines(root: &Path) -> Value {
     let dirs = std::fs::read_dir(root.join("tests/graded"))
         .into_iter()
@@ -133,6 +143,8 @@ fn list_engines(root: &Path) -> Value {
     list
 }
 
+/// Sends `query` to the engine for `args`, starting it if necessary. If the engine has exited, its
+/// slot stays empty, so the next query starts a new one.
 fn forward(site: &Site, args: &str, query: &Value) -> Result<String, String> {
     let mut slots = site
         .engines
@@ -188,7 +200,7 @@ impl Engine {
         })
     }
 
-    /// One line of JSON for another; `None` if the program has ended.
+    /// Writes one line of JSON, and reads one back. Returns `None` if the process has exited.
     fn call(&mut self, query: &Value) -> Option<String> {
         self.stdin.write_all(format!("{query}\n").as_bytes()).ok()?;
         let mut response = String::new();
@@ -196,7 +208,8 @@ impl Engine {
         response.ends_with('\n').then_some(response)
     }
 
-    /// The first error that the program or the compiler has printed.
+    /// Waits for the process to exit. Returns the first error that it or the compiler printed, or
+    /// else the last line of its stderr.
     fn into_error(mut self) -> String {
         drop(self.stdin);
         let _ = self.child.wait();

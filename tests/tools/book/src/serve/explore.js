@@ -1,7 +1,8 @@
-// <lab-explore>: the learner's nodes in the live picture's drawing, one chosen step at a time.
+// <lab-explore> is the page of `cargo lab explore`. It draws the learner's nodes, and lets them choose each step.
 //
-// The page keeps nothing but the path, and that in its address: every choice posts the whole path, and the answer is
-// the whole state. So the browser's Back is a step back, and the address is the link.
+// A run is identified by a scene and a path, which is the list of steps taken so far. Every choice posts the whole
+// path, and the server replies with the whole state. Both the scene and the path are kept in the URL, so the browser's
+// Back button undoes a step, and the URL links to the current state.
 /** @import {Reply, Action, Frame} from './explore/snapshot.js' */
 import { Markup, clicked, element, find, html, patch } from '/assets/live/html.js';
 import { icon } from '/assets/live/icons.js';
@@ -11,6 +12,7 @@ import { offersOf } from './explore/snapshot.js';
 
 /** @typedef {{scene?: string, path?: string[], from?: string, newest?: number, save?: boolean}} Query */
 
+/** The faults that can hit the next handler: the suffix to append to its step, and the label in the menu. */
 const HANDLER_FAULTS = [
   ['', 'runs to completion'],
   [' | cut 0', 'crashes before its first effect'],
@@ -184,6 +186,7 @@ class LabExplore extends HTMLElement {
     if (player.isConnected) /** @type {HTMLElement & {draw(): void}} */ (player).draw();
   }
 
+  /** Returns the actions that let time pass. */
   waitActions() {
     return this.frame ? offersOf(this.frame, 'time').flatMap((offer) => offer.deeds) : [];
   }
@@ -201,7 +204,7 @@ class LabExplore extends HTMLElement {
 
   /** @param {KeyboardEvent} event */
   onKey(event) {
-    // mdBook turns the page at ← and → wherever the focus is.
+    // Otherwise mdBook turns the page on ← and →, no matter what has the focus.
     if (event.key.startsWith('Arrow')) event.stopPropagation();
 
     const command = { u: 'back', r: 'again' }[event.key];

@@ -1,7 +1,8 @@
-//! The page of `cargo lab explore`: it shows a lab's node by hand and asks the runner for each click.
+//! Serves the page of `cargo lab explore`, on which a learner steps through a run of their own
+//! nodes by hand. Every click runs `cargo lab explore LAB --format json` once.
 //!
-//! Architecture invariant: nothing here knows what can happen in a lab. A question goes to the runner as it came, and
-//! its answer to the page.
+//! Architecture invariant: nothing here knows what can happen in a lab. We pass the page's query
+//! and the command's response along without interpreting them.
 
 use std::io::Write;
 use std::process::Stdio;
@@ -11,7 +12,8 @@ use super::frame::framed;
 use super::http::{Request, Response};
 use super::runner::{self, is_lab_name};
 
-/// The page's modules, by their paths below `/.lab/`. They import the live picture's from the book's `assets/live`.
+/// The page's JavaScript modules, with their paths under `/.lab/`. They share code with the
+/// interactive diagrams, which they import from the book's `assets/live`.
 const SCRIPTS: [(&str, &str); 4] = [
     ("explore.js", include_str!("explore.js")),
     ("explore/picture.js", include_str!("explore/picture.js")),
@@ -20,7 +22,7 @@ const SCRIPTS: [(&str, &str); 4] = [
 ];
 const STYLESHEET: &str = include_str!("explore.css");
 
-/// The answer, if the path is one of the explorer's.
+/// Handles `request` if it's for the explorer's page, one of its assets, or a query.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     let asset = |content_type, body| Some(Response::new(200, content_type, body));
     match (request.method.as_str(), request.path.as_str()) {
@@ -50,7 +52,7 @@ pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     }
 }
 
-/// The labs that have scenes.
+/// Returns the names of the labs that have scenes to explore, sorted.
 pub fn explorable_labs(site: &Site) -> Vec<String> {
     let mut labs: Vec<String> = std::fs::read_dir(site.root.join("tests/graded"))
         .into_iter()
@@ -80,7 +82,8 @@ fn page(lab: &str, site: &Site) -> Response {
     framed(site, &format!("Explore by hand: {lab}"), &content)
 }
 
-/// Asks the runner. It may have to build the learner's code first, so this may take a minute.
+/// Passes `query` to `cargo lab explore`. This can take a minute if the learner's code has to be
+/// built first.
 fn forward(lab: &str, query: &[u8], site: &Site) -> Response {
     let spawned = runner::command(site)
         .args(["explore", lab, "--format", "json"])

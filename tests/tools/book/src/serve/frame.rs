@@ -4,7 +4,8 @@ use super::Site;
 use super::http::{HTML, Response};
 use std::fs;
 
-/// Returns the book's front page with its title and main content replaced. Neither argument is escaped.
+/// Returns the book's front page with its title and main content replaced. Neither argument is
+/// escaped.
 pub fn framed(site: &Site, title: &str, content: &str) -> Response {
     let _guard = site.out_lock.read();
     let Ok(mut html) = fs::read_to_string(site.out.join("index.html")) else {

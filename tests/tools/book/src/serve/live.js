@@ -1,8 +1,9 @@
-// What only a served page can do: load again when it was changed, show test results and progress, ask for a hint.
+// The server adds this script to every page. It reloads the page when the book changes, shows the learner's test
+// results and progress, and fetches hints. `live.rs` lists the events that it receives.
 /* global TraceRun */
 'use strict';
 (() => {
-  // The server writes the labs that have scenes into the first empty brackets of this file.
+  // The server replaces the first pair of empty brackets in this file with the labs that have scenes to explore.
   /** @type {Array<string>} */
   const EXPLORABLE_LABS = [];
 
@@ -154,7 +155,7 @@
       const [, lab, page] = link.pathname.split('/');
       const stage = parseInt(page, 10);
       const belongs = (/** @type {StageId} */ id) => id.lab === lab && (!stage || id.stage === stage);
-      // The results name only the stages that were tested. The sidebar has them all, some with several pages.
+      // The results only list the stages that were tested, so count the sidebar's. A stage can have several pages.
       const pages = links('#mdbook-sidebar').flatMap((entry) => entry.pathname.match(`^/${lab}/\\d+-`) ?? []);
       const total = stage ? 1 : new Set(pages).size;
       const count = finished.filter(belongs).length;
@@ -309,7 +310,7 @@
     }
   }
 
-  // A run of a lab that has scenes can be taken up on one's own node.
+  // Link each recorded run to the explorer, if its lab has scenes.
   for (const figure of document.querySelectorAll('trace-player [data-trace]')) {
     const name = figure.getAttribute('data-trace') ?? '';
     const lab = name.split('/')[0];

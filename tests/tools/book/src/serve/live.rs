@@ -1,4 +1,13 @@
-//! What open pages are told while they are open.
+//! Pushes server-sent events to the open pages. [`super::watch`] publishes most of them, and
+//! `live.js` receives them.
+//!
+//! | event | meaning |
+//! |---|---|
+//! | `results` | The learner's test results, as JSON. |
+//! | `problem` | The error from the book's last build. It's empty if the build succeeded. |
+//! | `reload` | The book was rebuilt. |
+//! | `trace` | There's a new trace to replay. |
+//! | `saved` | The learner edited the code whose run is being replayed. |
 
 use std::io::Write;
 use std::net::TcpStream;
@@ -7,7 +16,8 @@ use std::time::Duration;
 
 use super::{Site, http};
 
-/// The last word on each subject, numbered, so that a page that comes late gets what stands and no history.
+/// The latest event with each name. A page that falls behind only needs the current state, so
+/// there's no history.
 #[derive(Default)]
 pub struct Live {
     events: Mutex<Vec<Event>>,
@@ -16,12 +26,13 @@ pub struct Live {
 
 #[derive(Clone)]
 struct Event {
+    /// Counts up from 1, across all names.
     id: u64,
     name: &'static str,
     data: String,
 }
 
-/// How often a silent stream says that it is alive, which is also how it learns that the page is gone.
+/// How often we write to an idle stream. A failed write is how we learn that the page is gone.
 const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(10);
 
 impl Live {
@@ -43,7 +54,8 @@ impl Live {
         self.lock().iter().map(|event| event.id).max().unwrap_or(0)
     }
 
-    /// Waits for events that are newer than `last_seen`. Returns an empty list if a heartbeat is due first.
+    /// Waits for events that are newer than `last_seen`. Returns an empty list if a heartbeat is
+    /// due first.
     fn wait(&self, last_seen: u64) -> Vec<Event> {
         let nothing_new =
             |events: &mut Vec<Event>| events.iter().all(|event| event.id <= last_seen);
@@ -65,7 +77,8 @@ impl Live {
 
 /// Streams events to one page until it disconnects.
 ///
-/// `path` ends with the ID of the last event before the page was served, as in `/.lab/events/7`, so the page also gets the events that it missed while it wasn't connected.
+/// `path` ends with the ID of the last event before the page was served, as in `/.lab/events/7`, so
+/// the page also gets the events that it missed while it wasn't connected.
 pub fn stream(mut stream: &TcpStream, site: &Site, path: &str) {
     let newest = site.live.last_id();
     let mut last_seen = path

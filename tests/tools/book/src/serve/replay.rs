@@ -1,4 +1,7 @@
-//! The replay page as a page of the book. For "what if", it starts the runner with the options that a learner could type.
+//! Hosts the replay page from `lab-replay` inside the book.
+//!
+//! When the page needs a test to run again, for example to answer a "what if" question, we run
+//! `cargo lab` with the same options that a learner could type.
 
 use super::frame::framed;
 use super::http::{Request, Response};
@@ -8,7 +11,7 @@ use lab_replay::page::{BODY, Change, Ran, Task, Tests};
 use std::path::Path;
 use std::process::Stdio;
 
-/// The answer, if the path is one of the replay page's.
+/// Handles `request` if it belongs to the replay page.
 pub fn respond(request: &Request, site: &Site) -> Option<Response> {
     match (request.method.as_str(), request.path.as_str()) {
         ("GET" | "HEAD", "/replay.html") => Some(framed(site, "Replay", BODY)),
@@ -56,6 +59,7 @@ impl Tests for Site {
     }
 }
 
+/// Returns the options that make `cargo lab replay` repeat the `failed` run with `change` applied.
 fn replay_options(failed: &Trace, change: Change) -> impl Iterator<Item = String> {
     let kept = if failed.kept.is_empty() {
         "none".into()

@@ -1,4 +1,4 @@
-//! How a page reaches `cargo lab`.
+//! Runs `cargo lab` on behalf of a page, and turns its output into a response.
 
 use super::Site;
 use super::http::{JSON, Response};
@@ -6,12 +6,14 @@ use serde_json::{Value, json};
 use std::env;
 use std::process::{Command, Output};
 
-/// The runner that has started this server, or else `cargo lab`.
+/// Returns a `cargo lab` command for the workbook. If `cargo lab` started this server, it passed
+/// its own executable in `LAB_RUNNER`, so we don't have to go through cargo.
 pub fn command(site: &Site) -> Command {
     command_from_env("LAB_RUNNER", site)
 }
 
-/// Returns a command for the executable in the environment variable `variable`, or for `cargo lab` if that isn't set. It runs in the workbook's directory.
+/// Returns a command for the executable in the environment variable `variable`, or for `cargo lab`
+/// if that isn't set. It runs in the workbook's directory.
 pub fn command_from_env(variable: &str, site: &Site) -> Command {
     let mut command = match env::var_os(variable) {
         Some(executable) => Command::new(executable),
@@ -25,7 +27,8 @@ pub fn command_from_env(variable: &str, site: &Site) -> Command {
     command
 }
 
-/// Returns true if `name` looks like a lab's name, which makes it safe to use in a path or as an argument.
+/// Returns true if `name` looks like a lab's name, which makes it safe to use in a path or as an
+/// argument.
 pub fn is_lab_name(name: &str) -> bool {
     !name.is_empty()
         && !name.starts_with('-')

@@ -1,4 +1,5 @@
-//! Notices changes by looking: a few dozen files, a few times a second.
+//! Polls the files that open pages depend on, and publishes [events](super::live) when they change.
+//! A change shows up as a different [`Stamp`], which has the files' sizes and modification times.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -11,7 +12,7 @@ use lab_replay::stamp::{self, Stamp};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// The stamp of everything below the book's sources.
+/// Returns the stamp of everything that the book is built from.
 pub fn stamp(book: &Path) -> Stamp {
     stamp::below(vec![
         book.join("src"),
@@ -21,7 +22,7 @@ pub fn stamp(book: &Path) -> Stamp {
     ])
 }
 
-/// Rebuilds and tells open pages, until the process ends.
+/// Polls forever. `pages` is the book's stamp from just before its first build.
 pub fn watch(site: &Site, mut pages: Stamp) {
     // This one starts out empty, so that any existing results are published right away.
     let mut results = Stamp::new();
@@ -67,7 +68,8 @@ fn replayed_code(site: &Site, hunt_dir: Option<&Path>) -> Option<(String, Stamp)
     Some((lab, stamp::below(vec![dir.join("src")])))
 }
 
-/// The runner replaces the file in one step, so what does not parse is damaged, and is not shown.
+/// Publishes the test results, unless they don't parse. `cargo lab` replaces the file atomically,
+/// so in that case it's corrupt rather than half written.
 fn publish_results(site: &Site) {
     let Ok(text) = fs::read_to_string(&site.results) else {
         return;

@@ -1,14 +1,17 @@
-//! The text of a step's chapter below its title: the headings' classes, our advice on the tasks,
-//! and the order in which the short view shows the parts.
+//! Marks up the part of a step's chapter that follows its title.
+//!
+//! The chapter is split into sections. Their headings get the classes that collapse or hide them in
+//! the short view, and the tasks get the step's advice. `short-course.toml` refers to a section by
+//! its heading's ID, or by its task's number.
 
 use super::div;
 use super::step::Step;
 
-/// The sections that each step folds or hides if its chapter has them.
+/// The sections that every step collapses, unless its `book.show` lists them.
 const COLLAPSED_BY_DEFAULT: [&str; 1] = ["questions"];
 const HIDDEN_BY_DEFAULT: [&str; 3] = ["checkpoint", "your-own-tests-", "stretch-tasks"];
 
-/// In `book.order`, this and a task's number stand for the task's obvious version.
+/// In `book.order`, `try 2.2` stands for the box that asks for the obvious version of task 2.2.
 const TRY_PREFIX: &str = "try ";
 const SHORT_ONLY: &str = "class=\"short-only\"";
 
@@ -19,11 +22,12 @@ pub struct Body<'t> {
     sections: Vec<Section<'t>>,
 }
 
-/// A heading, and the lines up to the next one of any rank.
+/// A heading, and the lines up to the next heading of any level.
 struct Section<'t> {
     /// The heading without its `{#id}`.
     title: &'t str,
     id: String,
+    /// The first of these is the heading itself.
     lines: Vec<&'t str>,
 }
 
@@ -45,8 +49,9 @@ impl<'t> Body<'t> {
         }
     }
 
-    /// The text with both views. The boxes for the obvious versions come last, and the script
-    /// moves them into place.
+    /// Returns the Markdown for both views, or an error if the step names a section that doesn't
+    /// exist. The boxes for the obvious versions come last, and the page's script moves them into
+    /// place.
     pub fn render(&self) -> Result<String, String> {
         let step = self.step;
         let view = &self.step.book;
@@ -67,7 +72,7 @@ impl<'t> Body<'t> {
         Ok(text)
     }
 
-    /// The IDs of the elements at which the parts in `book.order` start.
+    /// Translates each entry of `book.order` into the ID of the element at which that part starts.
     pub fn order(&self) -> Result<Vec<String>, String> {
         for task in self.step.obvious.keys() {
             self.check_attempt_order(task)?;
@@ -81,8 +86,9 @@ impl<'t> Body<'t> {
         self.step.book.order.iter().map(id).collect()
     }
 
-    /// An obvious version needs the step's earlier tasks in their final form, and the task's own
-    /// section would give the fix away.
+    /// Checks that `book.order` asks for the obvious version of `task` at the right point. That
+    /// version needs the step's earlier tasks in their final form, and the task's own section would
+    /// give the fix away.
     fn check_attempt_order(&self, task: &str) -> Result<(), String> {
         let order = &self.step.book.order;
         let attempt = format!("{TRY_PREFIX}{task}");
@@ -109,14 +115,15 @@ impl<'t> Body<'t> {
         })
     }
 
-    /// Whether a line consists of an anchor with this ID.
+    /// Returns true if some line is exactly `<span id="ID"></span>`.
     fn has_anchor(&self, id: &str) -> bool {
         let anchor = format!("<span id=\"{id}\"></span>");
         let later = self.sections.iter().flat_map(|section| &section.lines);
         self.opening.iter().chain(later).any(|line| *line == anchor)
     }
 
-    /// A note follows the heading. So does our advice on a task, unless it has a signature.
+    /// Renders a section with its class and the step's additions. A note goes below the heading.
+    /// Advice on a task goes below the task's signature, or below the heading if there isn't one.
     fn render_section(&self, section: &Section<'_>) -> String {
         let mut lines: Vec<String> = section.lines.iter().map(|line| line.to_string()).collect();
         if let Some(class) = self.class(section) {
@@ -136,6 +143,7 @@ impl<'t> Body<'t> {
         lines.join("\n") + "\n"
     }
 
+    /// Returns the class that collapses or hides `section` in the short view, if any.
     fn class(&self, section: &Section<'_>) -> Option<&'static str> {
         let view = &self.step.book;
         let id = &section.id;
@@ -152,7 +160,8 @@ impl<'t> Body<'t> {
         }
     }
 
-    /// The box that asks for a task's obvious version, and the one with which the reader goes on.
+    /// Renders two boxes: one asks for the task's obvious version, and the other explains what
+    /// happened when the reader ran it.
     fn render_attempt(&self, task: &str, instructions: &str) -> Result<String, String> {
         let section = self.section(task)?;
         let page = &self.step.page;
@@ -187,7 +196,7 @@ impl<'t> Body<'t> {
 }
 
 impl<'t> Section<'t> {
-    /// A section without lines, if `line` is a heading.
+    /// Starts a section if `line` is a heading. The caller adds the lines.
     fn starting_at(line: &'t str) -> Option<Section<'t>> {
         let heading = line.strip_prefix("##")?.trim_start_matches('#').trim();
         let (title, id) = match line.split_once(" {#") {
@@ -207,12 +216,13 @@ impl<'t> Section<'t> {
         rest.split([':', ' ']).next()
     }
 
-    /// Whether `name` is its ID, or the number of its task.
+    /// Returns true if `name` is the section's ID, or its task's number.
     fn has_name(&self, name: &str) -> bool {
         self.id == name || self.task() == Some(name)
     }
 
-    /// The index of its line `{{#signature FILE TASK}}`, and the learner's copy of that file.
+    /// Finds the `{{#signature FILE TASK}}` directive. Returns its index in `lines`, and the path
+    /// of the learner's copy of `FILE`.
     fn signature(&self) -> Option<(usize, String)> {
         self.lines.iter().enumerate().find_map(|(index, line)| {
             let (file, _) = line.strip_prefix("{{#signature ")?.split_once(' ')?;

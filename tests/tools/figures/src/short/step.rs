@@ -1,4 +1,5 @@
-//! A step of `short-course.toml`, as the book needs it. The runner checks the keys outside of `book`.
+//! Parses the steps in `short-course.toml`, as far as the book needs them. `cargo lab` reads the
+//! same file, and validates the keys outside of `book`.
 
 use serde::Deserialize;
 use std::collections::BTreeMap;
@@ -29,21 +30,25 @@ struct Steps {
 pub struct Step {
     lab: String,
     stage: u32,
+    /// The tasks that the learner writes. We fill in the stage's other tasks.
     pub tasks: Vec<String>,
+    /// Maps a task to the instructions for the tempting version that the learner tries first.
     #[serde(default)]
     pub obvious: BTreeMap<String, String>,
+    /// Maps a task to a description of the provided code that its solution needs.
     #[serde(default)]
     given: BTreeMap<String, String>,
+    /// The URL, within the book, of a diagram that runs the learner's code.
     pub ending: Option<String>,
     pub book: View,
-    /// Its chapter, such as `lock/1-table.md`.
+    /// The path of the step's chapter, such as `lock/1-table.md`.
     #[serde(skip)]
     pub page: String,
     #[serde(skip)]
     title: String,
 }
 
-/// `tests/proofs/docs/short-course.md` explains these keys.
+/// How the book presents a step. `tests/proofs/docs/short-course.md` explains the keys.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct View {
@@ -68,7 +73,8 @@ pub struct View {
     pub experiment: String,
 }
 
-/// The steps in `text`, each with its chapter from the folder `source`.
+/// Parses the steps in `text`, and looks up their chapters in `source`, the book's source
+/// directory.
 pub fn parse(text: &str, source: &Path) -> Result<Vec<Step>, String> {
     let mut steps: Steps = toml::from_str(text).map_err(|error| error.to_string())?;
     for step in &mut steps.step {
@@ -79,7 +85,7 @@ pub fn parse(text: &str, source: &Path) -> Result<Vec<Step>, String> {
 }
 
 impl Step {
-    /// The chapter's path, and its title without the stage's number.
+    /// Returns the chapter's path, and its title without the stage's number.
     fn find_chapter(&self, source: &Path) -> Option<(String, String)> {
         let manifest = source.join(GRADED).join(&self.lab).join("lab.toml");
         let lab: Lab = toml::from_str(&fs::read_to_string(manifest).ok()?).ok()?;
@@ -92,12 +98,12 @@ impl Step {
         Some((page, title.trim_end().to_string()))
     }
 
-    /// A link to the chapter. `root` leads to the folder of the book's pages.
+    /// Returns a Markdown link to the chapter. `root` is the path from the linking page to the
+    /// book's source directory, such as `../`.
     pub fn link(&self, root: &str) -> String {
         format!("[{}: {}]({root}{})", self.lab, self.title, self.page)
     }
 
-    /// Whether the learner writes this task.
     pub fn has_task(&self, task: &str) -> bool {
         self.tasks.iter().any(|other| other == task)
     }
@@ -106,7 +112,8 @@ impl Step {
         self.given.contains_key(task) || self.obvious.contains_key(task)
     }
 
-    /// What the learner needs for a task, whose function is in `file`.
+    /// Returns the Markdown for the box that helps the learner with `task`, whose function is in
+    /// `file`.
     pub fn advice(&self, task: &str, file: Option<String>) -> String {
         let mut parts = Vec::new();
         if self.obvious.contains_key(task) {

@@ -1,3 +1,5 @@
+//! Tests the short course's markup on the real book and the real `short-course.toml`.
+
 use super::*;
 use std::path::PathBuf;
 
@@ -13,7 +15,8 @@ fn read_chapter(step: &Step) -> String {
     fs::read_to_string(source_dir().join(&step.page)).unwrap()
 }
 
-/// What the build says about Raft's second step, which has two obvious versions, after `change`.
+/// Applies `change` to Raft's second step, which has two obvious versions, and returns the error
+/// that building its chapter then fails with.
 fn error_after(change: impl FnOnce(&mut Step)) -> String {
     let mut course = course();
     let page = "raft/2-replication.md";

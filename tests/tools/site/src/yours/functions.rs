@@ -1,4 +1,5 @@
-//! Makes each function in a copy of the learner's code say when it runs, so that a picture can name one that never returns.
+//! Instruments a copy of the learner's code to track which function is running, so that a diagram
+//! can name the one that panics or never returns.
 
 use lab::rust_text::{next_body, words};
 use lab::skeleton;
@@ -7,17 +8,17 @@ use lab_core::source::function_path;
 use lab_core::workbook::manifest::line_of;
 use std::fmt;
 
-/// A function, as a message names it.
+/// What an error message needs to know about one of the learner's functions.
 pub struct Function {
-    /// `Ring::insert (task 1.2)`
+    /// For example, `Ring::insert (task 1.2)`.
     pub name: String,
-    /// `labs/hash-ring/src/ring.rs:82`
+    /// For example, `labs/hash-ring/src/ring.rs:82`.
     location: String,
-    /// Whether the short course has put our code into it.
+    /// Whether we filled it in for the short course.
     is_filled_in: bool,
 }
 
-/// The subject of a message about a run that has ended in `function`.
+/// Returns the subject for a sentence about a failure in `function`.
 pub fn subject(function: Option<&Function>) -> &'static str {
     if function.is_some_and(|function| function.is_filled_in) {
         "The code that we filled in"
@@ -32,10 +33,13 @@ impl fmt::Display for Function {
     }
 }
 
-/// Returns `text` with a `live::yours::calls::Call` at the start of each function, and appends these functions to `functions`. Every line
-/// keeps its number.
+/// Inserts a `live::yours::calls::Call` at the start of each function in `text`, without changing
+/// any line numbers.
+///
+/// Each instrumented function is appended to `functions`. Its position there, counted from 1, is
+/// the number that it reports at run time.
 pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> String {
-    // If the learner has moved the tasks' comments, the functions still have their names and lines.
+    // If the learner has moved the tasks' comments, we can still report names and lines.
     let tasks = skeleton::tasks(text).unwrap_or_default();
     let filled_in = lending::tasks(&[(file.into(), text.into())].into());
 
@@ -78,7 +82,8 @@ pub fn instrument(file: &str, text: &str, functions: &mut Vec<Function>) -> Stri
     output + &text[copied..]
 }
 
-/// Whether the code still compiles with a call at the start of this body.
+/// Returns true if the code would still compile with a call at the start of `body`. `before` is the
+/// text that leads up to the `fn` keyword.
 fn can_instrument(before: &str, signature: &str, body: &str) -> bool {
     let is_const = words(before).last() == Some(&"const");
     let is_pointer_type = words(signature).get(1) == Some(&"(");

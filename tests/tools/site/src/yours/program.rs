@@ -1,4 +1,10 @@
-//! Builds a lab's scenes or figures against a copy of the learner's code.
+//! Builds a lab's scenes or figures against an instrumented copy of the learner's code.
+//!
+//! The generated workspace has three packages:
+//!
+//! - `labs/LAB` is the copy. Its test target [`TARGET`] is the program that we run.
+//! - `scenes` has the lab's scenes or figures, and depends on the copy.
+//! - `calls` keeps track of the function that's running. See [`functions`].
 
 use super::functions::{self, Function};
 use crate::workspace;
@@ -16,10 +22,12 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
 use toml::{Table, toml};
 
-/// The program is a test target of the copy, so it is built like the graded tests, with their limits and their messages.
+/// The program is a test target, so that it's built with the same limits and error messages as the
+/// graded tests.
 const TARGET: &str = "yours";
 
-/// Figures have a program of their own, because scenes take longer to compile, and may need the reference's own types.
+/// What a program can show. Figures are built separately, because scenes take longer to compile,
+/// and may need types that only the reference has.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Content {
     Scenes,
@@ -27,7 +35,7 @@ pub enum Content {
 }
 
 impl Content {
-    /// The name of its root file among the graded tests.
+    /// Returns the name of its root file in `tests/graded/LAB`, without the extension.
     fn stem(self) -> &'static str {
         match self {
             Content::Scenes => "live",
@@ -42,14 +50,15 @@ pub struct Program {
 }
 
 impl Program {
-    /// The function whose number the program has reported.
+    /// Looks up a function by the number that the program reported, which counts from 1.
     pub fn function(&self, number: &Value) -> Option<&Function> {
         self.functions
             .get(number.as_u64()?.checked_sub(1)? as usize)
     }
 }
 
-/// The program, or the compiler's first error.
+/// Builds the program. If the code doesn't compile, the inner result has the compiler's first
+/// error.
 pub fn build(
     workbook: &Workbook,
     lab: &Lab,
@@ -65,14 +74,15 @@ pub fn build(
         }
     }
 
-    // The window's tests are built in another folder, so they never wait for this lock.
+    // `cargo lab` builds the tests in a different directory, so they never wait for this build's
+    // lock.
     let target = build_folder::of_book(&workbook.root);
     let dir = target.join("yours").join(&lab.name).join(content.stem());
     let package = Package {
         name: write_workspace(workbook, lab, content, &copy, &dir)?,
         workspace: dir.join("Cargo.toml"),
         target: Some(target),
-        // A changed file of the copy is always new, so cargo misses no change.
+        // A changed file in the copy is always freshly written, so cargo can't miss the change.
         parts: Vec::new(),
         independent: Vec::new(),
         quiet: true,
@@ -97,7 +107,7 @@ fn write_workspace(
     let graded = workbook.graded_folder(&lab.name);
     let name = format!("{}-your_{}", lab.name, content.stem());
     let scenes_name = format!("{name}-scenes");
-    // The compiler's messages and the panics then name the learner's own files.
+    // With this path, compiler errors and panics point to the learner's own files.
     let member = format!("labs/{}", lab.name);
     let (library, mut dependencies) = workspace::read_library(lab, &graded)?;
     let scene_dependencies = workspace::scene_dependencies(workbook);
@@ -137,7 +147,8 @@ fn write_workspace(
     );
     write_if_new(&dir.join(&member).join("main.rs"), &main)?;
 
-    // Both are compiled after each save, and a `debug_assert!` must fail as it does in the tests.
+    // Both packages are recompiled after every save, and a `debug_assert!` has to fail like it does
+    // in the tests.
     let settings = toml! {
         incremental = true
         debug-assertions = true
@@ -147,7 +158,7 @@ fn write_workspace(
     Ok(name)
 }
 
-/// Writes a package whose root file is elsewhere.
+/// Writes the manifest of a library whose `root` file is outside of `dir`.
 fn write_library(dir: &Path, name: &str, root: &Path, dependencies: Table) -> Result<(), Error> {
     let mut manifest = workspace::package(name, name, dependencies);
     manifest.extend(toml! { lib.path = (root.display().to_string()) });

@@ -1,4 +1,5 @@
-// The live picture's cluster, with the learner's nodes in it. A click opens a menu of the runner's offers.
+// Draws the learner's nodes with the same cluster view as the book's interactive diagrams. Clicking a node, a link,
+// a timer or a message opens a menu of the actions that the server offers for it.
 /** @import {Drawing, Look, Node, Pick, Point} from '/assets/live/types.js' */
 /** @import {Action, Frame} from './snapshot.js' */
 import { Cluster } from '/assets/live/cluster.js';
@@ -79,7 +80,7 @@ const linkAction = (cluster, a, b) => {
 /** @type {(node: Node, frame: Frame, cluster: Cluster) => Menu['groups']} */
 const nodeGroups = (node, frame, cluster) => {
   const offers = (/** @type {string} */ topic) => offersOf(frame, topic, node.id);
-  // The links are here too, because a keyboard cannot point at a line.
+  // A node's menu also has its links, because a keyboard user can't point at a line.
   const links = cluster.neighbours(node).map((other) => {
     const action = linkAction(cluster, node, other);
     return { ...action, word: other.name, spoken: `${action.word} to ${other.name}` };

@@ -1,4 +1,4 @@
-// The texts around the picture: what is wrong, what the step changed, and the path so far.
+// Renders the text around the explorer's diagram: errors, invariants, the nodes' states and the path so far.
 /* global TraceRun */
 /** @import {Markup} from '/assets/live/html.js' */
 /** @import {Reply, Frame, NodeSeen} from './snapshot.js' */

@@ -1,5 +1,8 @@
-// What the runner answers, and the same as a frame for the live picture's drawing of a cluster.
-// `tests/sim/src/interactive/{frame,offer}.rs` say what the fields mean.
+// Converts a reply from `cargo lab explore` into the `Snapshot` that the interactive diagrams know how to draw.
+//
+// A `Frame` is the state at the end of a path. Each of its `offers` is something that the learner can act on, such as
+// a message or a timer, and an offer's `deeds` are the possible actions. The fields are documented in
+// `tests/sim/src/interactive/{frame,offer}.rs`.
 /* global TraceRun */
 /** @import {Call, Message, Snapshot} from '/assets/live/types.js' */
 
@@ -92,7 +95,7 @@ export const snapshotOf = (frame) => {
     view,
     clock: now,
     bands: trace.events.findLast((event) => event.n === id && event.b)?.b ?? [],
-    // The ring of a timer is full until the timer is due.
+    // These times keep a timer's ring full until the timer is due.
     timers: offersOf(frame, 'timer', id).map((timer) => ({
       text: timerText(timer),
       set: now + Math.min(0, (timer.due ?? 1) - 1),
@@ -101,6 +104,7 @@ export const snapshotOf = (frame) => {
     offers: [],
   }));
 
+  // A message has no arrival time here. It stays on its link until the learner chooses it.
   const messages = offersOf(frame, 'message').flatMap((offer) =>
     Array.from({ length: Math.min(offer.count, MAX_DRAWN_COPIES) }, (_, copy) => ({
       id: messageId(offer, copy),
