@@ -23,29 +23,29 @@ usage: lock-server [--listen HOST:PORT] [--data DIR]
                       acknowledged, so it survives a crash (default: in memory)";
 
 fn main() -> ExitCode {
-    program("lock-server", USAGE, arguments, serve)
+    program("lock-server", USAGE, parse_options, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
-    let (mut at, mut config) = ("127.0.0.1:6390".to_string(), NetConfig::default());
+fn parse_options(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
+    let (mut address, mut config) = ("127.0.0.1:6390".to_string(), NetConfig::default());
     while let Some(option) = options.next()? {
         match option.as_str() {
-            "--listen" => at = options.text()?,
+            "--listen" => address = options.text()?,
             "--data" => config.data = Some(options.value()?.into()),
             _ => return Err(options.unknown()),
         }
     }
-    Ok((at, config))
+    Ok((address, config))
 }
 
-async fn serve((at, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
-    let listener = listen(&at).await?;
-    let kept = match &config.data {
+async fn serve((address, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
+    let listener = listen(&address).await?;
+    let storage = match &config.data {
         Some(dir) => format!("every change is on disk in {}", dir.display()),
         None => "in memory".into(),
     };
     println!(
-        "lock-server: listening on {}, {kept}",
+        "lock-server: listening on {}, {storage}",
         listener.local_addr()?
     );
     Ok(run(listener, config, stop).await?)

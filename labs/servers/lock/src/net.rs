@@ -61,9 +61,9 @@ impl Default for NetConfig {
 }
 
 /// Bytes that one read takes at most.
-const READ: usize = 64 << 10;
+const MAX_READ_BYTES: usize = 64 << 10;
 /// How long a stop waits for replies that are being written.
-const LAST_WORDS: Duration = Duration::from_secs(1);
+const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(1);
 /// What all connections share.
 struct Shared {
     shell: Shell<RespServer>,
@@ -97,12 +97,12 @@ async fn serve(
 ) -> Result<(), ShellError> {
     let server = Server::start(config)?;
     let max_clients = server.shared.config.max_clients;
-    let welcome = |stream, is_full| server.clone().welcome(stream, is_full);
+    let accept = |stream, is_full| server.clone().accept(stream, is_full);
     let failed = server.shared.shell.stopped();
-    let mut connections = serve_clients(listener, max_clients, welcome, failed, shutdown).await?;
-    let ended = server.stop().await;
+    let mut connections = serve_clients(listener, max_clients, accept, failed, shutdown).await?;
+    let result = server.stop().await;
     connections.shutdown().await;
-    ended
+    result
 }
 
 /// A server without a socket: [`run`] brings it streams, and so do tests. It lives inside a
@@ -123,7 +123,7 @@ impl Server {
             shell: Shell::boot_with_files(shell_config, Arc::new(resp), [], FILES)?,
             backlog: Backlog::default(),
             config,
-            scratch: RefCell::new(vec![0; READ]),
+            scratch: RefCell::new(vec![0; MAX_READ_BYTES]),
             buffered: Cell::new(0),
             busy: Cell::new(0),
             next_client: Cell::new(1),
@@ -141,10 +141,10 @@ impl Server {
     }
 
     /// Serves one client, or tells it that there are too many.
-    async fn welcome(self, mut stream: TcpStream, is_full: bool) {
+    async fn accept(self, mut stream: TcpStream, is_full: bool) {
         if is_full {
             let text = b"-ERR max number of clients reached\r\n";
-            let _ = timeout(LAST_WORDS, stream.write_all(text)).await;
+            let _ = timeout(FINAL_WRITE_TIMEOUT, stream.write_all(text)).await;
         } else {
             self.talk(stream).await;
         }
@@ -152,15 +152,15 @@ impl Server {
 
     /// Finishes what was begun: what waits for the disk is written, what is answered is sent.
     pub async fn stop(&self) -> Result<(), ShellError> {
-        let ended = self.shared.shell.shutdown().await;
-        let quiet = async {
+        let result = self.shared.shell.shutdown().await;
+        let all_idle = async {
             while self.shared.busy.get() > 0 {
                 sleep(Duration::from_millis(1)).await;
             }
         };
         // Who takes no replies now has had them.
-        let _ = timeout(LAST_WORDS, quiet).await;
-        ended
+        let _ = timeout(FINAL_WRITE_TIMEOUT, all_idle).await;
+        result
     }
 
     /// How many fsyncs the disk has done.

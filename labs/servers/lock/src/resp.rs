@@ -47,8 +47,8 @@ use dist_lock::{Msg, Reply, Timer};
 use dist_lock::{Name, Owner};
 use journal::Journal;
 use node::{Addr, Ctx, LocalTime, Node, OpId, Role};
-use reply::Said;
-use room::Room;
+use reply::Response;
+use room::TableUsage;
 use scripts::Scripts;
 use session::Client;
 use std::collections::BTreeMap;
@@ -115,11 +115,11 @@ pub struct Replies {
 }
 
 /// When the replies to one batch are as long as this, they are written before more is run.
-const REPLIES_TOGETHER: usize = 256 << 10;
+const REPLY_FLUSH_BYTES: usize = 256 << 10;
 
 /// A batch in the middle: a command waits, those behind it have not run.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Waiting {
+struct WaitingBatch {
     op: OpId,
     name: Name,
     owner: Owner,
@@ -133,10 +133,10 @@ pub struct RespServer {
     lock: LockServer,
     scripts: Scripts,
     /// By the number of the request that waits.
-    waiting: BTreeMap<u64, Waiting>,
+    waiting: BTreeMap<u64, WaitingBatch>,
     next_request: u64,
     journal: Journal,
-    room: Room,
+    usage: TableUsage,
     changes: Changes,
     produced: u64,
 }
@@ -171,7 +171,7 @@ impl Node for RespServer {
             Journal::default()
         };
         RespServer {
-            room: Room::count(&mut lock.table, cx.now()),
+            usage: TableUsage::count(&mut lock.table, cx.now()),
             lock,
             scripts: Scripts::default(),
             waiting: BTreeMap::new(),
@@ -184,13 +184,13 @@ impl Node for RespServer {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         let mut turn = Turn::new(self, cx);
-        turn.lock(|lock, cx| lock.on_message(cx, from, msg));
+        turn.with_lock_server(|lock, cx| lock.on_message(cx, from, msg));
         turn.finish();
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
         let mut turn = Turn::new(self, cx);
-        turn.lock(|lock, cx| lock.on_timer(cx, timer));
+        turn.with_lock_server(|lock, cx| lock.on_timer(cx, timer));
         turn.finish();
     }
 
@@ -201,13 +201,13 @@ impl Node for RespServer {
     }
 
     fn on_cancel(&mut self, cx: &mut Ctx<'_, Self>, id: OpId) {
-        let found = self.waiting.iter().find(|(_, w)| w.op == id);
+        let found = self.waiting.iter().find(|(_, waiting)| waiting.op == id);
         let Some(number) = found.map(|(number, _)| *number) else {
             return;
         };
         self.waiting.remove(&number);
         let mut turn = Turn::new(self, cx);
-        turn.lock(|lock, cx| lock.on_cancel(cx, OpId::inner(number)));
+        turn.with_lock_server(|lock, cx| lock.on_cancel(cx, OpId::inner(number)));
         turn.finish();
     }
 
@@ -227,12 +227,12 @@ impl Turn<'_, '_> {
                 close: &mut replies.close,
                 may_wait: true,
             };
-            let said = transactions::run_or_queue(self, &mut client, command);
-            if let Said::Waits(number, name, owner) = said {
+            let response = transactions::run_or_queue(self, &mut client, command);
+            if let Response::Waiting(number, name, owner) = response {
                 if !replies.bytes.is_empty() {
-                    self.ret(op, replies, false);
+                    self.queue_replies(op, replies, false);
                 }
-                let waiting = Waiting {
+                let waiting = WaitingBatch {
                     op,
                     name,
                     owner,
@@ -241,34 +241,34 @@ impl Turn<'_, '_> {
                 self.server.waiting.insert(number, waiting);
                 return;
             }
-            said.encode(batch.session.protocol, &mut replies.bytes);
+            response.encode(batch.session.protocol, &mut replies.bytes);
             batch.from += 1;
             if replies.close {
                 break;
             }
-            if replies.bytes.len() > REPLIES_TOGETHER {
+            if replies.bytes.len() > REPLY_FLUSH_BYTES {
                 replies.rest = Some(Box::new(batch));
-                return self.ret(op, replies, true);
+                return self.queue_replies(op, replies, true);
             }
         }
         replies.session = batch.session;
-        self.ret(op, replies, true);
+        self.queue_replies(op, replies, true);
     }
 
     /// Replies to a request that waited, and gives the rest of its batch back to the connection.
     /// One step can wake thousands of clients, and their commands must each wait for room.
-    fn go_on(&mut self, number: u64, reply: Reply) {
-        let Some(Waiting { op, mut batch, .. }) = self.server.waiting.remove(&number) else {
+    fn resume(&mut self, number: u64, reply: Reply) {
+        let Some(WaitingBatch { op, mut batch, .. }) = self.server.waiting.remove(&number) else {
             return;
         };
         let mut replies = Replies::default();
-        locks::acquired(reply).encode(batch.session.protocol, &mut replies.bytes);
+        locks::acquire_response(reply).encode(batch.session.protocol, &mut replies.bytes);
         batch.from += 1;
         if batch.from < batch.commands.len() {
             replies.rest = Some(Box::new(batch));
         } else {
             replies.session = batch.session;
         }
-        self.ret(op, replies, true);
+        self.queue_replies(op, replies, true);
     }
 }

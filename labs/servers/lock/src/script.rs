@@ -27,7 +27,7 @@ mod packed;
 mod random;
 
 use crate::wire::{Frame, Pipeline, Protocol};
-use convert::Replies;
+use convert::ReplyBuilder;
 use mlua::chunk::ChunkMode;
 use mlua::{Function, HookTriggers, Lua, LuaOptions, StdLib, Table, Value, VmState};
 use std::cell::Cell;
@@ -39,9 +39,9 @@ pub const MAX_STEPS: u32 = 5_000_000;
 /// Bytes that one run may have at a time.
 pub const MAX_MEMORY: usize = 16 << 20;
 /// Instructions between two looks at the count.
-const STRIDE: u32 = 1000;
+const STEPS_PER_CHECK: u32 = 1000;
 /// The name of a script's text in errors.
-const NAME: &str = "@user_script";
+const CHUNK_NAME: &str = "@user_script";
 
 /// The SHA-1 of `bytes` in 40 hexadecimal digits, by which clients name a script.
 pub(crate) fn sha1_hex(bytes: &[u8]) -> String {
@@ -63,40 +63,42 @@ pub(crate) struct Script<'s> {
 impl Script<'_> {
     /// Runs it; `call` is what `redis.call` does. Its reply, or the error that ended it.
     pub fn run(&self, call: impl Fn(&Pipeline) -> Frame) -> Frame {
-        let over = Rc::new(Cell::new(false));
-        let done = interpreter(&over).and_then(|lua| self.run_in(&lua, &call));
-        if over.get() {
+        let out_of_steps = Rc::new(Cell::new(false));
+        let result = new_interpreter(&out_of_steps).and_then(|lua| self.run_in(&lua, &call));
+        if out_of_steps.get() {
             return Frame::error(format!(
                 "ERR the script was ended after {MAX_STEPS} instructions; what it changed stays changed"
             ));
         }
-        done.unwrap_or_else(|why| failed(&why))
+        result.unwrap_or_else(|err| runtime_error(&err))
     }
 
     fn run_in(&self, lua: &Lua, call: &impl Fn(&Pipeline) -> Frame) -> mlua::Result<Frame> {
-        let strings = |all: &[&[u8]]| -> mlua::Result<Table> {
-            let strings: mlua::Result<Vec<_>> = all.iter().map(|s| lua.create_string(s)).collect();
+        let to_table = |items: &[&[u8]]| -> mlua::Result<Table> {
+            let strings: mlua::Result<Vec<_>> =
+                items.iter().map(|item| lua.create_string(item)).collect();
             lua.create_sequence_from(strings?)
         };
-        let (keys, args) = (strings(&self.keys)?, strings(&self.args)?);
+        let (keys, args) = (to_table(&self.keys)?, to_table(&self.args)?);
         // `redis.setresp`: the form in which the script sees replies.
-        let sees = Cell::new(Protocol::Resp2);
-        let seed = Cell::new(random::seed(self.seed as i32));
-        let ask = |args: &mlua::Variadic<Value>| match convert::command(args) {
+        let script_protocol = Cell::new(Protocol::Resp2);
+        let rng_state = Cell::new(random::seed(self.seed as i32));
+        let run_command = |args: &mlua::Variadic<Value>| match convert::command(args) {
             Ok(pipeline) => call(&pipeline),
-            Err(why) => why,
+            Err(err) => err,
         };
         lua.scope(|scope| {
             let host = host::functions(lua)?;
-            let raising = |lua: &Lua, args| match ask(&args) {
+            let redis_call = |lua: &Lua, args| match run_command(&args) {
                 Frame::Error(text) => Err(mlua::Error::external(host::Raised(text))),
-                frame => convert::to_lua(lua, frame, sees.get()),
+                frame => convert::to_lua(lua, frame, script_protocol.get()),
             };
-            host.set("call", scope.create_function(raising)?)?;
-            let telling = |lua: &Lua, args| convert::to_lua(lua, ask(&args), sees.get());
-            host.set("pcall", scope.create_function(telling)?)?;
+            host.set("call", scope.create_function(redis_call)?)?;
+            let redis_pcall =
+                |lua: &Lua, args| convert::to_lua(lua, run_command(&args), script_protocol.get());
+            host.set("pcall", scope.create_function(redis_pcall)?)?;
             let setresp = |_: &Lua, args: mlua::Variadic<f64>| {
-                sees.set(match args[..] {
+                script_protocol.set(match args[..] {
                     [2.0] => Protocol::Resp2,
                     [3.0] => Protocol::Resp3,
                     [_] => return host::raise("RESP version must be 2 or 3."),
@@ -106,40 +108,41 @@ impl Script<'_> {
             };
             host.set("setresp", scope.create_function(setresp)?)?;
             let random = |lua: &Lua, args: mlua::Variadic<f64>| {
-                random::within(&seed, &args).map_err(|wrong| host::located(lua, wrong))
+                random::draw(&rng_state, &args)
+                    .map_err(|message| host::error_at_caller(lua, message))
             };
             host.set("random", scope.create_function(random)?)?;
-            let randomseed = |_: &Lua, from: f64| {
-                seed.set(random::seed(from as i64 as i32));
+            let randomseed = |_: &Lua, seed: f64| {
+                rng_state.set(random::seed(seed as i64 as i32));
                 Ok(())
             };
             host.set("randomseed", scope.create_function(randomseed)?)?;
-            let (world, run): (Table, Function) = prelude(lua)?.call((host, keys, args))?;
-            let script = match compile(lua, self.source, world) {
+            let (globals, run): (Table, Function) = prelude(lua)?.call((host, keys, args))?;
+            let script = match compile(lua, self.source, globals) {
                 Ok(script) => script,
-                Err(why) => return Ok(why),
+                Err(err) => return Ok(err),
             };
             let (ok, reply): (bool, Value) = run.call(script)?;
             if !ok {
-                return self.raised(&reply);
+                return self.error_reply(&reply);
             }
-            Ok(Replies::new(sees.get(), self.protocol).reply(&reply))
+            Ok(ReplyBuilder::new(script_protocol.get(), self.protocol).reply(&reply))
         })
     }
 
     /// The error that ended it, with the place where it was raised.
-    fn raised(&self, why: &Value) -> mlua::Result<Frame> {
-        let why = match why {
-            Value::Table(why) => why,
+    fn error_reply(&self, err: &Value) -> mlua::Result<Frame> {
+        let err = match err {
+            Value::Table(err) => err,
             // Without memory Lua says no more than that.
-            Value::Error(why) => return Ok(failed(why)),
-            why => return Ok(Frame::error(format!("ERR {}", why.to_string()?))),
+            Value::Error(err) => return Ok(runtime_error(err)),
+            err => return Ok(Frame::error(format!("ERR {}", err.to_string()?))),
         };
-        let mut text = why.get::<mlua::LuaString>("err")?.as_bytes().to_vec();
+        let mut text = err.get::<mlua::LuaString>("err")?.as_bytes().to_vec();
         text.extend(format!(" script: {}", self.sha).bytes());
-        match why.get("line")? {
+        match err.get("line")? {
             0 => {}
-            line => text.extend(format!(", on {NAME}:{line}.").bytes()),
+            line => text.extend(format!(", on {CHUNK_NAME}:{line}.").bytes()),
         }
         Ok(Frame::Error(text))
     }
@@ -147,7 +150,7 @@ impl Script<'_> {
 
 /// Whether a script compiles; the error if not.
 pub(crate) fn check(source: &[u8]) -> Result<(), Frame> {
-    let lua = interpreter(&Rc::default()).map_err(|why| failed(&why))?;
+    let lua = new_interpreter(&Rc::default()).map_err(|err| runtime_error(&err))?;
     compile(&lua, source, lua.globals()).map(|_| ())
 }
 
@@ -166,21 +169,21 @@ fn prelude(lua: &Lua) -> mlua::Result<Function> {
     Ok(prelude)
 }
 
-fn interpreter(over: &Rc<Cell<bool>>) -> mlua::Result<Lua> {
+fn new_interpreter(out_of_steps: &Rc<Cell<bool>>) -> mlua::Result<Lua> {
     let lua = Lua::new_with(
         StdLib::STRING | StdLib::TABLE | StdLib::MATH,
         LuaOptions::default(),
     )?;
     lua.set_memory_limit(MAX_MEMORY)?;
     let steps = Cell::new(0);
-    let over = Rc::clone(over);
+    let out_of_steps = Rc::clone(out_of_steps);
     let every = |n| HookTriggers::new().every_nth_instruction(n);
-    lua.set_hook(every(STRIDE), move |lua, _| {
-        steps.set(steps.get() + STRIDE);
+    lua.set_hook(every(STEPS_PER_CHECK), move |lua, _| {
+        steps.set(steps.get() + STEPS_PER_CHECK);
         if steps.get() < MAX_STEPS {
             return Ok(VmState::Continue);
         }
-        if !over.replace(true) {
+        if !out_of_steps.replace(true) {
             // From here on at each instruction: a `pcall` in a loop must not outlive the limit.
             lua.set_hook(every(1), |_, _| Err(mlua::Error::runtime("too many steps")))?;
         }
@@ -189,31 +192,34 @@ fn interpreter(over: &Rc<Cell<bool>>) -> mlua::Result<Lua> {
     Ok(lua)
 }
 
-fn compile(lua: &Lua, source: &[u8], world: Table) -> Result<Function, Frame> {
+fn compile(lua: &Lua, source: &[u8], globals: Table) -> Result<Function, Frame> {
     if source.starts_with(b"#!") {
         return Err(Frame::error(
             "ERR this server takes no script with a `#!` line: its flags would have no effect",
         ));
     }
     // Only text: precompiled code is not checked by Lua 5.1 and can break the interpreter.
-    let chunk = lua.load(source).set_name(NAME).set_environment(world);
+    let chunk = lua
+        .load(source)
+        .set_name(CHUNK_NAME)
+        .set_environment(globals);
     chunk
         .set_mode(ChunkMode::Text)
         .into_function()
-        .map_err(|why| {
-            let why = first_line(&why);
-            Frame::error(format!("ERR Error compiling script (new function): {why}"))
+        .map_err(|err| {
+            let err = first_line(&err);
+            Frame::error(format!("ERR Error compiling script (new function): {err}"))
         })
 }
 
-fn failed(why: &mlua::Error) -> Frame {
-    Frame::error(format!("ERR Error running script: {}", first_line(why)))
+fn runtime_error(err: &mlua::Error) -> Frame {
+    Frame::error(format!("ERR Error running script: {}", first_line(err)))
 }
 
-fn first_line(why: &mlua::Error) -> String {
-    let text = match why {
+fn first_line(err: &mlua::Error) -> String {
+    let text = match err {
         mlua::Error::RuntimeError(text) => text.clone(),
-        why => why.to_string(),
+        err => err.to_string(),
     };
     let text = text.strip_prefix("syntax error: ").unwrap_or(&text);
     text.lines().next().unwrap_or_default().to_string()

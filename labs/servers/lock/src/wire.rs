@@ -103,7 +103,7 @@ impl fmt::Display for WireError {
             WireError::Unexpected { wanted, got } => {
                 write!(f, "expected {wanted}, got '{}'", got.escape_ascii())
             }
-            WireError::BadLength(of) => write!(f, "invalid {of} length"),
+            WireError::BadLength(what) => write!(f, "invalid {what} length"),
             WireError::NoLineEnd => f.write_str("expected the end of a line after a string"),
             WireError::LongLine => f.write_str("too big inline request"),
             WireError::TooDeep => write!(f, "arrays nested deeper than {MAX_DEPTH}"),
@@ -126,15 +126,15 @@ pub fn decode(bytes: &[u8]) -> Result<Option<(Frame, usize)>, WireError> {
 #[derive(Clone, Debug, Default)]
 pub struct Decoder {
     /// The arrays that are not complete, outermost first.
-    open: Vec<Open>,
+    open: Vec<Aggregate>,
     /// How far the pending line has been searched for its end.
     searched: usize,
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct Aggregate {
     kind: u8,
-    missing: usize,
+    remaining: usize,
     items: Vec<Frame>,
 }
 
@@ -143,28 +143,28 @@ impl Decoder {
     /// how many bytes were used up, which must not be passed again, and a value if one is
     /// complete. Without a value, more bytes are needed.
     pub fn advance(&mut self, input: &[u8]) -> Result<(usize, Option<Frame>), WireError> {
-        let mut at = 0;
-        while let Some((mut frame, used)) = self.item(&input[at..])? {
-            at += used;
+        let mut offset = 0;
+        while let Some((mut frame, used)) = self.next_item(&input[offset..])? {
+            offset += used;
             // A complete item completes the array it stands in, and that one the next.
             while let Some(item) = frame.take() {
                 let Some(open) = self.open.last_mut() else {
-                    return Ok((at, Some(item)));
+                    return Ok((offset, Some(item)));
                 };
                 open.items.push(item);
-                open.missing -= 1;
-                if open.missing > 0 {
+                open.remaining -= 1;
+                if open.remaining > 0 {
                     break;
                 }
-                frame = self.open.pop().map(Open::close);
+                frame = self.open.pop().map(Aggregate::into_frame);
             }
         }
-        Ok((at, None))
+        Ok((offset, None))
     }
 
     /// One item and the bytes it took; an item without a value has opened an array.
-    fn item(&mut self, input: &[u8]) -> Result<Option<(Option<Frame>, usize)>, WireError> {
-        let Some((line, used)) = self.line(input)? else {
+    fn next_item(&mut self, input: &[u8]) -> Result<Option<(Option<Frame>, usize)>, WireError> {
+        let Some((line, used)) = self.next_line(input)? else {
             return Ok(None);
         };
         let Some((&kind, text)) = line.split_first() else {
@@ -178,8 +178,8 @@ impl Decoder {
             b'(' => Frame::BigNumber(text.to_vec()),
             b'_' if text.is_empty() => Frame::Null,
             b'#' if text == b"t" || text == b"f" => Frame::Boolean(text == b"t"),
-            b'$' | b'=' | b'!' => return bulk(kind, text, input, used),
-            b'*' | b'%' | b'~' | b'>' => match self.begin(kind, text)? {
+            b'$' | b'=' | b'!' => return decode_bulk(kind, text, input, used),
+            b'*' | b'%' | b'~' | b'>' => match self.open_aggregate(kind, text)? {
                 None => return Ok(Some((None, used))),
                 Some(frame) => frame,
             },
@@ -189,22 +189,26 @@ impl Decoder {
     }
 
     /// Begins an array; an empty one, or none, is complete at once.
-    fn begin(&mut self, kind: u8, text: &[u8]) -> Result<Option<Frame>, WireError> {
+    fn open_aggregate(&mut self, kind: u8, text: &[u8]) -> Result<Option<Frame>, WireError> {
         let bad = WireError::BadLength("multibulk");
-        let missing = match integer(text) {
+        let remaining = match integer(text) {
             Some(-1) if kind == b'*' => return Ok(Some(Frame::Null)),
             Some(n @ 0..) if n as usize <= MAX_ELEMENTS => n as usize,
             _ => return Err(bad),
         };
-        let missing = if kind == b'%' { missing * 2 } else { missing };
+        let remaining = if kind == b'%' {
+            remaining * 2
+        } else {
+            remaining
+        };
         let items = Vec::new();
-        let open = Open {
+        let open = Aggregate {
             kind,
-            missing,
+            remaining,
             items,
         };
-        if missing == 0 {
-            return Ok(Some(open.close()));
+        if remaining == 0 {
+            return Ok(Some(open.into_frame()));
         }
         if self.open.len() == MAX_DEPTH {
             return Err(WireError::TooDeep);
@@ -214,11 +218,11 @@ impl Decoder {
     }
 
     /// The line at the front, without its end, and its length with it.
-    fn line<'i>(&mut self, input: &'i [u8]) -> Result<Option<(&'i [u8], usize)>, WireError> {
+    fn next_line<'i>(&mut self, input: &'i [u8]) -> Result<Option<(&'i [u8], usize)>, WireError> {
         let from = self.searched.min(input.len());
-        match input[from..].iter().position(|b| *b == b'\n') {
-            Some(at) => {
-                let end = from + at;
+        match input[from..].iter().position(|byte| *byte == b'\n') {
+            Some(offset) => {
+                let end = from + offset;
                 self.searched = 0;
                 match input[..end].split_last() {
                     Some((b'\r', line)) if line.len() <= MAX_LINE => Ok(Some((line, end + 1))),
@@ -235,8 +239,8 @@ impl Decoder {
     }
 }
 
-impl Open {
-    fn close(self) -> Frame {
+impl Aggregate {
+    fn into_frame(self) -> Frame {
         match self.kind {
             b'~' => Frame::Set(self.items),
             b'>' => Frame::Push(self.items),
@@ -255,14 +259,19 @@ impl Open {
 
 type Item = Option<(Option<Frame>, usize)>;
 
-/// A string with its length in front; `used` bytes of `input` were its header.
-fn bulk(kind: u8, length: &[u8], input: &[u8], used: usize) -> Result<Item, WireError> {
+/// A string with its length in front; `header_len` bytes of `input` were its header.
+fn decode_bulk(
+    kind: u8,
+    length: &[u8],
+    input: &[u8],
+    header_len: usize,
+) -> Result<Item, WireError> {
     let len = match integer(length) {
-        Some(-1) if kind == b'$' => return Ok(Some((Some(Frame::Null), used))),
+        Some(-1) if kind == b'$' => return Ok(Some((Some(Frame::Null), header_len))),
         Some(n @ 0..) if n as usize <= MAX_BULK => n as usize,
         _ => return Err(WireError::BadLength("bulk")),
     };
-    let Some(body) = input.get(used..used + len + 2) else {
+    let Some(body) = input.get(header_len..header_len + len + 2) else {
         return Ok(None);
     };
     if &body[len..] != b"\r\n" {
@@ -274,7 +283,7 @@ fn bulk(kind: u8, length: &[u8], input: &[u8], used: usize) -> Result<Item, Wire
         b'=' => Frame::Verbatim(bytes),
         _ => Frame::Bulk(bytes),
     };
-    Ok(Some((Some(frame), used + len + 2)))
+    Ok(Some((Some(frame), header_len + len + 2)))
 }
 
 fn unexpected(wanted: &'static str, got: u8) -> WireError {

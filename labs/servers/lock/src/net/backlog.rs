@@ -17,18 +17,18 @@ pub(super) struct Backlog {
     /// What the node had produced when we last saw an empty queue.
     caught_up_at: Cell<u64>,
     /// Lets the waiting connections continue in the order in which they arrived.
-    line: Mutex<()>,
+    queue: Mutex<()>,
 }
 
 impl Backlog {
     /// Waits until the node may run another batch.
-    pub async fn room(&self, shell: &Shell<RespServer>) {
+    pub async fn wait_for_room(&self, shell: &Shell<RespServer>) {
         let produced = || shell.inspect(RespServer::produced);
         let is_full = || produced() - self.caught_up_at.get() > MAX_BYTES;
         if !is_full() {
             return;
         }
-        let _first = self.line.lock().await;
+        let _first = self.queue.lock().await;
         if is_full() {
             shell.room(1).await;
             self.caught_up_at.set(produced());

@@ -15,24 +15,24 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt, ReadBuf};
 use tokio::time::timeout;
 
 /// Bytes that a client may send while a command of its own waits; then it is not read from.
-const READ_AHEAD: usize = 64 << 10;
+const MAX_READ_AHEAD_BYTES: usize = 64 << 10;
 /// Roughly what it costs to keep one read in memory, on top of its bytes.
-const PIECE: usize = 64;
+const CHUNK_OVERHEAD_BYTES: usize = 64;
 /// How long a connection that ends with an error listens on, so that its last reply is not lost:
 /// closing a socket with unread input takes back what was written.
 const LINGER: Duration = Duration::from_secs(1);
 
 /// Why a connection ends.
-enum End {
+enum Close {
     /// The client went away, or asked for it.
-    Gone,
+    Silently,
     /// It gets this error first.
-    Says(String),
+    WithError(String),
 }
 
-impl From<io::Error> for End {
-    fn from(_: io::Error) -> End {
-        End::Gone
+impl From<io::Error> for Close {
+    fn from(_: io::Error) -> Close {
+        Close::Silently
     }
 }
 
@@ -46,17 +46,17 @@ pub(super) struct Connection<S> {
     /// Commands that are complete, and what there is of the next.
     pipeline: Pipeline,
     /// What arrived while the client wasn't reading its replies, one entry for each read.
-    unread: VecDeque<Vec<u8>>,
-    /// The memory that `unread` takes, in bytes.
-    unread_size: usize,
+    undecoded: VecDeque<Vec<u8>>,
+    /// The memory that `undecoded` takes, in bytes.
+    undecoded_size: usize,
     /// Bytes that complete no argument yet.
-    rest: Vec<u8>,
+    partial: Vec<u8>,
     /// Bytes of the commands that are being answered: they may wait for a lock.
-    asked: usize,
+    in_flight_size: usize,
     /// What this connection has booked of the shared room for buffers.
-    booked: usize,
+    reserved: usize,
     /// What is wrong with the input, once everything before it is answered.
-    broken: Option<WireError>,
+    protocol_error: Option<WireError>,
 }
 
 impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
@@ -68,23 +68,23 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
             session: Session::default(),
             reader: CommandReader::default(),
             pipeline: Pipeline::default(),
-            unread: VecDeque::new(),
-            unread_size: 0,
-            rest: Vec::new(),
-            asked: 0,
-            booked: 0,
-            broken: None,
+            undecoded: VecDeque::new(),
+            undecoded_size: 0,
+            partial: Vec::new(),
+            in_flight_size: 0,
+            reserved: 0,
+            protocol_error: None,
         }
     }
 
     /// Serves the client to the end.
     pub async fn run(mut self) {
-        let end = loop {
-            if let Err(end) = self.turn().await {
-                break end;
+        let close = loop {
+            if let Err(close) = self.serve_batch().await {
+                break close;
             }
         };
-        if let End::Says(text) = end {
+        if let Close::WithError(text) = close {
             let mut bytes = Vec::new();
             Frame::error(format!("ERR {text}")).encode(Default::default(), &mut bytes);
             if self.write(&bytes).await.is_ok() {
@@ -94,7 +94,7 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     }
 
     /// Answers what is complete. If nothing is, it reads once.
-    async fn turn(&mut self) -> Result<(), End> {
+    async fn serve_batch(&mut self) -> Result<(), Close> {
         // Some may have come while those before them waited for their answers.
         if self.pipeline.is_empty() {
             poll_fn(|cx| self.poll_read(cx)).await?;
@@ -106,90 +106,90 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                 commands: self.pipeline.take_complete(),
                 from: 0,
             };
-            self.asked = batch.commands.size() + batch.session.size();
+            self.in_flight_size = batch.commands.size() + batch.session.size();
             // Counted out in `Drop` too, if this task is ended in the middle.
-            let _busy = Busy::new(&self.shared);
-            self.answer(batch).await?;
-            self.asked = 0;
+            let _busy = BusyGuard::new(&self.shared);
+            self.run_batch(batch).await?;
+            self.in_flight_size = 0;
         }
-        if let Some(why) = &self.broken
+        if let Some(err) = &self.protocol_error
             && self.pipeline.is_empty()
         {
-            return Err(End::Says(why.to_string()));
+            return Err(Close::WithError(err.to_string()));
         }
-        self.book(0)
+        self.update_reservation(0)
     }
 
     /// Decodes the next piece of input.
-    fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), End>> {
-        let Some(bytes) = self.unread.pop_front() else {
+    fn poll_read(&mut self, cx: &mut Context<'_>) -> Poll<Result<(), Close>> {
+        let Some(bytes) = self.undecoded.pop_front() else {
             return self.poll_stream(cx, Self::decode);
         };
-        self.unread_size -= bytes.len() + PIECE;
-        if self.unread.is_empty() {
-            self.unread = VecDeque::new();
+        self.undecoded_size -= bytes.len() + CHUNK_OVERHEAD_BYTES;
+        if self.undecoded.is_empty() {
+            self.undecoded = VecDeque::new();
         }
         self.decode(&bytes);
         Poll::Ready(Ok(()))
     }
 
-    /// Reads into the shared scratch, and lets `take` have the bytes.
+    /// Reads into the shared scratch, and lets `consume` have the bytes.
     fn poll_stream(
         &mut self,
         cx: &mut Context<'_>,
-        take: fn(&mut Self, &[u8]),
-    ) -> Poll<Result<(), End>> {
+        consume: fn(&mut Self, &[u8]),
+    ) -> Poll<Result<(), Close>> {
         let shared = Rc::clone(&self.shared);
         let mut scratch = shared.scratch.borrow_mut();
         let mut buffer = ReadBuf::new(&mut scratch);
         ready!(Pin::new(&mut self.stream).poll_read(cx, &mut buffer))?;
         let bytes = buffer.filled();
         if bytes.is_empty() {
-            return Poll::Ready(Err(End::Gone));
+            return Poll::Ready(Err(Close::Silently));
         }
-        take(self, bytes);
+        consume(self, bytes);
         Poll::Ready(Ok(()))
     }
 
-    fn keep_unread(&mut self, bytes: &[u8]) {
-        self.unread.push_back(bytes.to_vec());
-        self.unread_size += bytes.len() + PIECE;
+    fn stash(&mut self, bytes: &[u8]) {
+        self.undecoded.push_back(bytes.to_vec());
+        self.undecoded_size += bytes.len() + CHUNK_OVERHEAD_BYTES;
     }
 
     fn decode(&mut self, bytes: &[u8]) {
-        if self.broken.is_some() {
+        if self.protocol_error.is_some() {
             return; // nobody knows where a next command begins
         }
-        let direct = self.rest.is_empty();
+        let direct = self.partial.is_empty();
         if !direct {
-            self.rest.extend_from_slice(bytes);
+            self.partial.extend_from_slice(bytes);
         }
-        let input = if direct { bytes } else { &self.rest };
+        let input = if direct { bytes } else { &self.partial };
         match self.reader.read(input, &mut self.pipeline) {
-            Ok(used) if direct => self.rest.extend_from_slice(&bytes[used..]),
+            Ok(used) if direct => self.partial.extend_from_slice(&bytes[used..]),
             Ok(used) => {
-                self.rest.drain(..used);
+                self.partial.drain(..used);
             }
-            Err(why) => self.broken = Some(why),
+            Err(err) => self.protocol_error = Some(err),
         }
-        if self.rest.is_empty() {
-            self.rest = Vec::new();
+        if self.partial.is_empty() {
+            self.partial = Vec::new();
         }
     }
 
-    async fn answer(&mut self, batch: Batch) -> Result<(), End> {
-        let queues = may_queue(&batch.commands);
+    async fn run_batch(&mut self, batch: Batch) -> Result<(), Close> {
+        let may_wait = may_wait_for_lock(&batch.commands);
         let mut next = Some(Box::new(batch));
         while let Some(batch) = next {
-            self.shared.backlog.room(&self.shared.shell).await;
+            self.shared.backlog.wait_for_room(&self.shared.shell).await;
             let replies = match self.shared.shell.ask(*batch) {
                 Ok(Asked::Answered(replies)) => replies,
-                Ok(Asked::Waits(answers)) => self.wait(answers, queues).await?,
-                Err(why) => return Err(stopped(&why)),
+                Ok(Asked::Waits(answers)) => self.await_replies(answers, may_wait).await?,
+                Err(err) => return Err(stopped(&err)),
             };
             self.write(&replies.bytes).await?;
             if replies.close {
-                return Err(End::Gone);
+                return Err(Close::Silently);
             }
             self.session = replies.session;
             next = replies.rest;
@@ -198,16 +198,16 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     }
 
     /// Waits for the last answer; the replies in each are written as they come. Meanwhile the client may send more. If it
-    /// `queues` for a lock and ends its side, it has gone away, and the operation is cancelled. Otherwise the answer waits
+    /// `may_wait` for a lock and ends its side, it has gone away, and the operation is cancelled. Otherwise the answer waits
     /// for the disk only, and the client may still read it.
-    async fn wait(
+    async fn await_replies(
         &mut self,
         mut answers: Answers<crate::resp::RespServer>,
-        queues: bool,
-    ) -> Result<Replies, End> {
+        may_wait: bool,
+    ) -> Result<Replies, Close> {
         let mut last: Option<Replies> = None;
-        let mut open = true;
-        self.book(0)?;
+        let mut input_open = true;
+        self.update_reservation(0)?;
         loop {
             let next = {
                 let mut next = std::pin::pin!(answers.next());
@@ -215,12 +215,14 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                     if let Poll::Ready(next) = next.as_mut().poll(cx) {
                         return Poll::Ready(Ok(next));
                     }
-                    while open && self.rest.len() < READ_AHEAD && self.pipeline.size() < READ_AHEAD
+                    while input_open
+                        && self.partial.len() < MAX_READ_AHEAD_BYTES
+                        && self.pipeline.size() < MAX_READ_AHEAD_BYTES
                     {
-                        match ready!(self.poll_read(cx)).and_then(|()| self.book(0)) {
+                        match ready!(self.poll_read(cx)).and_then(|()| self.update_reservation(0)) {
                             Ok(()) => {}
-                            Err(End::Gone) if !queues => open = false,
-                            Err(end) => return Poll::Ready(Err(end)),
+                            Err(Close::Silently) if !may_wait => input_open = false,
+                            Err(close) => return Poll::Ready(Err(close)),
                         }
                     }
                     Poll::Pending
@@ -232,23 +234,23 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
                     self.write(&std::mem::take(&mut replies.bytes)).await?;
                     last = Some(replies);
                 }
-                Ok(None) => return last.ok_or(End::Gone),
-                Err(why) => return Err(stopped(&why)),
+                Ok(None) => return last.ok_or(Close::Silently),
+                Err(err) => return Err(stopped(&err)),
             }
         }
     }
 
     /// Writes all, at once if the socket takes it; otherwise as long as the client makes progress.
-    async fn write(&mut self, bytes: &[u8]) -> Result<(), End> {
+    async fn write(&mut self, bytes: &[u8]) -> Result<(), Close> {
         if bytes.is_empty() {
             return Ok(());
         }
-        let first = poll_fn(|cx| {
+        let first_attempt = poll_fn(|cx| {
             let written = Pin::new(&mut self.stream).poll_write(cx, bytes);
             Poll::Ready(written)
         });
-        let written = match first.await {
-            Poll::Ready(Ok(0)) => return Err(End::Gone),
+        let written = match first_attempt.await {
+            Poll::Ready(Ok(0)) => return Err(Close::Silently),
             Poll::Ready(written) => written?,
             Poll::Pending => 0,
         };
@@ -264,42 +266,48 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
     ///
     /// We do stop reading when the buffers are nearly full. A client that sends faster than it
     /// reads then has to slow down, and the other clients still have room.
-    async fn write_slowly(&mut self, mut left: &[u8]) -> Result<(), End> {
-        let limit = self.shared.config.write_timeout;
-        let most = self.shared.config.max_buffered;
-        let mut open = true;
-        while !left.is_empty() {
+    async fn write_slowly(&mut self, mut remaining: &[u8]) -> Result<(), Close> {
+        let write_timeout = self.shared.config.write_timeout;
+        let max_buffered = self.shared.config.max_buffered;
+        let mut input_open = true;
+        while !remaining.is_empty() {
             // An error message in the middle of a reply would be useless.
-            self.book(left.len()).map_err(|_| End::Gone)?;
-            let has_room = self.shared.buffered.get() < most - most / 4;
-            let progress = poll_fn(|cx| match Pin::new(&mut self.stream).poll_write(cx, left) {
-                Poll::Ready(Ok(taken @ 1..)) => Poll::Ready(Ok(taken)),
-                Poll::Ready(_) => Poll::Ready(Err(End::Gone)),
-                Poll::Pending if open && has_room => {
-                    // A client that has closed its side may still read.
-                    open = ready!(self.poll_stream(cx, Self::keep_unread)).is_ok();
-                    Poll::Ready(Ok(0))
-                }
-                Poll::Pending => Poll::Pending,
-            });
-            let taken = timeout(limit, progress).await.map_err(|_| End::Gone)??;
-            left = &left[taken..];
+            self.update_reservation(remaining.len())
+                .map_err(|_| Close::Silently)?;
+            let has_room = self.shared.buffered.get() < max_buffered - max_buffered / 4;
+            let progress =
+                poll_fn(
+                    |cx| match Pin::new(&mut self.stream).poll_write(cx, remaining) {
+                        Poll::Ready(Ok(written @ 1..)) => Poll::Ready(Ok(written)),
+                        Poll::Ready(_) => Poll::Ready(Err(Close::Silently)),
+                        Poll::Pending if input_open && has_room => {
+                            // A client that has closed its side may still read.
+                            input_open = ready!(self.poll_stream(cx, Self::stash)).is_ok();
+                            Poll::Ready(Ok(0))
+                        }
+                        Poll::Pending => Poll::Pending,
+                    },
+                );
+            let written = timeout(write_timeout, progress)
+                .await
+                .map_err(|_| Close::Silently)??;
+            remaining = &remaining[written..];
         }
-        self.book(0)
+        self.update_reservation(0)
     }
 
-    /// Books the room that this connection's buffers take, with `untaken` bytes of a reply.
-    fn book(&mut self, untaken: usize) -> Result<(), End> {
-        let own = self.unread_size + self.pipeline.size() + self.session.size();
-        let needs = self.rest.capacity() + own + self.asked + untaken;
-        if needs == self.booked {
+    /// Books the room that this connection's buffers take, with `unwritten` bytes of a reply.
+    fn update_reservation(&mut self, unwritten: usize) -> Result<(), Close> {
+        let held = self.undecoded_size + self.pipeline.size() + self.session.size();
+        let needed = self.partial.capacity() + held + self.in_flight_size + unwritten;
+        if needed == self.reserved {
             return Ok(());
         }
-        let all = self.shared.buffered.get() - self.booked + needs;
-        self.shared.buffered.set(all);
-        self.booked = needs;
-        if needs > 0 && all > self.shared.config.max_buffered {
-            return Err(End::Says(
+        let total = self.shared.buffered.get() - self.reserved + needed;
+        self.shared.buffered.set(total);
+        self.reserved = needed;
+        if needed > 0 && total > self.shared.config.max_buffered {
+            return Err(Close::WithError(
                 "the server holds too much for slow clients: try again later".into(),
             ));
         }
@@ -308,45 +316,43 @@ impl<S: AsyncRead + AsyncWrite + Unpin> Connection<S> {
 
     async fn linger(&mut self) -> io::Result<()> {
         self.stream.shutdown().await?;
-        let mut nowhere = [0; 4096];
-        while self.stream.read(&mut nowhere).await? > 0 {}
+        let mut discarded = [0; 4096];
+        while self.stream.read(&mut discarded).await? > 0 {}
         Ok(())
     }
 }
 
 /// Whether one of these commands can wait for a lock.
-fn may_queue(commands: &Pipeline) -> bool {
-    let mut commands = (0..commands.len()).filter_map(|at| commands.get(at));
+fn may_wait_for_lock(commands: &Pipeline) -> bool {
+    let mut commands = (0..commands.len()).filter_map(|index| commands.get(index));
     commands.any(|command| {
         command.arg(0).eq_ignore_ascii_case(b"LOCK.ACQUIRE")
-            && command
-                .from(3)
-                .any(|word| word.eq_ignore_ascii_case(b"WAIT"))
+            && command.from(3).any(|arg| arg.eq_ignore_ascii_case(b"WAIT"))
     })
 }
 
-fn stopped(why: &ShellError) -> End {
-    End::Says(why.to_string())
+fn stopped(err: &ShellError) -> Close {
+    Close::WithError(err.to_string())
 }
 
 impl<S> Drop for Connection<S> {
     fn drop(&mut self) {
-        let all = self.shared.buffered.get();
-        self.shared.buffered.set(all - self.booked);
+        let total = self.shared.buffered.get();
+        self.shared.buffered.set(total - self.reserved);
     }
 }
 
 /// Counts a connection that owes a reply.
-struct Busy(Rc<Shared>);
+struct BusyGuard(Rc<Shared>);
 
-impl Busy {
-    fn new(shared: &Rc<Shared>) -> Busy {
+impl BusyGuard {
+    fn new(shared: &Rc<Shared>) -> BusyGuard {
         shared.busy.set(shared.busy.get() + 1);
-        Busy(Rc::clone(shared))
+        BusyGuard(Rc::clone(shared))
     }
 }
 
-impl Drop for Busy {
+impl Drop for BusyGuard {
     fn drop(&mut self) {
         self.0.busy.set(self.0.busy.get() - 1);
     }

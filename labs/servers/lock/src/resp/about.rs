@@ -2,23 +2,23 @@
 
 use super::commands::{COMMANDS, Keys, Spec};
 use super::connection::REDIS_VERSION;
-use super::reply::Said;
+use super::reply::Response;
 use super::turn::Turn;
 use crate::wire::{Command, Frame};
 
 /// `COMMAND`, `COMMAND INFO [name …]`: the first six of Redis's ten fields, which tell where the keys are.
-pub(super) fn commands(c: Command<'_>) -> Said {
-    if c.len() <= 2 {
-        return Said::Frame(Frame::Array(COMMANDS.iter().map(describe).collect()));
+pub(super) fn commands(cmd: Command<'_>) -> Response {
+    if cmd.len() <= 2 {
+        return Response::Frame(Frame::Array(COMMANDS.iter().map(describe).collect()));
     }
-    let named = c.from(2).map(|name| {
+    let named = cmd.from(2).map(|name| {
         let found = COMMANDS.iter().find(|spec| {
             let known = spec.name.as_bytes();
             known.eq_ignore_ascii_case(name)
         });
         found.map_or(Frame::Null, describe)
     });
-    Said::Frame(Frame::Array(named.collect()))
+    Response::Frame(Frame::Array(named.collect()))
 }
 
 fn describe(spec: &Spec) -> Frame {
@@ -39,27 +39,27 @@ fn describe(spec: &Spec) -> Frame {
 }
 
 /// `COMMAND LIST`
-pub(super) fn names() -> Said {
+pub(super) fn names() -> Response {
     let names = COMMANDS.iter().map(|spec| Frame::bulk(spec.name));
-    Said::Frame(Frame::Array(names.collect()))
+    Response::Frame(Frame::Array(names.collect()))
 }
 
 /// `CONFIG GET pattern …`: a few of Redis's settings, which clients ask for. None can be changed.
-pub(super) fn config(turn: &Turn<'_, '_>, c: Command<'_>) -> Said {
+pub(super) fn config(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let cfg = turn.cx.cfg();
-    let appends = if cfg.durable { "yes" } else { "no" };
-    let known = [
+    let append_only = if cfg.durable { "yes" } else { "no" };
+    let settings = [
         ("appendfsync", "always".to_string()),
-        ("appendonly", appends.to_string()),
+        ("appendonly", append_only.to_string()),
         ("databases", "1".to_string()),
         ("maxmemory", cfg.max_bytes.to_string()),
         ("maxmemory-policy", "noeviction".to_string()),
         ("save", String::new()),
     ];
-    let pairs = known.iter().filter_map(|(name, value)| {
-        let pattern = c
+    let pairs = settings.iter().filter_map(|(name, value)| {
+        let pattern = cmd
             .from(2)
-            .find(|pattern| matches(pattern, name.as_bytes()))?;
+            .find(|pattern| glob_matches(pattern, name.as_bytes()))?;
         // A name comes back as it was written.
         let name = match pattern.len() == name.len() && !pattern.contains(&b'?') {
             true => pattern,
@@ -67,42 +67,45 @@ pub(super) fn config(turn: &Turn<'_, '_>, c: Command<'_>) -> Said {
         };
         Some((Frame::bulk(name), Frame::bulk(value)))
     });
-    Said::Frame(Frame::Map(pairs.collect()))
+    Response::Frame(Frame::Map(pairs.collect()))
 }
 
 /// Whether a name matches a pattern with `*` and `?`, in letters of any case.
-fn matches(pattern: &[u8], name: &[u8]) -> bool {
+fn glob_matches(pattern: &[u8], name: &[u8]) -> bool {
     // `fits[n]` says whether the pattern so far matches the first `n` letters. A pattern can have
     // 512 KiB, which is too deep for recursion.
-    let mut fits = vec![false; name.len() + 1];
-    fits[0] = true;
-    for wanted in pattern {
-        if *wanted == b'*' {
-            let shortest = fits.iter().position(|fits| *fits).unwrap_or(fits.len());
-            fits[shortest..].fill(true);
+    let mut matched = vec![false; name.len() + 1];
+    matched[0] = true;
+    for symbol in pattern {
+        if *symbol == b'*' {
+            let shortest = matched
+                .iter()
+                .position(|matched| *matched)
+                .unwrap_or(matched.len());
+            matched[shortest..].fill(true);
             continue;
         }
         for (n, letter) in name.iter().enumerate().rev() {
-            fits[n + 1] = fits[n] && (*wanted == b'?' || wanted.eq_ignore_ascii_case(letter));
+            matched[n + 1] = matched[n] && (*symbol == b'?' || symbol.eq_ignore_ascii_case(letter));
         }
-        fits[0] = false;
+        matched[0] = false;
     }
-    fits[name.len()]
+    matched[name.len()]
 }
 
 /// `TIME`
-pub(super) fn time(turn: &Turn<'_, '_>) -> Said {
+pub(super) fn time(turn: &Turn<'_, '_>) -> Response {
     let micros = turn.cx.wall().as_unix_micros();
-    let part = |n: i64| Frame::bulk(n.to_string());
-    let (seconds, rest) = (micros.div_euclid(1_000_000), micros.rem_euclid(1_000_000));
-    Said::Frame(Frame::Array(vec![part(seconds), part(rest)]))
+    let bulk = |n: i64| Frame::bulk(n.to_string());
+    let (seconds, subsec_micros) = (micros.div_euclid(1_000_000), micros.rem_euclid(1_000_000));
+    Response::Frame(Frame::Array(vec![bulk(seconds), bulk(subsec_micros)]))
 }
 
 /// `INFO [section …]`
-pub(super) fn info(turn: &Turn<'_, '_>, c: Command<'_>) -> Said {
+pub(super) fn info(turn: &Turn<'_, '_>, cmd: Command<'_>) -> Response {
     let server = &turn.server;
     let uptime = turn.cx.now().as_micros() / 1_000_000;
-    let appends = u8::from(turn.cx.cfg().durable);
+    let append_only = u8::from(turn.cx.cfg().durable);
     let (names, waiting) = (server.lock.table.len(), server.waiting.len());
     let sections = [
         (
@@ -114,7 +117,7 @@ pub(super) fn info(turn: &Turn<'_, '_>, c: Command<'_>) -> Said {
         ),
         (
             "Persistence",
-            format!("loading:0\r\naof_enabled:{appends}\r\n"),
+            format!("loading:0\r\naof_enabled:{append_only}\r\n"),
         ),
         (
             "Replication",
@@ -128,13 +131,13 @@ pub(super) fn info(turn: &Turn<'_, '_>, c: Command<'_>) -> Said {
             all.iter()
                 .any(|one| one.as_bytes().eq_ignore_ascii_case(word))
         };
-        c.len() == 1 || c.from(1).any(is)
+        cmd.len() == 1 || cmd.from(1).any(is)
     };
     let texts = sections.iter().filter(|(name, _)| wanted(name));
     let texts: Vec<String> = texts
         .map(|(name, text)| format!("# {name}\r\n{text}"))
         .collect();
-    Said::Frame(Frame::Verbatim(
+    Response::Frame(Frame::Verbatim(
         format!("txt:{}", texts.join("\r\n")).into_bytes(),
     ))
 }

@@ -1,12 +1,12 @@
 //! The table of commands, and what is said when a command is not in it.
 
-use super::reply::Said;
+use super::reply::Response;
 use super::session::Client;
 use super::turn::Turn;
 use super::{about, connection, locks, scripts, strings, transactions};
 use crate::wire::{Command, Frame};
 
-type Handler = fn(&mut Turn<'_, '_>, &mut Client<'_>, Command<'_>) -> Said;
+type Handler = fn(&mut Turn<'_, '_>, &mut Client<'_>, Command<'_>) -> Response;
 
 /// One command, or one of a command's subcommands.
 pub(crate) struct Spec {
@@ -53,13 +53,13 @@ const SCRIPTS: &str = "noscript stale movablekeys";
 /// All commands, sorted by name.
 pub(crate) static COMMANDS: &[Spec] = table! {
     "auth"         -2 CONNECTION            No    |_, _, c| connection::auth(c);
-    "client"       -2 ""                    No    (CLIENT) |_, _, c| Missing::Subcommand.told(c);
+    "client"       -2 ""                    No    (CLIENT) |_, _, c| LookupError::Subcommand.response(c);
     "command"      -1 "loading stale"       No    (COMMAND) |_, _, c| about::commands(c);
-    "config"       -2 ""                    No    (CONFIG) |_, _, c| Missing::Subcommand.told(c);
+    "config"       -2 ""                    No    (CONFIG) |_, _, c| LookupError::Subcommand.response(c);
     "dbsize"        1 "readonly fast"       No    |t, _, _| strings::dbsize(t);
     "del"          -2 "write"               All   |t, _, c| strings::del(t, c);
     "discard"       1 CONNECTION            No    |_, s, _| transactions::discard(s);
-    "echo"          2 "loading stale fast"  No    |_, _, c| Said::Frame(Frame::bulk(c.arg(1)));
+    "echo"          2 "loading stale fast"  No    |_, _, c| Response::Frame(Frame::bulk(c.arg(1)));
     "eval"         -3 SCRIPTS               No    |t, s, c| scripts::eval(t, s, c);
     "evalsha"      -3 SCRIPTS               No    |t, s, c| scripts::evalsha(t, s, c);
     "exec"          1 CONNECTION            No    |t, s, _| transactions::exec(t, s);
@@ -84,7 +84,7 @@ pub(crate) static COMMANDS: &[Spec] = table! {
     "pttl"          2 "readonly fast"       First |t, _, c| strings::ttl(t, c, 1);
     "quit"         -1 CONNECTION            No    |_, s, _| connection::quit(s);
     "reset"         1 CONNECTION            No    |_, s, _| connection::reset(s);
-    "script"       -2 ""                    No    (SCRIPT) |_, _, c| Missing::Subcommand.told(c);
+    "script"       -2 ""                    No    (SCRIPT) |_, _, c| LookupError::Subcommand.response(c);
     "select"        2 "loading stale fast"  No    |_, _, c| connection::select(c);
     "set"          -3 "write denyoom"       First |t, _, c| strings::set(t, c);
     "setex"         4 "write denyoom"       First |t, _, c| strings::setex(t, c, 1000);
@@ -101,13 +101,13 @@ pub(crate) static COMMANDS: &[Spec] = table! {
 static CLIENT: &[Spec] = table! {
     "client|getname" 2 CONNECTION No |_, s, _| connection::getname(s);
     "client|help"    2 CONNECTION No |_, _, _| help("CLIENT", CLIENT);
-    "client|id"      2 CONNECTION No |_, s, _| Said::integer(s.id as i64);
+    "client|id"      2 CONNECTION No |_, s, _| Response::integer(s.id as i64);
     "client|setname" 3 CONNECTION No |_, s, c| connection::setname(s, c.arg(2));
 };
 
 static COMMAND: &[Spec] = table! {
-    "command|count"  2 "loading stale" No |_, _, _| Said::integer(COMMANDS.len() as i64);
-    "command|docs"  -2 "loading stale" No |_, _, _| Said::Frame(Frame::Map(Vec::new()));
+    "command|count"  2 "loading stale" No |_, _, _| Response::integer(COMMANDS.len() as i64);
+    "command|docs"  -2 "loading stale" No |_, _, _| Response::Frame(Frame::Map(Vec::new()));
     "command|help"   2 "loading stale" No |_, _, _| help("COMMAND", COMMAND);
     "command|info"  -2 "loading stale" No |_, _, c| about::commands(c);
     "command|list"   2 "loading stale" No |_, _, _| about::names();
@@ -127,7 +127,7 @@ static SCRIPT: &[Spec] = table! {
 
 /// Why a command does not run.
 #[derive(Clone, Copy)]
-pub(crate) enum Missing {
+pub(crate) enum LookupError {
     Command,
     Subcommand,
     /// It has fewer words than this needs, or more.
@@ -135,49 +135,49 @@ pub(crate) enum Missing {
 }
 
 /// The command that this is, if it has as many words as it needs.
-pub(crate) fn find(c: Command<'_>) -> Result<&'static Spec, Missing> {
-    let mut spec = by_name(COMMANDS, "", c.arg(0)).ok_or(Missing::Command)?;
-    if let (false, Some(word)) = (spec.subcommands.is_empty(), c.get(1)) {
-        spec = by_name(spec.subcommands, spec.name, word).ok_or(Missing::Subcommand)?;
+pub(crate) fn find(cmd: Command<'_>) -> Result<&'static Spec, LookupError> {
+    let mut spec = find_by_name(COMMANDS, "", cmd.arg(0)).ok_or(LookupError::Command)?;
+    if let (false, Some(word)) = (spec.subcommands.is_empty(), cmd.get(1)) {
+        spec = find_by_name(spec.subcommands, spec.name, word).ok_or(LookupError::Subcommand)?;
     }
-    let (words, arity) = (c.len(), spec.arity.unsigned_abs() as usize);
-    match words == arity || (spec.arity < 0 && words > arity) {
+    let (arg_count, arity) = (cmd.len(), spec.arity.unsigned_abs() as usize);
+    match arg_count == arity || (spec.arity < 0 && arg_count > arity) {
         true => Ok(spec),
-        false => Err(Missing::Arguments(spec)),
+        false => Err(LookupError::Arguments(spec)),
     }
 }
 
-/// Finds `word` in a table, in letters of any case. `group` stands in front of the names of subcommands.
-fn by_name(table: &'static [Spec], group: &str, word: &[u8]) -> Option<&'static Spec> {
-    let skip = match group.len() {
+/// Finds `word` in a table, in letters of any case. `parent` stands in front of the names of subcommands.
+fn find_by_name(table: &'static [Spec], parent: &str, word: &[u8]) -> Option<&'static Spec> {
+    let prefix_len = match parent.len() {
         0 => 0,
         length => length + 1,
     };
-    let order = |spec: &Spec| {
-        let name = spec.name.as_bytes()[skip..].iter().copied();
+    let compare = |spec: &Spec| {
+        let name = spec.name.as_bytes()[prefix_len..].iter().copied();
         name.cmp(word.iter().map(u8::to_ascii_lowercase))
     };
-    let at = table.binary_search_by(order).ok()?;
-    table.get(at)
+    let index = table.binary_search_by(compare).ok()?;
+    table.get(index)
 }
 
-impl Missing {
+impl LookupError {
     /// As Redis says it.
-    pub fn told(self, c: Command<'_>) -> Said {
+    pub fn response(self, cmd: Command<'_>) -> Response {
         match self {
-            Missing::Command => unknown(c),
-            Missing::Subcommand => {
-                let group = c.arg(0).to_ascii_uppercase();
-                let text = [
+            LookupError::Command => unknown_command(cmd),
+            LookupError::Subcommand => {
+                let parent = cmd.arg(0).to_ascii_uppercase();
+                let parts = [
                     &b"ERR unknown subcommand '"[..],
-                    cut(c.arg(1), 128),
+                    truncate(cmd.arg(1), 128),
                     b"'. Try ",
-                    &group,
+                    &parent,
                     b" HELP.",
                 ];
-                Said::Frame(Frame::Error(text.concat()))
+                Response::Frame(Frame::Error(parts.concat()))
             }
-            Missing::Arguments(spec) => Said::error(format!(
+            LookupError::Arguments(spec) => Response::error(format!(
                 "ERR wrong number of arguments for '{}' command",
                 spec.name
             )),
@@ -185,50 +185,52 @@ impl Missing {
     }
 }
 
-fn unknown(c: Command<'_>) -> Said {
+fn unknown_command(cmd: Command<'_>) -> Response {
     let mut args = Vec::new();
-    for arg in c.from(1) {
+    for arg in cmd.from(1) {
         if args.len() >= 128 {
             break;
         }
-        let arg = cut(arg, 128 - args.len());
+        let arg = truncate(arg, 128 - args.len());
         args.extend([&b"'"[..], arg, b"' "].concat());
     }
-    let name = cut(c.arg(0), 128);
-    let text = [
+    let name = truncate(cmd.arg(0), 128);
+    let parts = [
         &b"ERR unknown command '"[..],
         name,
         b"', with args beginning with: ",
         &args,
     ];
-    Said::Frame(Frame::Error(text.concat()))
+    Response::Frame(Frame::Error(parts.concat()))
 }
 
-fn cut(bytes: &[u8], longest: usize) -> &[u8] {
-    &bytes[..bytes.len().min(longest)]
+fn truncate(bytes: &[u8], max_len: usize) -> &[u8] {
+    &bytes[..bytes.len().min(max_len)]
 }
 
 /// A client's bytes inside an error: short, and readable.
 pub(crate) fn quote(bytes: &[u8]) -> String {
-    cut(bytes, 128).escape_ascii().to_string()
+    truncate(bytes, 128).escape_ascii().to_string()
 }
 
 /// The names of the subcommands that are served.
-fn help(group: &str, subcommands: &[Spec]) -> Said {
-    let names = subcommands.iter().map(|spec| &spec.name[group.len() + 1..]);
+fn help(parent: &str, subcommands: &[Spec]) -> Response {
+    let names = subcommands
+        .iter()
+        .map(|spec| &spec.name[parent.len() + 1..]);
     let names = names.map(|name| Frame::simple(&name.to_ascii_uppercase()));
-    let first = Frame::simple(&format!(
-        "{group} <subcommand> [<arg> ...]. Subcommands are:"
+    let heading = Frame::simple(&format!(
+        "{parent} <subcommand> [<arg> ...]. Subcommands are:"
     ));
-    Said::Frame(Frame::Array([first].into_iter().chain(names).collect()))
+    Response::Frame(Frame::Array([heading].into_iter().chain(names).collect()))
 }
 
-pub(crate) fn syntax_error() -> Said {
-    Said::error("ERR syntax error")
+pub(crate) fn syntax_error() -> Response {
+    Response::error("ERR syntax error")
 }
 
-pub(crate) fn not_an_integer() -> Said {
-    Said::error("ERR value is not an integer or out of range")
+pub(crate) fn not_an_integer() -> Response {
+    Response::error("ERR value is not an integer or out of range")
 }
 
 #[cfg(test)]

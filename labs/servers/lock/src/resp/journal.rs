@@ -17,9 +17,9 @@ use std::time::Duration;
 pub const JOURNAL_FILE: &str = "journal";
 
 /// Up to this size the journal is never written anew.
-const COMPACT_FROM: u64 = 8 << 20;
+const MIN_COMPACTION_BYTES: u64 = 8 << 20;
 /// Entries in one record when it is.
-const ENTRIES_TOGETHER: usize = 1024;
+const ENTRIES_PER_RECORD: usize = 1024;
 
 /// How one name stands.
 #[derive(Serialize, Deserialize)]
@@ -43,7 +43,7 @@ struct Life {
 /// The journal of a server that has one.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Journal {
-    on: bool,
+    enabled: bool,
     len: u64,
     /// At this length it is written anew.
     compact_at: u64,
@@ -56,20 +56,20 @@ impl Journal {
     /// If a record is damaged in a way that no crash explains. The disk is broken then, and going
     /// on without the rest would forget grants.
     pub fn boot(cx: &mut Ctx<'_, RespServer>, lock: &mut LockServer) -> Journal {
-        let read = read_records::<_, Vec<Entry>>(&cx.disk(), JOURNAL_FILE);
-        if read.bad_len > 0 {
+        let log = read_records::<_, Vec<Entry>>(&cx.disk(), JOURNAL_FILE);
+        if log.bad_len > 0 {
             assert!(
-                !read.damaged,
+                !log.damaged,
                 "broken disk: the record at byte {} of file {JOURNAL_FILE:?} is damaged. An old \
                  copy or a shortened file is not safe: the server would forget grants, and could \
                  give a held lock to a second client. Stop all clients before you use one",
-                read.good_len
+                log.good_len
             );
-            cx.disk().truncate(JOURNAL_FILE, read.good_len);
+            cx.disk().truncate(JOURNAL_FILE, log.good_len);
             cx.disk().sync(JOURNAL_FILE);
         }
         let (now, wall) = (cx.now(), cx.wall().as_unix_micros());
-        for entry in read.records.into_iter().flatten() {
+        for entry in log.records.into_iter().flatten() {
             match entry {
                 Entry::Gone(name) => {
                     lock.table.delete(now, &name);
@@ -81,8 +81,9 @@ impl Journal {
                     life,
                 } => {
                     let left = life.map(|life| {
-                        let by_date = life.ends_unix_micros.saturating_sub(wall).max(0) as u64;
-                        Duration::from_micros(by_date.min(life.left_micros))
+                        let left_by_wall_clock =
+                            life.ends_unix_micros.saturating_sub(wall).max(0) as u64;
+                        Duration::from_micros(left_by_wall_clock.min(life.left_micros))
                     });
                     let until = left.map(|left| now + left);
                     lock.table.set(
@@ -97,15 +98,15 @@ impl Journal {
             }
         }
         Journal {
-            on: true,
-            len: read.good_len,
+            enabled: true,
+            len: log.good_len,
             // How much of it still counts is known when it is written anew.
-            compact_at: COMPACT_FROM,
+            compact_at: MIN_COMPACTION_BYTES,
         }
     }
 
-    pub fn is_on(&self) -> bool {
-        self.on
+    pub fn is_enabled(&self) -> bool {
+        self.enabled
     }
 
     /// Makes the present state of these names durable: what comes behind this waits for it.
@@ -116,11 +117,11 @@ impl Journal {
         lock: &LockServer,
         names: impl Iterator<Item = &'n Name>,
     ) -> u64 {
-        let entries: Vec<Entry> = names.map(|name| entry(cx, lock, name)).collect();
+        let entries: Vec<Entry> = names.map(|name| current_entry(cx, lock, name)).collect();
         append_record(&mut cx.disk(), JOURNAL_FILE, &entries);
-        let before = self.len;
+        let old_len = self.len;
         self.len = cx.disk().len(JOURNAL_FILE).unwrap_or(0);
-        let mut written = self.len - before;
+        let mut written = self.len - old_len;
         if self.len > self.compact_at {
             self.compact(cx, lock);
             written += self.len;
@@ -131,19 +132,22 @@ impl Journal {
 
     /// Puts the living leases alone in the journal's place. Atomic, as every `replace`.
     fn compact(&mut self, cx: &mut Ctx<'_, RespServer>, lock: &LockServer) {
-        let living = lock.table.view(cx.now());
-        let mut anew = Vec::new();
-        for some in living.chunks(ENTRIES_TOGETHER) {
-            let entries: Vec<Entry> = some.iter().map(|l| entry(cx, lock, &l.name)).collect();
-            anew.extend(record(&entries));
+        let leases = lock.table.view(cx.now());
+        let mut compacted = Vec::new();
+        for chunk in leases.chunks(ENTRIES_PER_RECORD) {
+            let entries: Vec<Entry> = chunk
+                .iter()
+                .map(|lease| current_entry(cx, lock, &lease.name))
+                .collect();
+            compacted.extend(record(&entries));
         }
-        cx.disk().replace(JOURNAL_FILE, &anew);
-        self.len = anew.len() as u64;
-        self.compact_at = COMPACT_FROM.max(2 * self.len);
+        cx.disk().replace(JOURNAL_FILE, &compacted);
+        self.len = compacted.len() as u64;
+        self.compact_at = MIN_COMPACTION_BYTES.max(2 * self.len);
     }
 }
 
-fn entry(cx: &Ctx<'_, RespServer>, lock: &LockServer, name: &Name) -> Entry {
+fn current_entry(cx: &Ctx<'_, RespServer>, lock: &LockServer, name: &Name) -> Entry {
     let now = cx.now();
     let Some(lease) = lock.table.get(now, name) else {
         return Entry::Gone(name.clone());

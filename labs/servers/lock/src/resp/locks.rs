@@ -7,9 +7,9 @@
 //! | `LOCK.RELEASE name token` | 1, or 0: there was nothing of yours to release |
 
 use super::commands::{not_an_integer, syntax_error};
-use super::reply::Said;
+use super::reply::Response;
 use super::session::Client;
-use super::strings::no_room;
+use super::strings::reject_if_full;
 use super::turn::Turn;
 use crate::wire::{Command, integer};
 use dist_lock::{Name, Owner, Token};
@@ -22,16 +22,16 @@ const MAX_MILLIS: i64 = i64::MAX / 2000;
 
 /// `LOCK.ACQUIRE name owner PX ms [WAIT ms]`: first come, first served. A repeated call by the
 /// owner that waits already keeps its place; the earlier call is answered nil.
-pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'_>) -> Said {
+pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
     let (mut ttl, mut wait) = (None, None);
-    for at in (3..c.len()).step_by(2) {
-        let place = match c.arg(at).to_ascii_uppercase().as_slice() {
+    for index in (3..cmd.len()).step_by(2) {
+        let slot = match cmd.arg(index).to_ascii_uppercase().as_slice() {
             b"PX" if ttl.is_none() => &mut ttl,
             b"WAIT" if wait.is_none() => &mut wait,
             _ => return syntax_error(),
         };
-        match c.get(at + 1).map(integer) {
-            Some(Some(millis)) => *place = Some(millis),
+        match cmd.get(index + 1).map(integer) {
+            Some(Some(millis)) => *slot = Some(millis),
             Some(None) => return not_an_integer(),
             None => return syntax_error(),
         }
@@ -39,23 +39,25 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'
     let Some(ttl) = ttl else {
         return syntax_error();
     };
-    let (Some(ttl), Some(wait)) = (lifetime(ttl), duration(wait.unwrap_or(0))) else {
-        return Said::error("ERR invalid time in 'lock.acquire' command");
+    let (Some(ttl), Some(wait)) = (lease_duration(ttl), duration(wait.unwrap_or(0))) else {
+        return Response::error("ERR invalid time in 'lock.acquire' command");
     };
-    let (name, owner) = (Name::new(c.arg(1)), Owner::new(c.arg(2)));
-    if let Some(full) = no_room(turn, &name, c.arg(2)) {
-        return full;
+    let (name, owner) = (Name::new(cmd.arg(1)), Owner::new(cmd.arg(2)));
+    if let Some(err) = reject_if_full(turn, &name, cmd.arg(2)) {
+        return err;
     }
     // Nobody who waits no time at all stands in a queue, not even in an empty one.
     let wait = Some(wait).filter(|wait| !wait.is_zero());
     if !client.may_wait && wait.is_some() {
-        return Said::error("ERR LOCK.ACQUIRE with WAIT is not allowed from script or transaction");
+        return Response::error(
+            "ERR LOCK.ACQUIRE with WAIT is not allowed from script or transaction",
+        );
     }
     let mut waiting = turn.server.waiting.values();
-    if wait.is_some() && waiting.any(|w| w.name == name && w.owner == owner) {
+    if wait.is_some() && waiting.any(|batch| batch.name == name && batch.owner == owner) {
         // The earlier call's turn may be due, with the timer still to fire. This call would then
         // take its place and its answer in one step, and the earlier call would wait forever.
-        turn.lock(|lock, cx| lock.on_timer(cx, Timer::Queue(name.clone())));
+        turn.with_lock_server(|lock, cx| lock.on_timer(cx, Timer::Queue(name.clone())));
     }
     let request = Request::Acquire {
         name: name.clone(),
@@ -63,67 +65,69 @@ pub(crate) fn acquire(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'
         ttl,
         wait,
     };
-    match turn.try_ask(request) {
-        Ok(reply) => acquired(reply),
+    match turn.try_request(request) {
+        Ok(reply) => acquire_response(reply),
         Err(number) => {
             let mut waiting = turn.server.waiting.iter();
             // The newest call had the place. Older ones may still be listed until this step ends.
-            let same = waiting.rfind(|(_, w)| w.name == name && w.owner == owner);
+            let same = waiting.rfind(|(_, batch)| batch.name == name && batch.owner == owner);
             if let Some((earlier, _)) = same {
                 let earlier = *earlier;
                 turn.wake(earlier, Reply::Refused);
             }
-            Said::Waits(number, name, owner)
+            Response::Waiting(number, name, owner)
         }
     }
 }
 
 /// The reply to an acquisition, now or after a wait.
-pub(crate) fn acquired(reply: Reply) -> Said {
+pub(crate) fn acquire_response(reply: Reply) -> Response {
     match reply {
-        Reply::Granted { token } => Said::integer(token.0 as i64),
-        Reply::Overloaded => Said::error("ERR too many clients wait for locks: try again later"),
-        _ => Said::null(),
+        Reply::Granted { token } => Response::integer(token.0 as i64),
+        Reply::Overloaded => {
+            Response::error("ERR too many clients wait for locks: try again later")
+        }
+        _ => Response::null(),
     }
 }
 
 /// `LOCK.RENEW name token PX ms`
-pub(crate) fn renew(turn: &mut Turn<'_, '_>, c: Command<'_>) -> Said {
-    if !c.arg(3).eq_ignore_ascii_case(b"PX") {
+pub(crate) fn renew(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
+    if !cmd.arg(3).eq_ignore_ascii_case(b"PX") {
         return syntax_error();
     }
-    let (Some(token), Some(millis)) = (token(c.arg(2)), integer(c.arg(4))) else {
+    let (Some(token), Some(millis)) = (parse_token(cmd.arg(2)), integer(cmd.arg(4))) else {
         return not_an_integer();
     };
-    let Some(ttl) = lifetime(millis) else {
-        return Said::error("ERR invalid time in 'lock.renew' command");
+    let Some(ttl) = lease_duration(millis) else {
+        return Response::error("ERR invalid time in 'lock.renew' command");
     };
-    let name = Name::new(c.arg(1));
+    let name = Name::new(cmd.arg(1));
     let proof = Proof::Token(token);
-    let done = turn.ask(Request::Renew { name, proof, ttl });
-    Said::bool(done == Reply::Done)
+    let reply = turn.request(Request::Renew { name, proof, ttl });
+    Response::bool(reply == Reply::Done)
 }
 
 /// `LOCK.RELEASE name token`
-pub(crate) fn release(turn: &mut Turn<'_, '_>, c: Command<'_>) -> Said {
-    let Some(token) = token(c.arg(2)) else {
+pub(crate) fn release(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
+    let Some(token) = parse_token(cmd.arg(2)) else {
         return not_an_integer();
     };
-    let name = Name::new(c.arg(1));
+    let name = Name::new(cmd.arg(1));
     let proof = Proof::Token(token);
-    let done = turn.ask(Request::Release { name, proof });
-    Said::bool(done == Reply::Done)
+    let reply = turn.request(Request::Release { name, proof });
+    Response::bool(reply == Reply::Done)
 }
 
-fn token(text: &[u8]) -> Option<Token> {
+fn parse_token(text: &[u8]) -> Option<Token> {
     integer(text).and_then(|n| u64::try_from(n).ok()).map(Token)
 }
 
 fn duration(millis: i64) -> Option<Duration> {
-    let fits = (0..=MAX_MILLIS).contains(&millis);
-    fits.then(|| Duration::from_millis(millis as u64))
+    let in_range = (0..=MAX_MILLIS).contains(&millis);
+    in_range.then(|| Duration::from_millis(millis as u64))
 }
 
-fn lifetime(millis: i64) -> Option<Duration> {
+fn lease_duration(millis: i64) -> Option<Duration> {
     duration(millis).filter(|ttl| !ttl.is_zero())
 }

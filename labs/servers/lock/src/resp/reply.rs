@@ -4,7 +4,7 @@ use crate::wire::{Frame, Protocol, put_bulk};
 use dist_lock::{Name, Owner};
 
 /// A command's reply.
-pub(crate) enum Said {
+pub(crate) enum Response {
     /// `OK`.
     Ok,
     /// Another status.
@@ -14,54 +14,57 @@ pub(crate) enum Said {
     /// Anything else.
     Frame(Frame),
     /// Nothing, where an array would stand.
-    NoArray,
+    NullArray,
     /// Several replies as one, in the connection's form.
     Encoded(Vec<u8>),
     /// Not a word.
     Nothing,
     /// Nothing yet: this request waits for the lock of that name.
-    Waits(u64, Name, Owner),
+    Waiting(u64, Name, Owner),
 }
 
-impl Said {
+impl Response {
     pub fn encode(self, protocol: Protocol, out: &mut Vec<u8>) {
         match self {
-            Said::Ok => out.extend_from_slice(b"+OK\r\n"),
-            Said::Status(text) => Frame::simple(text).encode(protocol, out),
-            Said::Value(value) => put_bulk(b'$', value.as_bytes(), out),
-            Said::Frame(frame) => frame.encode(protocol, out),
-            Said::NoArray if protocol == Protocol::Resp2 => out.extend_from_slice(b"*-1\r\n"),
-            Said::NoArray => Frame::Null.encode(protocol, out),
-            Said::Encoded(replies) => out.extend(replies),
-            Said::Nothing | Said::Waits(..) => {}
+            Response::Ok => out.extend_from_slice(b"+OK\r\n"),
+            Response::Status(text) => Frame::simple(text).encode(protocol, out),
+            Response::Value(value) => put_bulk(b'$', value.as_bytes(), out),
+            Response::Frame(frame) => frame.encode(protocol, out),
+            Response::NullArray if protocol == Protocol::Resp2 => out.extend_from_slice(b"*-1\r\n"),
+            Response::NullArray => Frame::Null.encode(protocol, out),
+            Response::Encoded(replies) => out.extend(replies),
+            Response::Nothing | Response::Waiting(..) => {}
         }
     }
 
     /// As a value that a script can look at.
     pub fn into_frame(self) -> Frame {
         match self {
-            Said::Ok => Frame::ok(),
-            Said::Status(text) => Frame::simple(text),
-            Said::Value(value) => Frame::bulk(value.as_bytes()),
-            Said::Frame(frame) => frame,
+            Response::Ok => Frame::ok(),
+            Response::Status(text) => Frame::simple(text),
+            Response::Value(value) => Frame::bulk(value.as_bytes()),
+            Response::Frame(frame) => frame,
             // Scripts run none of the commands that say these.
-            Said::NoArray | Said::Encoded(_) | Said::Nothing | Said::Waits(..) => Frame::Null,
+            Response::NullArray
+            | Response::Encoded(_)
+            | Response::Nothing
+            | Response::Waiting(..) => Frame::Null,
         }
     }
 
-    pub fn integer(n: i64) -> Said {
-        Said::Frame(Frame::Integer(n))
+    pub fn integer(n: i64) -> Response {
+        Response::Frame(Frame::Integer(n))
     }
-    pub fn bool(yes: bool) -> Said {
-        Said::integer(i64::from(yes))
+    pub fn bool(flag: bool) -> Response {
+        Response::integer(i64::from(flag))
     }
-    pub fn null() -> Said {
-        Said::Frame(Frame::Null)
+    pub fn null() -> Response {
+        Response::Frame(Frame::Null)
     }
-    pub fn error(text: impl Into<String>) -> Said {
-        Said::Frame(Frame::error(text))
+    pub fn error(text: impl Into<String>) -> Response {
+        Response::Frame(Frame::error(text))
     }
-    pub fn value(value: Option<Owner>) -> Said {
-        value.map_or_else(Said::null, Said::Value)
+    pub fn value(value: Option<Owner>) -> Response {
+        value.map_or_else(Response::null, Response::Value)
     }
 }

@@ -5,44 +5,44 @@ use node::LocalTime;
 use std::time::Duration;
 
 /// After so long it is worth counting again what may have been taken away.
-const COUNT_AGAIN: Duration = Duration::from_secs(1);
+const RECOUNT_INTERVAL: Duration = Duration::from_secs(1);
 
 /// The bytes in the table, at most. Every way to put a lease there passes here; of the many ways to take one away,
 /// its own end among them, the next count tells.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Room {
+pub(crate) struct TableUsage {
     counted: usize,
     counted_at: LocalTime,
     /// Put there since.
-    since: usize,
+    added: usize,
 }
 
-impl Room {
-    pub fn count(table: &mut LockTable, now: LocalTime) -> Room {
-        Room {
+impl TableUsage {
+    pub fn count(table: &mut LockTable, now: LocalTime) -> TableUsage {
+        TableUsage {
             counted: table.purge(now),
             counted_at: now,
-            since: 0,
+            added: 0,
         }
     }
 
     /// Whether `bytes` more fit below `limit`; if so, they are taken to be there.
-    pub fn takes(
+    pub fn try_reserve(
         &mut self,
         bytes: usize,
         limit: usize,
         table: &mut LockTable,
         now: LocalTime,
     ) -> bool {
-        let fits = |room: &Room| room.counted + room.since + bytes <= limit;
+        let fits = |usage: &TableUsage| usage.counted + usage.added + bytes <= limit;
         // A count costs as much as the table is long: not for every command that finds it full.
-        let worth_it = self.since >= limit / 16 || now - self.counted_at >= COUNT_AGAIN;
-        if !fits(self) && worth_it {
-            *self = Room::count(table, now);
+        let recount_is_due = self.added >= limit / 16 || now - self.counted_at >= RECOUNT_INTERVAL;
+        if !fits(self) && recount_is_due {
+            *self = TableUsage::count(table, now);
         }
         let fits = fits(self);
         if fits {
-            self.since += bytes;
+            self.added += bytes;
         }
         fits
     }

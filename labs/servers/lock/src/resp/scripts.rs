@@ -1,9 +1,9 @@
 //! `EVAL`, `EVALSHA`, `SCRIPT`: which script runs. [`crate::script`] runs it.
 
-use super::commands::{Missing, find, not_an_integer};
-use super::reply::Said;
+use super::commands::{LookupError, find, not_an_integer};
+use super::reply::Response;
 use super::session::{Client, Session};
-use super::strings::flushes;
+use super::strings::has_valid_flush_mode;
 use super::turn::Turn;
 use crate::script;
 use crate::wire::{Command, Frame, Pipeline, integer};
@@ -20,36 +20,37 @@ const MAX_BYTES: usize = 4 << 20;
 /// `NOSCRIPT` makes a client send its script again.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Scripts {
-    by_sha: BTreeMap<String, Kept>,
+    by_sha: BTreeMap<String, CachedScript>,
     bytes: usize,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-struct Kept {
+struct CachedScript {
     source: Arc<[u8]>,
     /// By `SCRIPT LOAD`: its client counts on it.
-    loaded: bool,
+    pinned: bool,
 }
 
 impl Scripts {
     /// Keeps a script, if there is room; its SHA-1 in hex, and whether it is kept.
-    fn keep(&mut self, source: &[u8], loaded: bool) -> (String, bool) {
+    fn insert(&mut self, source: &[u8], pinned: bool) -> (String, bool) {
         let sha = script::sha1_hex(source);
-        if let Some(kept) = self.by_sha.get_mut(&sha) {
-            kept.loaded |= loaded;
+        if let Some(cached) = self.by_sha.get_mut(&sha) {
+            cached.pinned |= pinned;
             return (sha, true);
         }
         if !self.has_room(source) {
-            self.by_sha.retain(|_, kept| kept.loaded);
-            self.bytes = self.by_sha.values().map(|kept| kept.source.len()).sum();
+            self.by_sha.retain(|_, cached| cached.pinned);
+            self.bytes = self.by_sha.values().map(|cached| cached.source.len()).sum();
         }
-        let room = self.has_room(source);
-        if room {
+        let fits = self.has_room(source);
+        if fits {
             self.bytes += source.len();
             let source = source.into();
-            self.by_sha.insert(sha.clone(), Kept { source, loaded });
+            self.by_sha
+                .insert(sha.clone(), CachedScript { source, pinned });
         }
-        (sha, room)
+        (sha, fits)
     }
 
     fn has_room(&self, source: &[u8]) -> bool {
@@ -58,38 +59,38 @@ impl Scripts {
 }
 
 /// `EVAL script numkeys [key …] [arg …]`
-pub(crate) fn eval(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'_>) -> Said {
-    let source: Arc<[u8]> = c.arg(1).into();
-    let (sha, _) = turn.server.scripts.keep(&source, false);
-    run_script(turn, client, c, &source, &sha)
+pub(crate) fn eval(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
+    let source: Arc<[u8]> = cmd.arg(1).into();
+    let (sha, _) = turn.server.scripts.insert(&source, false);
+    run_script(turn, client, cmd, &source, &sha)
 }
 
 /// `EVALSHA sha1 numkeys [key …] [arg …]`
-pub(crate) fn evalsha(turn: &mut Turn<'_, '_>, client: &Client<'_>, c: Command<'_>) -> Said {
-    let sha = String::from_utf8_lossy(c.arg(1)).to_ascii_lowercase();
+pub(crate) fn evalsha(turn: &mut Turn<'_, '_>, client: &Client<'_>, cmd: Command<'_>) -> Response {
+    let sha = String::from_utf8_lossy(cmd.arg(1)).to_ascii_lowercase();
     match turn.server.scripts.by_sha.get(&sha).cloned() {
-        Some(kept) => run_script(turn, client, c, &kept.source, &sha),
-        None => Said::error("NOSCRIPT No matching script. Please use EVAL."),
+        Some(cached) => run_script(turn, client, cmd, &cached.source, &sha),
+        None => Response::error("NOSCRIPT No matching script. Please use EVAL."),
     }
 }
 
 fn run_script(
     turn: &mut Turn<'_, '_>,
     client: &Client<'_>,
-    c: Command<'_>,
+    cmd: Command<'_>,
     source: &[u8],
     sha: &str,
-) -> Said {
-    let Some(keys) = integer(c.arg(2)) else {
+) -> Response {
+    let Some(key_count) = integer(cmd.arg(2)) else {
         return not_an_integer();
     };
-    let Ok(keys) = usize::try_from(keys) else {
-        return Said::error("ERR Number of keys can't be negative");
+    let Ok(key_count) = usize::try_from(key_count) else {
+        return Response::error("ERR Number of keys can't be negative");
     };
-    if keys > c.len() - 3 {
-        return Said::error("ERR Number of keys can't be greater than number of args");
+    if key_count > cmd.len() - 3 {
+        return Response::error("ERR Number of keys can't be greater than number of args");
     }
-    let (keys, args) = (c.from(3).take(keys), c.from(3 + keys));
+    let (keys, args) = (cmd.from(3).take(key_count), cmd.from(3 + key_count));
     let script = script::Script {
         source,
         sha,
@@ -99,12 +100,12 @@ fn run_script(
         seed: turn.cx.choose(u32::MAX),
     };
     let turn = RefCell::new(turn);
-    Said::Frame(script.run(|pipeline| call(&mut turn.borrow_mut(), pipeline)))
+    Response::Frame(script.run(|pipeline| call(&mut turn.borrow_mut(), pipeline)))
 }
 
 /// A script's `redis.call`: one of the server's own commands, in the same step.
 fn call(turn: &mut Turn<'_, '_>, pipeline: &Pipeline) -> Frame {
-    let Some(command) = pipeline.get(0).filter(|c| !c.is_empty()) else {
+    let Some(command) = pipeline.get(0).filter(|cmd| !cmd.is_empty()) else {
         return Frame::error("ERR Please specify at least one argument for this redis lib call");
     };
     let spec = match find(command) {
@@ -112,7 +113,7 @@ fn call(turn: &mut Turn<'_, '_>, pipeline: &Pipeline) -> Frame {
             return Frame::error("ERR This Redis command is not allowed from script");
         }
         Ok(spec) => spec,
-        Err(Missing::Arguments(_)) => {
+        Err(LookupError::Arguments(_)) => {
             return Frame::error("ERR Wrong number of args calling Redis command from script");
         }
         Err(_) => return Frame::error("ERR Unknown Redis command called from script"),
@@ -127,32 +128,32 @@ fn call(turn: &mut Turn<'_, '_>, pipeline: &Pipeline) -> Frame {
 }
 
 /// `SCRIPT LOAD script`
-pub(crate) fn load(turn: &mut Turn<'_, '_>, c: Command<'_>) -> Said {
-    if let Err(why) = script::check(c.arg(2)) {
-        return Said::Frame(why);
+pub(crate) fn load(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
+    if let Err(err) = script::check(cmd.arg(2)) {
+        return Response::Frame(err);
     }
-    match turn.server.scripts.keep(c.arg(2), true) {
-        (sha, true) => Said::Frame(Frame::bulk(sha)),
-        (_, false) => {
-            Said::error("ERR no room for another script: SCRIPT FLUSH forgets those that are there")
-        }
+    match turn.server.scripts.insert(cmd.arg(2), true) {
+        (sha, true) => Response::Frame(Frame::bulk(sha)),
+        (_, false) => Response::error(
+            "ERR no room for another script: SCRIPT FLUSH forgets those that are there",
+        ),
     }
 }
 
 /// `SCRIPT EXISTS sha1 …`
-pub(crate) fn exists(turn: &mut Turn<'_, '_>, c: Command<'_>) -> Said {
-    let known = |sha: &[u8]| {
+pub(crate) fn exists(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
+    let is_cached = |sha: &[u8]| {
         let sha = String::from_utf8_lossy(sha).to_ascii_lowercase();
         Frame::Integer(i64::from(turn.server.scripts.by_sha.contains_key(&sha)))
     };
-    Said::Frame(Frame::Array(c.from(2).map(known).collect()))
+    Response::Frame(Frame::Array(cmd.from(2).map(is_cached).collect()))
 }
 
 /// `SCRIPT FLUSH [ASYNC | SYNC]`
-pub(crate) fn flush(turn: &mut Turn<'_, '_>, c: Command<'_>) -> Said {
-    if !flushes(c, 2) {
-        return Said::error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
+pub(crate) fn flush(turn: &mut Turn<'_, '_>, cmd: Command<'_>) -> Response {
+    if !has_valid_flush_mode(cmd, 2) {
+        return Response::error("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     }
     turn.server.scripts = Scripts::default();
-    Said::Ok
+    Response::Ok
 }

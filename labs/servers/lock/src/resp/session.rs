@@ -21,7 +21,7 @@ pub struct Session {
 pub(super) struct Transaction {
     pub commands: Pipeline,
     /// One of them was refused: `EXEC` will run none.
-    pub refused: bool,
+    pub aborted: bool,
 }
 
 impl Session {

@@ -33,33 +33,36 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     /// Runs a handler of the lock server inside; what it tells those who wait is kept for later.
-    pub fn lock(&mut self, run: impl FnOnce(&mut LockServer, &mut Ctx<'_, LockServer>)) {
+    pub fn with_lock_server(
+        &mut self,
+        run: impl FnOnce(&mut LockServer, &mut Ctx<'_, LockServer>),
+    ) {
         let lock = &mut self.server.lock;
         for answer in self.cx.scope(&LOCK, |cx| run(lock, cx)) {
-            self.woke(answer.id.number(), answer.ret);
+            self.on_deferred_reply(answer.id.number(), answer.ret);
         }
     }
 
     /// The lock server has answered a request of an earlier step.
-    fn woke(&mut self, number: u64, reply: Reply) {
+    fn on_deferred_reply(&mut self, number: u64, reply: Reply) {
         if let Some(waiting) = self.server.waiting.get(&number) {
             let name = waiting.name.clone();
-            if self.server.journal.is_on() {
+            if self.server.journal.is_enabled() {
                 self.touched.insert(name.clone(), true);
             }
             if matches!(reply, Reply::Granted { .. }) {
-                self.server.changes.note(&name);
+                self.server.changes.record(&name);
             }
             self.woken.push_back((number, reply));
         }
     }
 
     /// Asks the lock server. `Err`: the request waits, under this number.
-    pub fn try_ask(&mut self, request: Request) -> Result<Reply, u64> {
+    pub fn try_request(&mut self, request: Request) -> Result<Reply, u64> {
         let (mut watched, mut before) = (None, None);
-        if changes(&request) {
+        if is_write(&request) {
             let name = request.name();
-            before = (self.server.journal.is_on()).then(|| (name.clone(), self.lease(name)));
+            before = (self.server.journal.is_enabled()).then(|| (name.clone(), self.lease(name)));
             watched = (!self.server.changes.is_empty()).then(|| name.clone());
         }
         let number = self.server.next_request;
@@ -70,23 +73,23 @@ impl<'t, 'c> Turn<'t, 'c> {
         if let Some((name, before)) = before {
             self.touch(name, before);
         }
-        let mut own = Err(number);
+        let mut result = Err(number);
         for answer in answers {
             match answer.id.number() {
-                this if this == number => own = Ok(answer.ret),
-                other => self.woke(other, answer.ret),
+                answered if answered == number => result = Ok(answer.ret),
+                other => self.on_deferred_reply(other, answer.ret),
             }
         }
-        if let (Some(name), Ok(Reply::Granted { .. } | Reply::Done)) = (&watched, &own) {
-            self.server.changes.note(name);
+        if let (Some(name), Ok(Reply::Granted { .. } | Reply::Done)) = (&watched, &result) {
+            self.server.changes.record(name);
         }
-        own
+        result
     }
 
     /// Asks the lock server for something that is answered at once.
-    pub fn ask(&mut self, request: Request) -> Reply {
+    pub fn request(&mut self, request: Request) -> Reply {
         // Only an acquisition that may wait is not answered in its own step.
-        self.try_ask(request).unwrap_or(Reply::Overloaded)
+        self.try_request(request).unwrap_or(Reply::Overloaded)
     }
 
     fn lease(&self, name: &Name) -> Option<Lease> {
@@ -113,23 +116,23 @@ impl<'t, 'c> Turn<'t, 'c> {
         self.woken.push_back((number, reply));
     }
 
-    pub fn ret(&mut self, op: OpId, replies: Replies, last: bool) {
-        self.replies.push((op, replies, last));
+    pub fn queue_replies(&mut self, op: OpId, replies: Replies, is_last: bool) {
+        self.replies.push((op, replies, is_last));
     }
 
     /// Lets those go on who waited for what this step did, journals what changed, and only then
     /// answers.
     pub fn finish(mut self) {
         while let Some((number, reply)) = self.woken.pop_front() {
-            self.go_on(number, reply);
+            self.resume(number, reply);
         }
         if !self.touched.is_empty() {
             let RespServer { journal, lock, .. } = self.server;
             self.server.produced += journal.write(self.cx, lock, self.touched.keys());
         }
-        for (op, replies, last) in self.replies {
+        for (op, replies, is_last) in self.replies {
             self.server.produced += replies.bytes.len() as u64;
-            if last {
+            if is_last {
                 self.cx.ret(op, replies);
             } else {
                 self.cx.ret_more(op, replies);
@@ -138,6 +141,6 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 }
 
-fn changes(request: &Request) -> bool {
+fn is_write(request: &Request) -> bool {
     !matches!(request, Request::Get { .. } | Request::TimeLeft { .. })
 }

@@ -14,7 +14,7 @@ pub(crate) struct Watch {
     /// The count of changes when it was watched.
     since: u64,
     /// Whether something lived there.
-    there: bool,
+    existed: bool,
 }
 
 impl Watch {
@@ -27,45 +27,45 @@ impl Watch {
 /// from before counts as changed. A client has to retry a transaction then, as after a change.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub(crate) struct Changes {
-    count: u64,
-    last: BTreeMap<Name, u64>,
+    version: u64,
+    changed_at: BTreeMap<Name, u64>,
     bytes: usize,
 }
 
 impl Changes {
     /// Whether no name is watched.
     pub fn is_empty(&self) -> bool {
-        self.last.is_empty()
+        self.changed_at.is_empty()
     }
 
     /// The name has changed.
-    pub fn note(&mut self, name: &Name) {
-        if let Some(last) = self.last.get_mut(name) {
-            self.count += 1;
-            *last = self.count;
+    pub fn record(&mut self, name: &Name) {
+        if let Some(changed_at) = self.changed_at.get_mut(name) {
+            self.version += 1;
+            *changed_at = self.version;
         }
     }
 
     fn watch(&mut self, name: &Name) -> u64 {
-        if !self.last.contains_key(name) {
+        if !self.changed_at.contains_key(name) {
             let bytes = name.as_bytes().len() + 64;
             if self.bytes + bytes > MAX_BYTES {
                 // What changes while a name is forgotten is not counted: older watches must not match a later entry.
                 *self = Changes {
-                    count: self.count + 1,
+                    version: self.version + 1,
                     ..Changes::default()
                 };
             }
             self.bytes += bytes;
-            self.last.insert(name.clone(), self.count);
+            self.changed_at.insert(name.clone(), self.version);
         }
-        self.count
+        self.version
     }
 
-    fn is_as_it_was(&self, watch: &Watch) -> bool {
-        self.last
+    fn is_unchanged(&self, watch: &Watch) -> bool {
+        self.changed_at
             .get(&watch.name)
-            .is_some_and(|last| *last <= watch.since)
+            .is_some_and(|changed_at| *changed_at <= watch.since)
     }
 }
 
@@ -74,17 +74,17 @@ impl Turn<'_, '_> {
     pub fn watch(&mut self, name: Name) -> Watch {
         Watch {
             since: self.server.changes.watch(&name),
-            there: self.lives(&name),
+            existed: self.exists(&name),
             name,
         }
     }
 
     /// Whether what stood under the name when it was watched is still there. A value that has expired is not.
-    pub fn is_as_watched(&self, watch: &Watch) -> bool {
-        self.server.changes.is_as_it_was(watch) && (!watch.there || self.lives(&watch.name))
+    pub fn is_unchanged(&self, watch: &Watch) -> bool {
+        self.server.changes.is_unchanged(watch) && (!watch.existed || self.exists(&watch.name))
     }
 
-    fn lives(&self, name: &Name) -> bool {
+    fn exists(&self, name: &Name) -> bool {
         let table = &self.server.lock.table;
         table.get(self.cx.now(), name).is_some()
     }

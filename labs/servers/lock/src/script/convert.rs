@@ -1,7 +1,7 @@
 //! Replies as a script sees them, a script's value as a reply.
 
 use super::MAX_MEMORY;
-use super::number::general;
+use super::number::format_g;
 use crate::wire::{Frame, Pipeline, Protocol};
 use mlua::{Lua, Table, Value};
 use std::cell::Cell;
@@ -9,12 +9,13 @@ use std::cell::Cell;
 /// How deep tables may stand inside each other in a reply.
 const MAX_DEPTH: usize = 16;
 /// Bytes of a reply: its strings, and some for each of its elements.
-const MAX_REPLY: usize = 1 << 20;
-const ELEMENT: usize = 16;
+const MAX_REPLY_BYTES: usize = 1 << 20;
+const ELEMENT_OVERHEAD_BYTES: usize = 16;
 
 /// The arguments of `redis.call` as a command.
 pub(super) fn command(args: &[Value]) -> Result<Pipeline, Frame> {
-    let wrong = || Frame::error("ERR Lua redis lib command arguments must be strings or integers");
+    let type_error =
+        || Frame::error("ERR Lua redis lib command arguments must be strings or integers");
     let mut bytes = Vec::with_capacity(args.len());
     let mut size = 0;
     for arg in args {
@@ -28,87 +29,93 @@ pub(super) fn command(args: &[Value]) -> Result<Pipeline, Frame> {
         bytes.push(match arg {
             Value::String(text) => text.as_bytes().to_vec(),
             Value::Integer(n) => n.to_string().into_bytes(),
-            Value::Number(n) => general(*n, 17).into_bytes(),
-            _ => return Err(wrong()),
+            Value::Number(n) => format_g(*n, 17).into_bytes(),
+            _ => return Err(type_error()),
         });
     }
     Ok(Pipeline::of(bytes))
 }
 
 /// A reply as a script sees it: a status is a table with `ok`; nil is `false`, and real nil after `redis.setresp(3)`.
-pub(super) fn to_lua(lua: &Lua, frame: Frame, sees: Protocol) -> mlua::Result<Value> {
+pub(super) fn to_lua(lua: &Lua, frame: Frame, script_protocol: Protocol) -> mlua::Result<Value> {
     let table = |field: &str, value: Value| -> mlua::Result<Value> {
         let table = lua.create_table()?;
         table.raw_set(field, value)?;
         Ok(Value::Table(table))
     };
     let string = |text: &[u8]| lua.create_string(text).map(Value::String);
-    let v3 = sees == Protocol::Resp3;
+    let is_resp3 = script_protocol == Protocol::Resp3;
     match frame {
         Frame::Simple(text) => table("ok", string(&text)?),
         Frame::Error(text) => table("err", string(&text)?),
         Frame::Integer(n) => Ok(Value::Number(n as f64)),
-        Frame::Boolean(yes) => Ok(Value::Number(f64::from(u8::from(yes)))),
-        Frame::Null if v3 => Ok(Value::Nil),
+        Frame::Boolean(flag) => Ok(Value::Number(f64::from(u8::from(flag)))),
+        Frame::Null if is_resp3 => Ok(Value::Nil),
         Frame::Null => Ok(Value::Boolean(false)),
         Frame::Bulk(text) | Frame::Double(text) | Frame::BigNumber(text) => string(&text),
         Frame::Verbatim(text) => string(text.get(4..).unwrap_or(&text)),
         Frame::Array(items) | Frame::Set(items) | Frame::Push(items) => {
-            let items: mlua::Result<Vec<_>> =
-                items.into_iter().map(|f| to_lua(lua, f, sees)).collect();
+            let items: mlua::Result<Vec<_>> = items
+                .into_iter()
+                .map(|item| to_lua(lua, item, script_protocol))
+                .collect();
             Ok(Value::Table(lua.create_sequence_from(items?)?))
         }
         Frame::Map(pairs) => {
-            let flat = pairs.into_iter().flat_map(|(k, v)| [k, v]).collect();
-            to_lua(lua, Frame::Array(flat), sees)
+            let flat = pairs
+                .into_iter()
+                .flat_map(|(key, value)| [key, value])
+                .collect();
+            to_lua(lua, Frame::Array(flat), script_protocol)
         }
     }
 }
 
 /// A script's value as a reply.
-pub(super) struct Replies {
+pub(super) struct ReplyBuilder {
     /// Whether script and client both speak of booleans.
-    booleans: bool,
+    has_booleans: bool,
     /// What may still be said, in bytes; 0: it was too much.
-    left: Cell<usize>,
+    bytes_left: Cell<usize>,
 }
 
-impl Replies {
-    pub fn new(sees: Protocol, client: Protocol) -> Replies {
-        Replies {
-            booleans: sees == Protocol::Resp3 && client == Protocol::Resp3,
-            left: Cell::new(MAX_REPLY),
+impl ReplyBuilder {
+    pub fn new(script_protocol: Protocol, client_protocol: Protocol) -> ReplyBuilder {
+        ReplyBuilder {
+            has_booleans: script_protocol == Protocol::Resp3 && client_protocol == Protocol::Resp3,
+            bytes_left: Cell::new(MAX_REPLY_BYTES),
         }
     }
 
     pub fn reply(&self, value: &Value) -> Frame {
         let frame = self.frame(value, 0);
-        match self.left.get() {
+        match self.bytes_left.get() {
             0 => Frame::error("ERR the script's reply is too deep or too long"),
             _ => frame,
         }
     }
 
     /// Counts `size` more bytes. Returns false if the reply has become too long.
-    fn takes(&self, size: usize) -> bool {
-        self.left.set(self.left.get().saturating_sub(size));
-        self.left.get() > 0
+    fn charge(&self, size: usize) -> bool {
+        self.bytes_left
+            .set(self.bytes_left.get().saturating_sub(size));
+        self.bytes_left.get() > 0
     }
 
     fn frame(&self, value: &Value, depth: usize) -> Frame {
         let size = match value {
-            Value::String(text) => ELEMENT + text.as_bytes().len(),
-            _ => ELEMENT,
+            Value::String(text) => ELEMENT_OVERHEAD_BYTES + text.as_bytes().len(),
+            _ => ELEMENT_OVERHEAD_BYTES,
         };
-        if depth > MAX_DEPTH || !self.takes(size) {
-            self.left.set(0);
+        if depth > MAX_DEPTH || !self.charge(size) {
+            self.bytes_left.set(0);
             return Frame::Null;
         }
         match value {
-            Value::Boolean(yes) if self.booleans => Frame::Boolean(*yes),
+            Value::Boolean(flag) if self.has_booleans => Frame::Boolean(*flag),
             Value::Boolean(true) => Frame::Integer(1),
             Value::Integer(n) => Frame::Integer(*n),
-            Value::Number(n) => Frame::Integer(whole(*n)),
+            Value::Number(n) => Frame::Integer(truncate_to_i64(*n)),
             Value::String(text) => Frame::bulk(text.as_bytes()),
             Value::Table(table) => self.table(table, depth),
             _ => Frame::Null,
@@ -119,7 +126,7 @@ impl Replies {
     fn table(&self, table: &Table, depth: usize) -> Frame {
         let field = |name: &str| table.raw_get(name).unwrap_or(Value::Nil);
         let text = |name: &str| match field(name) {
-            Value::String(text) if self.takes(text.as_bytes().len()) => {
+            Value::String(text) if self.charge(text.as_bytes().len()) => {
                 Some(text.as_bytes().to_vec())
             }
             _ => None,
@@ -131,7 +138,7 @@ impl Replies {
             return Frame::Simple(status);
         }
         match field("double") {
-            Value::Number(n) => return Frame::Double(general(n, 17).into_bytes()),
+            Value::Number(n) => return Frame::Double(format_g(n, 17).into_bytes()),
             Value::Integer(n) => return Frame::Double(n.to_string().into_bytes()),
             _ => {}
         }
@@ -149,7 +156,7 @@ impl Replies {
         if let Value::Table(parts) = field("verbatim_string")
             && let (Ok(kind), Ok(text)) =
                 (parts.get::<String>("format"), parts.get::<String>("string"))
-            && self.takes(text.len())
+            && self.charge(text.len())
         {
             return Frame::Verbatim(format!("{kind:3.3}:{text}").into_bytes());
         }
@@ -157,7 +164,7 @@ impl Replies {
         for index in 1.. {
             match table.raw_get(index) {
                 Ok(Value::Nil) | Err(_) => break,
-                Ok(_) if self.left.get() == 0 => break,
+                Ok(_) if self.bytes_left.get() == 0 => break,
                 Ok(value) => items.push(self.frame(&value, depth + 1)),
             }
         }
@@ -166,7 +173,7 @@ impl Replies {
 
     fn pairs(&self, table: &Table, depth: usize) -> Vec<(Frame, Frame)> {
         let pairs = table.pairs::<Value, Value>().filter_map(Result::ok);
-        let pairs = pairs.take_while(|_| self.left.get() > 0);
+        let pairs = pairs.take_while(|_| self.bytes_left.get() > 0);
         let frame = |value: &Value| self.frame(value, depth + 1);
         pairs
             .map(|(key, value)| (frame(&key), frame(&value)))
@@ -175,7 +182,7 @@ impl Replies {
 }
 
 /// Redis cuts off what stands behind the point, and takes what is no 64-bit integer for the smallest one.
-fn whole(n: f64) -> i64 {
+fn truncate_to_i64(n: f64) -> i64 {
     let end = i64::MAX as f64;
     if (-end..end).contains(&n) {
         n as i64

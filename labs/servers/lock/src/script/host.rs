@@ -2,13 +2,13 @@
 //!
 //! An error is raised here as Redis's C functions do it: with the script's line in front if it is about an argument.
 
-use super::{NAME, bits, first_line, json, packed, sha1_hex};
+use super::{CHUNK_NAME, bits, first_line, json, packed, sha1_hex};
 use mlua::chunk::ChunkMode;
 use mlua::{Error, Function, IntoLua, IntoLuaMulti, Lua, LuaString, MultiValue, Table, Value};
 use std::fmt;
 
 /// `redis.log` cuts a message off after this many bytes.
-const MAX_LOG_LINE: usize = 64 << 10;
+const MAX_LOG_LINE_BYTES: usize = 64 << 10;
 
 /// A command's error, on its way through a script.
 #[derive(Debug)]
@@ -28,25 +28,30 @@ pub(super) fn raise<T>(text: &str) -> mlua::Result<T> {
 }
 
 /// A library's function: it answers a value, or what is wrong.
-pub(super) type Ask<T> = fn(&Lua, MultiValue) -> Result<T, String>;
+pub(super) type LibraryFn<T> = fn(&Lua, MultiValue) -> Result<T, String>;
 
 pub(super) fn functions(lua: &Lua) -> mlua::Result<Table> {
     let host = lua.create_table()?;
     host.set("sha1hex", lua.create_function(sha1hex)?)?;
     host.set("log", lua.create_function(log)?)?;
     host.set("cause", lua.create_function(cause)?)?;
-    let line = |lua: &Lua, ()| Ok((0..).map_while(|level| line(lua, level)).flatten().next());
+    let line = |lua: &Lua, ()| {
+        Ok((0..)
+            .map_while(|level| script_line(lua, level))
+            .flatten()
+            .next())
+    };
     host.set("line", lua.create_function(line)?)?;
     host.set("library", lua.create_function(library)?)?;
-    let compile = |lua: &Lua, (source, name, world): (LuaString, LuaString, Table)| {
+    let compile = |lua: &Lua, (source, name, globals): (LuaString, LuaString, Table)| {
         let source = source.as_bytes();
         let chunk = lua.load(&source[..]).set_mode(ChunkMode::Text);
         let chunk = chunk
             .set_name(name.to_string_lossy())
-            .set_environment(world);
+            .set_environment(globals);
         Ok(match chunk.into_function() {
             Ok(function) => (Some(function), None),
-            Err(why) => (None, Some(first_line(&why))),
+            Err(err) => (None, Some(first_line(&err))),
         })
     };
     host.set("compile", lua.create_function(compile)?)?;
@@ -82,8 +87,8 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
         let mut line = String::new();
         for word in words {
             line.extend([" ", &word]);
-            if line.len() > MAX_LOG_LINE {
-                let end = (0..=MAX_LOG_LINE).rfind(|&end| line.is_char_boundary(end));
+            if line.len() > MAX_LOG_LINE_BYTES {
+                let end = (0..=MAX_LOG_LINE_BYTES).rfind(|&end| line.is_char_boundary(end));
                 line.truncate(end.unwrap_or(0));
                 break;
             }
@@ -94,9 +99,9 @@ fn log(lua: &Lua, args: MultiValue) -> mlua::Result<()> {
 }
 
 /// An error as a script may see it: a command's as a table, any other as its text.
-fn cause(lua: &Lua, why: Value) -> mlua::Result<Value> {
-    let Value::Error(error) = &why else {
-        return Ok(why);
+fn cause(lua: &Lua, err: Value) -> mlua::Result<Value> {
+    let Value::Error(error) = &err else {
+        return Ok(err);
     };
     let mut error: &Error = error;
     while let Error::CallbackError { cause, .. } = error {
@@ -111,37 +116,42 @@ fn cause(lua: &Lua, why: Value) -> mlua::Result<Value> {
 }
 
 /// The line at which the function at this level of the stack stands, if it is the script's; `None` at the end of the stack.
-fn line(lua: &Lua, level: usize) -> Option<Option<usize>> {
+fn script_line(lua: &Lua, level: usize) -> Option<Option<usize>> {
     lua.inspect_stack(level, |debug| {
         let source = debug.source().source;
-        let ours = source.is_some_and(|source| source == NAME);
-        ours.then(|| debug.current_line()).flatten()
+        let is_script = source.is_some_and(|source| source == CHUNK_NAME);
+        is_script.then(|| debug.current_line()).flatten()
     })
 }
 
 /// An error about a function's arguments, with the script's line if the script has called it.
-pub(super) fn located(lua: &Lua, wrong: String) -> Error {
-    Error::runtime(match line(lua, 1).flatten() {
-        Some(line) => format!("{}:{line}: {wrong}", &NAME[1..]),
-        None => wrong,
+pub(super) fn error_at_caller(lua: &Lua, message: String) -> Error {
+    Error::runtime(match script_line(lua, 1).flatten() {
+        Some(line) => format!("{}:{line}: {message}", &CHUNK_NAME[1..]),
+        None => message,
     })
 }
 
 /// A function that raises what is wrong with its arguments.
-fn checked<T: IntoLuaMulti + 'static>(lua: &Lua, ask: Ask<T>) -> mlua::Result<Function> {
-    lua.create_function(move |lua, args| ask(lua, args).map_err(|wrong| located(lua, wrong)))
+fn wrap_function<T: IntoLuaMulti + 'static>(
+    lua: &Lua,
+    function: LibraryFn<T>,
+) -> mlua::Result<Function> {
+    lua.create_function(move |lua, args| {
+        function(lua, args).map_err(|message| error_at_caller(lua, message))
+    })
 }
 
 /// One of Redis's libraries, when a script first asks for it.
 fn library(lua: &Lua, name: String) -> mlua::Result<Table> {
-    let functions: &[(&str, Ask<Value>)] = match name.as_str() {
+    let functions: &[(&str, LibraryFn<Value>)] = match name.as_str() {
         "cjson" => &[("encode", json::encode), ("decode", json::decode)],
         "struct" => &[("pack", packed::pack), ("size", packed::size)],
         _ => &bits::FUNCTIONS,
     };
     let library = lua.create_table()?;
     for (name, function) in functions {
-        library.set(*name, checked(lua, *function)?)?;
+        library.set(*name, wrap_function(lua, *function)?)?;
     }
     if name == "cjson" {
         library.set("null", Value::NULL)?;
@@ -149,7 +159,7 @@ fn library(lua: &Lua, name: String) -> mlua::Result<Table> {
         library.set("_VERSION", "2.1.0")?;
     }
     if name == "struct" {
-        library.set("unpack", checked(lua, packed::unpack)?)?;
+        library.set("unpack", wrap_function(lua, packed::unpack)?)?;
     }
     Ok(library)
 }

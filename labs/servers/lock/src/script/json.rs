@@ -1,19 +1,19 @@
 //! `cjson`: Lua values to JSON, as lua-cjson writes them, and back.
 
 use super::MAX_MEMORY;
-use super::number::general;
+use super::number::format_g;
 use mlua::{Lua, MultiValue, Table, Value};
 use serde::de::{DeserializeSeed, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 use std::fmt;
 
-type Checked = Result<Value, String>;
+type CallResult = Result<Value, String>;
 
 /// How deep tables may stand inside each other.
 const MAX_DEPTH: usize = 128;
 /// An array with a higher index than this may have at most as many holes as elements.
-const SPARSE_FROM: f64 = 10.0;
+const MAX_SPARSE_INDEX: f64 = 10.0;
 
-fn single(name: &str, args: &MultiValue) -> Checked {
+fn only_arg(name: &str, args: &MultiValue) -> CallResult {
     match args.len() {
         1 => Ok(args[0].clone()),
         _ => Err(format!("bad argument #1 to '{name}' (expected 1 argument)")),
@@ -21,14 +21,14 @@ fn single(name: &str, args: &MultiValue) -> Checked {
 }
 
 /// `cjson.encode(value)`
-pub(super) fn encode(lua: &Lua, args: MultiValue) -> Checked {
+pub(super) fn encode(lua: &Lua, args: MultiValue) -> CallResult {
     let mut out = Vec::new();
-    put(&single("encode", &args)?, 0, &mut out)?;
+    write_value(&only_arg("encode", &args)?, 0, &mut out)?;
     let text = lua.create_string(out);
-    text.map(Value::String).map_err(|why| why.to_string())
+    text.map(Value::String).map_err(|err| err.to_string())
 }
 
-fn put(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
+fn write_value(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
     // One table may stand in many places: what it says is longer than what it takes.
     if out.len() > MAX_MEMORY {
         return Err("not enough memory".into());
@@ -36,11 +36,11 @@ fn put(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
     match value {
         Value::Nil => out.extend(b"null"),
         value if value.is_null() => out.extend(b"null"),
-        Value::Boolean(yes) => out.extend(yes.to_string().bytes()),
-        Value::Integer(n) => out.extend(number(*n as f64)?.bytes()),
-        Value::Number(n) => out.extend(number(*n)?.bytes()),
-        Value::String(text) => put_text(&text.as_bytes(), out),
-        Value::Table(table) => return put_table(table, depth + 1, out),
+        Value::Boolean(flag) => out.extend(flag.to_string().bytes()),
+        Value::Integer(n) => out.extend(format_number(*n as f64)?.bytes()),
+        Value::Number(n) => out.extend(format_number(*n)?.bytes()),
+        Value::String(text) => write_string(&text.as_bytes(), out),
+        Value::Table(table) => return write_table(table, depth + 1, out),
         other => {
             let kind = other.type_name();
             return Err(format!("Cannot serialise {kind}: type not supported"));
@@ -49,14 +49,14 @@ fn put(value: &Value, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
     Ok(())
 }
 
-fn number(n: f64) -> Result<String, String> {
+fn format_number(n: f64) -> Result<String, String> {
     match n.is_finite() {
-        true => Ok(general(n, 14)),
+        true => Ok(format_g(n, 14)),
         false => Err("Cannot serialise number: must not be NaN or Inf".into()),
     }
 }
 
-fn put_text(text: &[u8], out: &mut Vec<u8>) {
+fn write_string(text: &[u8], out: &mut Vec<u8>) {
     out.push(b'"');
     for byte in text {
         match byte {
@@ -73,7 +73,7 @@ fn put_text(text: &[u8], out: &mut Vec<u8>) {
     out.push(b'"');
 }
 
-fn put_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
+fn write_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), String> {
     if depth > MAX_DEPTH {
         return Err(format!("Cannot serialise, excessive nesting ({depth})"));
     }
@@ -84,21 +84,21 @@ fn put_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Strin
                 out.push(b',');
             }
             let value = table.raw_get(index).unwrap_or(Value::Nil);
-            put(&value, depth, out)?;
+            write_value(&value, depth, out)?;
         }
         out.push(b']');
         return Ok(());
     }
     out.push(b'{');
-    for (place, pair) in table.pairs::<Value, Value>().enumerate() {
-        let (key, value) = pair.map_err(|why| why.to_string())?;
-        if place > 0 {
+    for (index, pair) in table.pairs::<Value, Value>().enumerate() {
+        let (key, value) = pair.map_err(|err| err.to_string())?;
+        if index > 0 {
             out.push(b',');
         }
         match key {
-            Value::String(text) => put_text(&text.as_bytes(), out),
-            Value::Integer(n) => put_text(n.to_string().as_bytes(), out),
-            Value::Number(n) => put_text(number(n)?.as_bytes(), out),
+            Value::String(text) => write_string(&text.as_bytes(), out),
+            Value::Integer(n) => write_string(n.to_string().as_bytes(), out),
+            Value::Number(n) => write_string(format_number(n)?.as_bytes(), out),
             other => {
                 let kind = other.type_name();
                 return Err(format!(
@@ -107,7 +107,7 @@ fn put_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Strin
             }
         }
         out.push(b':');
-        put(&value, depth, out)?;
+        write_value(&value, depth, out)?;
     }
     out.push(b'}');
     Ok(())
@@ -115,9 +115,9 @@ fn put_table(table: &Table, depth: usize, out: &mut Vec<u8>) -> Result<(), Strin
 
 /// The highest index of a table that has no other keys; an empty one is an object.
 fn array_length(table: &Table) -> Result<Option<i64>, String> {
-    let (mut highest, mut items) = (0.0_f64, 0.0);
+    let (mut max_index, mut count) = (0.0_f64, 0.0);
     for pair in table.pairs::<Value, Value>() {
-        let (key, _) = pair.map_err(|why| why.to_string())?;
+        let (key, _) = pair.map_err(|err| err.to_string())?;
         let index = match key {
             Value::Integer(n) => Some(n as f64),
             Value::Number(n) => Some(n),
@@ -127,18 +127,18 @@ fn array_length(table: &Table) -> Result<Option<i64>, String> {
         let Some(index) = index else {
             return Ok(None);
         };
-        highest = highest.max(index);
-        items += 1.0;
+        max_index = max_index.max(index);
+        count += 1.0;
     }
-    if highest > 2.0 * items && highest > SPARSE_FROM {
+    if max_index > 2.0 * count && max_index > MAX_SPARSE_INDEX {
         return Err("Cannot serialise table: excessively sparse array".into());
     }
-    Ok((items > 0.0).then_some(highest as i64))
+    Ok((count > 0.0).then_some(max_index as i64))
 }
 
 /// `cjson.decode(text)`
-pub(super) fn decode(lua: &Lua, args: MultiValue) -> Checked {
-    let value = single("decode", &args)?;
+pub(super) fn decode(lua: &Lua, args: MultiValue) -> CallResult {
+    let value = only_arg("decode", &args)?;
     let text = lua.coerce_string(value.clone()).ok().flatten();
     let Some(text) = text else {
         let got = value.type_name();
@@ -150,7 +150,7 @@ pub(super) fn decode(lua: &Lua, args: MultiValue) -> Checked {
     let mut json = serde_json::Deserializer::from_slice(&text);
     let value = ToLua(lua).deserialize(&mut json);
     let value = value.and_then(|value| json.end().map(|()| value));
-    value.map_err(|why| why.to_string())
+    value.map_err(|err| err.to_string())
 }
 
 /// Builds Lua values straight from the text, so that they count against the script's memory. A
@@ -175,8 +175,8 @@ impl<'de> Visitor<'de> for ToLua<'_> {
     fn visit_unit<E>(self) -> Result<Value, E> {
         Ok(Value::NULL)
     }
-    fn visit_bool<E>(self, yes: bool) -> Result<Value, E> {
-        Ok(Value::Boolean(yes))
+    fn visit_bool<E>(self, flag: bool) -> Result<Value, E> {
+        Ok(Value::Boolean(flag))
     }
     fn visit_i64<E>(self, n: i64) -> Result<Value, E> {
         Ok(Value::Number(n as f64))

@@ -1,7 +1,7 @@
 //! Numbers as C's `%g` writes them: Lua's own form, which scripts and their clients compare.
 
 /// `n` with so many significant digits, in the shorter of both forms: `0.1`, `1e+20`.
-pub(super) fn general(n: f64, digits: usize) -> String {
+pub(super) fn format_g(n: f64, digits: usize) -> String {
     if !n.is_finite() {
         return match (n.is_nan(), n > 0.0) {
             (true, _) => "nan".into(),
@@ -16,14 +16,14 @@ pub(super) fn general(n: f64, digits: usize) -> String {
     let exponent: i32 = exponent.parse().unwrap_or(0);
     if (-4..digits as i32).contains(&exponent) {
         let places = (digits as i32 - 1 - exponent).max(0) as usize;
-        return without_zeros(&format!("{n:.places$}")).to_string();
+        return trim_trailing_zeros(&format!("{n:.places$}")).to_string();
     }
     let sign = if exponent < 0 { '-' } else { '+' };
-    let mantissa = without_zeros(mantissa);
+    let mantissa = trim_trailing_zeros(mantissa);
     format!("{mantissa}e{sign}{:02}", exponent.unsigned_abs())
 }
 
-fn without_zeros(text: &str) -> &str {
+fn trim_trailing_zeros(text: &str) -> &str {
     match text.contains('.') {
         true => text.trim_end_matches('0').trim_end_matches('.'),
         false => text,
@@ -32,7 +32,7 @@ fn without_zeros(text: &str) -> &str {
 
 #[cfg(test)]
 mod tests {
-    use super::general;
+    use super::format_g;
 
     #[test]
     fn numbers_are_written_as_c_does() {
@@ -50,7 +50,7 @@ mod tests {
             (99999999999999.9, 14, "1e+14"),
         ];
         for (n, digits, text) in numbers {
-            assert_eq!(general(n, digits), text);
+            assert_eq!(format_g(n, digits), text);
         }
     }
 }

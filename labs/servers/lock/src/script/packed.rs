@@ -11,29 +11,29 @@
 use super::MAX_MEMORY;
 use mlua::{Lua, MultiValue, Value};
 
-type Checked = Result<Value, String>;
+type CallResult = Result<Value, String>;
 
 /// The longest integer, in bytes.
-const MAX_INTEGER: usize = 32;
+const MAX_INTEGER_BYTES: usize = 32;
 /// A function can't return more values than this in Lua 5.1.
 const MAX_RESULTS: usize = 8000;
 
 /// Reads a format, letter by letter.
 struct Format {
     text: Vec<u8>,
-    at: usize,
-    big: bool,
+    offset: usize,
+    big_endian: bool,
     align: usize,
     /// The function's name, for errors.
     name: &'static str,
 }
 
 impl Format {
-    fn of(name: &'static str, lua: &Lua, args: &MultiValue) -> Result<Format, String> {
+    fn from_args(name: &'static str, lua: &Lua, args: &MultiValue) -> Result<Format, String> {
         Ok(Format {
-            text: string(name, lua, args, 1)?,
-            at: 0,
-            big: false,
+            text: string_arg(name, lua, args, 1)?,
+            offset: 0,
+            big_endian: false,
             align: 1,
             name,
         })
@@ -41,17 +41,17 @@ impl Format {
 
     /// The next letter and the bytes that it takes, 0 if that is told elsewhere. What changes the order or the alignment is done
     /// here.
-    fn next(&mut self) -> Result<Option<(u8, usize)>, String> {
-        while let Some(&letter) = self.text.get(self.at) {
-            self.at += 1;
+    fn next_field(&mut self) -> Result<Option<(u8, usize)>, String> {
+        while let Some(&letter) = self.text.get(self.offset) {
+            self.offset += 1;
             let size = match letter {
                 b' ' => continue,
                 b'<' | b'>' => {
-                    self.big = letter == b'>';
+                    self.big_endian = letter == b'>';
                     continue;
                 }
                 b'!' => {
-                    self.align = self.number(8)?;
+                    self.align = self.parse_size(8)?;
                     if !self.align.is_power_of_two() {
                         return Err(format!("alignment {} is not a power of 2", self.align));
                     }
@@ -61,15 +61,15 @@ impl Format {
                 b'h' | b'H' => 2,
                 b'f' => 4,
                 b'l' | b'L' | b'T' | b'd' => 8,
-                b'i' | b'I' => match self.number(4)? {
-                    size if size > MAX_INTEGER => {
+                b'i' | b'I' => match self.parse_size(4)? {
+                    size if size > MAX_INTEGER_BYTES => {
                         return Err(format!(
-                            "integral size {size} is larger than limit of {MAX_INTEGER}"
+                            "integral size {size} is larger than limit of {MAX_INTEGER_BYTES}"
                         ));
                     }
                     size => size,
                 },
-                b'c' => self.number(1)?,
+                b'c' => self.parse_size(1)?,
                 b's' => 0,
                 other => {
                     let (name, option) = (self.name, char::from(other));
@@ -84,12 +84,12 @@ impl Format {
     }
 
     /// The digits that come next, or else `default`.
-    fn number(&mut self, default: usize) -> Result<usize, String> {
-        let from = self.at;
-        while self.text.get(self.at).is_some_and(u8::is_ascii_digit) {
-            self.at += 1;
+    fn parse_size(&mut self, default: usize) -> Result<usize, String> {
+        let start = self.offset;
+        while self.text.get(self.offset).is_some_and(u8::is_ascii_digit) {
+            self.offset += 1;
         }
-        let digits = String::from_utf8_lossy(&self.text[from..self.at]);
+        let digits = String::from_utf8_lossy(&self.text[start..self.offset]);
         match digits.parse::<u32>() {
             Ok(number) => Ok(number as usize),
             Err(_) if digits.is_empty() => Ok(default),
@@ -107,35 +107,40 @@ impl Format {
     }
 }
 
-fn wanted(name: &str, kind: &str, args: &MultiValue, place: usize) -> String {
+fn type_error(name: &str, kind: &str, args: &MultiValue, arg_number: usize) -> String {
     // As in Redis, whose `pack` puts a nil behind the last argument.
-    let none = if name == "pack" && place > 1 {
+    let missing = if name == "pack" && arg_number > 1 {
         "nil"
     } else {
         "no value"
     };
-    let got = args.get(place - 1).map_or(none, Value::type_name);
-    format!("bad argument #{place} to '{name}' ({kind} expected, got {got})")
+    let got = args.get(arg_number - 1).map_or(missing, Value::type_name);
+    format!("bad argument #{arg_number} to '{name}' ({kind} expected, got {got})")
 }
 
-fn string(name: &str, lua: &Lua, args: &MultiValue, place: usize) -> Result<Vec<u8>, String> {
-    let given = args.get(place - 1);
-    let text = given.and_then(|value| lua.coerce_string(value.clone()).ok().flatten());
+fn string_arg(
+    name: &str,
+    lua: &Lua,
+    args: &MultiValue,
+    arg_number: usize,
+) -> Result<Vec<u8>, String> {
+    let arg = args.get(arg_number - 1);
+    let text = arg.and_then(|value| lua.coerce_string(value.clone()).ok().flatten());
     let text = text.map(|text| text.as_bytes().to_vec());
-    text.ok_or_else(|| wanted(name, "string", args, place))
+    text.ok_or_else(|| type_error(name, "string", args, arg_number))
 }
 
-fn number(name: &str, lua: &Lua, args: &MultiValue, place: usize) -> Result<f64, String> {
-    let given = args.get(place - 1);
-    let number = given.and_then(|value| lua.coerce_number(value.clone()).ok().flatten());
-    number.ok_or_else(|| wanted(name, "number", args, place))
+fn number_arg(name: &str, lua: &Lua, args: &MultiValue, arg_number: usize) -> Result<f64, String> {
+    let arg = args.get(arg_number - 1);
+    let number = arg.and_then(|value| lua.coerce_number(value.clone()).ok().flatten());
+    number.ok_or_else(|| type_error(name, "number", args, arg_number))
 }
 
 /// `struct.pack(format, value, …)`
-pub(super) fn pack(lua: &Lua, args: MultiValue) -> Checked {
-    let mut format = Format::of("pack", lua, &args)?;
-    let (mut out, mut place) = (Vec::new(), 2);
-    while let Some((letter, size)) = format.next()? {
+pub(super) fn pack(lua: &Lua, args: MultiValue) -> CallResult {
+    let mut format = Format::from_args("pack", lua, &args)?;
+    let (mut out, mut arg_number) = (Vec::new(), 2);
+    while let Some((letter, size)) = format.next_field()? {
         if out.len() > MAX_MEMORY {
             return Err("not enough memory".into());
         }
@@ -144,13 +149,13 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> Checked {
             out.push(0);
             continue;
         }
-        place += 1;
+        arg_number += 1;
         if let b'c' | b's' = letter {
-            let text = string("pack", lua, &args, place - 1)?;
+            let text = string_arg("pack", lua, &args, arg_number - 1)?;
             let length = if size == 0 { text.len() } else { size };
             let Some(text) = text.get(..length) else {
                 return Err(format!(
-                    "bad argument #{place} to 'pack' (string too short)"
+                    "bad argument #{arg_number} to 'pack' (string too short)"
                 ));
             };
             out.extend_from_slice(text);
@@ -159,7 +164,7 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> Checked {
             }
             continue;
         }
-        let n = number("pack", lua, &args, place - 1)?;
+        let n = number_arg("pack", lua, &args, arg_number - 1)?;
         let mut bytes = match letter {
             b'f' => (n as f32).to_le_bytes().to_vec(),
             b'd' => n.to_le_bytes().to_vec(),
@@ -167,82 +172,82 @@ pub(super) fn pack(lua: &Lua, args: MultiValue) -> Checked {
             _ => (n as u64).to_le_bytes().to_vec(),
         };
         bytes.resize(size, 0);
-        if format.big {
+        if format.big_endian {
             bytes.reverse();
         }
         out.extend(bytes);
     }
     let text = lua.create_string(out);
-    text.map(Value::String).map_err(|why| why.to_string())
+    text.map(Value::String).map_err(|err| err.to_string())
 }
 
 /// `struct.unpack(format, data [, position])`: the values, and the position behind them.
 pub(super) fn unpack(lua: &Lua, args: MultiValue) -> Result<MultiValue, String> {
-    const SHORT: &str = "bad argument #2 to 'unpack' (data string too short)";
-    let mut format = Format::of("unpack", lua, &args)?;
-    let data = string("unpack", lua, &args, 2)?;
-    let mut at = match args.len() {
+    const TOO_SHORT: &str = "bad argument #2 to 'unpack' (data string too short)";
+    let mut format = Format::from_args("unpack", lua, &args)?;
+    let data = string_arg("unpack", lua, &args, 2)?;
+    let mut offset = match args.len() {
         ..=2 => 0,
-        _ => match number("unpack", lua, &args, 3)? {
-            from @ 1.0.. => from as usize - 1,
+        _ => match number_arg("unpack", lua, &args, 3)? {
+            start @ 1.0.. => start as usize - 1,
             _ => return Err("bad argument #3 to 'unpack' (offset must be 1 or greater)".into()),
         },
     };
     let text = |bytes: &[u8]| lua.create_string(bytes).map(Value::String);
     let mut values = Vec::new();
-    while let Some((letter, mut size)) = format.next()? {
+    while let Some((letter, mut size)) = format.next_field()? {
         if values.len() > MAX_RESULTS {
             return Err("stack overflow (too many results)".into());
         }
-        if at > data.len() {
-            return Err(SHORT.into());
+        if offset > data.len() {
+            return Err(TOO_SHORT.into());
         }
-        at += format.padding(at, letter, size);
+        offset += format.padding(offset, letter, size);
         if (letter, size) == (b'c', 0) {
             let length = values.pop().and_then(|value: Value| value.as_f64());
             size = length.ok_or("format 'c0' needs a previous size")? as usize;
         }
-        let rest = data.get(at..).ok_or(SHORT)?;
+        let rest = data.get(offset..).ok_or(TOO_SHORT)?;
         if letter == b's' {
             let end = rest.iter().position(|byte| *byte == 0);
             size = end.ok_or("unfinished string in data")? + 1;
         }
-        let bytes = rest.get(..size).ok_or(SHORT)?;
-        at += size;
+        let bytes = rest.get(..size).ok_or(TOO_SHORT)?;
+        offset += size;
         values.push(match letter {
             b'x' => continue,
-            b'c' => text(bytes).map_err(|why| why.to_string())?,
-            b's' => text(&bytes[..size - 1]).map_err(|why| why.to_string())?,
-            _ => Value::Number(value(letter, bytes, format.big)),
+            b'c' => text(bytes).map_err(|err| err.to_string())?,
+            b's' => text(&bytes[..size - 1]).map_err(|err| err.to_string())?,
+            _ => Value::Number(decode_number(letter, bytes, format.big_endian)),
         });
     }
-    values.push(Value::Number((at + 1) as f64));
+    values.push(Value::Number((offset + 1) as f64));
     Ok(values.into_iter().collect())
 }
 
 /// The number in these bytes.
-fn value(letter: u8, bytes: &[u8], big: bool) -> f64 {
+fn decode_number(letter: u8, bytes: &[u8], big_endian: bool) -> f64 {
     let mut bytes = bytes.to_vec();
-    if big {
+    if big_endian {
         bytes.reverse();
     }
     let negative = letter.is_ascii_lowercase() && bytes.last().is_some_and(|last| *last >= 128);
-    let mut eight = [if negative { 255 } else { 0 }; 8];
+    let mut extended = [if negative { 255 } else { 0 }; 8];
     let length = bytes.len().min(8);
-    eight[..length].copy_from_slice(&bytes[..length]);
+    extended[..length].copy_from_slice(&bytes[..length]);
     match letter {
-        b'f' => f32::from_le_bytes([eight[0], eight[1], eight[2], eight[3]]).into(),
-        b'd' => f64::from_le_bytes(eight),
-        _ if letter.is_ascii_lowercase() => i64::from_le_bytes(eight) as f64,
-        _ => u64::from_le_bytes(eight) as f64,
+        b'f' => f32::from_le_bytes([extended[0], extended[1], extended[2], extended[3]]).into(),
+        b'd' => f64::from_le_bytes(extended),
+        _ if letter.is_ascii_lowercase() => i64::from_le_bytes(extended) as f64,
+        _ => u64::from_le_bytes(extended) as f64,
     }
 }
 
 /// `struct.size(format)`
-pub(super) fn size(lua: &Lua, args: MultiValue) -> Checked {
-    let mut format = Format::of("size", lua, &args)?;
-    let mut at = 0;
-    while let Some((letter, size)) = format.next()? {
+pub(super) fn size(lua: &Lua, args: MultiValue) -> CallResult {
+    let mut format = Format::from_args("size", lua, &args)?;
+    let mut offset = 0;
+    while let Some((letter, size)) = format.next_field()? {
         if let b's' | b'c' = letter
             && size == 0
         {
@@ -251,7 +256,7 @@ pub(super) fn size(lua: &Lua, args: MultiValue) -> Checked {
                 "bad argument #1 to 'size' (option '{option}' has no fixed size)"
             ));
         }
-        at += format.padding(at, letter, size) + size;
+        offset += format.padding(offset, letter, size) + size;
     }
-    Ok(Value::Number(at as f64))
+    Ok(Value::Number(offset as f64))
 }

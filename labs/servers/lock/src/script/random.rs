@@ -3,20 +3,20 @@
 use std::cell::Cell;
 
 /// The state for a seed.
-pub(super) fn seed(from: i32) -> u64 {
-    u64::from(from as u32) << 16 | 0x330e
+pub(super) fn seed(seed: i32) -> u64 {
+    u64::from(seed as u32) << 16 | 0x330e
 }
 
 /// The next number, from 0 up to 1, which is never reached.
 fn next(state: &Cell<u64>) -> f64 {
     let next = state.get().wrapping_mul(0x5_deec_e66d).wrapping_add(0xb) & ((1 << 48) - 1);
     state.set(next);
-    let most = f64::from(i32::MAX);
-    f64::from((next >> 17) as u32) % most / most
+    let max = f64::from(i32::MAX);
+    f64::from((next >> 17) as u32) % max / max
 }
 
 /// `math.random([[low,] high])`: without an argument a fraction, else an integer from `low` (1) to `high`.
-pub(super) fn within(state: &Cell<u64>, args: &[f64]) -> Result<f64, String> {
+pub(super) fn draw(state: &Cell<u64>, args: &[f64]) -> Result<f64, String> {
     let (low, high) = match *args {
         [] => return Ok(next(state)),
         [high] => (1.0, high),
@@ -24,9 +24,9 @@ pub(super) fn within(state: &Cell<u64>, args: &[f64]) -> Result<f64, String> {
         _ => return Err("wrong number of arguments".into()),
     };
     if low > high {
-        let place = args.len();
+        let last_arg = args.len();
         return Err(format!(
-            "bad argument #{place} to 'random' (interval is empty)"
+            "bad argument #{last_arg} to 'random' (interval is empty)"
         ));
     }
     Ok((next(state) * (high - low + 1.0)).floor() + low)

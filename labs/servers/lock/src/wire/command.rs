@@ -9,9 +9,9 @@ use super::{WireError, integer, unexpected};
 pub struct Pipeline {
     bytes: Vec<u8>,
     /// Where each argument ends in `bytes`.
-    ends: Vec<u32>,
-    /// Where each command ends in `ends`.
-    commands: Vec<u32>,
+    arg_ends: Vec<u32>,
+    /// Where each command ends in `arg_ends`.
+    command_ends: Vec<u32>,
 }
 
 /// One command of a [`Pipeline`]: its name is argument 0.
@@ -19,27 +19,27 @@ pub struct Pipeline {
 pub struct Command<'p> {
     bytes: &'p [u8],
     /// Where argument 0 begins.
-    begin: usize,
-    ends: &'p [u32],
+    start: usize,
+    arg_ends: &'p [u32],
 }
 
 impl<'p> Command<'p> {
     /// The number of arguments, the name included; never 0.
     pub fn len(&self) -> usize {
-        self.ends.len()
+        self.arg_ends.len()
     }
     /// Never: a command has a name.
     pub fn is_empty(&self) -> bool {
-        self.ends.is_empty()
+        self.arg_ends.is_empty()
     }
     /// Argument `index`; `None` behind the last one.
     pub fn get(&self, index: usize) -> Option<&'p [u8]> {
-        let end = *self.ends.get(index)? as usize;
-        let begin = match index {
-            0 => self.begin,
-            _ => self.ends[index - 1] as usize,
+        let end = *self.arg_ends.get(index)? as usize;
+        let start = match index {
+            0 => self.start,
+            _ => self.arg_ends[index - 1] as usize,
         };
-        self.bytes.get(begin..end)
+        self.bytes.get(start..end)
     }
     /// Argument `index`; empty behind the last one.
     pub fn arg(&self, index: usize) -> &'p [u8] {
@@ -75,59 +75,59 @@ impl Pipeline {
     }
     /// The number of complete commands.
     pub fn len(&self) -> usize {
-        self.commands.len()
+        self.command_ends.len()
     }
     /// Whether there is no complete command.
     pub fn is_empty(&self) -> bool {
-        self.commands.is_empty()
+        self.command_ends.is_empty()
     }
     /// Command `index`, if it is there.
     pub fn get(&self, index: usize) -> Option<Command<'_>> {
-        let last = *self.commands.get(index)? as usize;
+        let last = *self.command_ends.get(index)? as usize;
         let first = match index {
             0 => 0,
-            _ => self.commands[index - 1] as usize,
+            _ => self.command_ends[index - 1] as usize,
         };
         Some(Command {
             bytes: &self.bytes,
-            begin: self.begin_of(first),
-            ends: &self.ends[first..last],
+            start: self.arg_start(first),
+            arg_ends: &self.arg_ends[first..last],
         })
     }
 
     /// Where argument number `arg` of all begins.
-    fn begin_of(&self, arg: usize) -> usize {
+    fn arg_start(&self, arg: usize) -> usize {
         match arg {
             0 => 0,
-            _ => self.ends[arg - 1] as usize,
+            _ => self.arg_ends[arg - 1] as usize,
         }
     }
 
     fn push(&mut self, arg: &[u8]) {
         self.bytes.extend_from_slice(arg);
-        self.ends.push(self.bytes.len() as u32);
+        self.arg_ends.push(self.bytes.len() as u32);
     }
 
     fn end_command(&mut self) {
-        self.commands.push(self.ends.len() as u32);
+        self.command_ends.push(self.arg_ends.len() as u32);
     }
 
     /// The bytes that it takes: of the arguments, and of where each of them and each command ends.
     pub fn size(&self) -> usize {
-        self.bytes.len() + size_of::<u32>() * (self.ends.len() + self.commands.len())
+        self.bytes.len() + size_of::<u32>() * (self.arg_ends.len() + self.command_ends.len())
     }
 
     /// Takes out the complete commands and leaves what there is of the next one.
     pub fn take_complete(&mut self) -> Pipeline {
-        let args = self.commands.last().map_or(0, |last| *last as usize);
+        let args = self.command_ends.last().map_or(0, |last| *last as usize);
         let mut taken = std::mem::take(self);
-        if args < taken.ends.len() {
-            let begin = taken.begin_of(args);
-            self.bytes.extend_from_slice(&taken.bytes[begin..]);
-            let ends = taken.ends[args..].iter();
-            self.ends.extend(ends.map(|end| end - begin as u32));
-            taken.bytes.truncate(begin);
-            taken.ends.truncate(args);
+        if args < taken.arg_ends.len() {
+            let start = taken.arg_start(args);
+            self.bytes.extend_from_slice(&taken.bytes[start..]);
+            let arg_ends = taken.arg_ends[args..].iter();
+            self.arg_ends.extend(arg_ends.map(|end| end - start as u32));
+            taken.bytes.truncate(start);
+            taken.arg_ends.truncate(args);
         }
         taken
     }
@@ -137,7 +137,7 @@ impl Pipeline {
 #[derive(Clone, Debug, Default)]
 pub struct CommandReader {
     /// Arguments that the command still needs; 0 between two commands.
-    missing: usize,
+    args_left: usize,
     /// Bytes of the arguments that it has.
     size: usize,
     /// How far a pending inline command has been searched for its end.
@@ -147,47 +147,51 @@ pub struct CommandReader {
 impl CommandReader {
     /// Reads from the front of `input` (what was not used before, and what has come since) as far
     /// as it goes. Returns how many bytes were used up; they must not be passed again.
-    pub fn read(&mut self, input: &[u8], into: &mut Pipeline) -> Result<usize, WireError> {
-        let mut at = 0;
-        while let Some(used) = self.step(&input[at..], into)? {
-            at += used;
+    pub fn read(&mut self, input: &[u8], pipeline: &mut Pipeline) -> Result<usize, WireError> {
+        let mut offset = 0;
+        while let Some(used) = self.read_item(&input[offset..], pipeline)? {
+            offset += used;
         }
-        Ok(at)
+        Ok(offset)
     }
 
     /// One header, one argument or one inline command; `None` if it is not complete.
-    fn step(&mut self, input: &[u8], into: &mut Pipeline) -> Result<Option<usize>, WireError> {
+    fn read_item(
+        &mut self,
+        input: &[u8],
+        pipeline: &mut Pipeline,
+    ) -> Result<Option<usize>, WireError> {
         let Some(&kind) = input.first() else {
             return Ok(None);
         };
-        if self.missing > 0 {
-            return self.argument(kind, input, into);
+        if self.args_left > 0 {
+            return self.read_argument(kind, input, pipeline);
         }
         if kind != b'*' {
-            return self.inline(input, into);
+            return self.read_inline(input, pipeline);
         }
-        let Some((count, used)) = length(&input[1..], "multibulk")? else {
+        let Some((count, used)) = read_length(&input[1..], "multibulk")? else {
             return Ok(None);
         };
         if count > MAX_ELEMENTS as i64 {
             return Err(WireError::BadLength("multibulk"));
         }
         // Redis takes an empty or absent array as no command at all.
-        self.missing = usize::try_from(count).unwrap_or(0);
+        self.args_left = usize::try_from(count).unwrap_or(0);
         self.size = 0;
         Ok(Some(1 + used))
     }
 
-    fn argument(
+    fn read_argument(
         &mut self,
         kind: u8,
         input: &[u8],
-        into: &mut Pipeline,
+        pipeline: &mut Pipeline,
     ) -> Result<Option<usize>, WireError> {
         if kind != b'$' {
             return Err(unexpected("'$'", kind));
         }
-        let Some((len, used)) = length(&input[1..], "bulk")? else {
+        let Some((len, used)) = read_length(&input[1..], "bulk")? else {
             return Ok(None);
         };
         let len = match usize::try_from(len) {
@@ -204,19 +208,23 @@ impl CommandReader {
         if end != b"\r\n" {
             return Err(WireError::NoLineEnd);
         }
-        into.push(arg);
+        pipeline.push(arg);
         self.size += len;
-        self.missing -= 1;
-        if self.missing == 0 {
-            into.end_command();
+        self.args_left -= 1;
+        if self.args_left == 0 {
+            pipeline.end_command();
         }
         Ok(Some(1 + used + len + 2))
     }
 
     /// A command as a person types it: words in one line, with quotes.
-    fn inline(&mut self, input: &[u8], into: &mut Pipeline) -> Result<Option<usize>, WireError> {
+    fn read_inline(
+        &mut self,
+        input: &[u8],
+        pipeline: &mut Pipeline,
+    ) -> Result<Option<usize>, WireError> {
         let from = self.searched.min(input.len());
-        let Some(at) = input[from..].iter().position(|b| *b == b'\n') else {
+        let Some(offset) = input[from..].iter().position(|byte| *byte == b'\n') else {
             self.searched = input.len();
             return if input.len() > MAX_LINE {
                 Err(WireError::LongLine)
@@ -224,7 +232,7 @@ impl CommandReader {
                 Ok(None)
             };
         };
-        let end = from + at;
+        let end = from + offset;
         self.searched = 0;
         if end > MAX_LINE {
             return Err(WireError::LongLine);
@@ -235,30 +243,30 @@ impl CommandReader {
         }
         if !words.is_empty() {
             for word in words {
-                into.push(&word);
+                pipeline.push(&word);
             }
-            into.end_command();
+            pipeline.end_command();
         }
         Ok(Some(end + 1))
     }
 }
 
 /// The number in a line that begins here, and the line's length with its end.
-fn length(input: &[u8], of: &'static str) -> Result<Option<(i64, usize)>, WireError> {
+fn read_length(input: &[u8], what: &'static str) -> Result<Option<(i64, usize)>, WireError> {
     // The usual case by far: one digit.
     if let [digit @ b'0'..=b'9', b'\r', b'\n', ..] = input {
         return Ok(Some((i64::from(digit - b'0'), 3)));
     }
     let window = &input[..input.len().min(MAX_LENGTH_LINE)];
-    let Some(end) = window.iter().position(|b| *b == b'\n') else {
+    let Some(end) = window.iter().position(|byte| *byte == b'\n') else {
         return if window.len() == MAX_LENGTH_LINE {
-            Err(WireError::BadLength(of))
+            Err(WireError::BadLength(what))
         } else {
             Ok(None)
         };
     };
     let text = window[..end].strip_suffix(b"\r");
-    let number = text.and_then(integer).ok_or(WireError::BadLength(of))?;
+    let number = text.and_then(integer).ok_or(WireError::BadLength(what))?;
     Ok(Some((number, end + 1)))
 }
 
@@ -269,28 +277,28 @@ fn split_words(line: &[u8]) -> Option<Vec<Vec<u8>>> {
     let mut words = Vec::new();
     let mut rest = line.trim_ascii_start();
     while let Some((&first, after)) = rest.split_first() {
-        let (word, behind) = match first {
+        let (word, tail) = match first {
             b'"' | b'\'' => {
-                let (word, behind) = quoted(after, first)?;
-                if behind.first().is_some_and(|b| !b.is_ascii_whitespace()) {
+                let (word, tail) = split_quoted(after, first)?;
+                if tail.first().is_some_and(|byte| !byte.is_ascii_whitespace()) {
                     return None;
                 }
-                (word, behind)
+                (word, tail)
             }
             _ => {
-                let stop = |b: &u8| b.is_ascii_whitespace();
+                let stop = |byte: &u8| byte.is_ascii_whitespace();
                 let end = rest.iter().position(stop).unwrap_or(rest.len());
                 (rest[..end].to_vec(), &rest[end..])
             }
         };
         words.push(word);
-        rest = behind.trim_ascii_start();
+        rest = tail.trim_ascii_start();
     }
     Some(words)
 }
 
 /// The text up to the closing quote, and what stands behind it.
-fn quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
+fn split_quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
     let mut word = Vec::new();
     let mut rest = text;
     loop {
@@ -302,7 +310,7 @@ fn quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
             [b'\\', b'x', high, low, after @ ..]
                 if quote == b'"' && high.is_ascii_hexdigit() && low.is_ascii_hexdigit() =>
             {
-                word.push(hex(*high) << 4 | hex(*low));
+                word.push(hex_value(*high) << 4 | hex_value(*low));
                 rest = after;
             }
             [b'\\', escaped, after @ ..] if quote == b'"' => {
@@ -326,7 +334,7 @@ fn quoted(text: &[u8], quote: u8) -> Option<(Vec<u8>, &[u8])> {
     }
 }
 
-fn hex(digit: u8) -> u8 {
+fn hex_value(digit: u8) -> u8 {
     match digit {
         b'0'..=b'9' => digit - b'0',
         _ => (digit | 0x20) - b'a' + 10,
