@@ -38,7 +38,7 @@ Requests can upgrade to WebSocket, but not to any other protocol. The proxy logs
 error when the registry stops responding, and another when it's back.";
 
 fn main() -> ExitCode {
-    program("balance", USAGE, arguments, serve)
+    program("balance", USAGE, parse_options, serve)
 }
 
 struct Arguments {
@@ -49,7 +49,7 @@ struct Arguments {
     config: ProxyConfig,
 }
 
-fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
+fn parse_options(options: &mut Options) -> Result<Arguments, BadOptions> {
     let (mut listen, mut service) = ("127.0.0.1:8080".to_string(), "web".to_string());
     let (mut watch, mut wait) = (false, None);
     let mut config = ProxyConfig::new("127.0.0.1:8500", &service);
@@ -68,12 +68,12 @@ fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
             "--token-file" => {
                 let file = options.text()?;
                 let token = std::fs::read_to_string(&file);
-                let token = token.map_err(|why| format!("--token-file {file}: {why}"))?;
+                let token = token.map_err(|err| format!("--token-file {file}: {err}"))?;
                 config.registry.token = Some(token.trim().into());
             }
             "--service" => service = options.text()?,
-            "--wait" => wait = Some(seconds(options, 600)?),
-            "--timeout" => config.answer_timeout = seconds(options, 86_400)?,
+            "--wait" => wait = Some(parse_seconds(options, 600)?),
+            "--timeout" => config.answer_timeout = parse_seconds(options, 86_400)?,
             "--listen" => listen = options.text()?,
             "--key" => {
                 config.key = match options.text()? {
@@ -102,19 +102,19 @@ fn arguments(options: &mut Options) -> Result<Arguments, BadOptions> {
     })
 }
 
-/// The value of the current option, which is from 1 to `most` seconds.
-fn seconds(options: &mut Options, most: u64) -> Result<Duration, BadOptions> {
-    let wanted = format!("a number of seconds from 1 to {most}");
-    let seconds: u64 = options.parse(&wanted)?;
-    if !(1..=most).contains(&seconds) {
-        return Err(options.needs(&wanted));
+/// The value of the current option, which is from 1 to `max` seconds.
+fn parse_seconds(options: &mut Options, max: u64) -> Result<Duration, BadOptions> {
+    let expected = format!("a number of seconds from 1 to {max}");
+    let seconds: u64 = options.parse(&expected)?;
+    if !(1..=max).contains(&seconds) {
+        return Err(options.needs(&expected));
     }
     Ok(Duration::from_secs(seconds))
 }
 
 async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
     let Arguments {
-        listen: at,
+        listen: address,
         service,
         watch,
         config,
@@ -124,12 +124,12 @@ async fn serve(arguments: Arguments, stop: Stop) -> Result<(), Box<dyn Error>> {
             println!("{list}");
         });
         tokio::select! {
-            ended = watching => return Ok(ended?),
+            result = watching => return Ok(result?),
             () = stop => return Ok(()),
         }
     }
-    let (listener, registry) = (listen(&at).await?, &config.registry.address);
-    let at = listener.local_addr()?;
-    println!("balance: listening on {at} for {service} of {registry}");
+    let (listener, registry) = (listen(&address).await?, &config.registry.address);
+    let address = listener.local_addr()?;
+    println!("balance: listening on {address} for {service} of {registry}");
     Ok(run(listener, config, stop).await?)
 }

@@ -12,7 +12,7 @@ use std::fmt;
 use tokio::net::TcpStream;
 
 /// The longest accepted answer, in bytes.
-const MAX_ANSWER: usize = 64 << 20;
+const MAX_RESPONSE_BYTES: usize = 64 << 20;
 
 /// An answer.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -50,15 +50,15 @@ impl fmt::Display for ClientError {
 }
 impl std::error::Error for ClientError {}
 
-fn error(what: &str, why: impl fmt::Display) -> ClientError {
-    ClientError(format!("{what}: {why}"))
+fn error(context: &str, err: impl fmt::Display) -> ClientError {
+    ClientError(format!("{context}: {err}"))
 }
 
 /// A client of one server. It sends one request after the other.
 pub struct Client {
     address: String,
     token: Option<String>,
-    kept: Option<SendRequest<Full<Bytes>>>,
+    connection: Option<SendRequest<Full<Bytes>>>,
 }
 
 impl Client {
@@ -67,7 +67,7 @@ impl Client {
         Client {
             address: address.into(),
             token: None,
-            kept: None,
+            connection: None,
         }
     }
 
@@ -99,57 +99,57 @@ impl Client {
         }
         let request = request
             .body(Full::new(body.into()))
-            .map_err(|why| error("no such request", why))?;
-        let mut sender = match self.kept.take() {
+            .map_err(|err| error("no such request", err))?;
+        let mut sender = match self.connection.take() {
             Some(sender) if !sender.is_closed() => sender,
             _ => self.connect().await?,
         };
         sender
             .ready()
             .await
-            .map_err(|why| error("the connection ended", why))?;
-        let answer = match sender.try_send_request(request).await {
-            Ok(answer) => answer,
+            .map_err(|err| error("the connection ended", err))?;
+        let response = match sender.try_send_request(request).await {
+            Ok(response) => response,
             // The server had closed the kept connection, so it has not received the request.
-            Err(mut why) => match why.take_message() {
+            Err(mut err) => match err.take_message() {
                 Some(request) => {
                     sender = self.connect().await?;
                     let sent = sender.send_request(request).await;
-                    sent.map_err(|why| error("no answer", why))?
+                    sent.map_err(|err| error("no answer", err))?
                 }
-                None => return Err(error("no answer", why.into_error())),
+                None => return Err(error("no answer", err.into_error())),
             },
         };
-        let told = read(answer).await?;
-        self.kept = Some(sender);
-        Ok(told)
+        let response = read_response(response).await?;
+        self.connection = Some(sender);
+        Ok(response)
     }
 
     async fn connect(&self) -> Result<SendRequest<Full<Bytes>>, ClientError> {
         let address = &self.address;
         let stream = TcpStream::connect(address).await;
-        let stream = stream.map_err(|why| error(&format!("cannot reach {address}"), why))?;
-        let _slower = stream.set_nodelay(true);
+        let stream = stream.map_err(|err| error(&format!("cannot reach {address}"), err))?;
+        let _ = stream.set_nodelay(true);
         let (sender, connection) = handshake(TokioIo::new(stream))
             .await
-            .map_err(|why| error("no connection", why))?;
+            .map_err(|err| error("no connection", err))?;
         // This task ends when the sender is dropped, or when the server closes the connection.
         tokio::spawn(connection);
         Ok(sender)
     }
 }
 
-async fn read(answer: Response<Incoming>) -> Result<Told, ClientError> {
-    let status = answer.status().as_u16();
-    let index = answer.headers().get("x-consul-index");
+async fn read_response(response: Response<Incoming>) -> Result<Told, ClientError> {
+    let status = response.status().as_u16();
+    let index = response.headers().get("x-consul-index");
     let index = index.and_then(|index| index.to_str().ok()?.parse().ok());
-    let (head, body) = answer.into_parts();
-    let whole = Limited::new(body, MAX_ANSWER).collect().await;
-    let whole = whole.map_err(|why| error("the answer has not arrived completely", why))?;
+    let (head, body) = response.into_parts();
+    let body = Limited::new(body, MAX_RESPONSE_BYTES).collect().await;
+    let body = body.map_err(|err| error("the answer has not arrived completely", err))?;
     Ok(Told {
         status,
         index,
         fields: head.headers,
-        body: whole.to_bytes(),
+        body: body.to_bytes(),
     })
 }

@@ -26,24 +26,24 @@ usage: ring-server [--listen HOST:PORT] [--node NAME]
 Each waiting client needs an open file. For thousands of clients, raise the limit (`ulimit -n`).";
 
 fn main() -> ExitCode {
-    program("ring-server", USAGE, arguments, serve)
+    program("ring-server", USAGE, parse_options, serve)
 }
 
-fn arguments(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
-    let (mut at, mut config) = ("127.0.0.1:8500".to_string(), NetConfig::default());
+fn parse_options(options: &mut Options) -> Result<(String, NetConfig), BadOptions> {
+    let (mut address, mut config) = ("127.0.0.1:8500".to_string(), NetConfig::default());
     while let Some(option) = options.next()? {
         match option.as_str() {
-            "--listen" => at = options.text()?,
+            "--listen" => address = options.text()?,
             "--node" => config.consul.identity.node = options.text()?,
             _ => return Err(options.unknown()),
         }
     }
-    Ok((at, config))
+    Ok((address, config))
 }
 
-async fn serve((at, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
-    let listener = listen(&at).await?;
-    let at = listener.local_addr()?;
-    println!("ring-server: listening on {at}, in memory");
+async fn serve((address, config): (String, NetConfig), stop: Stop) -> Result<(), Box<dyn Error>> {
+    let listener = listen(&address).await?;
+    let address = listener.local_addr()?;
+    println!("ring-server: listening on {address}, in memory");
     Ok(run(listener, config, stop).await?)
 }

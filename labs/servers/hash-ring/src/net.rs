@@ -20,8 +20,8 @@ mod exchange;
 mod unread;
 
 use crate::consul::{ConsulConfig, ConsulNode};
-use crate::patient::Patient;
-use exchange::Exchange;
+use crate::patient::WriteTimeout;
+use exchange::Handler;
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
 use hyper_util::rt::{TokioIo, TokioTimer};
@@ -37,7 +37,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::LocalSet;
 use tokio::time::timeout;
-use unread::Unread;
+use unread::UnreadLimit;
 
 /// The configuration of the server.
 #[derive(Clone, Debug)]
@@ -75,11 +75,11 @@ impl Default for NetConfig {
 }
 
 /// The longest head of a request in bytes, and the size of the read buffer.
-const MAX_HEAD: usize = 64 << 10;
+const MAX_HEAD_BYTES: usize = 64 << 10;
 /// Header fields of a request.
-const MAX_FIELDS: usize = 64;
+const MAX_HEADERS: usize = 64;
 /// Time for the last answers when the server stops.
-const LAST_WORDS: Duration = Duration::from_secs(2);
+const FINAL_WRITE_TIMEOUT: Duration = Duration::from_secs(2);
 /// Serves the clients of `listener` until `shutdown` is ready. Then it answers the queries that
 /// wait with status 503, and returns. An error if the node had to stop.
 pub async fn run(
@@ -97,67 +97,79 @@ async fn serve(
     mut config: NetConfig,
     shutdown: impl Future,
 ) -> Result<(), ShellError> {
-    if let Ok(at) = listener.local_addr() {
-        config.consul.identity.listen = at.to_string();
+    if let Ok(address) = listener.local_addr() {
+        config.consul.identity.listen = address.to_string();
     }
-    let node = Arc::new(config.consul.clone());
-    let shell: Shell<ConsulNode> = Shell::boot(ShellConfig::new(Addr(0)), Arc::clone(&node))?;
+    let consul_config = Arc::new(config.consul.clone());
+    let shell: Shell<ConsulNode> =
+        Shell::boot(ShellConfig::new(Addr(0)), Arc::clone(&consul_config))?;
     let (stop, stopping) = watch::channel(false);
-    let exchange = Rc::new(Exchange {
+    let handler = Rc::new(Handler {
         shell: shell.clone(),
-        config: node,
+        config: consul_config,
         body_timeout: config.body_timeout,
-        unread: Unread::new(config.max_unread),
+        unread: UnreadLimit::new(config.max_unread),
         incoming: Semaphore::new(config.max_incoming),
         stopping,
     });
-    let welcome = |stream, is_full| {
-        let (exchange, head_timeout) = (Rc::clone(&exchange), config.head_timeout);
+    let accept = |stream, is_full| {
+        let (handler, head_timeout) = (Rc::clone(&handler), config.head_timeout);
         let write_timeout = config.write_timeout;
         async move {
             match is_full {
-                true => refuse(stream).await,
-                false => talk(Patient::new(stream, write_timeout), head_timeout, exchange).await,
+                true => reject_connection(stream).await,
+                false => {
+                    serve_connection(
+                        WriteTimeout::new(stream, write_timeout),
+                        head_timeout,
+                        handler,
+                    )
+                    .await
+                }
             }
         }
     };
     let failed = shell.stopped();
     let mut connections =
-        serve_clients(listener, config.max_clients, welcome, failed, shutdown).await?;
-    let _nobody = stop.send(true);
-    let quiet = async { while connections.join_next().await.is_some() {} };
+        serve_clients(listener, config.max_clients, accept, failed, shutdown).await?;
+    let _ = stop.send(true);
+    let all_closed = async { while connections.join_next().await.is_some() {} };
     // Connections that are still open after this time are closed.
-    let _late = timeout(LAST_WORDS, quiet).await;
+    let _ = timeout(FINAL_WRITE_TIMEOUT, all_closed).await;
     connections.shutdown().await;
     shell.shutdown().await
 }
 
 /// Serves one connection until it is closed.
-async fn talk(stream: Patient<TcpStream>, head_timeout: Duration, exchange: Rc<Exchange>) {
-    let mut stopping = exchange.stopping.clone();
+async fn serve_connection(
+    stream: WriteTimeout<TcpStream>,
+    head_timeout: Duration,
+    handler: Rc<Handler>,
+) {
+    let mut stopping = handler.stopping.clone();
     let service = service_fn(|request| {
-        let exchange = Rc::clone(&exchange);
-        async move { Ok::<_, Infallible>(exchange.answer(request).await) }
+        let handler = Rc::clone(&handler);
+        async move { Ok::<_, Infallible>(handler.handle(request).await) }
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(head_timeout)
-        .max_buf_size(MAX_HEAD)
-        .max_header_size(MAX_HEAD)
-        .max_headers(MAX_FIELDS)
+        .max_buf_size(MAX_HEAD_BYTES)
+        .max_header_size(MAX_HEAD_BYTES)
+        .max_headers(MAX_HEADERS)
         .serve_connection(TokioIo::new(stream), service);
     let mut connection = pin!(connection);
     tokio::select! {
         biased;
         // An error concerns only this client.
-        _ended = connection.as_mut() => return,
-        _stop = stopping.wait_for(|stop| *stop) => {}
+        _ = connection.as_mut() => return,
+        _ = stopping.wait_for(|stop| *stop) => {}
     }
     connection.as_mut().graceful_shutdown();
-    let _ended = connection.await;
+    let _ = connection.await;
 }
 
-async fn refuse(mut stream: TcpStream) {
-    let text = b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 21\r\nConnection: close\r\n\r\ntoo many connections\n";
-    let _gone = timeout(LAST_WORDS, stream.write_all(text)).await;
+async fn reject_connection(mut stream: TcpStream) {
+    let response = b"HTTP/1.1 503 Service Unavailable\r\nContent-Length: 21\r\nConnection: close\r\n\r\ntoo many connections\n";
+    let _ = timeout(FINAL_WRITE_TIMEOUT, stream.write_all(response)).await;
 }

@@ -1,4 +1,4 @@
-//! [`Patient`]: a stream with a time limit for a peer that does not read.
+//! [`WriteTimeout`]: a stream with a time limit for a peer that does not read.
 
 use std::io;
 use std::pin::Pin;
@@ -9,36 +9,42 @@ use tokio::time::{Sleep, sleep};
 
 /// A stream whose writes fail if the peer has read nothing for a time. Otherwise the answer to a
 /// client that stops reading would stay in memory forever.
-pub struct Patient<S> {
+pub struct WriteTimeout<S> {
     stream: S,
-    patience: Duration,
+    timeout: Duration,
     /// Set while a write waits.
-    until: Option<Pin<Box<Sleep>>>,
+    deadline: Option<Pin<Box<Sleep>>>,
 }
 
-impl<S> Patient<S> {
-    /// Waits for `patience` at most.
-    pub fn new(stream: S, patience: Duration) -> Self {
-        Patient {
+impl<S> WriteTimeout<S> {
+    /// Waits for `timeout` at most.
+    pub fn new(stream: S, timeout: Duration) -> Self {
+        WriteTimeout {
             stream,
-            patience,
-            until: None,
+            timeout,
+            deadline: None,
         }
     }
 
-    fn judge<T>(&mut self, cx: &mut Context<'_>, done: Poll<io::Result<T>>) -> Poll<io::Result<T>> {
-        if done.is_ready() {
-            self.until = None;
-            return done;
+    fn apply_timeout<T>(
+        &mut self,
+        cx: &mut Context<'_>,
+        poll: Poll<io::Result<T>>,
+    ) -> Poll<io::Result<T>> {
+        if poll.is_ready() {
+            self.deadline = None;
+            return poll;
         }
-        let patience = self.patience;
-        let until = self.until.get_or_insert_with(|| Box::pin(sleep(patience)));
-        ready!(until.as_mut().poll(cx));
+        let timeout = self.timeout;
+        let deadline = self
+            .deadline
+            .get_or_insert_with(|| Box::pin(sleep(timeout)));
+        ready!(deadline.as_mut().poll(cx));
         Poll::Ready(Err(io::ErrorKind::TimedOut.into()))
     }
 }
 
-impl<S: AsyncRead + Unpin> AsyncRead for Patient<S> {
+impl<S: AsyncRead + Unpin> AsyncRead for WriteTimeout<S> {
     fn poll_read(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
@@ -48,14 +54,14 @@ impl<S: AsyncRead + Unpin> AsyncRead for Patient<S> {
     }
 }
 
-impl<S: AsyncWrite + Unpin> AsyncWrite for Patient<S> {
+impl<S: AsyncWrite + Unpin> AsyncWrite for WriteTimeout<S> {
     fn poll_write(
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
         bytes: &[u8],
     ) -> Poll<io::Result<usize>> {
-        let done = Pin::new(&mut self.stream).poll_write(cx, bytes);
-        self.judge(cx, done)
+        let poll = Pin::new(&mut self.stream).poll_write(cx, bytes);
+        self.apply_timeout(cx, poll)
     }
 
     fn poll_write_vectored(
@@ -63,8 +69,8 @@ impl<S: AsyncWrite + Unpin> AsyncWrite for Patient<S> {
         cx: &mut Context<'_>,
         bytes: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
-        let done = Pin::new(&mut self.stream).poll_write_vectored(cx, bytes);
-        self.judge(cx, done)
+        let poll = Pin::new(&mut self.stream).poll_write_vectored(cx, bytes);
+        self.apply_timeout(cx, poll)
     }
 
     fn is_write_vectored(&self) -> bool {

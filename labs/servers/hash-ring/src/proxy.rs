@@ -46,7 +46,7 @@ mod upload;
 
 pub use registry::{RegistryConfig, boot, list as instances};
 
-use crate::patient::Patient;
+use crate::patient::WriteTimeout;
 use hash_ring::{Balancer, BalancerConfig, RequestId, Route, Routed, Service, WatcherConfig};
 use hyper::server::conn::http1;
 use hyper::service::service_fn;
@@ -71,9 +71,9 @@ pub const SMALL: usize = 64 << 10;
 /// The address under which a watcher from [`boot`] knows the registry.
 pub const REGISTRY: Addr = Addr(1);
 /// The longest head of a request or of an answer, in bytes.
-const MAX_HEAD: usize = 64 << 10;
+const MAX_HEAD_BYTES: usize = 64 << 10;
 /// Header fields.
-const MAX_FIELDS: usize = 100;
+const MAX_HEADERS: usize = 100;
 /// The key of a request on the ring.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum KeyBy {
@@ -152,7 +152,7 @@ pub(crate) struct Proxy {
     pub config: ProxyConfig,
     shell: Shell<Balancer>,
     pool: Pool,
-    next: Cell<u64>,
+    next_request: Cell<u64>,
 }
 
 impl Proxy {
@@ -164,9 +164,9 @@ impl Proxy {
         }
     }
 
-    fn request(&self) -> RequestId {
-        let number = self.next.get();
-        self.next.set(number + 1);
+    fn new_request_id(&self) -> RequestId {
+        let number = self.next_request.get();
+        self.next_request.set(number + 1);
         RequestId(number)
     }
 }
@@ -193,22 +193,22 @@ async fn serve(
     let proxy = Rc::new(Proxy {
         pool: Pool::new(config.max_kept, config.keep_for, config.connect_timeout),
         shell: shell.clone(),
-        next: Cell::new(1),
+        next_request: Cell::new(1),
         config,
     });
-    tokio::task::spawn_local(exchange::probe_when_asked(Rc::clone(&proxy)));
+    tokio::task::spawn_local(exchange::run_probes(Rc::clone(&proxy)));
     let (stop, stopping) = watch::channel(false);
     let mut connections = JoinSet::new();
     tokio::select! {
         biased;
-        why = shell.stopped() => return Err(why),
+        err = shell.stopped() => return Err(err),
         _ = shutdown => {}
         () = accept(&listener, &proxy, &stopping, &mut connections) => {}
     }
     drop(listener);
-    let _nobody = stop.send(true);
-    let quiet = async { while connections.join_next().await.is_some() {} };
-    let _late = timeout(proxy.config.drain, quiet).await;
+    let _ = stop.send(true);
+    let all_closed = async { while connections.join_next().await.is_some() {} };
+    let _ = timeout(proxy.config.drain, all_closed).await;
     connections.shutdown().await;
     shell.shutdown().await
 }
@@ -219,17 +219,17 @@ async fn accept(
     stopping: &watch::Receiver<bool>,
     connections: &mut JoinSet<()>,
 ) {
-    let most = proxy.config.max_clients;
+    let max_clients = proxy.config.max_clients;
     loop {
         tokio::select! {
             biased;
             Some(_) = connections.join_next() => {}
             // If the limit is reached, further connections wait in the listener.
-            (stream, from) = node::shell::accept(listener), if connections.len() < most => {
+            (stream, peer) = node::shell::accept(listener), if connections.len() < max_clients => {
                 let proxy = Rc::clone(proxy);
                 match proxy.config.mode {
-                    Mode::Http => connections.spawn_local(talk(proxy, stream, from, stopping.clone())),
-                    Mode::Tcp => connections.spawn_local(tcp::carry(proxy, stream, from)),
+                    Mode::Http => connections.spawn_local(serve_http(proxy, stream, peer, stopping.clone())),
+                    Mode::Tcp => connections.spawn_local(tcp::tunnel(proxy, stream, peer)),
                 };
             }
         }
@@ -237,33 +237,33 @@ async fn accept(
 }
 
 /// Serves one client connection until it is closed.
-async fn talk(
+async fn serve_http(
     proxy: Rc<Proxy>,
     stream: TcpStream,
-    from: SocketAddr,
+    peer: SocketAddr,
     mut stopping: watch::Receiver<bool>,
 ) {
-    let stream = Patient::new(stream, proxy.config.write_timeout);
+    let stream = WriteTimeout::new(stream, proxy.config.write_timeout);
     let head_timeout = proxy.config.head_timeout;
     let service = service_fn(|request| {
         let proxy = Rc::clone(&proxy);
-        async move { Ok::<_, Infallible>(exchange::answer(proxy, from, request).await) }
+        async move { Ok::<_, Infallible>(exchange::handle(proxy, peer, request).await) }
     });
     let connection = http1::Builder::new()
         .timer(TokioTimer::new())
         .header_read_timeout(head_timeout)
-        .max_buf_size(MAX_HEAD)
-        .max_header_size(MAX_HEAD)
-        .max_headers(MAX_FIELDS)
+        .max_buf_size(MAX_HEAD_BYTES)
+        .max_header_size(MAX_HEAD_BYTES)
+        .max_headers(MAX_HEADERS)
         .serve_connection(TokioIo::new(stream), service)
         .with_upgrades();
     let mut connection = pin!(connection);
     tokio::select! {
         biased;
         // An error concerns only this client.
-        _ended = connection.as_mut() => return,
-        _stop = stopping.wait_for(|stop| *stop) => {}
+        _ = connection.as_mut() => return,
+        _ = stopping.wait_for(|stop| *stop) => {}
     }
     connection.as_mut().graceful_shutdown();
-    let _ended = connection.await;
+    let _ = connection.await;
 }

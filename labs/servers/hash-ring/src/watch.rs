@@ -7,12 +7,12 @@ use serde_json::{Map, Value, json};
 use std::sync::Arc;
 use tokio::task::LocalSet;
 
-/// Calls `tell` each time the passing instances have changed, with an object that maps their ids to
+/// Calls `on_change` each time the passing instances have changed, with an object that maps their ids to
 /// their addresses. It returns only if the watcher had to stop.
 pub async fn run(
     registry: RegistryConfig,
     config: WatcherConfig,
-    tell: impl Fn(&Value),
+    on_change: impl Fn(&Value),
 ) -> Result<(), ShellError> {
     let watching = async {
         let shell = boot::<Watcher>(&registry, Arc::new(config))?;
@@ -20,13 +20,13 @@ pub async fn run(
             return Ok(());
         };
         while let Some(list) = lists.next().await? {
-            let place = |known: hash_ring::Known| {
+            let to_entry = |known: hash_ring::Known| {
                 let instance = known.instance;
-                let place = format!("{}:{}", instance.host, instance.port);
-                (instance.id.to_string(), json!(place))
+                let address = format!("{}:{}", instance.host, instance.port);
+                (instance.id.to_string(), json!(address))
             };
-            tell(&Value::Object(
-                list.into_iter().map(place).collect::<Map<_, _>>(),
+            on_change(&Value::Object(
+                list.into_iter().map(to_entry).collect::<Map<_, _>>(),
             ));
         }
         Ok(())

@@ -13,7 +13,7 @@ use super::waits::Topic;
 use hash_ring::{By, Instance, Member, Report, Service};
 use std::collections::{BTreeMap, BTreeSet};
 
-type Done = Result<Answer, Refused>;
+type Outcome = Result<Answer, Refused>;
 
 /// The service under which the catalog has all checks.
 pub const CHECKS: &str = "";
@@ -25,7 +25,7 @@ pub struct Check {
     /// The check.
     pub spec: CheckSpec,
     /// The instance that it checks; `None` for the node.
-    pub of: Option<String>,
+    pub instance_id: Option<String>,
     /// Its id in the catalog.
     pub member: Member,
     /// The last status that the catalog has reported.
@@ -33,7 +33,7 @@ pub struct Check {
     /// Its output.
     pub output: String,
     /// The output of the last report.
-    said: String,
+    reported_output: String,
     /// The index at which its status last changed.
     pub modified: u64,
 }
@@ -46,38 +46,41 @@ pub fn member(check: &str) -> Member {
 impl Turn<'_, '_> {
     /// The checks that count for an instance: its own, and those of the node.
     pub fn checks_of<'n>(&'n self, id: &'n str) -> impl Iterator<Item = &'n Check> {
-        let own = self.node.details.get(id);
-        let own = own.into_iter().flat_map(|detail| &detail.checks);
+        let own = self.node.instances.get(id);
+        let own = own.into_iter().flat_map(|state| &state.checks);
         let all = self.node.node_checks.iter().chain(own);
         all.filter_map(|id| self.node.checks.get(id))
     }
 
     /// The list that contains the checks of an instance, or those of the node.
-    fn list_of(&mut self, of: Option<&str>) -> Option<&mut BTreeSet<String>> {
-        match of {
+    fn check_ids_mut(&mut self, instance_id: Option<&str>) -> Option<&mut BTreeSet<String>> {
+        match instance_id {
             None => Some(&mut self.node.node_checks),
             Some(id) => {
-                let detail = self.node.details.get_mut(id);
-                detail.map(|detail| &mut detail.checks)
+                let state = self.node.instances.get_mut(id);
+                state.map(|state| &mut state.checks)
             }
         }
     }
 
     /// A check, as clients see it.
-    pub fn check_shown(&self, check: &Check) -> CheckState {
-        let of = check.of.as_ref().and_then(|id| self.node.details.get(id));
-        let of = of.map(|detail| Checked {
-            id: detail.service.id.clone(),
-            name: detail.service.name.clone(),
-            tags: detail.service.tags.clone(),
+    pub fn check_state(&self, check: &Check) -> CheckState {
+        let checked = check
+            .instance_id
+            .as_ref()
+            .and_then(|id| self.node.instances.get(id));
+        let checked = checked.map(|state| Checked {
+            id: state.service.id.clone(),
+            name: state.service.name.clone(),
+            tags: state.service.tags.clone(),
         });
-        let created = self.node.catalog.entry(&check.member);
+        let entry = self.node.catalog.entry(&check.member);
         CheckState {
             spec: check.spec.clone(),
-            of: of.unwrap_or_default(),
+            of: checked.unwrap_or_default(),
             status: check.status,
             output: check.output.clone(),
-            created: created.map_or(check.modified, |entry| entry.created.0),
+            created: entry.map_or(check.modified, |entry| entry.created.0),
             modified: check.modified,
         }
     }
@@ -88,38 +91,39 @@ impl Turn<'_, '_> {
         let without_index = |check| CheckState {
             created: 0,
             modified: 0,
-            ..self.check_shown(check)
+            ..self.check_state(check)
         };
         Answer::AgentChecks(self.node.checks.values().map(without_index).collect())
     }
 
     /// The checks of a node, or of one status.
     pub fn checks(&self, request: &Request) -> Answer {
-        let (here, status) = match request {
-            Request::NodeChecks(node, _) => (self.is_here(node), None),
+        let (is_this_node, status) = match request {
+            Request::NodeChecks(node, _) => (self.is_this_node(node), None),
             Request::ChecksInState(status, _) => (true, *status),
             _ => (false, None),
         };
         let all = self.node.checks.values();
-        let wanted = all.filter(|check| here && status.is_none_or(|s| check.status == s));
+        let wanted =
+            all.filter(|check| is_this_node && status.is_none_or(|status| check.status == status));
         Answer::Checks {
-            own: here && status.is_none_or(|status| status == Status::Passing),
-            list: wanted.map(|check| self.check_shown(check)).collect(),
+            own: is_this_node && status.is_none_or(|status| status == Status::Passing),
+            list: wanted.map(|check| self.check_state(check)).collect(),
         }
     }
 
     /// Adds a check, or changes it. A check that exists already keeps its status, and the next
     /// heartbeat is due one TTL from now.
-    pub fn add_check(&mut self, spec: &CheckSpec, of: Option<&str>) {
+    pub fn add_check(&mut self, spec: &CheckSpec, instance_id: Option<&str>) {
         let old = self.node.checks.remove(&spec.id);
         if let Some(old) = &old
-            && let Some(list) = self.list_of(old.of.as_deref())
+            && let Some(list) = self.check_ids_mut(old.instance_id.as_deref())
         {
             list.remove(&spec.id);
         }
         let status = old.as_ref().map_or(spec.status, |old| old.status);
         let member = member(&spec.id);
-        self.ask(hash_ring::Request::Register {
+        self.call_catalog(hash_ring::Request::Register {
             instance: Instance {
                 id: member.clone(),
                 service: Service::new(CHECKS),
@@ -129,88 +133,90 @@ impl Turn<'_, '_> {
                 tags: Vec::new(),
                 meta: BTreeMap::new(),
             },
-            check: Some(for_catalog(spec, of, status)),
+            check: Some(catalog_check_spec(spec, instance_id, status)),
             by: By::Program,
         });
         if old.is_some() {
-            let (id, report) = (member.clone(), report(status));
-            self.ask(hash_ring::Request::Update { id, report });
+            let (id, report) = (member.clone(), to_report(status));
+            self.call_catalog(hash_ring::Request::Update { id, report });
         }
         // The check may have belonged to another instance before, or to the node.
-        let before = old.as_ref().map(|old| old.of.clone());
-        let same = old.as_ref().filter(|old| old.spec == *spec);
+        let previous_owner = old.as_ref().map(|old| old.instance_id.clone());
+        let unchanged = old.as_ref().filter(|old| old.spec == *spec);
         let check = Check {
             spec: spec.clone(),
-            of: of.map(str::to_string),
+            instance_id: instance_id.map(str::to_string),
             member,
             status,
-            modified: match same {
-                Some(same) => same.modified,
+            modified: match unchanged {
+                Some(unchanged) => unchanged.modified,
                 None => self.node.catalog.last_index().0,
             },
             output: old.map(|old| old.output).unwrap_or_default(),
-            said: String::new(),
+            reported_output: String::new(),
         };
-        if let Some(list) = self.list_of(of) {
+        if let Some(list) = self.check_ids_mut(instance_id) {
             list.insert(spec.id.clone());
         }
         self.node.checks.insert(spec.id.clone(), check);
-        if let Some(before) = before.filter(|before| before.as_deref() != of) {
-            self.checks_changed(before.as_deref());
+        if let Some(previous_owner) =
+            previous_owner.filter(|previous_owner| previous_owner.as_deref() != instance_id)
+        {
+            self.checks_changed(previous_owner.as_deref());
         }
     }
 
     /// Removes a check. The instance that it has checked is not updated yet.
-    pub fn take_check(&mut self, id: &str) -> Option<Check> {
+    pub fn remove_check(&mut self, id: &str) -> Option<Check> {
         let check = self.node.checks.remove(id)?;
         let (id, by) = (check.member.clone(), By::Program);
-        self.ask(hash_ring::Request::Deregister { id, by });
-        if let Some(list) = self.list_of(check.of.as_deref()) {
+        self.call_catalog(hash_ring::Request::Deregister { id, by });
+        if let Some(list) = self.check_ids_mut(check.instance_id.as_deref()) {
             list.remove(&check.spec.id);
         }
         Some(check)
     }
 
     /// Registers a single check.
-    pub fn check_register(&mut self, spec: &CheckSpec, of: Option<&str>) -> Done {
-        self.room_for(0, usize::from(!self.node.checks.contains_key(&spec.id)))?;
-        if let Some(id) = of
-            && !self.node.details.contains_key(id)
+    pub fn register_check(&mut self, spec: &CheckSpec, instance_id: Option<&str>) -> Outcome {
+        self.check_capacity(0, usize::from(!self.node.checks.contains_key(&spec.id)))?;
+        if let Some(id) = instance_id
+            && !self.node.instances.contains_key(id)
         {
             let text = format!("ServiceID {id:?} does not exist");
             return Err(Refused::unknown(text));
         }
-        self.add_check(spec, of);
-        self.checks_changed(of);
+        self.add_check(spec, instance_id);
+        self.checks_changed(instance_id);
         Ok(Answer::Done)
     }
 
     /// Deregisters a single check.
-    pub fn check_deregister(&mut self, id: &str) -> Done {
-        let check = self.take_check(id).ok_or_else(|| unknown(id))?;
-        self.checks_changed(check.of.as_deref());
+    pub fn deregister_check(&mut self, id: &str) -> Outcome {
+        let check = self.remove_check(id).ok_or_else(|| unknown_check(id))?;
+        self.checks_changed(check.instance_id.as_deref());
         Ok(Answer::Done)
     }
 
     /// Takes a report about a check.
-    pub fn report(&mut self, id: &str, status: Status, output: &str) -> Done {
-        let check = self.node.checks.get(id).ok_or_else(|| unknown(id))?;
+    pub fn report(&mut self, id: &str, status: Status, output: &str) -> Outcome {
+        let check = self.node.checks.get(id).ok_or_else(|| unknown_check(id))?;
         if check.spec.kind == CheckKind::Maintenance {
             let text = format!("CheckID {id:?} does not have associated TTL");
             return Err(Refused::failed(text));
         }
-        let output = shortened(output, check.spec.longest_output);
-        let (member, report) = (check.member.clone(), report(status));
-        self.ask(hash_ring::Request::Update { id: member, report });
+        let output = truncate_output(output, check.spec.longest_output);
+        let (member, report) = (check.member.clone(), to_report(status));
+        self.call_catalog(hash_ring::Request::Update { id: member, report });
         if let Some(check) = self.node.checks.get_mut(id) {
-            check.said.clone_from(&output);
+            check.reported_output.clone_from(&output);
         }
-        self.stands(id, output);
+        self.sync_status(id, output);
         Ok(Answer::Done)
     }
 
     /// Takes over the present status of a check from the catalog.
-    fn stands(&mut self, id: &str, output: String) {
+    fn sync_status(&mut self, id: &str, output: String) {
         let Some(check) = self.node.checks.get_mut(id) else {
             return;
         };
@@ -220,53 +226,57 @@ impl Turn<'_, '_> {
         if check.status != status {
             check.status = status;
             check.modified = self.node.catalog.last_index().0;
-            let of = check.of.clone();
-            self.checks_changed(of.as_deref());
+            let instance_id = check.instance_id.clone();
+            self.checks_changed(instance_id.as_deref());
         }
     }
 
     /// Time has passed: heartbeats may have been missed, and checks may have been critical for too
     /// long.
-    pub fn time_passed(&mut self) {
-        let mut silent = Vec::new();
-        let mut dead = Vec::new();
+    pub fn sync_expired_checks(&mut self) {
+        let mut expired = Vec::new();
+        let mut deregistered = Vec::new();
         for (id, check) in &self.node.checks {
             match self.node.catalog.entry(&check.member) {
                 Some(entry) if entry.status() == check.status => {}
-                Some(_) => silent.push((id.clone(), expired(&check.said))),
-                None => dead.push((id.clone(), check.of.clone())),
+                Some(_) => expired.push((id.clone(), expired_output(&check.reported_output))),
+                None => deregistered.push((id.clone(), check.instance_id.clone())),
             }
         }
-        for (id, output) in silent {
-            self.stands(&id, output);
+        for (id, output) in expired {
+            self.sync_status(&id, output);
         }
-        for (check, of) in dead {
-            self.take_check(&check);
-            if let Some(id) = of {
+        for (check, instance_id) in deregistered {
+            self.remove_check(&check);
+            if let Some(id) = instance_id {
                 self.remove_service(&id);
             }
         }
     }
 
     /// Starts or ends the maintenance of an instance, or of the node.
-    pub fn maintenance(&mut self, of: Option<&str>, reason: Option<&str>) -> Done {
-        if let Some(id) = of
-            && !self.node.details.contains_key(id)
+    pub fn maintenance(&mut self, instance_id: Option<&str>, reason: Option<&str>) -> Outcome {
+        if let Some(id) = instance_id
+            && !self.node.instances.contains_key(id)
         {
             let text = format!("No service registered with ID {id:?}");
             return Err(Refused::unknown(text));
         }
-        let id = match of {
+        let id = match instance_id {
             Some(service) => format!("_service_maintenance:{service}"),
             None => NODE_MAINTENANCE.into(),
         };
-        let there = self.node.checks.contains_key(&id);
+        let is_active = self.node.checks.contains_key(&id);
         match reason {
-            Some(reason) if !there => {
-                let whose = if of.is_some() { "Service" } else { "Node" };
+            Some(reason) if !is_active => {
+                let scope = if instance_id.is_some() {
+                    "Service"
+                } else {
+                    "Node"
+                };
                 let spec = CheckSpec {
                     id,
-                    name: format!("{whose} Maintenance Mode"),
+                    name: format!("{scope} Maintenance Mode"),
                     notes: reason.into(),
                     kind: CheckKind::Maintenance,
                     status: Status::Critical,
@@ -277,24 +287,24 @@ impl Turn<'_, '_> {
                     longest_output: 0,
                     interval: "",
                 };
-                self.add_check(&spec, of);
+                self.add_check(&spec, instance_id);
             }
-            None if there => {
-                self.take_check(&id);
+            None if is_active => {
+                self.remove_check(&id);
             }
             _ => return Ok(Answer::Done),
         }
-        self.checks_changed(of);
+        self.checks_changed(instance_id);
         Ok(Answer::Done)
     }
 
     /// The checks of an instance or of the node have changed.
-    pub fn checks_changed(&mut self, of: Option<&str>) {
-        match of {
-            Some(id) => self.announce(id),
+    pub fn checks_changed(&mut self, instance_id: Option<&str>) {
+        match instance_id {
+            Some(id) => self.sync_instance(id),
             None => {
-                let all: Vec<String> = self.node.details.keys().cloned().collect();
-                all.iter().for_each(|id| self.announce(id));
+                let all: Vec<String> = self.node.instances.keys().cloned().collect();
+                all.iter().for_each(|id| self.sync_instance(id));
             }
         }
         self.node.checks_index = self.node.catalog.last_index().0;
@@ -302,32 +312,32 @@ impl Turn<'_, '_> {
     }
 }
 
-fn unknown(id: &str) -> Refused {
+fn unknown_check(id: &str) -> Refused {
     Refused::unknown(format!(
         "Unknown check ID {id:?}: give the check's id, not its name; a service's own check is service:ID"
     ))
 }
 
-fn shortened(output: &str, longest: usize) -> String {
-    if output.len() <= longest {
+fn truncate_output(output: &str, max_len: usize) -> String {
+    if output.len() <= max_len {
         return output.into();
     }
-    let end = (0..=longest)
+    let end = (0..=max_len)
         .rfind(|&end| output.is_char_boundary(end))
         .unwrap_or(0);
-    let (kept, all) = (&output[..end], output.len());
-    format!("{kept} ... (captured {end} of {all} bytes)")
+    let (kept, total) = (&output[..end], output.len());
+    format!("{kept} ... (captured {end} of {total} bytes)")
 }
 
 /// The output of a check after a missed heartbeat.
-fn expired(output: &str) -> String {
+fn expired_output(output: &str) -> String {
     match output {
         "" => "TTL expired".into(),
         output => format!("TTL expired (last output before timeout follows): {output}"),
     }
 }
 
-fn report(status: Status) -> Report {
+fn to_report(status: Status) -> Report {
     match status {
         Status::Passing => Report::Pass,
         Status::Warning => Report::Warn,
@@ -336,7 +346,11 @@ fn report(status: Status) -> Report {
 }
 
 /// The rules by which the catalog judges a check with this status.
-fn for_catalog(spec: &CheckSpec, of: Option<&str>, status: Status) -> hash_ring::CheckSpec {
+fn catalog_check_spec(
+    spec: &CheckSpec,
+    instance_id: Option<&str>,
+    status: Status,
+) -> hash_ring::CheckSpec {
     hash_ring::CheckSpec {
         ttl: match spec.kind {
             CheckKind::Ttl(ttl) => Some(ttl),
@@ -347,6 +361,6 @@ fn for_catalog(spec: &CheckSpec, of: Option<&str>, status: Status) -> hash_ring:
         failures_before_warning: spec.failures_before_warning,
         failures_before_critical: spec.failures_before_critical,
         // A check of the node has no instance that could be removed, so it stays.
-        deregister_critical_service_after: spec.deregister_after.filter(|_| of.is_some()),
+        deregister_critical_service_after: spec.deregister_after.filter(|_| instance_id.is_some()),
     }
 }

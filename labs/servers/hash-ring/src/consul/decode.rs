@@ -10,7 +10,7 @@ use super::request::{KvRead, KvWhen, OfAgent, Request, Status, parse_status};
 use percent_encoding::percent_decode_str;
 pub use session::NODE_CHECK;
 use session::session_spec;
-use specs::{check_alone, registration};
+use specs::{registration, standalone_check};
 
 /// The longest value of a key, in bytes.
 pub const MAX_VALUE: usize = 512 << 10;
@@ -31,13 +31,15 @@ pub fn longest_body(path: &str) -> usize {
 /// Decodes a request.
 pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Request, Refused> {
     let query = Query::parse(query)?;
-    let rest = path.strip_prefix("/v1/").ok_or_else(|| no_path(path))?;
+    let rest = path
+        .strip_prefix("/v1/")
+        .ok_or_else(|| unknown_path(path))?;
     if let Some(key) = rest.strip_prefix("kv/") {
-        return kv(method, name(key)?, &query, body);
+        return kv(method, decode_name(key)?, &query, body);
     }
     // Only the last part of a path is a name, and it may contain slashes.
-    let (route, last) = route(rest).ok_or_else(|| no_path(path))?;
-    let id = name(last)?;
+    let (route, suffix) = find_route(rest).ok_or_else(|| unknown_path(path))?;
+    let id = decode_name(suffix)?;
     match (method, route.method) {
         ("OPTIONS", "GET") => return Ok(Request::Methods("OPTIONS,GET")),
         ("OPTIONS", _) => return Ok(Request::Methods("OPTIONS,PUT")),
@@ -50,19 +52,19 @@ pub fn decode(method: &str, path: &str, query: &str, body: &[u8]) -> Result<Requ
         }
         _ => {}
     }
-    if !route.needs.is_empty() && id.is_empty() {
-        return Err(Refused::bad(format!("Missing {}", route.needs)));
+    if !route.required_name.is_empty() && id.is_empty() {
+        return Err(Refused::bad(format!("Missing {}", route.required_name)));
     }
-    let asked = Asked {
+    let args = RouteArgs {
         id,
         query: &query,
         body,
     };
-    (route.decode)(asked)
+    (route.decode)(args)
 }
 
 /// The parts of a request whose path is known.
-struct Asked<'a> {
+struct RouteArgs<'a> {
     /// The part of the path after the route.
     id: String,
     query: &'a Query,
@@ -76,26 +78,34 @@ struct Route {
     path: &'static str,
     /// What this name is, for the error if it is missing. If this is empty, the name may be
     /// missing.
-    needs: &'static str,
-    decode: fn(Asked<'_>) -> Decoded,
+    required_name: &'static str,
+    decode: fn(RouteArgs<'_>) -> Decoded,
 }
 
-const fn get(path: &'static str, needs: &'static str, decode: fn(Asked<'_>) -> Decoded) -> Route {
+const fn get(
+    path: &'static str,
+    required_name: &'static str,
+    decode: fn(RouteArgs<'_>) -> Decoded,
+) -> Route {
     let method = "GET";
     Route {
         method,
         path,
-        needs,
+        required_name,
         decode,
     }
 }
 
-const fn put(path: &'static str, needs: &'static str, decode: fn(Asked<'_>) -> Decoded) -> Route {
+const fn put(
+    path: &'static str,
+    required_name: &'static str,
+    decode: fn(RouteArgs<'_>) -> Decoded,
+) -> Route {
     let method = "PUT";
     Route {
         method,
         path,
-        needs,
+        required_name,
         decode,
     }
 }
@@ -107,120 +117,120 @@ const ROUTES: [Route; 35] = [
     get("agent/members", "", |_| Ok(Request::Members)),
     get("agent/services", "", |_| Ok(Request::AgentServices)),
     get("agent/checks", "", |_| Ok(Request::AgentChecks)),
-    put("agent/maintenance", "", |asked| {
-        maintenance(None, asked.query)
+    put("agent/maintenance", "", |args| {
+        maintenance(None, args.query)
     }),
-    put("agent/service/register", "", |asked| {
-        let replace = asked.query.text("replace-existing-checks");
+    put("agent/service/register", "", |args| {
+        let replace = args.query.text("replace-existing-checks");
         let replace = matches!(replace, Some("" | "true"));
-        registration(&mut Fields::parse(asked.body)?, replace)
+        registration(&mut Fields::parse(args.body)?, replace)
     }),
-    put("agent/service/deregister/", "", |asked| {
-        Ok(Request::Deregister(asked.id))
+    put("agent/service/deregister/", "", |args| {
+        Ok(Request::Deregister(args.id))
     }),
-    put("agent/service/maintenance/", "service ID", |asked| {
-        maintenance(Some(asked.id), asked.query)
+    put("agent/service/maintenance/", "service ID", |args| {
+        maintenance(Some(args.id), args.query)
     }),
-    get("agent/service/", "service ID", |asked| {
+    get("agent/service/", "service ID", |args| {
         Ok(Request::AgentService {
-            id: asked.id,
-            hash: asked.query.text("hash").unwrap_or_default().into(),
-            wait: asked.query.blocking()?.wait,
+            id: args.id,
+            hash: args.query.text("hash").unwrap_or_default().into(),
+            wait: args.query.blocking()?.wait,
         })
     }),
-    get("agent/health/service/id/", "serviceID", |asked| {
-        agent_health(OfAgent::Instance(asked.id), asked.query)
+    get("agent/health/service/id/", "serviceID", |args| {
+        agent_health(OfAgent::Instance(args.id), args.query)
     }),
-    get("agent/health/service/name/", "service Name", |asked| {
-        agent_health(OfAgent::Service(asked.id), asked.query)
+    get("agent/health/service/name/", "service Name", |args| {
+        agent_health(OfAgent::Service(args.id), args.query)
     }),
-    put("agent/check/register", "", |asked| {
-        check_alone(&mut Fields::parse(asked.body)?)
+    put("agent/check/register", "", |args| {
+        standalone_check(&mut Fields::parse(args.body)?)
     }),
-    put("agent/check/deregister/", "", |asked| {
-        Ok(Request::CheckDeregister(asked.id))
+    put("agent/check/deregister/", "", |args| {
+        Ok(Request::CheckDeregister(args.id))
     }),
-    put("agent/check/pass/", "", |asked| {
-        Ok(report(asked, Status::Passing))
+    put("agent/check/pass/", "", |args| {
+        Ok(check_report(args, Status::Passing))
     }),
-    put("agent/check/warn/", "", |asked| {
-        Ok(report(asked, Status::Warning))
+    put("agent/check/warn/", "", |args| {
+        Ok(check_report(args, Status::Warning))
     }),
-    put("agent/check/fail/", "", |asked| {
-        Ok(report(asked, Status::Critical))
+    put("agent/check/fail/", "", |args| {
+        Ok(check_report(args, Status::Critical))
     }),
-    put("agent/check/update/", "", |asked| update(&asked)),
+    put("agent/check/update/", "", |args| check_update(&args)),
     get("catalog/datacenters", "", |_| Ok(Request::Datacenters)),
-    get("catalog/nodes", "", |asked| {
-        Ok(Request::Nodes(asked.query.blocking()?))
+    get("catalog/nodes", "", |args| {
+        Ok(Request::Nodes(args.query.blocking()?))
     }),
-    get("catalog/services", "", |asked| {
-        Ok(Request::Services(asked.query.blocking()?))
+    get("catalog/services", "", |args| {
+        Ok(Request::Services(args.query.blocking()?))
     }),
-    get("catalog/service/", "service name", |asked| {
+    get("catalog/service/", "service name", |args| {
         Ok(Request::Service {
-            name: asked.id,
-            tags: asked.query.texts("tag"),
-            blocking: asked.query.blocking()?,
+            name: args.id,
+            tags: args.query.texts("tag"),
+            blocking: args.query.blocking()?,
         })
     }),
-    get("catalog/node/", "node name", |asked| {
-        node_services(asked, false)
+    get("catalog/node/", "node name", |args| {
+        node_services(args, false)
     }),
-    get("catalog/node-services/", "node name", |asked| {
-        node_services(asked, true)
+    get("catalog/node-services/", "node name", |args| {
+        node_services(args, true)
     }),
-    get("health/service/", "service name", |asked| {
+    get("health/service/", "service name", |args| {
         Ok(Request::Health {
-            name: asked.id,
-            passing: asked.query.flag("passing")?,
-            tags: asked.query.texts("tag"),
-            blocking: asked.query.blocking()?,
+            name: args.id,
+            passing: args.query.flag("passing")?,
+            tags: args.query.texts("tag"),
+            blocking: args.query.blocking()?,
         })
     }),
-    get("health/checks/", "service name", |asked| {
+    get("health/checks/", "service name", |args| {
         Ok(Request::HealthChecks {
-            name: asked.id,
-            blocking: asked.query.blocking()?,
+            name: args.id,
+            blocking: args.query.blocking()?,
         })
     }),
-    get("health/node/", "node name", |asked| {
-        Ok(Request::NodeChecks(asked.id, asked.query.blocking()?))
+    get("health/node/", "node name", |args| {
+        Ok(Request::NodeChecks(args.id, args.query.blocking()?))
     }),
-    get("health/state/", "check state", |asked| {
-        let state = match asked.id.as_str() {
+    get("health/state/", "check state", |args| {
+        let state = match args.id.as_str() {
             "any" => None,
             word => Some(parse_status(word).ok_or_else(|| {
                 let text = "a state is any, passing, warning or critical, not";
                 Refused::bad(format!("{text} {word:?}"))
             })?),
         };
-        Ok(Request::ChecksInState(state, asked.query.blocking()?))
+        Ok(Request::ChecksInState(state, args.query.blocking()?))
     }),
     get("status/leader", "", |_| Ok(Request::Leader)),
     get("status/peers", "", |_| Ok(Request::Peers)),
-    put("session/create", "", |asked| {
-        session_spec(&mut Fields::parse(asked.body)?).map(Request::SessionCreate)
+    put("session/create", "", |args| {
+        session_spec(&mut Fields::parse(args.body)?).map(Request::SessionCreate)
     }),
-    put("session/renew/", "session", |asked| {
-        Ok(Request::SessionRenew(asked.id))
+    put("session/renew/", "session", |args| {
+        Ok(Request::SessionRenew(args.id))
     }),
-    put("session/destroy/", "session", |asked| {
-        Ok(Request::SessionDestroy(asked.id))
+    put("session/destroy/", "session", |args| {
+        Ok(Request::SessionDestroy(args.id))
     }),
-    get("session/info/", "session", |asked| {
-        Ok(Request::SessionInfo(asked.id, asked.query.blocking()?))
+    get("session/info/", "session", |args| {
+        Ok(Request::SessionInfo(args.id, args.query.blocking()?))
     }),
-    get("session/node/", "node name", |asked| {
-        Ok(Request::NodeSessions(asked.id, asked.query.blocking()?))
+    get("session/node/", "node name", |args| {
+        Ok(Request::NodeSessions(args.id, args.query.blocking()?))
     }),
-    get("session/list", "", |asked| {
-        Ok(Request::SessionList(asked.query.blocking()?))
+    get("session/list", "", |args| {
+        Ok(Request::SessionList(args.query.blocking()?))
     }),
 ];
 
 /// The route of a path, and the part after it.
-fn route(path: &str) -> Option<(&'static Route, &str)> {
+fn find_route(path: &str) -> Option<(&'static Route, &str)> {
     let rest = |route: &Route| match path.strip_prefix(route.path)? {
         rest if rest.is_empty() || route.path.ends_with('/') => Some(rest),
         _ => None,
@@ -229,11 +239,11 @@ fn route(path: &str) -> Option<(&'static Route, &str)> {
     routes.find_map(|route| Some((route, rest(route)?)))
 }
 
-fn no_path(path: &str) -> Refused {
+fn unknown_path(path: &str) -> Refused {
     Refused::unknown(format!("nothing is served at {path}"))
 }
 
-fn name(encoded: &str) -> Result<String, Refused> {
+fn decode_name(encoded: &str) -> Result<String, Refused> {
     let decoded = percent_decode_str(encoded).decode_utf8();
     let decoded = decoded.map_err(|_| Refused::bad("a name in the path is no UTF-8"))?;
     if decoded.len() > MAX_NAME {
@@ -250,10 +260,10 @@ fn maintenance(service: Option<String>, query: &Query) -> Decoded {
         Some("") => return Err(Refused::bad("Invalid value for enable: \"\"")),
         Some(_) => query.flag("enable")?,
     };
-    let what = if service.is_some() { "service" } else { "node" };
+    let scope = if service.is_some() { "service" } else { "node" };
     let reason = match query.text("reason").unwrap_or_default() {
         "" => format!(
-            "Maintenance mode is enabled for this {what}, but no reason was provided. This is a default message."
+            "Maintenance mode is enabled for this {scope}, but no reason was provided. This is a default message."
         ),
         reason => reason.into(),
     };
@@ -268,16 +278,16 @@ fn agent_health(of: OfAgent, query: &Query) -> Decoded {
     Ok(Request::AgentHealth { of, text })
 }
 
-fn report(asked: Asked<'_>, status: Status) -> Request {
+fn check_report(args: RouteArgs<'_>, status: Status) -> Request {
     Request::Check {
-        id: asked.id,
+        id: args.id,
         status,
-        output: asked.query.text("note").unwrap_or_default().into(),
+        output: args.query.text("note").unwrap_or_default().into(),
     }
 }
 
-fn update(asked: &Asked<'_>) -> Decoded {
-    let mut fields = Fields::parse(asked.body)?;
+fn check_update(args: &RouteArgs<'_>) -> Decoded {
+    let mut fields = Fields::parse(args.body)?;
     let (word, output) = (fields.text("Status")?, fields.text("Output")?);
     fields.finish()?;
     let status = parse_status(&word).ok_or_else(|| {
@@ -285,17 +295,17 @@ fn update(asked: &Asked<'_>) -> Decoded {
         Refused::bad(text)
     })?;
     Ok(Request::Check {
-        id: asked.id.clone(),
+        id: args.id.clone(),
         status,
         output,
     })
 }
 
-fn node_services(asked: Asked<'_>, list: bool) -> Decoded {
+fn node_services(args: RouteArgs<'_>, list: bool) -> Decoded {
     Ok(Request::NodeServices {
-        node: asked.id,
+        node: args.id,
         list,
-        blocking: asked.query.blocking()?,
+        blocking: args.query.blocking()?,
     })
 }
 
@@ -347,11 +357,11 @@ fn kv_put(key: String, query: &Query, body: &[u8]) -> Decoded {
     if key.is_empty() {
         return Err(Refused::bad("Missing key name"));
     }
-    let given = ["cas", "acquire", "release"]
+    let conditions = ["cas", "acquire", "release"]
         .into_iter()
         .filter(|name| query.has(name));
-    let given: Vec<&str> = given.collect();
-    let when = match given[..] {
+    let conditions: Vec<&str> = conditions.collect();
+    let when = match conditions[..] {
         [] => KvWhen::Always,
         ["cas"] => KvWhen::Unchanged(query.number("cas")?.unwrap_or(0)),
         ["acquire"] => KvWhen::Acquire(query.text("acquire").unwrap_or_default().into()),
@@ -359,7 +369,7 @@ fn kv_put(key: String, query: &Query, body: &[u8]) -> Decoded {
         _ => {
             return Err(Refused::bad(format!(
                 "Conflicting flags: {}",
-                given.join(" and ")
+                conditions.join(" and ")
             )));
         }
     };

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 /// The longest duration, in nanoseconds. More than a century is certainly a mistake, and could
 /// cause an overflow.
-const MOST: u128 = 100 * 366 * 24 * 3600 * 1_000_000_000;
+const MAX_NANOS: u128 = 100 * 366 * 24 * 3600 * 1_000_000_000;
 
 /// A duration in Go's form. `what` is its name in an error.
 pub fn parse(what: &str, text: &str) -> Result<Duration, Refused> {
-    nanos(text).map(to_duration).ok_or_else(|| {
+    parse_nanos(text).map(to_duration).ok_or_else(|| {
         Refused::bad(format!(
             "{what}: {text:?} is no duration; write 10s, 500ms, 5m or 1h30m"
         ))
@@ -19,7 +19,7 @@ pub fn parse(what: &str, text: &str) -> Result<Duration, Refused> {
 /// A number of nanoseconds: Go's form for a duration in JSON without quotes.
 pub fn from_nanos(what: &str, number: i64) -> Result<Duration, Refused> {
     match u128::try_from(number) {
-        Ok(nanos) if nanos <= MOST => Ok(to_duration(nanos)),
+        Ok(nanos) if nanos <= MAX_NANOS => Ok(to_duration(nanos)),
         _ => Err(Refused::bad(format!(
             "{what}: {number} is no number of nanoseconds from 0 to a century"
         ))),
@@ -31,8 +31,8 @@ fn to_duration(nanos: u128) -> Duration {
     Duration::new(seconds, (nanos % 1_000_000_000) as u32)
 }
 
-/// `None` if the text is not a duration, is negative, or is longer than [`MOST`].
-fn nanos(text: &str) -> Option<u128> {
+/// `None` if the text is not a duration, is negative, or is longer than [`MAX_NANOS`].
+fn parse_nanos(text: &str) -> Option<u128> {
     let mut rest = text.strip_prefix('+').unwrap_or(text);
     if rest == "0" {
         return Some(0);
@@ -40,47 +40,47 @@ fn nanos(text: &str) -> Option<u128> {
     if rest.is_empty() {
         return None;
     }
-    let mut sum = 0_u128;
+    let mut total = 0_u128;
     while !rest.is_empty() {
-        let whole_end = digits(rest);
+        let whole_end = count_digits(rest);
         let (whole, after) = rest.split_at(whole_end);
         let (fraction, after) = match after.strip_prefix('.') {
-            Some(after) => after.split_at(digits(after)),
+            Some(after) => after.split_at(count_digits(after)),
             None => ("", after),
         };
         // Longer numbers are above the limit, or more precise than a nanosecond.
         if whole.len() + fraction.len() == 0 || whole.len() > 22 || fraction.len() > 15 {
             return None;
         }
-        let (size, after) = unit(after)?;
+        let (unit_nanos, after) = split_unit(after)?;
         let whole: u128 = if whole.is_empty() {
             0
         } else {
             whole.parse().ok()?
         };
-        let part: u128 = if fraction.is_empty() {
+        let fraction_nanos: u128 = if fraction.is_empty() {
             0
         } else {
             fraction.parse().ok()?
         };
-        let part = part * size / 10_u128.pow(fraction.len() as u32);
-        sum = sum
-            .checked_add(whole.checked_mul(size)?)?
-            .checked_add(part)?;
-        if sum > MOST {
+        let fraction_nanos = fraction_nanos * unit_nanos / 10_u128.pow(fraction.len() as u32);
+        total = total
+            .checked_add(whole.checked_mul(unit_nanos)?)?
+            .checked_add(fraction_nanos)?;
+        if total > MAX_NANOS {
             return None;
         }
         rest = after;
     }
-    Some(sum)
+    Some(total)
 }
 
-fn digits(text: &str) -> usize {
+fn count_digits(text: &str) -> usize {
     let end = text.find(|c: char| !c.is_ascii_digit());
     end.unwrap_or(text.len())
 }
 
-fn unit(text: &str) -> Option<(u128, &str)> {
+fn split_unit(text: &str) -> Option<(u128, &str)> {
     // `ms` before `m`: the longer name first.
     /// `ms` comes before `m`, because the longer name must be tried first.
     const UNITS: [(&str, u128); 8] = [
@@ -95,7 +95,7 @@ fn unit(text: &str) -> Option<(u128, &str)> {
     ];
     UNITS
         .iter()
-        .find_map(|(name, size)| text.strip_prefix(name).map(|after| (*size, after)))
+        .find_map(|(name, unit_nanos)| text.strip_prefix(name).map(|after| (*unit_nanos, after)))
 }
 
 #[cfg(test)]
@@ -104,7 +104,7 @@ mod tests {
 
     #[test]
     fn go_durations_are_read_as_go_reads_them() {
-        let read = |text| parse("wait", text).map(|d| d.as_nanos());
+        let read = |text| parse("wait", text).map(|duration| duration.as_nanos());
         assert_eq!(read("1s"), Ok(1_000_000_000));
         assert_eq!(read("5m"), Ok(300_000_000_000));
         assert_eq!(read("1000ms"), Ok(1_000_000_000));
@@ -114,7 +114,7 @@ mod tests {
         assert_eq!(read("1.s"), Ok(1_000_000_000));
         assert_eq!(read("3µs"), Ok(3_000));
         assert_eq!(read("0"), Ok(0));
-        for wrong in [
+        for invalid in [
             "",
             "5",
             "s",
@@ -125,7 +125,7 @@ mod tests {
             ".s",
             "9999999999999999999h",
         ] {
-            assert!(read(wrong).is_err(), "{wrong:?}");
+            assert!(read(invalid).is_err(), "{invalid:?}");
         }
     }
 }

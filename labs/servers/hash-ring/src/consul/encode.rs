@@ -62,7 +62,7 @@ impl Encoded {
         }
     }
 
-    fn with(mut self, name: &'static str, value: impl Into<String>) -> Encoded {
+    fn with_header(mut self, name: &'static str, value: impl Into<String>) -> Encoded {
         self.fields.push((name, value.into()));
         self
     }
@@ -70,36 +70,43 @@ impl Encoded {
     fn json(status: u16, body: Json<'_>, pretty: bool) -> Encoded {
         match body.into_text(pretty) {
             Ok(text) => Encoded::new(status, JSON, text),
-            Err(why) => Encoded::new(500, TEXT, why.to_string()),
+            Err(err) => Encoded::new(500, TEXT, err.to_string()),
         }
     }
 }
 
 /// Encodes a reply, with only those elements that pass the filter. If it's `pretty`, each JSON
 /// value gets its own line.
-pub fn encode(me: &Identity, reply: &Reply, filter: Option<&Filter>, pretty: bool) -> Encoded {
+pub fn encode(
+    identity: &Identity,
+    reply: &Reply,
+    filter: Option<&Filter>,
+    pretty: bool,
+) -> Encoded {
     let mut encoded = match &reply.answer {
-        Err(why) => {
-            let encoded = Encoded::new(why.status, TEXT, why.text.clone());
-            match why.allowed {
-                Some(methods) => encoded.with("allow", methods),
+        Err(err) => {
+            let encoded = Encoded::new(err.status, TEXT, err.text.clone());
+            match err.allowed {
+                Some(methods) => encoded.with_header("allow", methods),
                 None => encoded,
             }
         }
         Ok(Answer::Done) => Encoded::new(200, TEXT, ""),
-        Ok(Answer::Methods(methods)) => Encoded::new(200, TEXT, "").with("allow", *methods),
+        Ok(Answer::Methods(methods)) => Encoded::new(200, TEXT, "").with_header("allow", *methods),
         Ok(Answer::NoKey) => Encoded::new(404, TEXT, ""),
         // With these fields, a browser does not treat a value as a web page.
         Ok(Answer::Raw(entry)) => Encoded::new(200, TEXT, &*entry.value)
-            .with("x-content-type-options", "nosniff")
-            .with("content-security-policy", "sandbox"),
+            .with_header("x-content-type-options", "nosniff")
+            .with_header("content-security-policy", "sandbox"),
         Ok(Answer::AgentService(service, hash)) => {
             let mut value = agent_service(service);
             value["ContentHash"] = json!(hash);
-            Encoded::json(200, Json::Value(value), pretty).with("x-consul-contenthash", hash)
+            Encoded::json(200, Json::Value(value), pretty).with_header("x-consul-contenthash", hash)
         }
-        Ok(Answer::AgentHealth { of, found, text }) => agent_health(me, of, found, *text, pretty),
-        Ok(answer) => Encoded::json(200, body(me, answer, filter), pretty),
+        Ok(Answer::AgentHealth { of, found, text }) => {
+            agent_health(identity, of, found, *text, pretty)
+        }
+        Ok(answer) => Encoded::json(200, body(identity, answer, filter), pretty),
     };
     encoded.index = reply.index;
     encoded
@@ -107,14 +114,17 @@ pub fn encode(me: &Identity, reply: &Reply, filter: Option<&Filter>, pretty: boo
 
 /// The health of instances. The worst status determines the status of the answer.
 fn agent_health(
-    me: &Identity,
+    identity: &Identity,
     of: &OfAgent,
     found: &[Instance],
     text: bool,
     pretty: bool,
 ) -> Encoded {
     let info = |instance: &Instance| {
-        let checks = instance.checks.iter().map(|check| local_check(me, check));
+        let checks = instance
+            .checks
+            .iter()
+            .map(|check| local_check(identity, check));
         json!({
             "AggregatedStatus": instance.aggregated(),
             "Service": agent_service(&instance.service),
@@ -135,73 +145,94 @@ fn agent_health(
         (None, OfAgent::Service(name)) => (404, format!("ServiceName {name} Not Found")),
     };
     let body = match (of, found) {
-        _ if text => return Encoded::new(status, "text/plain", reason.clone()).reason(reason),
+        _ if text => return Encoded::new(status, "text/plain", reason.clone()).with_reason(reason),
         (OfAgent::Service(_), found) => Json::list(found.iter().map(info), None),
         (OfAgent::Instance(_), [instance, ..]) => Json::Value(info(instance)),
         (OfAgent::Instance(_), []) => {
             Json::Value(json!({ "AggregatedStatus": "critical", "Service": null, "Checks": null }))
         }
     };
-    Encoded::json(status, body, pretty).reason(reason)
+    Encoded::json(status, body, pretty).with_reason(reason)
 }
 
 impl Encoded {
     /// Adds the reason for the status. It is left out if it contains a name that is not possible in
     /// a header field.
-    fn reason(self, reason: String) -> Encoded {
-        match reason.chars().all(|c| c.is_ascii_graphic() || c == ' ') {
-            true => self.with("x-consul-reason", reason),
+    fn with_reason(self, reason: String) -> Encoded {
+        match reason
+            .chars()
+            .all(|state| state.is_ascii_graphic() || state == ' ')
+        {
+            true => self.with_header("x-consul-reason", reason),
             false => self,
         }
     }
 }
 
-fn body<'a>(me: &'a Identity, answer: &'a Answer, filter: Option<&'a Filter>) -> Json<'a> {
-    let all = |list: &'a [Instance], f: fn(&Identity, &Instance) -> Value| {
-        Json::list(list.iter().map(move |instance| f(me, instance)), filter)
+fn body<'a>(identity: &'a Identity, answer: &'a Answer, filter: Option<&'a Filter>) -> Json<'a> {
+    let instance_list = |list: &'a [Instance], encode: fn(&Identity, &Instance) -> Value| {
+        Json::list(
+            list.iter().map(move |instance| encode(identity, instance)),
+            filter,
+        )
     };
     match answer {
-        Answer::Yes(yes) => Json::Value(Value::Bool(*yes)),
-        Answer::Agent => Json::Value(agent(me)),
-        Answer::AgentServices(list) => {
-            Json::by_id(list.iter().map(|s| (&*s.id, agent_service(s))), filter)
-        }
-        Answer::AgentChecks(list) => {
-            Json::by_id(list.iter().map(|c| (&*c.spec.id, check(me, c))), filter)
-        }
-        Answer::Members => Json::Value(json!([member(me)])),
-        Answer::Nodes => Json::list([node(me)].into_iter(), filter),
-        Answer::Services(all) => Json::by_id(
-            all.iter().map(|(name, tags)| (&**name, json!(tags))),
+        Answer::Yes(flag) => Json::Value(Value::Bool(*flag)),
+        Answer::Agent => Json::Value(agent(identity)),
+        Answer::AgentServices(list) => Json::by_id(
+            list.iter()
+                .map(|service| (&*service.id, agent_service(service))),
             filter,
         ),
-        Answer::Service(list) => all(list, catalog_service),
-        Answer::Health(list) => all(list, health),
+        Answer::AgentChecks(list) => Json::by_id(
+            list.iter()
+                .map(|state| (&*state.spec.id, check(identity, state))),
+            filter,
+        ),
+        Answer::Members => Json::Value(json!([member(identity)])),
+        Answer::Nodes => Json::list([node(identity)].into_iter(), filter),
+        Answer::Services(services) => Json::by_id(
+            services.iter().map(|(name, tags)| (&**name, json!(tags))),
+            filter,
+        ),
+        Answer::Service(list) => instance_list(list, catalog_service),
+        Answer::Health(list) => instance_list(list, health),
         Answer::Checks { own, list } => {
             let own = own.then_some((NODE_CHECK, None));
-            let checks = list.iter().map(|c| (c.spec.id.as_str(), Some(c)));
+            let checks = list
+                .iter()
+                .map(|state| (state.spec.id.as_str(), Some(state)));
             let by_id: BTreeMap<_, _> = own.into_iter().chain(checks).collect();
-            let checks = by_id.into_values().map(|found| match found {
-                Some(found) => check(me, found),
-                None => node_check(me),
+            let checks = by_id.into_values().map(|state| match state {
+                Some(state) => check(identity, state),
+                None => node_check(identity),
             });
             Json::list(checks, filter)
         }
         Answer::NodeServices { instances, list } => {
             let services = instances.iter();
-            let services = services.map(|i| (&*i.service.id, services::definition(i)));
+            let services =
+                services.map(|instance| (&*instance.service.id, services::definition(instance)));
             let services = match list {
                 true => Json::list(services.map(|(_, service)| service), filter),
                 false => Json::by_id(services, filter),
             };
-            Json::object([("Node", Json::Value(node(me))), ("Services", services)].into_iter())
+            Json::object(
+                [
+                    ("Node", Json::Value(node(identity))),
+                    ("Services", services),
+                ]
+                .into_iter(),
+            )
         }
         Answer::NoNode { list: true } => Json::Value(json!({ "Node": null, "Services": null })),
-        Answer::Leader => Json::Value(json!(raft_address(me))),
-        Answer::Peers => Json::Value(json!([raft_address(me)])),
+        Answer::Leader => Json::Value(json!(raft_address(identity))),
+        Answer::Peers => Json::Value(json!([raft_address(identity)])),
         Answer::Datacenters => Json::Value(json!([DATACENTER])),
         Answer::SessionCreated(id) => Json::Value(json!({ "ID": id })),
-        Answer::Sessions(list) => Json::list(list.iter().map(|s| session(me, s)), filter),
+        Answer::Sessions(list) => {
+            Json::list(list.iter().map(|state| session(identity, state)), filter)
+        }
         Answer::Entries(list) => Json::list(list.iter().map(entry), filter),
         Answer::Keys(keys) => Json::list(keys.iter().map(|key| json!(key)), filter),
         // Encoded without a value, or with more than one.
@@ -216,43 +247,46 @@ fn body<'a>(me: &'a Identity, answer: &'a Answer, filter: Option<&'a Filter>) ->
 }
 
 /// The address at which Consul's servers talk to each other. This server does not listen there.
-fn raft_address(me: &Identity) -> String {
-    format!("{}:8300", me.address)
+fn raft_address(identity: &Identity) -> String {
+    format!("{}:8300", identity.address)
 }
 
-fn port(me: &Identity) -> u16 {
-    let port = me.listen.rsplit_once(':').map(|(_, port)| port.parse());
+fn port(identity: &Identity) -> u16 {
+    let port = identity
+        .listen
+        .rsplit_once(':')
+        .map(|(_, port)| port.parse());
     port.and_then(Result::ok).unwrap_or(8500)
 }
 
-fn agent(me: &Identity) -> Value {
+fn agent(identity: &Identity) -> Value {
     json!({
         "Config": {
             "Datacenter": DATACENTER,
             "PrimaryDatacenter": DATACENTER,
-            "NodeName": me.node,
-            "NodeID": me.id,
+            "NodeName": identity.node,
+            "NodeID": identity.id,
             "Revision": "",
             "Server": true,
             "Version": VERSION,
         },
         "DebugConfig": {
-            "HTTPPort": port(me),
+            "HTTPPort": port(identity),
             "ACLDatacenter": DATACENTER,
         },
         "Coord": {},
-        "Member": member(me),
+        "Member": member(identity),
         "Stats": { "agent": {}, "consul": { "known_datacenters": "1", "leader": "true", "server": "true" } },
         "Meta": {},
     })
 }
 
-fn member(me: &Identity) -> Value {
+fn member(identity: &Identity) -> Value {
     json!({
-        "Name": me.node,
-        "Addr": me.address,
+        "Name": identity.node,
+        "Addr": identity.address,
         "Port": 8301,
-        "Tags": { "dc": DATACENTER, "id": me.id, "role": "consul", "port": "8300", "build": format!("{VERSION}:") },
+        "Tags": { "dc": DATACENTER, "id": identity.id, "role": "consul", "port": "8300", "build": format!("{VERSION}:") },
         "Status": 1,
         "ProtocolMin": 1,
         "ProtocolMax": 5,
@@ -263,7 +297,7 @@ fn member(me: &Identity) -> Value {
     })
 }
 
-fn session(me: &Identity, session: &SessionState) -> Value {
+fn session(identity: &Identity, session: &SessionState) -> Value {
     let spec = &session.spec;
     let behavior = match spec.behavior {
         Behavior::Release => "release",
@@ -276,7 +310,7 @@ fn session(me: &Identity, session: &SessionState) -> Value {
     let mut fields = json!({
         "ID": session.id,
         "Name": spec.name,
-        "Node": me.node,
+        "Node": identity.node,
         "LockDelay": u64::try_from(spec.lock_delay.as_nanos()).unwrap_or(u64::MAX),
         "Behavior": behavior,
         "TTL": spec.ttl_text,

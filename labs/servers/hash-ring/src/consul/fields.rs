@@ -32,14 +32,14 @@ const WITH_UNDERSCORES: [&str; 11] = [
     "tls_skip_verify",
 ];
 
-fn plain(key: &str) -> String {
+fn normalize(key: &str) -> String {
     if WITH_UNDERSCORES.contains(&key) {
         return key.replace('_', "");
     }
     key.to_lowercase()
 }
 
-fn wrong(key: &str, wanted: &str, got: &Value) -> Refused {
+fn type_error(key: &str, expected: &str, got: &Value) -> Refused {
     let got = match got {
         Value::Null => "nothing",
         Value::Bool(_) => "a boolean",
@@ -48,7 +48,7 @@ fn wrong(key: &str, wanted: &str, got: &Value) -> Refused {
         Value::Array(_) => "a list",
         Value::Object(_) => "an object",
     };
-    Refused::bad(format!("{key} must be {wanted}, and is {got}"))
+    Refused::bad(format!("{key} must be {expected}, and is {got}"))
 }
 
 impl Fields {
@@ -58,24 +58,24 @@ impl Fields {
             return Ok(Fields::default());
         }
         match serde_json::from_slice(body) {
-            Ok(value) => Fields::of("the body", value),
-            Err(why) => Err(Refused::bad(format!("the body is no JSON: {why}"))),
+            Ok(value) => Fields::from_value("the body", value),
+            Err(err) => Err(Refused::bad(format!("the body is no JSON: {err}"))),
         }
     }
 
-    fn of(what: &str, value: Value) -> Result<Fields, Refused> {
+    fn from_value(what: &str, value: Value) -> Result<Fields, Refused> {
         let Value::Object(object) = value else {
-            return Err(wrong(what, "an object", &value));
+            return Err(type_error(what, "an object", &value));
         };
         let values = object.into_iter();
-        let values = values.map(|(key, value)| (plain(&key), (key, value)));
+        let values = values.map(|(key, value)| (normalize(&key), (key, value)));
         Ok(Fields {
             values: values.collect(),
         })
     }
 
     fn take(&mut self, key: &str) -> Option<Value> {
-        let (_, value) = self.values.remove(&plain(key))?;
+        let (_, value) = self.values.remove(&normalize(key))?;
         (!value.is_null()).then_some(value)
     }
 
@@ -104,7 +104,7 @@ impl Fields {
         match self.take(key) {
             None => Ok(String::new()),
             Some(Value::String(text)) => Ok(text),
-            Some(other) => Err(wrong(key, "a text", &other)),
+            Some(other) => Err(type_error(key, "a text", &other)),
         }
     }
 
@@ -113,19 +113,19 @@ impl Fields {
         match self.take(key) {
             None => Ok(false),
             Some(Value::Bool(flag)) => Ok(flag),
-            Some(other) => Err(wrong(key, "true or false", &other)),
+            Some(other) => Err(type_error(key, "true or false", &other)),
         }
     }
 
-    /// A whole number from 0 to `most`; `None` if it is absent.
-    pub fn number(&mut self, key: &str, most: u64) -> Result<Option<u64>, Refused> {
+    /// A whole number from 0 to `max`; `None` if it is absent.
+    pub fn number(&mut self, key: &str, max: u64) -> Result<Option<u64>, Refused> {
         let Some(value) = self.take(key) else {
             return Ok(None);
         };
         match value.as_u64() {
-            Some(number) if number <= most => Ok(Some(number)),
+            Some(number) if number <= max => Ok(Some(number)),
             _ => Err(Refused::bad(format!(
-                "{key} must be a whole number from 0 to {most}"
+                "{key} must be a whole number from 0 to {max}"
             ))),
         }
     }
@@ -140,7 +140,7 @@ impl Fields {
     pub fn texts_if_any(&mut self, key: &str) -> Result<Option<Vec<String>>, Refused> {
         let text = |value| match value {
             Value::String(text) => Ok(text),
-            other => Err(wrong(key, "a list of texts", &other)),
+            other => Err(type_error(key, "a list of texts", &other)),
         };
         let values = self.list(key)?;
         let texts = values.map(|values| values.into_iter().map(text).collect());
@@ -152,11 +152,11 @@ impl Fields {
         let object = match self.take(key) {
             None => return Ok(BTreeMap::new()),
             Some(Value::Object(object)) => object,
-            Some(other) => return Err(wrong(key, "an object of texts", &other)),
+            Some(other) => return Err(type_error(key, "an object of texts", &other)),
         };
         let pairs = object.into_iter().map(|(name, value)| match value {
             Value::String(text) => Ok((name, text)),
-            other => Err(wrong(key, "an object of texts", &other)),
+            other => Err(type_error(key, "an object of texts", &other)),
         });
         pairs.collect()
     }
@@ -164,7 +164,7 @@ impl Fields {
     /// An inner object.
     pub fn object(&mut self, key: &str) -> Result<Option<Fields>, Refused> {
         self.take(key)
-            .map(|value| Fields::of(key, value))
+            .map(|value| Fields::from_value(key, value))
             .transpose()
     }
 
@@ -177,7 +177,9 @@ impl Fields {
     pub fn objects_if_any(&mut self, key: &str) -> Result<Option<Vec<Fields>>, Refused> {
         let values = self.list(key)?;
         let objects = values.map(|values| {
-            let objects = values.into_iter().map(|value| Fields::of(key, value));
+            let objects = values
+                .into_iter()
+                .map(|value| Fields::from_value(key, value));
             objects.collect()
         });
         objects.transpose()
@@ -188,10 +190,10 @@ impl Fields {
         let object = match self.take(key) {
             None => return Ok(Vec::new()),
             Some(Value::Object(object)) => object,
-            Some(other) => return Err(wrong(key, "an object of objects", &other)),
+            Some(other) => return Err(type_error(key, "an object of objects", &other)),
         };
         let pairs = object.into_iter();
-        let pairs = pairs.map(|(name, value)| Ok((name, Fields::of(key, value)?)));
+        let pairs = pairs.map(|(name, value)| Ok((name, Fields::from_value(key, value)?)));
         pairs.collect()
     }
 
@@ -203,7 +205,7 @@ impl Fields {
             Some(Value::Number(number)) if number.is_i64() => {
                 duration::from_nanos(key, number.as_i64().unwrap_or_default()).map(Some)
             }
-            Some(other) => Err(wrong(key, "a duration such as 10s", &other)),
+            Some(other) => Err(type_error(key, "a duration such as 10s", &other)),
         }
     }
 
@@ -211,7 +213,7 @@ impl Fields {
         match self.take(key) {
             None => Ok(None),
             Some(Value::Array(values)) => Ok(Some(values)),
-            Some(other) => Err(wrong(key, "a list", &other)),
+            Some(other) => Err(type_error(key, "a list", &other)),
         }
     }
 }
@@ -237,33 +239,33 @@ mod tests {
 
     #[test]
     fn a_key_is_found_whatever_its_case() {
-        let mut found = fields(r#"{"id":"a","NAME":"b","deregister_critical_service_after":"1m"}"#);
-        assert_eq!(found.text("ID"), Ok("a".into()));
-        assert_eq!(found.text("Name"), Ok("b".into()));
-        let after = found.duration("DeregisterCriticalServiceAfter");
+        let mut body = fields(r#"{"id":"a","NAME":"b","deregister_critical_service_after":"1m"}"#);
+        assert_eq!(body.text("ID"), Ok("a".into()));
+        assert_eq!(body.text("Name"), Ok("b".into()));
+        let after = body.duration("DeregisterCriticalServiceAfter");
         assert_eq!(after, Ok(Some(Duration::from_secs(60))));
     }
 
     #[test]
     fn a_key_that_nobody_asks_for_is_named() {
-        let mut found = fields(r#"{"Name":"a","TTTL":"10s"}"#);
-        assert_eq!(found.text("Name"), Ok("a".into()));
-        let why = found.finish().expect_err("a mistake");
-        assert!(why.status == 400 && why.text.ends_with("\"TTTL\""), "{why}");
+        let mut body = fields(r#"{"Name":"a","TTTL":"10s"}"#);
+        assert_eq!(body.text("Name"), Ok("a".into()));
+        let err = body.finish().expect_err("a mistake");
+        assert!(err.status == 400 && err.text.ends_with("\"TTTL\""), "{err}");
     }
 
     #[test]
     fn null_is_as_good_as_absent() {
-        let mut found = fields(r#"{"Tags":null,"Port":null}"#);
-        assert_eq!(found.texts("Tags"), Ok(vec![]));
-        assert_eq!(found.number("Port", 65_535), Ok(None));
+        let mut body = fields(r#"{"Tags":null,"Port":null}"#);
+        assert_eq!(body.texts("Tags"), Ok(vec![]));
+        assert_eq!(body.number("Port", 65_535), Ok(None));
     }
 
     #[test]
     fn what_is_of_another_kind_is_named() {
-        let why = fields(r#"{"Name":5}"#).text("Name").expect_err("no text");
+        let err = fields(r#"{"Name":5}"#).text("Name").expect_err("no text");
         assert_eq!(
-            (why.status, why.text.as_str()),
+            (err.status, err.text.as_str()),
             (400, "Name must be a text, and is a number")
         );
         assert!(fields(r#"{"Port":70000}"#).number("Port", 65_535).is_err());

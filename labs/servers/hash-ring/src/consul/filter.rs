@@ -9,7 +9,7 @@ mod shapes;
 
 use super::refused::Refused;
 use serde_json::Value;
-use shapes::{Shape, answer_of};
+use shapes::{Shape, element_shape};
 
 /// An expression about one object.
 #[derive(Clone, PartialEq, Debug)]
@@ -17,12 +17,12 @@ enum Expression {
     And(Box<Expression>, Box<Expression>),
     Or(Box<Expression>, Box<Expression>),
     Not(Box<Expression>),
-    Match(Match),
+    Condition(Condition),
 }
 
 /// A test of one field.
 #[derive(Clone, PartialEq, Debug)]
-struct Match {
+struct Condition {
     /// The field: `Service`, `Meta`, `version`.
     selector: Vec<String>,
     test: Test,
@@ -51,42 +51,42 @@ impl Filter {
         let Some(text) = text.filter(|text| !text.is_empty()) else {
             return Ok(None);
         };
-        let answer = answer_of(path);
+        let answer = element_shape(path);
         let shape = answer
             .ok_or_else(|| Refused::bad(format!("the parameter filter is not served at {path}")))?;
-        let wrong = |why: String| Refused::bad(format!("the filter {text:?}: {why}"));
-        let expression = parse::parse(text).map_err(wrong)?;
-        fits(&expression, shape).map_err(wrong)?;
+        let invalid = |err: String| Refused::bad(format!("the filter {text:?}: {err}"));
+        let expression = parse::parse(text).map_err(invalid)?;
+        validate(&expression, shape).map_err(invalid)?;
         Ok(Some(Filter { expression, shape }))
     }
 
     /// Whether the expression is true for this element of a response.
     pub fn keeps(&self, element: &Value) -> bool {
-        holds(&self.expression, element, self.shape)
+        evaluate(&self.expression, element, self.shape)
     }
 }
 
 /// Whether each field exists and supports its test.
-fn fits(expression: &Expression, shape: &Shape) -> Result<(), String> {
+fn validate(expression: &Expression, shape: &Shape) -> Result<(), String> {
     match expression {
-        Expression::And(one, other) | Expression::Or(one, other) => {
-            fits(one, shape)?;
-            fits(other, shape)
+        Expression::And(left, right) | Expression::Or(left, right) => {
+            validate(left, shape)?;
+            validate(right, shape)
         }
-        Expression::Not(inner) => fits(inner, shape),
-        Expression::Match(one) => {
-            let name = one.selector.join(".");
-            let leaf = shape.select(&one.selector);
+        Expression::Not(inner) => validate(inner, shape),
+        Expression::Condition(condition) => {
+            let name = condition.selector.join(".");
+            let leaf = shape.select(&condition.selector);
             let leaf = leaf.ok_or_else(|| format!("there is no field {name}"))?;
-            let good = match (&one.test, leaf) {
+            let is_supported = match (&condition.test, leaf) {
                 (Test::Equals(value), Shape::Number) => value.parse::<i64>().is_ok(),
-                (Test::Equals(value), Shape::Flag) => value.parse::<bool>().is_ok(),
-                (Test::Equals(_) | Test::Contains(_), Shape::Text) => true,
-                (Test::Contains(_), Shape::Texts | Shape::Named(_)) => true,
-                (Test::IsEmpty, Shape::Texts | Shape::Named(_) | Shape::List(_)) => true,
+                (Test::Equals(value), Shape::Bool) => value.parse::<bool>().is_ok(),
+                (Test::Equals(_) | Test::Contains(_), Shape::String) => true,
+                (Test::Contains(_), Shape::Strings | Shape::Map(_)) => true,
+                (Test::IsEmpty, Shape::Strings | Shape::Map(_) | Shape::List(_)) => true,
                 _ => false,
             };
-            match good {
+            match is_supported {
                 true => Ok(()),
                 false => Err(format!("{name} cannot be tested so")),
             }
@@ -95,58 +95,64 @@ fn fits(expression: &Expression, shape: &Shape) -> Result<(), String> {
 }
 
 /// A field that is missing in an answer is treated as empty.
-fn holds(expression: &Expression, value: &Value, shape: &Shape) -> bool {
+fn evaluate(expression: &Expression, value: &Value, shape: &Shape) -> bool {
     match expression {
-        Expression::And(one, other) => holds(one, value, shape) && holds(other, value, shape),
-        Expression::Or(one, other) => holds(one, value, shape) || holds(other, value, shape),
-        Expression::Not(inner) => !holds(inner, value, shape),
-        Expression::Match(one) => one.holds(Some(value), shape, &one.selector),
+        Expression::And(left, right) => {
+            evaluate(left, value, shape) && evaluate(right, value, shape)
+        }
+        Expression::Or(left, right) => {
+            evaluate(left, value, shape) || evaluate(right, value, shape)
+        }
+        Expression::Not(inner) => !evaluate(inner, value, shape),
+        Expression::Condition(condition) => {
+            condition.matches(Some(value), shape, &condition.selector)
+        }
     }
 }
 
-impl Match {
+impl Condition {
     /// A field that an answer leaves out is as good as empty.
-    fn holds(&self, value: Option<&Value>, shape: &Shape, selector: &[String]) -> bool {
+    fn matches(&self, value: Option<&Value>, shape: &Shape, selector: &[String]) -> bool {
         let value = value.filter(|value| !value.is_null());
         let Some((name, rest)) = selector.split_first() else {
-            return self.test.holds(value, shape) != self.negated;
+            return self.test.passes(value, shape) != self.negated;
         };
         let inner = value.and_then(|value| value.get(name));
         match shape {
-            Shape::List(each) => {
+            Shape::List(element) => {
                 let list = value.and_then(Value::as_array).into_iter().flatten();
-                let mut list = list.map(|value| self.holds(Some(value), each, selector));
+                let mut list = list.map(|value| self.matches(Some(value), element, selector));
                 list.any(|fits| fits)
             }
             // A missing value equals nothing, contains nothing, and is empty.
-            Shape::Named(_) if inner.is_none() => (self.test == Test::IsEmpty) != self.negated,
-            Shape::Named(each) => self.holds(inner, each, rest),
+            Shape::Map(_) if inner.is_none() => (self.test == Test::IsEmpty) != self.negated,
+            Shape::Map(element) => self.matches(inner, element, rest),
             Shape::Object(fields) => {
                 let field = fields.iter().find(|(field, _)| field == name);
-                field.is_some_and(|(_, shape)| self.holds(inner, shape, rest))
+                field.is_some_and(|(_, shape)| self.matches(inner, shape, rest))
             }
-            Shape::Text | Shape::Number | Shape::Flag | Shape::Texts => false,
+            Shape::String | Shape::Number | Shape::Bool | Shape::Strings => false,
         }
     }
 }
 
 impl Test {
-    fn holds(&self, value: Option<&Value>, shape: &Shape) -> bool {
+    fn passes(&self, value: Option<&Value>, shape: &Shape) -> bool {
         let text = value.and_then(Value::as_str).unwrap_or_default();
         match (self, shape) {
-            (Test::Equals(wanted), Shape::Number) => {
+            (Test::Equals(operand), Shape::Number) => {
                 let number = value.and_then(Value::as_i64).unwrap_or(0);
-                wanted.parse() == Ok(number)
+                operand.parse() == Ok(number)
             }
-            (Test::Equals(wanted), Shape::Flag) => {
+            (Test::Equals(operand), Shape::Bool) => {
                 let flag = value.and_then(Value::as_bool).unwrap_or(false);
-                wanted.parse() == Ok(flag)
+                operand.parse() == Ok(flag)
             }
-            (Test::Equals(wanted), _) => text == wanted,
-            (Test::Contains(wanted), Shape::Text) => text.contains(wanted),
-            (Test::Contains(wanted), _) => match value {
-                Some(Value::Object(map)) => map.contains_key(wanted),
-                Some(Value::Array(list)) => list.iter().any(|item| item == wanted.as_str()),
+            (Test::Equals(operand), _) => text == operand,
+            (Test::Contains(operand), Shape::String) => text.contains(operand),
+            (Test::Contains(operand), _) => match value {
+                Some(Value::Object(map)) => map.contains_key(operand),
+                Some(Value::Array(list)) => list.iter().any(|item| item == operand.as_str()),
                 _ => false,
             },
             (Test::IsEmpty, _) => match value {

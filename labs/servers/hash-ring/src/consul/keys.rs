@@ -41,7 +41,7 @@ impl Turn<'_, '_> {
     /// Writes or deletes keys.
     pub fn kv_write(&mut self, request: &Request) -> Result<Answer, Refused> {
         let index = self.next_index();
-        let done = match request {
+        let applied = match request {
             Request::KvPut {
                 key,
                 value,
@@ -52,7 +52,7 @@ impl Turn<'_, '_> {
                 if matches!(when, KvWhen::Acquire(_)) && self.node.kv.delayed(now, key) {
                     return Ok(Answer::Yes(false));
                 }
-                self.holder_lives(when)?;
+                self.check_acquiring_session(when)?;
                 let put = Put {
                     index,
                     now,
@@ -62,9 +62,9 @@ impl Turn<'_, '_> {
                     when,
                     limits: &self.cx.cfg().kv,
                 };
-                let done = self.node.kv.put(put)?;
-                self.key_changed(key, index);
-                done
+                let applied = self.node.kv.put(put)?;
+                self.wake_if_changed(key, index);
+                applied
             }
             Request::KvDelete {
                 key, recurse: true, ..
@@ -72,30 +72,30 @@ impl Turn<'_, '_> {
                 let keys = self.node.kv.delete_under(index, key);
                 for (number, key) in keys.iter().enumerate() {
                     if number == 0 {
-                        self.made_change();
+                        self.count_change();
                     }
                     self.wake_key(key);
                 }
                 true
             }
             Request::KvDelete { key, cas, .. } => {
-                let done = self.node.kv.delete(index, key, *cas);
-                self.key_changed(key, index);
-                done
+                let applied = self.node.kv.delete(index, key, *cas);
+                self.wake_if_changed(key, index);
+                applied
             }
             _ => false,
         };
-        Ok(Answer::Yes(done))
+        Ok(Answer::Yes(applied))
     }
 
-    fn holder_lives(&self, when: &KvWhen) -> Result<(), Refused> {
+    fn check_acquiring_session(&self, when: &KvWhen) -> Result<(), Refused> {
         let KvWhen::Acquire(session) = when else {
             return Ok(());
         };
         if session.is_empty() {
             return Err(Refused::failed("missing session"));
         }
-        let id = sessions::number(self.node.salt, session);
+        let id = sessions::parse_uuid(self.node.salt, session);
         match id.is_some_and(|id| self.node.sessions.contains_key(&id)) {
             true => Ok(()),
             false => Err(Refused::failed(format!("invalid session {session:?}"))),
@@ -103,9 +103,9 @@ impl Turn<'_, '_> {
     }
 
     /// Answers the queries that wait for this key, if it has changed at this index.
-    fn key_changed(&mut self, key: &str, index: u64) {
+    fn wake_if_changed(&mut self, key: &str, index: u64) {
         if self.node.kv.changed(&KvRange::Key(key.into())) == index {
-            self.made_change();
+            self.count_change();
             self.wake_key(key);
         }
     }
@@ -113,7 +113,10 @@ impl Turn<'_, '_> {
     /// Answers the queries that wait for this key or for a prefix of it.
     pub fn wake_key(&mut self, key: &str) {
         self.wake(&Topic::Kv(KvRange::Key(key.into())));
-        let ends = key.char_indices().map(|(at, _)| at).chain([key.len()]);
+        let ends = key
+            .char_indices()
+            .map(|(offset, _)| offset)
+            .chain([key.len()]);
         for end in ends {
             self.wake(&Topic::Kv(KvRange::Prefix(key[..end].into())));
         }

@@ -2,7 +2,7 @@
 //!
 //! Each change has an index, and a key keeps the index of its last change, even after it was
 //! deleted. So a query that waits for a change of this key is answered by exactly these changes.
-//! Only the last [`GRAVES`] deleted keys are remembered. All older ones were changed before
+//! Only the last [`MAX_TOMBSTONES`] deleted keys are remembered. All older ones were changed before
 //! `floor`.
 
 use super::refused::Refused;
@@ -13,7 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 /// Deleted keys whose index is remembered.
-const GRAVES: usize = 16_384;
+const MAX_TOMBSTONES: usize = 16_384;
 
 /// One key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -57,15 +57,15 @@ pub struct KvLimits {
 pub struct Kv {
     entries: BTreeMap<String, KvEntry>,
     bytes: usize,
-    graves: BTreeMap<String, u64>,
+    tombstones: BTreeMap<String, u64>,
     /// The deleted keys, the oldest first.
-    burials: BTreeSet<(u64, String)>,
+    tombstones_by_age: BTreeSet<(u64, String)>,
     floor: u64,
-    last: u64,
-    held: BTreeMap<String, BTreeSet<String>>,
+    last_index: u64,
+    keys_by_session: BTreeMap<String, BTreeSet<String>>,
     /// The keys whose session has ended a short time ago, and the time until which they cannot be
     /// acquired.
-    delayed: BTreeMap<String, LocalTime>,
+    lock_delays: BTreeMap<String, LocalTime>,
 }
 
 impl Kv {
@@ -89,9 +89,9 @@ impl Kv {
             let rest = &entry.key[prefix.len()..];
             let end = match separator {
                 "" => entry.key.len(),
-                separator => rest
-                    .find(separator)
-                    .map_or(entry.key.len(), |at| prefix.len() + at + separator.len()),
+                separator => rest.find(separator).map_or(entry.key.len(), |offset| {
+                    prefix.len() + offset + separator.len()
+                }),
             };
             let key = &entry.key[..end];
             if keys.last().is_none_or(|last| last != key) {
@@ -103,41 +103,41 @@ impl Kv {
 
     /// The index of the last change in the range, or a later one if this is not known any more.
     pub fn changed(&self, range: &KvRange) -> u64 {
-        let (living, dead) = match range {
+        let (modified, deleted) = match range {
             KvRange::Key(key) => (
                 self.entries.get(key).map(|entry| entry.modified),
-                self.graves.get(key).copied(),
+                self.tombstones.get(key).copied(),
             ),
             KvRange::Prefix(prefix) => {
-                let graves = self.graves.range(prefix.clone()..);
-                let graves = graves.take_while(|(key, _)| key.starts_with(prefix.as_str()));
+                let tombstones = self.tombstones.range(prefix.clone()..);
+                let tombstones = tombstones.take_while(|(key, _)| key.starts_with(prefix.as_str()));
                 (
                     self.under(prefix).map(|entry| entry.modified).max(),
-                    graves.map(|(_, index)| *index).max(),
+                    tombstones.map(|(_, index)| *index).max(),
                 )
             }
         };
-        living.max(dead).unwrap_or(self.floor)
+        modified.max(deleted).unwrap_or(self.floor)
     }
 
     /// The index of an answer about the range. Each later change in the range has a larger one.
     pub fn index(&self, range: &KvRange) -> u64 {
-        let there = match range {
+        let exists = match range {
             KvRange::Key(key) => self.entries.contains_key(key),
             KvRange::Prefix(prefix) => self.under(prefix).next().is_some(),
         };
-        let index = if there {
+        let index = if exists {
             self.changed(range)
         } else {
-            self.last
+            self.last_index
         };
         index.max(1)
     }
 
     /// Whether the key cannot be acquired yet, because its session has ended a short time ago.
     pub fn delayed(&mut self, now: LocalTime, key: &str) -> bool {
-        self.delayed.retain(|_, until| *until > now);
-        self.delayed.contains_key(key)
+        self.lock_delays.retain(|_, until| *until > now);
+        self.lock_delays.contains_key(key)
     }
 
     /// Writes a key, if `when` allows it. Returns whether it did. `index` is the index of this
@@ -154,14 +154,14 @@ impl Kv {
                 (holder, false)
             }
             KvWhen::Acquire(session) => {
-                let mine = holder.as_ref() == Some(session);
-                if holder.is_some() && !mine {
+                let is_holder = holder.as_ref() == Some(session);
+                if holder.is_some() && !is_holder {
                     return Ok(false);
                 }
-                if !mine && self.delayed(put.now, put.key) {
+                if !is_holder && self.delayed(put.now, put.key) {
                     return Ok(false);
                 }
-                (Some(session.clone()), !mine)
+                (Some(session.clone()), !is_holder)
             }
             KvWhen::Release(session) => {
                 if holder.as_ref() != Some(session) {
@@ -208,8 +208,8 @@ impl Kv {
         self.bytes = bytes;
         self.hold(old.cloned().as_ref(), false);
         self.hold(Some(&entry), true);
-        self.unbury(put.key);
-        self.last = put.index;
+        self.clear_tombstone(put.key);
+        self.last_index = put.index;
         let modified = KvEntry {
             modified: put.index,
             ..entry
@@ -223,12 +223,12 @@ impl Kv {
             return;
         };
         if on {
-            let keys = self.held.entry(session.clone()).or_default();
+            let keys = self.keys_by_session.entry(session.clone()).or_default();
             keys.insert(entry.key.clone());
-        } else if let Some(keys) = self.held.get_mut(session) {
+        } else if let Some(keys) = self.keys_by_session.get_mut(session) {
             keys.remove(&entry.key);
             if keys.is_empty() {
-                self.held.remove(session);
+                self.keys_by_session.remove(session);
             }
         }
     }
@@ -242,7 +242,7 @@ impl Kv {
         if cas.is_some_and(|cas| cas != entry.modified) {
             return false;
         }
-        self.bury(index, key);
+        self.remove(index, key);
         true
     }
 
@@ -250,50 +250,54 @@ impl Kv {
     pub fn delete_under(&mut self, index: u64, prefix: &str) -> Vec<String> {
         let keys: Vec<String> = self.under(prefix).map(|entry| entry.key.clone()).collect();
         for key in &keys {
-            self.bury(index, key);
+            self.remove(index, key);
         }
         keys
     }
 
-    fn bury(&mut self, index: u64, key: &str) {
+    fn remove(&mut self, index: u64, key: &str) {
         let Some(entry) = self.entries.remove(key) else {
             return;
         };
         self.hold(Some(&entry), false);
         self.bytes -= size(&entry);
-        self.last = index;
-        self.graves.insert(key.into(), index);
-        self.burials.insert((index, key.into()));
-        while self.burials.len() > GRAVES {
-            if let Some((index, key)) = self.burials.pop_first() {
-                self.graves.remove(&key);
+        self.last_index = index;
+        self.tombstones.insert(key.into(), index);
+        self.tombstones_by_age.insert((index, key.into()));
+        while self.tombstones_by_age.len() > MAX_TOMBSTONES {
+            if let Some((index, key)) = self.tombstones_by_age.pop_first() {
+                self.tombstones.remove(&key);
                 self.floor = self.floor.max(index);
             }
         }
     }
 
-    fn unbury(&mut self, key: &str) {
-        if let Some(index) = self.graves.remove(key) {
-            self.burials.remove(&(index, key.into()));
+    fn clear_tombstone(&mut self, key: &str) {
+        if let Some(index) = self.tombstones.remove(key) {
+            self.tombstones_by_age.remove(&(index, key.into()));
         }
     }
 
     /// A session has ended. Its keys are free again, or are deleted. Returns these keys.
     pub fn session_ended(&mut self, ended: Ended<'_>) -> Vec<String> {
-        let keys = self.held.remove(ended.session).unwrap_or_default();
+        let keys = self
+            .keys_by_session
+            .remove(ended.session)
+            .unwrap_or_default();
         for key in &keys {
             match ended.behavior {
-                Behavior::Delete => self.bury(ended.index, key),
+                Behavior::Delete => self.remove(ended.index, key),
                 Behavior::Release => {
                     if let Some(entry) = self.entries.get_mut(key) {
                         entry.session = None;
                         entry.modified = ended.index;
-                        self.last = ended.index;
+                        self.last_index = ended.index;
                     }
                 }
             }
             if !ended.delay.is_zero() {
-                self.delayed.insert(key.clone(), ended.now + ended.delay);
+                self.lock_delays
+                    .insert(key.clone(), ended.now + ended.delay);
             }
         }
         keys.into_iter().collect()

@@ -4,12 +4,12 @@ use super::answer::{Answer, Reply};
 use super::checks::Check;
 use super::encode::Identity;
 use super::kv::{Kv, KvLimits};
-use super::offers::Offers;
+use super::offers::ServiceList;
 use super::refused::Refused;
 use super::request::{Registration, Request, SessionSpec};
 use super::waits::Waits;
 use hash_ring::{Catalog, CatalogConfig, CatalogView, Msg, SessionId};
-use node::{Addr, Answer as Told, Ctx, LocalTime, Node, OpId, Role};
+use node::{Addr, Answer as InnerAnswer, Ctx, LocalTime, Node, OpId, Role};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -59,7 +59,7 @@ pub enum Timer {
 
 /// The part of a registered instance that the catalog does not know.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Detail {
+pub(super) struct InstanceState {
     /// Its registration.
     pub service: Registration,
     /// The index at which the registration last changed.
@@ -70,7 +70,7 @@ pub(super) struct Detail {
 
 /// A query that the catalog has not answered yet.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Asked {
+pub(super) struct CatalogQuery {
     pub op: OpId,
     pub request: Request,
 }
@@ -80,7 +80,7 @@ pub(super) struct Asked {
 pub struct ConsulNode {
     pub(super) catalog: Catalog,
     /// The instances, by their ids.
-    pub(super) details: BTreeMap<String, Detail>,
+    pub(super) instances: BTreeMap<String, InstanceState>,
     /// All checks, by their ids.
     pub(super) checks: BTreeMap<String, Check>,
     /// The ids of the node's checks, which count for all instances.
@@ -92,13 +92,13 @@ pub struct ConsulNode {
     pub(super) kv: Kv,
     pub(super) waits: Waits,
     /// The queries at the catalog, by number.
-    pub(super) asked: BTreeMap<u64, Asked>,
-    by_op: BTreeMap<OpId, u64>,
+    pub(super) catalog_queries: BTreeMap<u64, CatalogQuery>,
+    query_numbers: BTreeMap<OpId, u64>,
     /// A number that differs after each restart; see `sessions.rs`.
     pub(super) salt: u64,
-    next_inner: u64,
+    last_op_number: u64,
     /// The list of services, and the index at which it last changed.
-    pub(super) offers: Offers,
+    pub(super) service_list: ServiceList,
     pub(super) services_index: u64,
     /// The index at which a session was last created or ended.
     pub(super) sessions_index: u64,
@@ -120,7 +120,7 @@ const CATALOG: Role<ConsulNode, Catalog> = Role {
     timer: Timer::Catalog,
 };
 /// The number of the operation that reports ended sessions.
-const LISTENS: u64 = 0;
+const SESSION_WATCH_OP: u64 = 0;
 
 /// One step of the node.
 pub(super) struct Turn<'t, 'c> {
@@ -134,17 +134,17 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     /// Runs a handler of the catalog, and takes its answers.
-    fn catalog(
+    fn with_catalog(
         &mut self,
         run: impl FnOnce(&mut Catalog, &mut Ctx<'_, Catalog>),
-    ) -> Vec<Told<hash_ring::Reply>> {
+    ) -> Vec<InnerAnswer<hash_ring::Reply>> {
         let catalog = &mut self.node.catalog;
-        let told = self.cx.scope(&CATALOG, |cx| run(catalog, cx));
-        let (about_sessions, rest) = told
+        let answers = self.cx.scope(&CATALOG, |cx| run(catalog, cx));
+        let (session_events, rest) = answers
             .into_iter()
-            .partition(|told| told.id == OpId::inner(LISTENS));
-        for told in Vec::from_iter::<Vec<Told<hash_ring::Reply>>>(about_sessions) {
-            if let hash_ring::Reply::SessionsEnded(ids) = told.ret {
+            .partition(|answer| answer.id == OpId::inner(SESSION_WATCH_OP));
+        for answer in Vec::from_iter::<Vec<InnerAnswer<hash_ring::Reply>>>(session_events) {
+            if let hash_ring::Reply::SessionsEnded(ids) = answer.ret {
                 self.sessions_ended(&ids);
             }
         }
@@ -152,43 +152,46 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     /// Sends the catalog a request that it answers at once.
-    pub fn ask(&mut self, request: hash_ring::Request) -> Option<hash_ring::Reply> {
-        let inner = OpId::inner(self.inner());
-        let told = self.catalog(|catalog, cx| catalog.on_op(cx, inner, request));
-        let mut answer = None;
-        for told in told {
-            if told.id == inner {
-                answer = Some(told.ret);
+    pub fn call_catalog(&mut self, request: hash_ring::Request) -> Option<hash_ring::Reply> {
+        let op = OpId::inner(self.next_op_number());
+        let answers = self.with_catalog(|catalog, cx| catalog.on_op(cx, op, request));
+        let mut reply = None;
+        for answer in answers {
+            if answer.id == op {
+                reply = Some(answer.ret);
             } else {
-                self.hear(told);
+                self.finish_query(answer);
             }
         }
-        answer
+        reply
     }
 
     /// Sends the catalog a query that may wait.
-    pub fn ask_later(&mut self, op: OpId, request: Request, question: hash_ring::Request) {
-        let number = self.inner();
-        self.node.asked.insert(number, Asked { op, request });
-        self.node.by_op.insert(op, number);
-        let told = self.catalog(|catalog, cx| catalog.on_op(cx, OpId::inner(number), question));
-        for told in told {
-            self.hear(told);
+    pub fn query_catalog(&mut self, op: OpId, request: Request, query: hash_ring::Request) {
+        let number = self.next_op_number();
+        self.node
+            .catalog_queries
+            .insert(number, CatalogQuery { op, request });
+        self.node.query_numbers.insert(op, number);
+        let answers =
+            self.with_catalog(|catalog, cx| catalog.on_op(cx, OpId::inner(number), query));
+        for answer in answers {
+            self.finish_query(answer);
         }
     }
 
-    fn inner(&mut self) -> u64 {
-        self.node.next_inner += 1;
-        self.node.next_inner
+    fn next_op_number(&mut self) -> u64 {
+        self.node.last_op_number += 1;
+        self.node.last_op_number
     }
 
-    fn hear(&mut self, told: Told<hash_ring::Reply>) {
-        let Some(asked) = self.node.asked.remove(&told.id.number()) else {
+    fn finish_query(&mut self, answer: InnerAnswer<hash_ring::Reply>) {
+        let Some(query) = self.node.catalog_queries.remove(&answer.id.number()) else {
             return;
         };
-        self.node.by_op.remove(&asked.op);
-        let reply = self.instances_told(&asked.request, told.ret);
-        self.cx.ret(asked.op, reply);
+        self.node.query_numbers.remove(&query.op);
+        let reply = self.instances_reply(&query.request, answer.ret);
+        self.cx.ret(query.op, reply);
     }
 
     /// The index of a change in this step.
@@ -197,7 +200,7 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     /// Counts a change at [`Turn::next_index`].
-    pub fn made_change(&mut self) {
+    pub fn count_change(&mut self) {
         self.node.catalog.count_change();
     }
 
@@ -206,17 +209,18 @@ impl<'t, 'c> Turn<'t, 'c> {
     }
 
     /// Whether another query can wait.
-    pub fn room_to_wait(&self) -> Result<(), Refused> {
-        let most = self.cx.cfg().max_waiting;
-        if self.node.asked.len() + self.node.waits.len() < most {
+    pub fn check_waiting_limit(&self) -> Result<(), Refused> {
+        let max_waiting = self.cx.cfg().max_waiting;
+        if self.node.catalog_queries.len() + self.node.waits.len() < max_waiting {
             return Ok(());
         }
-        let text = format!("{most} questions wait already; ask again later, or without index");
+        let text =
+            format!("{max_waiting} questions wait already; ask again later, or without index");
         Err(Refused::new(429, text))
     }
 
     fn run(&mut self, op: OpId, request: Request) {
-        let done = match &request {
+        let result = match &request {
             Request::Register {
                 service,
                 checks,
@@ -225,9 +229,9 @@ impl<'t, 'c> Turn<'t, 'c> {
             Request::Deregister(id) => self.deregister(id),
             Request::Check { id, status, output } => self.report(id, *status, output),
             Request::CheckRegister { check, service } => {
-                self.check_register(check, service.as_deref())
+                self.register_check(check, service.as_deref())
             }
-            Request::CheckDeregister(id) => self.check_deregister(id),
+            Request::CheckDeregister(id) => self.deregister_check(id),
             Request::Maintenance { service, reason } => {
                 self.maintenance(service.as_deref(), reason.as_deref())
             }
@@ -247,9 +251,9 @@ impl<'t, 'c> Turn<'t, 'c> {
             Request::Service { .. } | Request::Health { .. } | Request::HealthChecks { .. } => {
                 return self.health(op, request);
             }
-            _ => return self.wait_or_tell(op, request),
+            _ => return self.reply_or_wait(op, request),
         };
-        self.ret(op, None, done);
+        self.ret(op, None, result);
     }
 }
 
@@ -263,25 +267,25 @@ impl Node for ConsulNode {
 
     fn boot(cx: &mut Ctx<'_, Self>) -> Self {
         let mut catalog = cx.scope_boot(&CATALOG);
-        let listens = OpId::inner(LISTENS);
+        let session_watch = OpId::inner(SESSION_WATCH_OP);
         // The first answer comes when a session ends.
-        let _none_yet = cx.scope(&CATALOG, |cx| {
-            catalog.on_op(cx, listens, hash_ring::Request::WatchSessions);
+        let _ = cx.scope(&CATALOG, |cx| {
+            catalog.on_op(cx, session_watch, hash_ring::Request::WatchSessions);
         });
         ConsulNode {
             catalog,
-            details: BTreeMap::new(),
+            instances: BTreeMap::new(),
             checks: BTreeMap::new(),
             node_checks: BTreeSet::new(),
             checks_index: 1,
             sessions: BTreeMap::new(),
             kv: Kv::default(),
             waits: Waits::default(),
-            asked: BTreeMap::new(),
-            by_op: BTreeMap::new(),
+            catalog_queries: BTreeMap::new(),
+            query_numbers: BTreeMap::new(),
             salt: u64::from(cx.choose(u32::MAX)) << 32 | u64::from(cx.choose(u32::MAX)),
-            next_inner: LISTENS,
-            offers: Offers::default(),
+            last_op_number: SESSION_WATCH_OP,
+            service_list: ServiceList::default(),
             services_index: 1,
             sessions_index: 1,
         }
@@ -289,22 +293,26 @@ impl Node for ConsulNode {
 
     fn on_message(&mut self, cx: &mut Ctx<'_, Self>, from: Addr, msg: Msg) {
         let mut turn = Turn::new(self, cx);
-        let told = turn.catalog(|catalog, cx| catalog.on_message(cx, from, msg));
-        told.into_iter().for_each(|told| turn.hear(told));
+        let answers = turn.with_catalog(|catalog, cx| catalog.on_message(cx, from, msg));
+        answers
+            .into_iter()
+            .for_each(|answer| turn.finish_query(answer));
     }
 
     fn on_timer(&mut self, cx: &mut Ctx<'_, Self>, timer: Timer) {
         let mut turn = Turn::new(self, cx);
         match timer {
             Timer::Catalog(timer) => {
-                let before = turn.node.catalog.last_index();
-                let told = turn.catalog(|catalog, cx| catalog.on_timer(cx, timer));
-                told.into_iter().for_each(|told| turn.hear(told));
-                if turn.node.catalog.last_index() != before {
-                    turn.time_passed();
+                let old_index = turn.node.catalog.last_index();
+                let answers = turn.with_catalog(|catalog, cx| catalog.on_timer(cx, timer));
+                answers
+                    .into_iter()
+                    .for_each(|answer| turn.finish_query(answer));
+                if turn.node.catalog.last_index() != old_index {
+                    turn.sync_expired_checks();
                 }
             }
-            Timer::Waited(number) => turn.waited(number),
+            Timer::Waited(number) => turn.finish_wait(number),
         }
     }
 
@@ -317,18 +325,21 @@ impl Node for ConsulNode {
         if let Some(number) = self.waits.cancel(id) {
             cx.cancel_timer(Timer::Waited(number));
         }
-        if let Some(number) = self.by_op.remove(&id) {
-            self.asked.remove(&number);
+        if let Some(number) = self.query_numbers.remove(&id) {
+            self.catalog_queries.remove(&number);
             let mut turn = Turn::new(self, cx);
-            let told = turn.catalog(|catalog, cx| catalog.on_cancel(cx, OpId::inner(number)));
-            told.into_iter().for_each(|told| turn.hear(told));
+            let answers =
+                turn.with_catalog(|catalog, cx| catalog.on_cancel(cx, OpId::inner(number)));
+            answers
+                .into_iter()
+                .for_each(|answer| turn.finish_query(answer));
         }
     }
 
     fn view(&self, now: LocalTime) -> ConsulView {
         ConsulView {
             catalog: self.catalog.view(now),
-            waiting: self.asked.len() + self.waits.len(),
+            waiting: self.catalog_queries.len() + self.waits.len(),
         }
     }
 }

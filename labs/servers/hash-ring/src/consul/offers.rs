@@ -1,4 +1,4 @@
-//! [`Offers`]: the services, and the tags of their instances. Pure.
+//! [`ServiceList`]: the services, and the tags of their instances. Pure.
 
 use super::request::Registration;
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,42 +6,42 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Counts the instances of each service and of each tag. A service or a tag is in the list as long
 /// as one instance has it.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
-pub struct Offers {
+pub struct ServiceList {
     /// For each service: the number of its instances, and the number of instances with each tag.
     services: BTreeMap<String, (usize, BTreeMap<String, usize>)>,
 }
 
-impl Offers {
+impl ServiceList {
     /// Adds an instance. Returns whether the list has changed.
     pub fn add(&mut self, instance: &Registration) -> bool {
-        let known = self.services.entry(instance.name.clone()).or_default();
-        known.0 += 1;
-        let mut news = known.0 == 1;
+        let counts = self.services.entry(instance.name.clone()).or_default();
+        counts.0 += 1;
+        let mut changed = counts.0 == 1;
         for tag in instance.tags.iter().collect::<BTreeSet<_>>() {
-            let count = known.1.entry(tag.clone()).or_default();
+            let count = counts.1.entry(tag.clone()).or_default();
             *count += 1;
-            news |= *count == 1;
+            changed |= *count == 1;
         }
-        news
+        changed
     }
 
     /// Removes an instance that was added. Returns whether the list has changed.
     pub fn remove(&mut self, instance: &Registration) -> bool {
-        let Some(known) = self.services.get_mut(&instance.name) else {
+        let Some(counts) = self.services.get_mut(&instance.name) else {
             return false;
         };
-        let before = known.1.len();
+        let old_tag_count = counts.1.len();
         for tag in instance.tags.iter().collect::<BTreeSet<_>>() {
-            if let Some(count) = known.1.get_mut(tag) {
+            if let Some(count) = counts.1.get_mut(tag) {
                 *count -= 1;
                 if *count == 0 {
-                    known.1.remove(tag);
+                    counts.1.remove(tag);
                 }
             }
         }
-        known.0 -= 1;
-        if known.0 > 0 {
-            return known.1.len() != before;
+        counts.0 -= 1;
+        if counts.0 > 0 {
+            return counts.1.len() != old_tag_count;
         }
         self.services.remove(&instance.name);
         true

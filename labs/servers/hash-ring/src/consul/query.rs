@@ -8,9 +8,9 @@ use std::time::Duration;
 /// The time limit of a blocking query that does not name one.
 pub const DEFAULT_WAIT: Duration = Duration::from_secs(300);
 /// The longest time limit. A longer one is shortened to this.
-pub const LONGEST_WAIT: Duration = Duration::from_secs(600);
+pub const MAX_WAIT: Duration = Duration::from_secs(600);
 /// Parameters of one request.
-const MOST_PARAMETERS: usize = 64;
+const MAX_PARAMETERS: usize = 64;
 
 /// A request's parameters.
 pub struct Query {
@@ -21,33 +21,33 @@ impl Query {
     /// Decodes the part after the question mark.
     pub fn parse(text: &str) -> Result<Query, Refused> {
         let pairs = form_urlencoded::parse(text.as_bytes());
-        let pairs = pairs.take(MOST_PARAMETERS + 1);
+        let pairs = pairs.take(MAX_PARAMETERS + 1);
         let pairs: Vec<_> = pairs
-            .map(|(k, v)| (k.into_owned(), v.into_owned()))
+            .map(|(key, value)| (key.into_owned(), value.into_owned()))
             .collect();
-        if pairs.len() > MOST_PARAMETERS {
+        if pairs.len() > MAX_PARAMETERS {
             return Err(Refused::bad(format!(
-                "more than {MOST_PARAMETERS} parameters"
+                "more than {MAX_PARAMETERS} parameters"
             )));
         }
         let query = Query { pairs };
-        query.refuse_what_is_not_served()?;
+        query.reject_unsupported()?;
         Ok(query)
     }
 
     /// Refuses parameters that this server does not support. If it ignored them, the answer would
     /// be wrong.
-    fn refuse_what_is_not_served(&self) -> Result<(), Refused> {
+    fn reject_unsupported(&self) -> Result<(), Refused> {
         if let Some(other) = self
             .text("dc")
             .filter(|dc| !dc.is_empty() && *dc != super::DATACENTER)
         {
             return Err(Refused::failed(format!("No path to datacenter {other:?}")));
         }
-        for (name, what) in [("ns", "Namespaces"), ("partition", "Partitions")] {
+        for (name, feature) in [("ns", "Namespaces"), ("partition", "Partitions")] {
             if self.text(name).is_some_and(|text| !text.is_empty()) {
                 return Err(Refused::bad(format!(
-                    "Invalid query parameter: {name:?} - {what} are a Consul Enterprise feature"
+                    "Invalid query parameter: {name:?} - {feature} are a Consul Enterprise feature"
                 )));
             }
         }
@@ -116,7 +116,7 @@ impl Query {
             None | Some("") => DEFAULT_WAIT,
             Some(text) => match duration::parse("wait", text)? {
                 Duration::ZERO => DEFAULT_WAIT,
-                wait => wait.min(LONGEST_WAIT),
+                wait => wait.min(MAX_WAIT),
             },
         };
         Ok(Blocking { index, wait })
@@ -128,8 +128,8 @@ mod tests {
     use super::*;
 
     fn blocking(text: &str) -> Result<(u64, u64), u16> {
-        let query = Query::parse(text).map_err(|why| why.status)?;
-        let blocking = query.blocking().map_err(|why| why.status)?;
+        let query = Query::parse(text).map_err(|err| err.status)?;
+        let blocking = query.blocking().map_err(|err| err.status)?;
         Ok((blocking.index, blocking.wait.as_millis() as u64))
     }
 

@@ -14,8 +14,8 @@ pub struct Blocking {
 }
 
 /// The status with this name in the protocol.
-pub fn parse_status(word: &str) -> Option<Status> {
-    match word {
+pub fn parse_status(name: &str) -> Option<Status> {
+    match name {
         "passing" => Some(Status::Passing),
         "warning" => Some(Status::Warning),
         "critical" => Some(Status::Critical),

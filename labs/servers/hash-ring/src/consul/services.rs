@@ -1,7 +1,7 @@
 //! Services and their instances.
 
 use super::answer::{Answer, Instance, Reply};
-use super::node::{Detail, Turn};
+use super::node::{InstanceState, Turn};
 use super::refused::Refused;
 use super::request::{Blocking, CheckSpec, OfAgent, Registration, Request};
 use super::waits::Topic;
@@ -12,7 +12,7 @@ use std::hash::{Hash, Hasher};
 use std::net::IpAddr;
 use xxhash_rust::xxh3::Xxh3;
 
-type Done = Result<Answer, Refused>;
+type Outcome = Result<Answer, Refused>;
 
 /// The id of an instance in the catalog; see [`super::checks::member`].
 fn member(id: &str) -> Member {
@@ -37,47 +37,50 @@ fn hash_of(content: &impl Hash) -> u64 {
 
 impl Turn<'_, '_> {
     /// Whether this number of new instances and checks is within the limits.
-    pub fn room_for(&self, instances: usize, checks: usize) -> Result<(), Refused> {
-        let most = self.cx.cfg().max_entries;
-        let (details, all) = (self.node.details.len(), self.node.checks.len());
-        if details + instances > most || all + checks > most {
-            let text = format!("more than {most} instances, or checks: deregister some first");
+    pub fn check_capacity(&self, instances: usize, checks: usize) -> Result<(), Refused> {
+        let max = self.cx.cfg().max_entries;
+        let (instance_count, check_count) = (self.node.instances.len(), self.node.checks.len());
+        if instance_count + instances > max || check_count + checks > max {
+            let text = format!("more than {max} instances, or checks: deregister some first");
             return Err(Refused::failed(text));
         }
         Ok(())
     }
 
     /// Registers an instance. Its present checks stay, unless `replace` is true.
-    pub fn register(&mut self, new: &Registration, checks: &[CheckSpec], replace: bool) -> Done {
-        let known = self.node.details.contains_key(&new.id);
+    pub fn register(&mut self, new: &Registration, checks: &[CheckSpec], replace: bool) -> Outcome {
+        let exists = self.node.instances.contains_key(&new.id);
         let is_new = |check: &&CheckSpec| !self.node.checks.contains_key(&check.id);
-        self.room_for(usize::from(!known), checks.iter().filter(is_new).count())?;
+        self.check_capacity(usize::from(!exists), checks.iter().filter(is_new).count())?;
         let mut new = new.clone();
-        complete_addresses(&mut new);
+        add_default_tagged_addresses(&mut new);
         let id = new.id.clone();
-        let old = self.node.details.remove(&id);
-        let mut news = self.node.offers.add(&new);
-        news |= old
+        let old = self.node.instances.remove(&id);
+        let mut list_changed = self.node.service_list.add(&new);
+        list_changed |= old
             .as_ref()
-            .is_some_and(|old| self.node.offers.remove(&old.service));
-        let same = old.as_ref().filter(|old| old.service == new);
-        let modified = same.map_or(self.next_index(), |same| same.modified);
-        let had = old.map(|old| old.checks).unwrap_or_default();
-        let detail = Detail {
+            .is_some_and(|old| self.node.service_list.remove(&old.service));
+        let unchanged = old.as_ref().filter(|old| old.service == new);
+        let modified = unchanged.map_or(self.next_index(), |unchanged| unchanged.modified);
+        let old_checks = old.map(|old| old.checks).unwrap_or_default();
+        let state = InstanceState {
             service: new,
             modified,
-            checks: had.clone(),
+            checks: old_checks.clone(),
         };
-        self.node.details.insert(id.clone(), detail);
+        self.node.instances.insert(id.clone(), state);
         for check in checks {
             self.add_check(check, Some(&id));
         }
-        let stays = |check: &String| checks.iter().any(|new| new.id == *check);
-        for old in had.iter().filter(|check| replace && !stays(check)) {
-            self.take_check(old);
+        let is_listed = |check: &String| checks.iter().any(|new| new.id == *check);
+        for old in old_checks
+            .iter()
+            .filter(|check| replace && !is_listed(check))
+        {
+            self.remove_check(old);
         }
         self.checks_changed(Some(&id));
-        if news {
+        if list_changed {
             self.services_changed();
         }
         self.wake(&Topic::Definition(id));
@@ -86,13 +89,16 @@ impl Turn<'_, '_> {
 
     /// Updates an instance in the catalog. If anything has changed, the queries that wait for it
     /// are answered.
-    pub fn announce(&mut self, id: &str) {
-        let Some(detail) = self.node.details.get(id) else {
+    pub fn sync_instance(&mut self, id: &str) {
+        let Some(state) = self.node.instances.get(id) else {
             return;
         };
-        let registered = &detail.service;
+        let registered = &state.service;
         let checks: Vec<_> = self.checks_of(id).collect();
-        let seen: Vec<_> = checks.iter().map(|c| (&c.spec, c.status)).collect();
+        let check_states: Vec<_> = checks
+            .iter()
+            .map(|check| (&check.spec, check.status))
+            .collect();
         let status = checks.iter().map(|check| check.status).max();
         let instance = hash_ring::Instance {
             id: member(id),
@@ -102,13 +108,16 @@ impl Turn<'_, '_> {
             weight: registered.weights.0,
             tags: Vec::new(),
             // About the other fields, the catalog must know only whether they have changed.
-            meta: BTreeMap::from([("content".into(), hash_of(&(registered, seen)).to_string())]),
+            meta: BTreeMap::from([(
+                "content".into(),
+                hash_of(&(registered, check_states)).to_string(),
+            )]),
         };
         let check = hash_ring::CheckSpec {
             initial: status.unwrap_or(Status::Passing),
             ..hash_ring::CheckSpec::reported()
         };
-        self.ask(hash_ring::Request::Register {
+        self.call_catalog(hash_ring::Request::Register {
             instance,
             check: Some(check),
             by: By::Program,
@@ -116,7 +125,7 @@ impl Turn<'_, '_> {
     }
 
     /// Removes an instance.
-    pub fn deregister(&mut self, id: &str) -> Done {
+    pub fn deregister(&mut self, id: &str) -> Outcome {
         match self.remove_service(id) {
             true => Ok(Answer::Done),
             false => Err(Refused::unknown(format!(
@@ -127,17 +136,17 @@ impl Turn<'_, '_> {
 
     /// Removes an instance and its checks. Returns whether it existed.
     pub fn remove_service(&mut self, id: &str) -> bool {
-        let Some(detail) = self.node.details.get(id) else {
+        let Some(state) = self.node.instances.get(id) else {
             return false;
         };
-        for check in detail.checks.clone() {
-            self.take_check(&check);
+        for check in state.checks.clone() {
+            self.remove_check(&check);
         }
-        let detail = self.node.details.remove(id);
+        let state = self.node.instances.remove(id);
         let (gone, by) = (member(id), By::Program);
-        self.ask(hash_ring::Request::Deregister { id: gone, by });
+        self.call_catalog(hash_ring::Request::Deregister { id: gone, by });
         self.checks_changed(Some(id));
-        if detail.is_some_and(|detail| self.node.offers.remove(&detail.service)) {
+        if state.is_some_and(|state| self.node.service_list.remove(&state.service)) {
             self.services_changed();
         }
         self.wake(&Topic::Definition(id.into()));
@@ -149,8 +158,8 @@ impl Turn<'_, '_> {
         let found = match of {
             OfAgent::Instance(id) => Vec::from_iter(self.instance(id)),
             OfAgent::Service(name) => {
-                let all = self.node.details.iter();
-                let wanted = all.filter(|(_, detail)| *name == detail.service.name);
+                let all = self.node.instances.iter();
+                let wanted = all.filter(|(_, state)| *name == state.service.name);
                 wanted.filter_map(|(id, _)| self.instance(id)).collect()
             }
         };
@@ -163,37 +172,37 @@ impl Turn<'_, '_> {
 
     /// The instances of this agent, which is the only one.
     pub fn agent_services(&self) -> Answer {
-        let all = self.node.details.values();
-        Answer::AgentServices(all.map(|detail| detail.service.clone()).collect())
+        let all = self.node.instances.values();
+        Answer::AgentServices(all.map(|state| state.service.clone()).collect())
     }
 
     /// One instance of this agent.
-    pub fn agent_service(&self, id: &str) -> Done {
-        let detail = self.node.details.get(id);
-        let detail = detail.ok_or_else(|| Refused::unknown(format!("unknown service ID: {id}")))?;
-        let hash = content_hash(&detail.service);
-        Ok(Answer::AgentService(detail.service.clone().into(), hash))
+    pub fn agent_service(&self, id: &str) -> Outcome {
+        let state = self.node.instances.get(id);
+        let state = state.ok_or_else(|| Refused::unknown(format!("unknown service ID: {id}")))?;
+        let hash = content_hash(&state.service);
+        Ok(Answer::AgentService(state.service.clone().into(), hash))
     }
 
     /// The instances on a node.
     pub fn node_services(&self, node: &str, list: bool) -> Answer {
-        if !self.is_here(node) {
+        if !self.is_this_node(node) {
             return Answer::NoNode { list };
         }
-        let ids = self.node.details.keys();
+        let ids = self.node.instances.keys();
         let instances = ids.filter_map(|id| self.instance(id)).collect();
         Answer::NodeServices { instances, list }
     }
 
     /// Whether this is the name of this node, the only one.
-    pub fn is_here(&self, node: &str) -> bool {
+    pub fn is_this_node(&self, node: &str) -> bool {
         let own = &self.cx.cfg().identity.node;
         own.to_lowercase() == node.to_lowercase()
     }
 
     fn instance(&self, id: &str) -> Option<Instance> {
         let known = self.node.catalog.entry(&member(id))?.known();
-        self.shown(&known)
+        self.to_instance(&known)
     }
 
     /// The instances of a service. The answer can wait.
@@ -213,21 +222,21 @@ impl Turn<'_, '_> {
         let Blocking { index, wait } = blocking;
         let (service, index) = (service(name), Index(index));
         if self.node.catalog.would_hold(&service, index)
-            && let Err(why) = self.room_to_wait()
+            && let Err(err) = self.check_waiting_limit()
         {
-            return self.ret(op, None, Err(why));
+            return self.ret(op, None, Err(err));
         }
-        let question = hash_ring::Request::Health {
+        let query = hash_ring::Request::Health {
             service,
             passing,
             index,
             wait: Some(wait),
         };
-        self.ask_later(op, request, question);
+        self.query_catalog(op, request, query);
     }
 
     /// Takes the answer of the catalog.
-    pub fn instances_told(&self, request: &Request, reply: hash_ring::Reply) -> Reply {
+    pub fn instances_reply(&self, request: &Request, reply: hash_ring::Reply) -> Reply {
         let hash_ring::Reply::Instances { index, list } = reply else {
             let answer = Err(Refused::failed("the catalog answered something else"));
             return Reply {
@@ -235,8 +244,11 @@ impl Turn<'_, '_> {
                 answer,
             };
         };
-        let list: Vec<Instance> = list.iter().filter_map(|known| self.shown(known)).collect();
-        let with = |tags: &[String], list: Vec<Instance>| -> Vec<Instance> {
+        let list: Vec<Instance> = list
+            .iter()
+            .filter_map(|known| self.to_instance(known))
+            .collect();
+        let with_tags = |tags: &[String], list: Vec<Instance>| -> Vec<Instance> {
             let has = |own: &[String], tag: &String| {
                 let tag = tag.to_lowercase();
                 own.iter().any(|own| own.to_lowercase() == tag)
@@ -245,14 +257,14 @@ impl Turn<'_, '_> {
             list.into_iter().filter(wanted).collect()
         };
         let answer = match request {
-            Request::Health { tags, .. } => Answer::Health(with(tags, list)),
-            Request::Service { tags, .. } => Answer::Service(with(tags, list)),
+            Request::Health { tags, .. } => Answer::Health(with_tags(tags, list)),
+            Request::Service { tags, .. } => Answer::Service(with_tags(tags, list)),
             _ => {
                 let checks = list.into_iter().flat_map(|instance| instance.checks);
-                let own = checks.filter(|check| !check.of.id.is_empty());
+                let service_checks = checks.filter(|check| !check.of.id.is_empty());
                 Answer::Checks {
                     own: false,
-                    list: own.collect(),
+                    list: service_checks.collect(),
                 }
             }
         };
@@ -263,15 +275,15 @@ impl Turn<'_, '_> {
     }
 
     /// An instance of the catalog, with the part that only this interface knows.
-    fn shown(&self, known: &Known) -> Option<Instance> {
+    fn to_instance(&self, known: &Known) -> Option<Instance> {
         let id = known.instance.id.as_str().strip_prefix("service/")?;
-        let detail = self.node.details.get(id)?;
-        let checks = self.checks_of(id).map(|check| self.check_shown(check));
+        let state = self.node.instances.get(id)?;
+        let checks = self.checks_of(id).map(|check| self.check_state(check));
         Some(Instance {
-            service: detail.service.clone(),
+            service: state.service.clone(),
             checks: checks.collect(),
             created: known.created.0,
-            modified: detail.modified.max(known.created.0),
+            modified: state.modified.max(known.created.0),
         })
     }
 
@@ -284,14 +296,14 @@ impl Turn<'_, '_> {
 
 /// An address that is an IP address is also listed under its kind, unless the client has given
 /// another one there.
-fn complete_addresses(service: &mut Registration) {
+fn add_default_tagged_addresses(service: &mut Registration) {
     let names = match service.address.parse() {
         Ok(IpAddr::V4(_)) => ["lan_ipv4", "wan_ipv4"],
         Ok(IpAddr::V6(_)) => ["lan_ipv6", "wan_ipv6"],
         Err(_) => return,
     };
     for name in names {
-        let place = (service.address.clone(), service.port);
-        service.addresses.entry(name.into()).or_insert(place);
+        let address = (service.address.clone(), service.port);
+        service.addresses.entry(name.into()).or_insert(address);
     }
 }

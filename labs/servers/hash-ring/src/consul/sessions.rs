@@ -10,7 +10,7 @@ use super::waits::Topic;
 use hash_ring::SessionId;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-type Done = Result<Answer, Refused>;
+type Outcome = Result<Answer, Refused>;
 
 /// A session ends when it was not renewed for this number of TTLs. Consul does the same, because
 /// the TTL is only the shortest time.
@@ -20,32 +20,32 @@ const TTL_MULTIPLIER: u32 = 2;
 /// number after each restart of the server, so that an old session is never confused with a new
 /// one.
 pub fn uuid(salt: u64, id: SessionId) -> String {
-    let first = xxh3_64_with_seed(&id.0.to_le_bytes(), salt);
+    let hash = xxh3_64_with_seed(&id.0.to_le_bytes(), salt);
     format!(
         "{:08x}-{:04x}-{:04x}-{:04x}-{:012x}",
-        first >> 32,
-        first >> 16 & 0xffff,
-        first & 0xffff,
+        hash >> 32,
+        hash >> 16 & 0xffff,
+        hash & 0xffff,
         id.0 >> 48,
         id.0 & 0xffff_ffff_ffff
     )
 }
 
 /// The number in a UUID; `None` if this server has not created it since its start.
-pub fn number(salt: u64, text: &str) -> Option<SessionId> {
-    let (_, last) = text.split_at_checked(19)?;
-    let digits = last.replace('-', "");
+pub fn parse_uuid(salt: u64, text: &str) -> Option<SessionId> {
+    let (_, suffix) = text.split_at_checked(19)?;
+    let digits = suffix.replace('-', "");
     let id = SessionId(u64::from_str_radix(&digits, 16).ok()?);
     (uuid(salt, id) == text).then_some(id)
 }
 
 impl Turn<'_, '_> {
     /// Creates a session.
-    pub fn session_create(&mut self, spec: &SessionSpec) -> Done {
+    pub fn session_create(&mut self, spec: &SessionSpec) -> Outcome {
         if self.node.sessions.len() >= self.cx.cfg().max_entries {
             return Err(Refused::failed("too many sessions: destroy some first"));
         }
-        if !(spec.node.is_empty() || self.is_here(&spec.node)) {
+        if !(spec.node.is_empty() || self.is_this_node(&spec.node)) {
             return Err(Refused::failed("Missing node registration"));
         }
         // The node's own check is passing whenever this server answers.
@@ -62,12 +62,12 @@ impl Turn<'_, '_> {
             }
             checks.push(check.member.clone());
         }
-        let inner = hash_ring::SessionSpec {
+        let catalog_spec = hash_ring::SessionSpec {
             ttl: spec.ttl.map(|ttl| ttl * TTL_MULTIPLIER),
             checks,
             name: spec.name.clone(),
         };
-        match self.ask(hash_ring::Request::CreateSession(inner)) {
+        match self.call_catalog(hash_ring::Request::CreateSession(catalog_spec)) {
             Some(hash_ring::Reply::Session(info)) => {
                 let session = (spec.clone(), info.created.0);
                 self.node.sessions.insert(info.id, session);
@@ -79,10 +79,10 @@ impl Turn<'_, '_> {
     }
 
     /// Renews a session.
-    pub fn session_renew(&mut self, text: &str) -> Done {
+    pub fn session_renew(&mut self, text: &str) -> Outcome {
         let unknown = || Refused::unknown(format!("Session id '{text}' not found"));
-        let id = number(self.node.salt, text).ok_or_else(unknown)?;
-        match self.ask(hash_ring::Request::RenewSession(id)) {
+        let id = parse_uuid(self.node.salt, text).ok_or_else(unknown)?;
+        match self.call_catalog(hash_ring::Request::RenewSession(id)) {
             Some(hash_ring::Reply::Session(_)) => {
                 let state = self.session_state(id).ok_or_else(unknown)?;
                 Ok(Answer::Sessions(vec![state]))
@@ -92,9 +92,9 @@ impl Turn<'_, '_> {
     }
 
     /// Ends a session.
-    pub fn session_destroy(&mut self, text: &str) -> Done {
-        if let Some(id) = number(self.node.salt, text) {
-            self.ask(hash_ring::Request::DestroySession(id));
+    pub fn session_destroy(&mut self, text: &str) -> Outcome {
+        if let Some(id) = parse_uuid(self.node.salt, text) {
+            self.call_catalog(hash_ring::Request::DestroySession(id));
         }
         Ok(Answer::Yes(true))
     }
@@ -111,8 +111,8 @@ impl Turn<'_, '_> {
     /// One session, or all sessions.
     pub fn session_read(&self, request: &Request) -> Answer {
         let ids = match request {
-            Request::SessionInfo(text, _) => Vec::from_iter(number(self.node.salt, text)),
-            Request::NodeSessions(node, _) if !self.is_here(node) => Vec::new(),
+            Request::SessionInfo(text, _) => Vec::from_iter(parse_uuid(self.node.salt, text)),
+            Request::NodeSessions(node, _) if !self.is_this_node(node) => Vec::new(),
             _ => self.node.sessions.keys().copied().collect(),
         };
         let states = ids.into_iter().filter_map(|id| self.session_state(id));
@@ -141,7 +141,7 @@ impl Turn<'_, '_> {
                 delay: spec.lock_delay,
             });
             if !keys.is_empty() {
-                self.made_change();
+                self.count_change();
             }
             for key in keys {
                 self.wake_key(&key);
@@ -161,22 +161,22 @@ mod tests {
             for salt in [0, 7, u64::MAX] {
                 let text = uuid(salt, SessionId(id));
                 assert_eq!(text.len(), 36);
-                assert_eq!(number(salt, &text), Some(SessionId(id)));
-                assert_eq!(number(!salt, &text), None);
+                assert_eq!(parse_uuid(salt, &text), Some(SessionId(id)));
+                assert_eq!(parse_uuid(!salt, &text), None);
             }
         }
     }
 
     #[test]
     fn another_text_is_no_session() {
-        let nearly = "0".repeat(18) + "é" + &"0".repeat(16);
+        let non_ascii = "0".repeat(18) + "é" + &"0".repeat(16);
         for text in [
             "",
             "nobody",
             "00000000-0000-0000-0000-000000000000",
-            &nearly,
+            &non_ascii,
         ] {
-            assert_eq!(number(0, text), None, "{text}");
+            assert_eq!(parse_uuid(0, text), None, "{text}");
         }
     }
 }

@@ -30,19 +30,19 @@ pub enum Topic {
 
 /// The state of a topic that a client already has.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-enum Seen {
+enum Version {
     /// The state at this index; 0 means none.
     Index(u64),
     /// The state with this hash; an empty one means none.
     Hash(String),
 }
 
-impl Seen {
-    /// Whether the state `now` is newer than this one.
-    fn is_behind(&self, now: &Seen) -> bool {
-        match (self, now) {
-            (Seen::Index(seen), Seen::Index(now)) => *seen == 0 || seen < now,
-            (Seen::Hash(seen), Seen::Hash(now)) => seen.is_empty() || seen != now,
+impl Version {
+    /// Whether the state `current` is newer than this one.
+    fn is_behind(&self, current: &Version) -> bool {
+        match (self, current) {
+            (Version::Index(seen), Version::Index(current)) => *seen == 0 || seen < current,
+            (Version::Hash(seen), Version::Hash(current)) => seen.is_empty() || seen != current,
             _ => true,
         }
     }
@@ -54,43 +54,43 @@ struct Waiting {
     op: OpId,
     topic: Topic,
     request: Request,
-    seen: Seen,
+    seen: Version,
 }
 
 /// All queries that wait.
 #[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct Waits {
-    all: BTreeMap<u64, Waiting>,
-    of: BTreeMap<Topic, BTreeSet<u64>>,
+    by_number: BTreeMap<u64, Waiting>,
+    by_topic: BTreeMap<Topic, BTreeSet<u64>>,
     by_op: BTreeMap<OpId, u64>,
-    next: u64,
+    next_number: u64,
 }
 
 impl Waits {
     /// The number of queries that wait.
     pub fn len(&self) -> usize {
-        self.all.len()
+        self.by_number.len()
     }
 
     fn add(&mut self, waiting: Waiting) -> u64 {
-        let number = self.next;
-        self.next += 1;
-        self.of
+        let number = self.next_number;
+        self.next_number += 1;
+        self.by_topic
             .entry(waiting.topic.clone())
             .or_default()
             .insert(number);
         self.by_op.insert(waiting.op, number);
-        self.all.insert(number, waiting);
+        self.by_number.insert(number, waiting);
         number
     }
 
     fn take(&mut self, number: u64) -> Option<Waiting> {
-        let waiting = self.all.remove(&number)?;
+        let waiting = self.by_number.remove(&number)?;
         self.by_op.remove(&waiting.op);
-        if let Some(numbers) = self.of.get_mut(&waiting.topic) {
+        if let Some(numbers) = self.by_topic.get_mut(&waiting.topic) {
             numbers.remove(&number);
             if numbers.is_empty() {
-                self.of.remove(&waiting.topic);
+                self.by_topic.remove(&waiting.topic);
             }
         }
         Some(waiting)
@@ -104,15 +104,19 @@ impl Waits {
     }
 
     /// The queries for this topic whose clients do not have the present state.
-    fn due(&self, topic: &Topic, now: &Seen) -> Vec<u64> {
-        let numbers = self.of.get(topic).into_iter().flatten();
-        let behind = |number: &u64| self.all.get(number).is_some_and(|w| w.seen.is_behind(now));
-        numbers.copied().filter(behind).collect()
+    fn outdated(&self, topic: &Topic, current: &Version) -> Vec<u64> {
+        let numbers = self.by_topic.get(topic).into_iter().flatten();
+        let is_outdated = |number: &u64| {
+            self.by_number
+                .get(number)
+                .is_some_and(|waiting| waiting.seen.is_behind(current))
+        };
+        numbers.copied().filter(is_outdated).collect()
     }
 }
 
 /// The topic of a query, the state that its client already has, and the time limit.
-fn subject(request: &Request) -> Option<(Topic, Seen, Duration)> {
+fn blocking_parameters(request: &Request) -> Option<(Topic, Version, Duration)> {
     let (topic, blocking) = match request {
         Request::Nodes(blocking) => (Topic::Nodes, blocking),
         Request::Services(blocking) => (Topic::Services, blocking),
@@ -128,28 +132,28 @@ fn subject(request: &Request) -> Option<(Topic, Seen, Duration)> {
             blocking,
         } => (keys::topic(key, read), blocking),
         Request::AgentService { id, hash, wait } => {
-            let (topic, seen) = (Topic::Definition(id.clone()), Seen::Hash(hash.clone()));
+            let (topic, seen) = (Topic::Definition(id.clone()), Version::Hash(hash.clone()));
             return Some((topic, seen, *wait));
         }
         _ => return None,
     };
-    Some((topic, Seen::Index(blocking.index), blocking.wait))
+    Some((topic, Version::Index(blocking.index), blocking.wait))
 }
 
 impl Turn<'_, '_> {
     /// Answers a query at once if there is a newer state than the client's, and lets it wait
     /// otherwise.
-    pub fn wait_or_tell(&mut self, op: OpId, request: Request) {
-        let Some((topic, seen, wait)) = subject(&request) else {
+    pub fn reply_or_wait(&mut self, op: OpId, request: Request) {
+        let Some((topic, seen, wait)) = blocking_parameters(&request) else {
             return self.ret(op, None, Err(Refused::failed("this cannot wait")));
         };
-        if seen.is_behind(&self.now(&topic)) {
-            let reply = self.tell(&topic, &request);
+        if seen.is_behind(&self.current_version(&topic)) {
+            let reply = self.current_reply(&topic, &request);
             self.cx.ret(op, reply);
             return;
         }
-        if let Err(why) = self.room_to_wait() {
-            return self.ret(op, None, Err(why));
+        if let Err(err) = self.check_waiting_limit() {
+            return self.ret(op, None, Err(err));
         }
         let number = self.node.waits.add(Waiting {
             op,
@@ -166,9 +170,9 @@ impl Turn<'_, '_> {
     }
 
     /// Answers a query at its time limit, with the present state.
-    pub fn waited(&mut self, number: u64) {
+    pub fn finish_wait(&mut self, number: u64) {
         if let Some(waiting) = self.node.waits.take(number) {
-            let reply = self.tell(&waiting.topic, &waiting.request);
+            let reply = self.current_reply(&waiting.topic, &waiting.request);
             self.cx.ret(waiting.op, reply);
         }
     }
@@ -176,41 +180,41 @@ impl Turn<'_, '_> {
     /// The topic has changed: answers the queries that wait for it.
     pub fn wake(&mut self, topic: &Topic) {
         // The state of a prefix is found only by going through its keys, so this is done only if a query waits.
-        if !self.node.waits.of.contains_key(topic) {
+        if !self.node.waits.by_topic.contains_key(topic) {
             return;
         }
-        let now = self.now(topic);
-        for number in self.node.waits.due(topic, &now) {
+        let current = self.current_version(topic);
+        for number in self.node.waits.outdated(topic, &current) {
             self.cx.cancel_timer(Timer::Waited(number));
-            self.waited(number);
+            self.finish_wait(number);
         }
     }
 
     /// The present state of the topic.
-    fn now(&self, topic: &Topic) -> Seen {
-        Seen::Index(match topic {
+    fn current_version(&self, topic: &Topic) -> Version {
+        Version::Index(match topic {
             Topic::Kv(range) => self.node.kv.changed(range),
             Topic::Services => self.node.services_index,
             Topic::Sessions => self.node.sessions_index,
             Topic::Checks => self.node.checks_index,
             Topic::Nodes => 1,
             Topic::Definition(id) => {
-                let detail = self.node.details.get(id);
-                let hash = detail.map(|detail| content_hash(&detail.service));
-                return Seen::Hash(hash.unwrap_or_default());
+                let state = self.node.instances.get(id);
+                let hash = state.map(|state| content_hash(&state.service));
+                return Version::Hash(hash.unwrap_or_default());
             }
         })
     }
 
-    fn tell(&self, topic: &Topic, request: &Request) -> Reply {
-        let index = match (topic, self.now(topic)) {
+    fn current_reply(&self, topic: &Topic, request: &Request) -> Reply {
+        let index = match (topic, self.current_version(topic)) {
             (Topic::Kv(range), _) => Some(self.node.kv.index(range)),
-            (_, Seen::Index(index)) => Some(index),
-            (_, Seen::Hash(_)) => None,
+            (_, Version::Index(index)) => Some(index),
+            (_, Version::Hash(_)) => None,
         };
         let answer = match request {
             Request::Nodes(_) => Ok(Answer::Nodes),
-            Request::Services(_) => Ok(Answer::Services(self.node.offers.list())),
+            Request::Services(_) => Ok(Answer::Services(self.node.service_list.list())),
             Request::KvGet { key, read, .. } => Ok(self.kv_read(key, read)),
             Request::AgentService { id, .. } => self.agent_service(id),
             Request::NodeServices { node, list, .. } => Ok(self.node_services(node, *list)),

@@ -10,59 +10,63 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// The result of [`read`].
-pub(super) enum Ahead {
+pub(super) enum ReadAhead {
     /// The complete body, which has at most [`SMALL`] bytes.
-    Whole(Bytes),
+    Complete(Bytes),
     /// The body is larger, or it may be a stream that never ends.
-    Started(Started),
+    Streaming(Streaming),
     /// The sender broke off.
     Broken,
     /// The body announced a small length, but didn't arrive in time.
-    Late,
+    TimedOut,
 }
 
-/// Reads a small body completely. A body that announces its length gets `patience` to arrive. One
+/// Reads a small body completely. A body that announces its length gets `small_body_timeout` to arrive. One
 /// that doesn't only gets `hold`, and is then passed on as a stream.
-pub(super) async fn read(mut body: Incoming, patience: Duration, hold: Duration) -> Ahead {
-    let limit = match body.size_hint().upper() {
-        Some(0) => return Ahead::Whole(Bytes::new()),
-        Some(length) if length <= SMALL as u64 => patience,
+pub(super) async fn read(
+    mut body: Incoming,
+    small_body_timeout: Duration,
+    hold: Duration,
+) -> ReadAhead {
+    let time_limit = match body.size_hint().upper() {
+        Some(0) => return ReadAhead::Complete(Bytes::new()),
+        Some(length) if length <= SMALL as u64 => small_body_timeout,
         None if !hold.is_zero() => hold,
-        _ => return Ahead::Started(Started::new(Bytes::new(), body)),
+        _ => return ReadAhead::Streaming(Streaming::new(Bytes::new(), body)),
     };
     let has_length = body.size_hint().upper().is_some();
-    let mut start = BytesMut::new();
-    let is_whole = async {
-        while start.len() <= SMALL {
+    let mut prefix = BytesMut::new();
+    let read_to_end = async {
+        while prefix.len() <= SMALL {
             match body.frame().await.transpose()? {
                 // We don't pass trailers on.
-                Some(frame) => start.extend_from_slice(&frame.into_data().unwrap_or_default()),
+                Some(frame) => prefix.extend_from_slice(&frame.into_data().unwrap_or_default()),
                 None => return Ok(true),
             }
         }
         hyper::Result::Ok(false)
     };
-    match timeout(limit, is_whole).await {
-        Ok(Ok(true)) => Ahead::Whole(start.freeze()),
-        Ok(Err(_)) => Ahead::Broken,
-        Err(_) if has_length => Ahead::Late,
-        Ok(Ok(false)) | Err(_) => Ahead::Started(Started::new(start.freeze(), body)),
+    match timeout(time_limit, read_to_end).await {
+        Ok(Ok(true)) => ReadAhead::Complete(prefix.freeze()),
+        Ok(Err(_)) => ReadAhead::Broken,
+        Err(_) if has_length => ReadAhead::TimedOut,
+        Ok(Ok(false)) | Err(_) => ReadAhead::Streaming(Streaming::new(prefix.freeze(), body)),
     }
 }
 
 /// A body whose first bytes may have been read already. If so, its length is unknown.
-pub(super) struct Started {
-    start: Bytes,
+pub(super) struct Streaming {
+    prefix: Bytes,
     rest: Incoming,
 }
 
-impl Started {
-    fn new(start: Bytes, rest: Incoming) -> Started {
-        Started { start, rest }
+impl Streaming {
+    fn new(prefix: Bytes, rest: Incoming) -> Streaming {
+        Streaming { prefix, rest }
     }
 }
 
-impl Body for Started {
+impl Body for Streaming {
     type Data = Bytes;
     type Error = hyper::Error;
 
@@ -70,14 +74,14 @@ impl Body for Started {
         mut self: Pin<&mut Self>,
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
-        if self.start.is_empty() {
+        if self.prefix.is_empty() {
             return Pin::new(&mut self.rest).poll_frame(cx);
         }
-        Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.start)))))
+        Poll::Ready(Some(Ok(Frame::data(std::mem::take(&mut self.prefix)))))
     }
 
     fn is_end_stream(&self) -> bool {
-        self.start.is_empty() && self.rest.is_end_stream()
+        self.prefix.is_empty() && self.rest.is_end_stream()
     }
 
     fn size_hint(&self) -> SizeHint {

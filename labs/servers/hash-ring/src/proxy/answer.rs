@@ -2,8 +2,8 @@
 //! passes through.
 
 use super::Proxy;
-use super::ahead::{self, Ahead, Started};
-use super::exchange::UnderWay;
+use super::ahead::{self, ReadAhead, Streaming};
+use super::exchange::InFlight;
 use super::pool::Connection;
 use bytes::Bytes;
 use hash_ring::{Instance, Outcome};
@@ -17,10 +17,10 @@ use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
 /// The body of an answer.
-pub(super) type Body = Either<Full<Bytes>, Passing>;
+pub(super) type Body = Either<Full<Bytes>, StreamedResponse>;
 
 /// An answer of the proxy itself.
-pub(super) fn text(status: StatusCode, text: &'static str) -> Response<Body> {
+pub(super) fn error_response(status: StatusCode, text: &'static str) -> Response<Body> {
     let mut response = Response::new(Either::Left(Full::new(Bytes::from_static(text.as_bytes()))));
     *response.status_mut() = status;
     let plain = HeaderValue::from_static("text/plain; charset=utf-8");
@@ -30,63 +30,65 @@ pub(super) fn text(status: StatusCode, text: &'static str) -> Response<Body> {
 
 /// Passes the answer of a backend on. A small answer is read completely first. If this fails, the
 /// request is returned, so that it can be sent again.
-pub(super) async fn pass(
+pub(super) async fn relay(
     proxy: &Rc<Proxy>,
-    answer: Response<Incoming>,
+    response: Response<Incoming>,
     connection: Connection,
     backend: Instance,
-    mut under_way: UnderWay,
-) -> Result<Response<Body>, UnderWay> {
-    let (head, body) = answer.into_parts();
-    let kind = head.headers.get(CONTENT_TYPE);
-    let hold = match kind.is_some_and(|kind| kind.as_bytes().starts_with(b"text/event-stream")) {
+    mut in_flight: InFlight,
+) -> Result<Response<Body>, InFlight> {
+    let (head, body) = response.into_parts();
+    let content_type = head.headers.get(CONTENT_TYPE);
+    let hold = match content_type
+        .is_some_and(|content_type| content_type.as_bytes().starts_with(b"text/event-stream"))
+    {
         true => Duration::ZERO,
         false => proxy.config.hold,
     };
-    let whole = match ahead::read(body, proxy.config.answer_timeout, hold).await {
-        Ahead::Whole(whole) => whole,
-        Ahead::Started(body) => {
-            let back = Some((Rc::clone(proxy), connection, backend, under_way));
+    let bytes = match ahead::read(body, proxy.config.answer_timeout, hold).await {
+        ReadAhead::Complete(bytes) => bytes,
+        ReadAhead::Streaming(body) => {
+            let attempt = Some((Rc::clone(proxy), connection, backend, in_flight));
             return Ok(Response::from_parts(
                 head,
-                Either::Right(Passing { body, back }),
+                Either::Right(StreamedResponse { body, attempt }),
             ));
         }
-        Ahead::Broken | Ahead::Late => {
-            proxy.pool.forget(&backend.id);
-            return Err(under_way);
+        ReadAhead::Broken | ReadAhead::TimedOut => {
+            proxy.pool.close_idle(&backend.id);
+            return Err(in_flight);
         }
     };
-    proxy.pool.keep(&backend, connection);
-    under_way.ended(Outcome::Answered);
-    Ok(Response::from_parts(head, Either::Left(Full::new(whole))))
+    proxy.pool.put_idle(&backend, connection);
+    in_flight.report(Outcome::Answered);
+    Ok(Response::from_parts(head, Either::Left(Full::new(bytes))))
 }
 
 /// A body that passes through. At its end, the connection to the backend is kept, and the balancer
 /// learns that the request is no longer under way.
-pub(super) struct Passing {
-    body: Started,
-    back: Option<(Rc<Proxy>, Connection, Instance, UnderWay)>,
+pub(super) struct StreamedResponse {
+    body: Streaming,
+    attempt: Option<(Rc<Proxy>, Connection, Instance, InFlight)>,
 }
 
-impl Passing {
-    fn ended(&mut self, well: bool) {
-        let Some((proxy, connection, backend, mut under_way)) = self.back.take() else {
+impl StreamedResponse {
+    fn finish(&mut self, succeeded: bool) {
+        let Some((proxy, connection, backend, mut in_flight)) = self.attempt.take() else {
             return;
         };
-        if well {
-            proxy.pool.keep(&backend, connection);
-            under_way.ended(Outcome::Answered);
+        if succeeded {
+            proxy.pool.put_idle(&backend, connection);
+            in_flight.report(Outcome::Answered);
         } else {
             // The client has already received the head. So the request cannot be sent again, and an
             // offered try is given up.
-            proxy.pool.forget(&backend.id);
-            under_way.ended(Outcome::Failed);
+            proxy.pool.close_idle(&backend.id);
+            in_flight.report(Outcome::Failed);
         }
     }
 }
 
-impl HttpBody for Passing {
+impl HttpBody for StreamedResponse {
     type Data = Bytes;
     type Error = hyper::Error;
 
@@ -96,10 +98,10 @@ impl HttpBody for Passing {
     ) -> Poll<Option<Result<Frame<Bytes>, hyper::Error>>> {
         let frame = ready!(Pin::new(&mut self.body).poll_frame(cx));
         match &frame {
-            Some(Ok(_)) if self.body.is_end_stream() => self.ended(true),
+            Some(Ok(_)) if self.body.is_end_stream() => self.finish(true),
             Some(Ok(_)) => {}
-            Some(Err(_)) => self.ended(false),
-            None => self.ended(true),
+            Some(Err(_)) => self.finish(false),
+            None => self.finish(true),
         }
         Poll::Ready(frame)
     }

@@ -1,11 +1,11 @@
 //! One request: its key, its tries and its answer.
 
-use super::ahead::{self, Ahead};
-use super::answer::{Body, text};
-use super::head::{forward, is_idempotent, names_its_host, strip};
-use super::pool::{Connection, Sent};
+use super::ahead::{self, ReadAhead};
+use super::answer::{Body, error_response};
+use super::head::{has_valid_host, is_idempotent, rewrite_for_backend, strip_hop_by_hop};
+use super::pool::{Connection, RequestBody};
 use super::upgrade::Upgrade;
-use super::upload::{Pace, Upload};
+use super::upload::{Progress, Upload};
 use super::{KeyBy, Proxy};
 use bytes::Bytes;
 use hash_ring::{GiveUp, Instance, Member, Outcome, RequestId, Route, Routed, hash_key};
@@ -21,244 +21,252 @@ use std::time::Duration;
 use tokio::time::timeout;
 
 /// A request that counts as under way in the balancer, until the end of its try is reported.
-pub(super) struct UnderWay {
+pub(super) struct InFlight {
     proxy: Rc<Proxy>,
     request: RequestId,
-    open: bool,
+    is_pending: bool,
 }
 
-impl UnderWay {
+impl InFlight {
     /// Asks the balancer for the first backend.
-    pub fn begin(proxy: &Rc<Proxy>, key: u64, idempotent: bool) -> (UnderWay, Option<Routed>) {
-        let request = proxy.request();
+    pub fn begin(proxy: &Rc<Proxy>, key: u64, idempotent: bool) -> (InFlight, Option<Routed>) {
+        let request = proxy.new_request_id();
         let routed = proxy.decide(Route::Begin {
             request,
             key,
             idempotent,
         });
-        let open = matches!(routed, Some(Routed::Try { .. }));
+        let is_pending = matches!(routed, Some(Routed::Try { .. }));
         let proxy = Rc::clone(proxy);
         (
-            UnderWay {
+            InFlight {
                 proxy,
                 request,
-                open,
+                is_pending,
             },
             routed,
         )
     }
 
     /// Reports the end of a try, and returns the next decision.
-    pub fn ended(&mut self, outcome: Outcome) -> Option<Routed> {
+    pub fn report(&mut self, outcome: Outcome) -> Option<Routed> {
         let request = self.request;
         let routed = self.proxy.decide(Route::Ended { request, outcome });
-        self.open = matches!(routed, Some(Routed::Try { .. }));
+        self.is_pending = matches!(routed, Some(Routed::Try { .. }));
         routed
     }
 }
 
-impl Drop for UnderWay {
+impl Drop for InFlight {
     /// The client has closed its connection, or another try is not possible.
     fn drop(&mut self) {
-        if self.open {
-            self.ended(Outcome::Abandoned);
+        if self.is_pending {
+            self.report(Outcome::Abandoned);
         }
     }
 }
 
 /// The request that is sent, once or several times.
-struct Sending {
+struct Outgoing {
     head: request::Parts,
     /// The body. A body that passes through is taken by the first try, so there is no second one.
-    body: Option<Sent>,
+    body: Option<RequestBody>,
     /// A complete body, which can be sent again.
-    whole: Option<Bytes>,
+    buffered: Option<Bytes>,
     /// Shows whether the body still moves.
-    pace: Pace,
+    progress: Progress,
     /// Set if the client wants to continue without HTTP.
     upgrade: Option<Upgrade>,
 }
 
-impl Sending {
+impl Outgoing {
     /// The request for the next try.
-    fn request(&mut self, backend: &Instance) -> Option<Request<Sent>> {
-        let body = match &self.whole {
+    fn next_request(&mut self, backend: &Instance) -> Option<Request<RequestBody>> {
+        let body = match &self.buffered {
             Some(bytes) => Either::Left(Full::new(bytes.clone())),
             None => self.body.take()?,
         };
         let mut request = Request::from_parts(self.head.clone(), body);
         // A client with HTTP/1.0 may leave the host out. Then it is the backend (RFC 9112, section 3.2).
         if !request.headers().contains_key(HOST) {
-            request.headers_mut().insert(HOST, host(backend)?);
+            request.headers_mut().insert(HOST, host_header(backend)?);
         }
         Some(request)
     }
 }
 
 /// Handles the request of a client.
-pub(super) async fn answer(
+pub(super) async fn handle(
     proxy: Rc<Proxy>,
-    from: SocketAddr,
+    peer: SocketAddr,
     mut request: Request<Incoming>,
 ) -> Response<Body> {
-    let upgrade = Upgrade::wanted(&mut request);
+    let upgrade = Upgrade::from_request(&mut request);
     let (mut head, body) = request.into_parts();
     if head.method == Method::CONNECT {
-        return text(
+        return error_response(
             StatusCode::NOT_IMPLEMENTED,
             "this proxy does not support CONNECT",
         );
     }
-    if !names_its_host(&head) {
-        return text(
+    if !has_valid_host(&head) {
+        return error_response(
             StatusCode::BAD_REQUEST,
             "a request must have exactly one Host field",
         );
     }
-    let key = key(&proxy.config.key, &head);
-    forward(&mut head, from.ip());
+    let key = ring_key(&proxy.config.key, &head);
+    rewrite_for_backend(&mut head, peer.ip());
     if upgrade.is_some() {
-        Upgrade::ask(&mut head.headers);
+        Upgrade::set_headers(&mut head.headers);
     }
     // There's no point in holding back a stream that we can't send again anyway.
     let hold = match is_idempotent(&head.method) {
         true => proxy.config.hold,
         false => Duration::ZERO,
     };
-    let pace = Pace::new();
-    let (whole, body) = match ahead::read(body, proxy.config.head_timeout, hold).await {
-        Ahead::Whole(bytes) => (Some(bytes), None),
-        Ahead::Started(body) => (None, Some(Either::Right(Upload::new(body, &pace)))),
-        Ahead::Broken => {
-            return text(
+    let progress = Progress::new();
+    let (buffered, body) = match ahead::read(body, proxy.config.head_timeout, hold).await {
+        ReadAhead::Complete(bytes) => (Some(bytes), None),
+        ReadAhead::Streaming(body) => (None, Some(Either::Right(Upload::new(body, &progress)))),
+        ReadAhead::Broken => {
+            return error_response(
                 StatusCode::BAD_REQUEST,
                 "the body has not arrived completely",
             );
         }
-        Ahead::Late => {
-            return text(
+        ReadAhead::TimedOut => {
+            return error_response(
                 StatusCode::REQUEST_TIMEOUT,
                 "the body did not arrive in time",
             );
         }
     };
     // A body that passes through cannot be sent a second time, whatever the method is.
-    let idempotent = whole.is_some() && is_idempotent(&head.method);
-    let (under_way, routed) = UnderWay::begin(&proxy, key, idempotent);
-    let sending = Sending {
+    let idempotent = buffered.is_some() && is_idempotent(&head.method);
+    let (in_flight, routed) = InFlight::begin(&proxy, key, idempotent);
+    let outgoing = Outgoing {
         head,
         body,
-        whole,
-        pace,
+        buffered,
+        progress,
         upgrade,
     };
-    tries(proxy, under_way, routed, sending).await
+    send_with_retries(proxy, in_flight, routed, outgoing).await
 }
 
-fn key(by: &KeyBy, head: &request::Parts) -> u64 {
-    let field = match by {
+fn ring_key(key_by: &KeyBy, head: &request::Parts) -> u64 {
+    let header = match key_by {
         KeyBy::Path => None,
         KeyBy::Field(name) if name.eq_ignore_ascii_case("host") => head.headers.get(HOST),
         KeyBy::Field(name) => head.headers.get(name),
     };
-    hash_key(field.map_or(head.uri.path().as_bytes(), |value| value.as_bytes()))
+    hash_key(header.map_or(head.uri.path().as_bytes(), |value| value.as_bytes()))
 }
 
-async fn tries(
+async fn send_with_retries(
     proxy: Rc<Proxy>,
-    mut under_way: UnderWay,
+    mut in_flight: InFlight,
     mut routed: Option<Routed>,
-    mut sending: Sending,
+    mut outgoing: Outgoing,
 ) -> Response<Body> {
     loop {
         let backend = match routed {
             Some(Routed::Try { backend, .. }) => backend,
-            Some(Routed::GiveUp(why)) => return give_up(why),
+            Some(Routed::GiveUp(reason)) => return give_up(reason),
             Some(Routed::Finished) => {
-                return text(
+                return error_response(
                     StatusCode::BAD_REQUEST,
                     "the body has not arrived completely",
                 );
             }
-            _ => return text(StatusCode::SERVICE_UNAVAILABLE, "the balancer has stopped"),
+            _ => {
+                return error_response(StatusCode::SERVICE_UNAVAILABLE, "the balancer has stopped");
+            }
         };
-        let outcome = match one_try(&proxy, &backend, &mut sending).await {
-            Ok((answer, _)) if answer.status() == StatusCode::SWITCHING_PROTOCOLS => {
-                return match sending.upgrade.take() {
-                    Some(upgrade) => upgrade.carry(answer, under_way),
-                    None => text(StatusCode::BAD_GATEWAY, "the backend changed the protocol"),
+        let outcome = match attempt(&proxy, &backend, &mut outgoing).await {
+            Ok((response, _)) if response.status() == StatusCode::SWITCHING_PROTOCOLS => {
+                return match outgoing.upgrade.take() {
+                    Some(upgrade) => upgrade.tunnel(response, in_flight),
+                    None => {
+                        error_response(StatusCode::BAD_GATEWAY, "the backend changed the protocol")
+                    }
                 };
             }
-            Ok((answer, connection)) => {
-                match super::answer::pass(&proxy, answer, connection, backend, under_way).await {
-                    Ok(answer) => return answer,
-                    Err(back) => under_way = back,
+            Ok((response, connection)) => {
+                match super::answer::relay(&proxy, response, connection, backend, in_flight).await {
+                    Ok(response) => return response,
+                    Err(returned) => in_flight = returned,
                 }
                 Outcome::Failed
             }
             Err(outcome) => outcome,
         };
-        routed = under_way.ended(outcome);
+        routed = in_flight.report(outcome);
     }
 }
 
 /// One try, over a kept connection or a new one. It returns when an answer has started to arrive,
 /// or when the try has failed.
-async fn one_try(
+async fn attempt(
     proxy: &Proxy,
     backend: &Instance,
-    sending: &mut Sending,
+    outgoing: &mut Outgoing,
 ) -> Result<(Response<Incoming>, Connection), Outcome> {
-    let mut request = sending.request(backend).ok_or(Outcome::Failed)?;
+    let mut request = outgoing.next_request(backend).ok_or(Outcome::Failed)?;
     loop {
-        let kept = proxy.pool.kept(backend);
-        let fresh = kept.is_none();
-        let connection = match kept {
+        let idle = proxy.pool.take_idle(backend);
+        let is_new = idle.is_none();
+        let connection = match idle {
             Some(connection) => Ok(connection),
             None => proxy.pool.connect(backend).await,
         };
         let Ok(mut connection) = connection else {
-            return Err(not_sent(sending, request));
+            return Err(not_sent(outgoing, request));
         };
         // The answer can arrive before the whole request was sent. The connection is not free until then.
         let ready = timeout(proxy.config.connect_timeout, connection.ready()).await;
         if !matches!(ready, Ok(Ok(()))) {
-            if fresh {
-                return Err(not_sent(sending, request));
+            if is_new {
+                return Err(not_sent(outgoing, request));
             }
             continue;
         }
         let send = connection.try_send_request(request);
-        let patience = proxy.config.answer_timeout;
-        match sending.pace.unless_still(patience, send).await {
-            Some(Ok(mut answer)) => {
-                strip(answer.headers_mut());
+        let stall_timeout = proxy.config.answer_timeout;
+        match outgoing
+            .progress
+            .run_unless_stalled(stall_timeout, send)
+            .await
+        {
+            Some(Ok(mut response)) => {
+                strip_hop_by_hop(response.headers_mut());
                 // As these headers, the version belongs to one connection.
-                *answer.version_mut() = Version::HTTP_11;
-                return Ok((answer, connection));
+                *response.version_mut() = Version::HTTP_11;
+                return Ok((response, connection));
             }
-            Some(Err(mut why)) => match why.take_message() {
+            Some(Err(mut err)) => match err.take_message() {
                 // The backend had closed the kept connection, so it has not received the request.
-                Some(unsent) if fresh => return Err(not_sent(sending, unsent)),
+                Some(unsent) if is_new => return Err(not_sent(outgoing, unsent)),
                 Some(unsent) => request = unsent,
                 None => {
                     // If the client did not send its whole body, this says nothing about the backend.
-                    let broken_off = sending.whole.is_none() && why.into_error().is_user();
-                    return Err(match broken_off {
+                    let client_failed = outgoing.buffered.is_none() && err.into_error().is_user();
+                    return Err(match client_failed {
                         true => Outcome::Abandoned,
                         false => failed(proxy, backend),
                     });
                 }
             },
             // The backend has received everything that the client has sent.
-            None if sending.pace.waits_for_client() => return Err(Outcome::Abandoned),
+            None if outgoing.progress.waits_for_client() => return Err(Outcome::Abandoned),
             None => return Err(failed(proxy, backend)),
         }
     }
 }
 
 /// The name of the backend in a `Host` field.
-fn host(backend: &Instance) -> Option<HeaderValue> {
+fn host_header(backend: &Instance) -> Option<HeaderValue> {
     let (host, port) = (&backend.host, backend.port);
     let host = match host.contains(':') {
         true => format!("[{host}]:{port}"),
@@ -268,9 +276,9 @@ fn host(backend: &Instance) -> Option<HeaderValue> {
 }
 
 /// The request was not sent, and its body is unchanged.
-fn not_sent(sending: &mut Sending, request: Request<Sent>) -> Outcome {
-    if sending.whole.is_none() {
-        sending.body = Some(request.into_body());
+fn not_sent(outgoing: &mut Outgoing, request: Request<RequestBody>) -> Outcome {
+    if outgoing.buffered.is_none() {
+        outgoing.body = Some(request.into_body());
     }
     Outcome::NotSent
 }
@@ -278,30 +286,32 @@ fn not_sent(sending: &mut Sending, request: Request<Sent>) -> Outcome {
 /// The backend may have handled the request. If a backend has crashed, its kept connections all
 /// fail in the same way, so they are closed instead of being tried one after the other.
 fn failed(proxy: &Proxy, backend: &Instance) -> Outcome {
-    proxy.pool.forget(&backend.id);
+    proxy.pool.close_idle(&backend.id);
     Outcome::Failed
 }
 
-fn give_up(why: GiveUp) -> Response<Body> {
-    match why {
-        GiveUp::NoBackend => text(
+fn give_up(reason: GiveUp) -> Response<Body> {
+    match reason {
+        GiveUp::NoBackend => error_response(
             StatusCode::SERVICE_UNAVAILABLE,
             "there is no backend for this request",
         ),
-        GiveUp::NotIdempotent => text(
+        GiveUp::NotIdempotent => error_response(
             StatusCode::BAD_GATEWAY,
             "the backend failed, and may have handled the request",
         ),
-        GiveUp::NoBudget => text(
+        GiveUp::NoBudget => error_response(
             StatusCode::SERVICE_UNAVAILABLE,
             "the backend failed, and too many requests are being repeated already",
         ),
-        GiveUp::TooManyTries => text(StatusCode::BAD_GATEWAY, "several backends have failed"),
+        GiveUp::TooManyTries => {
+            error_response(StatusCode::BAD_GATEWAY, "several backends have failed")
+        }
     }
 }
 
 /// Probes the ejected backends when the balancer orders it.
-pub(super) async fn probe_when_asked(proxy: Rc<Proxy>) {
+pub(super) async fn run_probes(proxy: Rc<Proxy>) {
     let Ok(Asked::Waits(mut probes)) = proxy.shell.ask(Route::Serve) else {
         return;
     };
@@ -309,7 +319,7 @@ pub(super) async fn probe_when_asked(proxy: Rc<Proxy>) {
         if let Routed::Probe(backend) = routed {
             let proxy = Rc::clone(&proxy);
             tokio::task::spawn_local(async move {
-                let alive = answers(&proxy, &backend).await;
+                let alive = is_reachable(&proxy, &backend).await;
                 let backend: Member = backend.id;
                 proxy.decide(Route::Probed { backend, alive });
             });
@@ -318,17 +328,17 @@ pub(super) async fn probe_when_asked(proxy: Rc<Proxy>) {
 }
 
 /// Whether the backend answers at all, within the time for a connection.
-async fn answers(proxy: &Proxy, backend: &Instance) -> bool {
+async fn is_reachable(proxy: &Proxy, backend: &Instance) -> bool {
     if proxy.config.mode == super::Mode::Tcp {
         return proxy.pool.open(backend).await.is_ok();
     }
-    let look = async {
+    let probe = async {
         let mut connection = proxy.pool.connect(backend).await.ok()?;
-        let request = Request::head("/").header(HOST, host(backend)?);
+        let request = Request::head("/").header(HOST, host_header(backend)?);
         let request = request.body(Either::Left(Full::default())).ok()?;
         connection.send_request(request).await.ok()
     };
-    timeout(proxy.config.connect_timeout, look)
+    timeout(proxy.config.connect_timeout, probe)
         .await
-        .is_ok_and(|answer| answer.is_some())
+        .is_ok_and(|response| response.is_some())
 }

@@ -23,25 +23,25 @@ const HOP_BY_HOP: [HeaderName; 10] = [
 ];
 
 /// Removes the fields that belong to this connection, also those that its `Connection` field names.
-pub(super) fn strip(fields: &mut HeaderMap) {
-    if fields.contains_key(CONNECTION) {
-        let named = fields.get_all(CONNECTION).iter();
+pub(super) fn strip_hop_by_hop(headers: &mut HeaderMap) {
+    if headers.contains_key(CONNECTION) {
+        let named = headers.get_all(CONNECTION).iter();
         let named = named
             .filter_map(|value| value.to_str().ok())
             .flat_map(|value| value.split(','));
         let named: Vec<HeaderName> = named.filter_map(|name| name.trim().parse().ok()).collect();
         for name in named {
-            fields.remove(name);
+            headers.remove(name);
         }
     }
     for name in &HOP_BY_HOP {
-        fields.remove(name);
+        headers.remove(name);
     }
 }
 
 /// Whether a request has the right number of `Host` fields (RFC 9112, section 3.2): exactly one, or
 /// none in HTTP/1.0.
-pub(super) fn names_its_host(head: &request::Parts) -> bool {
+pub(super) fn has_valid_host(head: &request::Parts) -> bool {
     match head.headers.get_all(HOST).iter().count() {
         0 => head.version < Version::HTTP_11,
         count => count == 1,
@@ -49,9 +49,9 @@ pub(super) fn names_its_host(head: &request::Parts) -> bool {
 }
 
 /// Turns the head of a client's request into the one for a backend.
-pub(super) fn forward(head: &mut request::Parts, from: IpAddr) {
+pub(super) fn rewrite_for_backend(head: &mut request::Parts, client_ip: IpAddr) {
     let chunked = head.headers.contains_key(TRANSFER_ENCODING);
-    strip(&mut head.headers);
+    strip_hop_by_hop(&mut head.headers);
     if chunked {
         // Without this field, hyper treats a GET as a request without a body.
         let chunked = HeaderValue::from_static("chunked");
@@ -67,12 +67,12 @@ pub(super) fn forward(head: &mut request::Parts, from: IpAddr) {
         let path = head.uri.path_and_query().cloned();
         head.uri = path.map_or_else(|| Uri::from_static("/"), Uri::from);
     }
-    let from = from.to_string();
+    let client_ip = client_ip.to_string();
     let before = head.headers.get_all(FORWARDED_FOR).iter();
     let before = before.filter_map(|value| value.to_str().ok());
-    let all: Vec<&str> = before.chain([from.as_str()]).collect();
-    if let Ok(all) = HeaderValue::try_from(all.join(", ")) {
-        head.headers.insert(FORWARDED_FOR, all);
+    let addresses: Vec<&str> = before.chain([client_ip.as_str()]).collect();
+    if let Ok(addresses) = HeaderValue::try_from(addresses.join(", ")) {
+        head.headers.insert(FORWARDED_FOR, addresses);
     }
 }
 
@@ -99,27 +99,27 @@ mod tests {
             .header("X-Forwarded-For", "10.0.0.1")
             .header("X-Forwarded-For", "10.0.0.2");
         let (mut head, ()) = request.body(()).expect("a request").into_parts();
-        forward(&mut head, IpAddr::from([127, 0, 0, 1]));
+        rewrite_for_backend(&mut head, IpAddr::from([127, 0, 0, 1]));
         assert_eq!(head.uri, "/path?query");
         let names: Vec<&str> = head.headers.keys().map(HeaderName::as_str).collect();
         assert_eq!(names, ["x-kept", "x-forwarded-for", "host"]);
         assert_eq!(head.headers[HOST], "elsewhere");
-        let all = "10.0.0.1, 10.0.0.2, 127.0.0.1";
-        assert_eq!(head.headers[FORWARDED_FOR], all);
+        let expected = "10.0.0.1, 10.0.0.2, 127.0.0.1";
+        assert_eq!(head.headers[FORWARDED_FOR], expected);
     }
 
     #[test]
     fn a_request_names_its_host_once() {
-        let named = |version, hosts: &[&str]| {
+        let is_valid = |version, hosts: &[&str]| {
             let mut request = hyper::Request::get("/").version(version);
             for host in hosts {
                 request = request.header("Host", *host);
             }
             let (head, ()) = request.body(()).expect("a request").into_parts();
-            names_its_host(&head)
+            has_valid_host(&head)
         };
-        assert!(named(Version::HTTP_11, &["a"]) && named(Version::HTTP_10, &[]));
-        assert!(!named(Version::HTTP_11, &[]) && !named(Version::HTTP_11, &["a", "b"]));
+        assert!(is_valid(Version::HTTP_11, &["a"]) && is_valid(Version::HTTP_10, &[]));
+        assert!(!is_valid(Version::HTTP_11, &[]) && !is_valid(Version::HTTP_11, &["a", "b"]));
     }
 
     #[test]
@@ -127,7 +127,7 @@ mod tests {
         let request = hyper::Request::get("/");
         let request = request.header("Transfer-Encoding", "chunked");
         let (mut head, ()) = request.body(()).expect("a request").into_parts();
-        forward(&mut head, IpAddr::from([127, 0, 0, 1]));
+        rewrite_for_backend(&mut head, IpAddr::from([127, 0, 0, 1]));
         assert_eq!(head.headers[TRANSFER_ENCODING], "chunked");
     }
 

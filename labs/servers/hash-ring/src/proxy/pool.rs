@@ -1,6 +1,6 @@
 //! [`Pool`]: connections to backends that are kept for later requests.
 
-use super::ahead::Started;
+use super::ahead::Streaming;
 use super::upload::Upload;
 use bytes::Bytes;
 use hash_ring::{Instance, Member};
@@ -15,21 +15,21 @@ use tokio::net::TcpStream;
 use tokio::time::{Instant, timeout};
 
 /// The body of a request: read completely beforehand, or passed through.
-pub(super) type Sent = Either<Full<Bytes>, Upload<Started>>;
+pub(super) type RequestBody = Either<Full<Bytes>, Upload<Streaming>>;
 /// A connection to a backend.
-pub(super) type Connection = SendRequest<Sent>;
+pub(super) type Connection = SendRequest<RequestBody>;
 
 /// The idle connections of each backend.
 pub(super) struct Pool {
-    kept: RefCell<BTreeMap<Member, Kept>>,
+    backends: RefCell<BTreeMap<Member, IdleConnections>>,
     /// Idle connections that are kept for each backend.
-    most: usize,
+    max_idle: usize,
     /// Time for which an idle connection is used again.
     keep_for: Duration,
     connect_timeout: Duration,
 }
 
-struct Kept {
+struct IdleConnections {
     host: String,
     port: u16,
     /// Each with the moment of its last use.
@@ -37,25 +37,25 @@ struct Kept {
 }
 
 impl Pool {
-    pub fn new(most: usize, keep_for: Duration, connect_timeout: Duration) -> Pool {
+    pub fn new(max_idle: usize, keep_for: Duration, connect_timeout: Duration) -> Pool {
         Pool {
-            kept: RefCell::default(),
-            most,
+            backends: RefCell::default(),
+            max_idle,
             keep_for,
             connect_timeout,
         }
     }
 
     /// The connection that was used last; `None` if there is none.
-    pub fn kept(&self, backend: &Instance) -> Option<Connection> {
-        let mut kept = self.kept.borrow_mut();
-        let kept = kept.get_mut(&backend.id)?;
-        if kept.host != backend.host || kept.port != backend.port {
-            kept.connections.clear();
+    pub fn take_idle(&self, backend: &Instance) -> Option<Connection> {
+        let mut backends = self.backends.borrow_mut();
+        let idle = backends.get_mut(&backend.id)?;
+        if idle.host != backend.host || idle.port != backend.port {
+            idle.connections.clear();
         }
         loop {
-            let (connection, used) = kept.connections.pop()?;
-            if !connection.is_closed() && used.elapsed() < self.keep_for {
+            let (connection, last_used) = idle.connections.pop()?;
+            if !connection.is_closed() && last_used.elapsed() < self.keep_for {
                 return Some(connection);
             }
         }
@@ -64,10 +64,10 @@ impl Pool {
     /// Opens a new connection.
     pub async fn connect(&self, backend: &Instance) -> io::Result<Connection> {
         let stream = self.open(backend).await?;
-        let _slower = stream.set_nodelay(true);
+        let _ = stream.set_nodelay(true);
         let (connection, driver) = Builder::new()
-            .max_buf_size(super::MAX_HEAD)
-            .max_headers(super::MAX_FIELDS)
+            .max_buf_size(super::MAX_HEAD_BYTES)
+            .max_headers(super::MAX_HEADERS)
             .handshake(TokioIo::new(stream))
             .await
             .map_err(io::Error::other)?;
@@ -83,34 +83,35 @@ impl Pool {
     }
 
     /// Keeps a connection for a later request.
-    pub fn keep(&self, backend: &Instance, connection: Connection) {
+    pub fn put_idle(&self, backend: &Instance, connection: Connection) {
         if connection.is_closed() {
             return;
         }
-        let mut kept = self.kept.borrow_mut();
-        let same = |kept: &&mut Kept| kept.host == backend.host && kept.port == backend.port;
-        if let Some(kept) = kept.get_mut(&backend.id).filter(same) {
-            if kept.connections.len() < self.most {
-                kept.connections.push((connection, Instant::now()));
+        let mut backends = self.backends.borrow_mut();
+        let same_address =
+            |idle: &&mut IdleConnections| idle.host == backend.host && idle.port == backend.port;
+        if let Some(idle) = backends.get_mut(&backend.id).filter(same_address) {
+            if idle.connections.len() < self.max_idle {
+                idle.connections.push((connection, Instant::now()));
             }
             return;
         }
-        let fresh = Kept {
+        let entry = IdleConnections {
             host: backend.host.clone(),
             port: backend.port,
             connections: vec![(connection, Instant::now())],
         };
         // A backend that has left closes its side sooner or later.
-        kept.retain(|_, kept| {
-            kept.connections
+        backends.retain(|_, idle| {
+            idle.connections
                 .retain(|(connection, _)| !connection.is_closed());
-            !kept.connections.is_empty()
+            !idle.connections.is_empty()
         });
-        kept.insert(backend.id.clone(), fresh);
+        backends.insert(backend.id.clone(), entry);
     }
 
     /// Closes the kept connections of a backend that has failed or has left.
-    pub fn forget(&self, backend: &Member) {
-        self.kept.borrow_mut().remove(backend);
+    pub fn close_idle(&self, backend: &Member) {
+        self.backends.borrow_mut().remove(backend);
     }
 }

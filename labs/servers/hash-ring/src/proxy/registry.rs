@@ -40,55 +40,59 @@ pub fn boot<N: Node<Msg = Msg>>(
     registry: &RegistryConfig,
     node: Arc<N::Config>,
 ) -> Result<Shell<N>, ShellError> {
-    let (questions, asked) = mpsc::unbounded_channel();
-    let ask: Route<N> = Box::new(move |msg| {
-        let _stopped = questions.send(msg);
+    let (sender, queries) = mpsc::unbounded_channel();
+    let route: Route<N> = Box::new(move |msg| {
+        let _ = sender.send(msg);
     });
-    let shell = Shell::boot_with(ShellConfig::new(Addr(0)), node, [(REGISTRY, ask)])?;
-    tokio::task::spawn_local(carry(shell.clone(), Asker::new(registry), asked));
+    let shell = Shell::boot_with(ShellConfig::new(Addr(0)), node, [(REGISTRY, route)])?;
+    tokio::task::spawn_local(forward_queries(
+        shell.clone(),
+        RegistryClient::new(registry),
+        queries,
+    ));
     Ok(shell)
 }
 
 /// Forwards the queries. A watcher has only one query at a time, so a new one replaces the old one.
-async fn carry<N: Node<Msg = Msg>>(
+async fn forward_queries<N: Node<Msg = Msg>>(
     shell: Shell<N>,
-    mut asker: Asker,
-    mut asked: mpsc::UnboundedReceiver<Msg>,
+    mut client: RegistryClient,
+    mut queries: mpsc::UnboundedReceiver<Msg>,
 ) {
-    let mut next = asked.recv().await;
+    let mut next = queries.recv().await;
     while let Some(msg) = next.take() {
         let Msg::Ask(id, request) = msg else {
-            next = asked.recv().await;
+            next = queries.recv().await;
             continue;
         };
         tokio::select! {
             biased;
-            newer = asked.recv() => {
+            newer = queries.recv() => {
                 next = newer;
                 continue;
             }
-            reply = asker.ask(&request) => shell.deliver(REGISTRY, Msg::Tell(id, reply)),
+            reply = client.ask(&request) => shell.deliver(REGISTRY, Msg::Tell(id, reply)),
         }
-        next = asked.recv().await;
+        next = queries.recv().await;
     }
 }
 
 /// Sends the queries, and writes important events to the log.
-struct Asker {
-    client: Client,
+struct RegistryClient {
+    http: Client,
     log: fn(&str),
     /// The reason why the last query has failed, if it has.
-    trouble: Option<String>,
+    last_error: Option<String>,
     /// The instances without a port that are already in the log.
     portless: BTreeSet<Member>,
 }
 
-impl Asker {
-    fn new(registry: &RegistryConfig) -> Asker {
-        Asker {
-            client: Client::new(&registry.address).with_token(registry.token.as_deref()),
+impl RegistryClient {
+    fn new(registry: &RegistryConfig) -> RegistryClient {
+        RegistryClient {
+            http: Client::new(&registry.address).with_token(registry.token.as_deref()),
             log: registry.log,
-            trouble: None,
+            last_error: None,
             portless: BTreeSet::new(),
         }
     }
@@ -96,26 +100,26 @@ impl Asker {
     /// Sends a query over HTTP. If the answer is not a list, the result is [`Reply::Unknown`],
     /// which a watcher treats as a failure.
     async fn ask(&mut self, request: &Request) -> Reply {
-        let Some(target) = target(request) else {
+        let Some(target) = request_target(request) else {
             return Reply::NotHere;
         };
-        let told = self.client.ask("GET", &target, "").await;
-        let reply = read(told);
-        self.note(reply.as_ref());
+        let response = self.http.ask("GET", &target, "").await;
+        let reply = parse_response(response);
+        self.log_changes(reply.as_ref());
         reply.unwrap_or(Reply::Unknown)
     }
 
-    fn note(&mut self, reply: Result<&Reply, &String>) {
-        let address = self.client.address();
+    fn log_changes(&mut self, reply: Result<&Reply, &String>) {
+        let address = self.http.address();
         match reply {
-            Err(why) if self.trouble.as_ref() != Some(why) => {
+            Err(err) if self.last_error.as_ref() != Some(err) => {
                 (self.log)(&format!(
-                    "the registry at {address} didn't return a list ({why}); retrying, and meanwhile using the last known \
+                    "the registry at {address} didn't return a list ({err}); retrying, and meanwhile using the last known \
                      instances, if any"
                 ));
-                self.trouble = Some(why.clone());
+                self.last_error = Some(err.clone());
             }
-            Ok(_) if self.trouble.take().is_some() => {
+            Ok(_) if self.last_error.take().is_some() => {
                 (self.log)(&format!("the registry at {address} answers again"));
             }
             _ => {}
@@ -124,7 +128,7 @@ impl Asker {
             return;
         };
         let portless = list.iter().filter(|known| known.instance.port == 0);
-        let portless: BTreeSet<Member> = portless.map(|k| k.instance.id.clone()).collect();
+        let portless: BTreeSet<Member> = portless.map(|known| known.instance.id.clone()).collect();
         for id in portless.difference(&self.portless) {
             (self.log)(&format!(
                 "{id} is registered without a port, so it gets no requests: register it with its \"Port\""
@@ -134,7 +138,7 @@ impl Asker {
     }
 }
 
-fn target(request: &Request) -> Option<String> {
+fn request_target(request: &Request) -> Option<String> {
     let Request::Health {
         service,
         passing,
@@ -159,20 +163,24 @@ fn target(request: &Request) -> Option<String> {
     Some(target)
 }
 
-fn read(told: Result<Told, ClientError>) -> Result<Reply, String> {
-    let told = told.map_err(|why| why.to_string())?;
-    if told.status != 200 {
-        let hint = match told.status {
+fn parse_response(response: Result<Told, ClientError>) -> Result<Reply, String> {
+    let response = response.map_err(|err| err.to_string())?;
+    if response.status != 200 {
+        let hint = match response.status {
             401 | 403 => "; it needs a different token",
             _ => "",
         };
-        return Err(format!("{} {}{hint}", told.status, told.text().trim()));
+        return Err(format!(
+            "{} {}{hint}",
+            response.status,
+            response.text().trim()
+        ));
     }
-    let entries = serde_json::from_slice(&told.body);
+    let entries = serde_json::from_slice(&response.body);
     let entries = entries.map_err(|_| "its answer is not a list of instances")?;
     Ok(Reply::Instances {
-        index: Index(told.index.unwrap_or(0)),
-        list: by_id(entries),
+        index: Index(response.index.unwrap_or(0)),
+        list: sort_by_unique_id(entries),
     })
 }
 
@@ -182,8 +190,8 @@ fn read(told: Result<Told, ClientError>) -> Result<Reply, String> {
 /// An id is unique only on its agent. If two agents use the same id, the name of the node is put
 /// before it. An instance without a valid port has port 0 and weight 0: it is in the list, but gets
 /// no requests.
-pub fn list(answer: &Value) -> Option<Vec<Known>> {
-    Vec::deserialize(answer).ok().map(by_id)
+pub fn list(response: &Value) -> Option<Vec<Known>> {
+    Vec::deserialize(response).ok().map(sort_by_unique_id)
 }
 
 /// One element of the registry's list. A [`Value`] takes about ten times as much memory as its
@@ -201,33 +209,35 @@ impl TryFrom<Value> for Entry {
     fn try_from(entry: Value) -> Result<Entry, Self::Error> {
         Ok(Entry {
             node: entry["Node"]["Node"].as_str().unwrap_or_default().into(),
-            known: known(&entry).ok_or("it isn't an instance")?,
+            known: parse_instance(&entry).ok_or("it isn't an instance")?,
         })
     }
 }
 
 /// Makes the IDs unique, and sorts the instances by them.
-fn by_id(entries: Vec<Entry>) -> Vec<Known> {
-    let mut times = BTreeMap::new();
+fn sort_by_unique_id(entries: Vec<Entry>) -> Vec<Known> {
+    let mut id_counts = BTreeMap::new();
     for entry in &entries {
-        *times.entry(entry.known.instance.id.clone()).or_insert(0) += 1;
+        *id_counts
+            .entry(entry.known.instance.id.clone())
+            .or_insert(0) += 1;
     }
     let mut list = Vec::with_capacity(entries.len());
     for Entry { node, mut known } in entries {
         let id = &mut known.instance.id;
-        if times[&*id] > 1 {
+        if id_counts[&*id] > 1 {
             *id = Member::new(format!("{node}/{}", id.as_str()));
         }
         list.push(known);
     }
-    list.sort_by(|one, other| one.instance.id.cmp(&other.instance.id));
+    list.sort_by(|a, b| a.instance.id.cmp(&b.instance.id));
     list
 }
 
-fn known(entry: &Value) -> Option<Known> {
+fn parse_instance(entry: &Value) -> Option<Known> {
     let service = &entry["Service"];
     let text = |value: &Value| value.as_str().unwrap_or_default().to_string();
-    let number = |value: &Value| Index(value.as_u64().unwrap_or(0));
+    let index = |value: &Value| Index(value.as_u64().unwrap_or(0));
     let host = match text(&service["Address"]) {
         host if host.is_empty() => text(&entry["Node"]["Address"]),
         host => host,
@@ -246,28 +256,28 @@ fn known(entry: &Value) -> Option<Known> {
         service: Service::new(service["Service"].as_str()?),
         host,
         port,
-        weight: u32::try_from(weight).unwrap_or(u32::MAX).min(MOST_WEIGHT),
+        weight: u32::try_from(weight).unwrap_or(u32::MAX).min(MAX_WEIGHT),
         tags: tags.map(text).collect(),
         meta: meta
             .map(|(key, value)| (key.clone(), text(value)))
             .collect(),
     };
     let checks = entry["Checks"].as_array().into_iter().flatten();
-    let worst = checks.map(|check| match check["Status"].as_str() {
+    let statuses = checks.map(|check| match check["Status"].as_str() {
         Some("passing") => Status::Passing,
         Some("warning") => Status::Warning,
         _ => Status::Critical,
     });
     Some(Known {
         instance,
-        status: worst.max().unwrap_or(Status::Passing),
-        created: number(&service["CreateIndex"]),
-        modified: number(&service["ModifyIndex"]),
+        status: statuses.max().unwrap_or(Status::Passing),
+        created: index(&service["CreateIndex"]),
+        modified: index(&service["ModifyIndex"]),
     })
 }
 
 /// The largest weight. More points for one member would make the ring slow, without any use.
-const MOST_WEIGHT: u32 = 100;
+const MAX_WEIGHT: u32 = 100;
 
 #[cfg(test)]
 mod tests {
@@ -277,23 +287,23 @@ mod tests {
 
     #[test]
     fn a_question_without_an_index_does_not_wait() {
-        let question = |index| Request::Health {
+        let query = |index| Request::Health {
             service: "my web".into(),
             passing: true,
             index: Index(index),
             wait: Some(Duration::from_secs(5)),
         };
-        let asked = |index| target(&question(index)).unwrap_or_default();
-        assert_eq!(asked(0), "/v1/health/service/my%20web?passing=1");
+        let target_for = |index| request_target(&query(index)).unwrap_or_default();
+        assert_eq!(target_for(0), "/v1/health/service/my%20web?passing=1");
         assert_eq!(
-            asked(7),
+            target_for(7),
             "/v1/health/service/my%20web?passing=1&index=7&wait=5000ms"
         );
     }
 
     #[test]
     fn an_instance_is_where_its_node_is_unless_it_says_another_place() {
-        let answer = json!([
+        let response = json!([
             {"Node": {"Node": "b", "Address": "10.0.0.2"},
              "Service": {"ID": "web", "Service": "web", "Port": 81, "Tags": null, "Meta": null},
              "Checks": [{"Status": "passing"}, {"Status": "warning"}]},
@@ -302,11 +312,15 @@ mod tests {
              "Checks": [{"Status": "passing"}]},
             {"Node": {"Node": "a", "Address": "10.0.0.1"}, "Service": {"ID": "x", "Service": "web"}, "Checks": []},
         ]);
-        let list = list(&answer).expect("a list");
-        let shown = |k: &Known| {
+        let list = list(&response).expect("a list");
+        let shown = |known: &Known| {
             format!(
                 "{} {}:{} x{} {}",
-                k.instance.id, k.instance.host, k.instance.port, k.instance.weight, k.status
+                known.instance.id,
+                known.instance.host,
+                known.instance.port,
+                known.instance.weight,
+                known.status
             )
         };
         let shown: Vec<String> = list.iter().map(shown).collect();

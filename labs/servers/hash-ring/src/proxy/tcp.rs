@@ -1,7 +1,7 @@
 //! Without HTTP: a connection goes to one backend, which the address of its client determines.
 
 use super::Proxy;
-use super::exchange::UnderWay;
+use super::exchange::InFlight;
 use hash_ring::{Outcome, Routed, hash_key};
 use std::net::SocketAddr;
 use std::rc::Rc;
@@ -11,18 +11,18 @@ use tokio::net::TcpStream;
 /// Copies bytes in both directions until both sides have ended. The backend may have handled the
 /// bytes that the client has sent. So another backend is tried only if no connection was
 /// established.
-pub(super) async fn carry(proxy: Rc<Proxy>, mut client: TcpStream, from: SocketAddr) {
-    let key = hash_key(from.ip().to_string().as_bytes());
-    let (mut under_way, mut routed) = UnderWay::begin(&proxy, key, false);
+pub(super) async fn tunnel(proxy: Rc<Proxy>, mut client: TcpStream, peer: SocketAddr) {
+    let key = hash_key(peer.ip().to_string().as_bytes());
+    let (mut in_flight, mut routed) = InFlight::begin(&proxy, key, false);
     while let Some(Routed::Try { backend, .. }) = routed {
         let Ok(mut stream) = proxy.pool.open(&backend).await else {
-            routed = under_way.ended(Outcome::NotSent);
+            routed = in_flight.report(Outcome::NotSent);
             continue;
         };
-        let _slower = stream.set_nodelay(true);
+        let _ = stream.set_nodelay(true);
         // An error ends this connection, and says little about the backend.
-        let _ended = copy_bidirectional(&mut client, &mut stream).await;
-        under_way.ended(Outcome::Answered);
+        let _ = copy_bidirectional(&mut client, &mut stream).await;
+        in_flight.report(Outcome::Answered);
         return;
     }
 }

@@ -1,7 +1,7 @@
 //! WebSocket: after the request, both sides continue without HTTP.
 
 use super::answer::Body;
-use super::exchange::UnderWay;
+use super::exchange::InFlight;
 use bytes::Bytes;
 use hash_ring::Outcome;
 use http_body_util::{Either, Full};
@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use tokio::io::copy_bidirectional;
 
 const WEBSOCKET: HeaderValue = HeaderValue::from_static("websocket");
-const BY_UPGRADE: HeaderValue = HeaderValue::from_static("upgrade");
+const CONNECTION_UPGRADE: HeaderValue = HeaderValue::from_static("upgrade");
 
 /// A client that wants to continue without HTTP.
 pub(super) struct Upgrade {
@@ -23,43 +23,43 @@ pub(super) struct Upgrade {
 impl Upgrade {
     /// The upgrade that a request asks for, if it is WebSocket. Other protocols are not offered to
     /// the backend, and the request is answered over HTTP, as RFC 9110 allows.
-    pub fn wanted(request: &mut Request<Incoming>) -> Option<Upgrade> {
-        let named = |name, word: &str| {
+    pub fn from_request(request: &mut Request<Incoming>) -> Option<Upgrade> {
+        let has_token = |name, token: &str| {
             let values = request.headers().get_all(name).iter();
             let mut words = values
                 .filter_map(|value| value.to_str().ok())
                 .flat_map(|value| value.split(','));
-            words.any(|one| one.trim().eq_ignore_ascii_case(word))
+            words.any(|item| item.trim().eq_ignore_ascii_case(token))
         };
-        let wanted = named(CONNECTION, "upgrade") && named(UPGRADE, "websocket");
-        wanted.then(|| Upgrade {
+        let is_websocket = has_token(CONNECTION, "upgrade") && has_token(UPGRADE, "websocket");
+        is_websocket.then(|| Upgrade {
             client: hyper::upgrade::on(request),
         })
     }
 
     /// Asks the backend for the upgrade too. These fields belong to a single connection, so they
     /// were not passed on.
-    pub fn ask(head: &mut HeaderMap) {
-        head.insert(CONNECTION, BY_UPGRADE);
-        head.insert(UPGRADE, WEBSOCKET);
+    pub fn set_headers(headers: &mut HeaderMap) {
+        headers.insert(CONNECTION, CONNECTION_UPGRADE);
+        headers.insert(UPGRADE, WEBSOCKET);
     }
 
     /// The backend agrees. Returns its answer; after it, bytes are copied in both directions until
     /// both sides have ended.
-    pub fn carry(self, answer: Response<Incoming>, mut under_way: UnderWay) -> Response<Body> {
-        let (mut head, _nothing) = answer.into_parts();
-        let mut agreed = Response::new(());
-        std::mem::swap(agreed.extensions_mut(), &mut head.extensions);
-        let backend = hyper::upgrade::on(&mut agreed);
+    pub fn tunnel(self, response: Response<Incoming>, mut in_flight: InFlight) -> Response<Body> {
+        let (mut head, _body) = response.into_parts();
+        let mut upgradable = Response::new(());
+        std::mem::swap(upgradable.extensions_mut(), &mut head.extensions);
+        let backend = hyper::upgrade::on(&mut upgradable);
         tokio::task::spawn_local(async move {
             if let (Ok(client), Ok(backend)) = tokio::join!(self.client, backend) {
                 let (mut client, mut backend) = (TokioIo::new(client), TokioIo::new(backend));
                 // An error ends this connection, and says little about the backend.
-                let _ended = copy_bidirectional(&mut client, &mut backend).await;
+                let _ = copy_bidirectional(&mut client, &mut backend).await;
             }
-            under_way.ended(Outcome::Answered);
+            in_flight.report(Outcome::Answered);
         });
-        Upgrade::ask(&mut head.headers);
+        Upgrade::set_headers(&mut head.headers);
         Response::from_parts(head, Either::Left(Full::new(Bytes::new())))
     }
 }

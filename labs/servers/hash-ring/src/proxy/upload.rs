@@ -11,68 +11,71 @@ use tokio::time::{Instant, timeout_at};
 /// The progress of a request on its way to a backend. A large body may take any time, and only a
 /// body that does not move is a failure.
 #[derive(Clone, Debug)]
-pub(super) struct Pace(Rc<Cell<Last>>);
+pub(super) struct Progress(Rc<Cell<State>>);
 
 #[derive(Clone, Copy, Debug)]
-struct Last {
+struct State {
     /// The last time at which a part of the request has moved.
-    moved: Instant,
+    last_progress: Instant,
     /// Whether the next part must come from the client.
-    client: bool,
+    waits_for_client: bool,
 }
 
-impl Pace {
+impl Progress {
     /// Nothing has moved yet.
-    pub fn new() -> Pace {
-        let moved = Instant::now();
-        Pace(Rc::new(Cell::new(Last {
-            moved,
-            client: false,
+    pub fn new() -> Progress {
+        let last_progress = Instant::now();
+        Progress(Rc::new(Cell::new(State {
+            last_progress,
+            waits_for_client: false,
         })))
     }
 
-    fn note(&self, client: bool) {
-        let moved = match client {
-            true => self.0.get().moved,
+    fn record(&self, waits_for_client: bool) {
+        let last_progress = match waits_for_client {
+            true => self.0.get().last_progress,
             false => Instant::now(),
         };
-        self.0.set(Last { moved, client });
+        self.0.set(State {
+            last_progress,
+            waits_for_client,
+        });
     }
 
     /// Whether the body does not move because the client sends nothing.
     pub fn waits_for_client(&self) -> bool {
-        self.0.get().client
+        self.0.get().waits_for_client
     }
 
-    /// The result of one try, `work`; `None` if nothing of the request has moved for `patience`.
-    pub async fn unless_still<T>(
+    /// The result of one try, `work`; `None` if nothing of the request has moved for `stall_timeout`.
+    pub async fn run_unless_stalled<T>(
         &self,
-        patience: Duration,
+        stall_timeout: Duration,
         work: impl Future<Output = T>,
     ) -> Option<T> {
-        self.note(false);
+        self.record(false);
         let mut work = pin!(work);
         loop {
-            let moved = self.0.get().moved;
-            match timeout_at(moved + patience, work.as_mut()).await {
-                Ok(done) => return Some(done),
-                Err(_late) if self.0.get().moved == moved => return None,
-                Err(_late) => {}
+            let last_progress = self.0.get().last_progress;
+            match timeout_at(last_progress + stall_timeout, work.as_mut()).await {
+                Ok(output) => return Some(output),
+                Err(_) if self.0.get().last_progress == last_progress => return None,
+                Err(_) => {}
             }
         }
     }
 }
 
-/// A body that reports each part to a [`Pace`].
+/// A body that reports each part to a [`Progress`].
 pub(super) struct Upload<B> {
     body: B,
-    pace: Pace,
+    progress: Progress,
 }
 
 impl<B> Upload<B> {
-    pub fn new(body: B, pace: &Pace) -> Upload<B> {
-        let pace = pace.clone();
-        Upload { body, pace }
+    pub fn new(body: B, progress: &Progress) -> Upload<B> {
+        let progress = progress.clone();
+        Upload { body, progress }
     }
 }
 
@@ -85,7 +88,7 @@ impl<B: Body + Unpin> Body for Upload<B> {
         cx: &mut Context<'_>,
     ) -> Poll<Option<Result<Frame<B::Data>, B::Error>>> {
         let frame = Pin::new(&mut self.body).poll_frame(cx);
-        self.pace.note(frame.is_pending());
+        self.progress.record(frame.is_pending());
         frame
     }
 
@@ -107,7 +110,7 @@ mod tests {
     use std::future::pending;
     use tokio::time::sleep;
 
-    const PATIENCE: Duration = Duration::from_secs(30);
+    const STALL_TIMEOUT: Duration = Duration::from_secs(30);
 
     /// A client that has begun to send, and sends nothing.
     struct Silent;
@@ -124,34 +127,39 @@ mod tests {
     }
 
     /// Sends a piece of a body after each of these pauses, in seconds, to a backend that never answers: when that is given up.
-    async fn given_up(pauses: &[u64]) -> u64 {
-        let (began, pace) = (Instant::now(), Pace::new());
+    async fn seconds_until_stall(pauses: &[u64]) -> u64 {
+        let (start, progress) = (Instant::now(), Progress::new());
         let work = async {
             for pause in pauses {
                 sleep(Duration::from_secs(*pause)).await;
                 let piece = Full::new(Bytes::from_static(b"piece"));
-                let whole = Upload::new(piece, &pace).collect().await;
-                assert_eq!(whole.map(|body| body.to_bytes()), Ok("piece".into()));
+                let body = Upload::new(piece, &progress).collect().await;
+                assert_eq!(body.map(|body| body.to_bytes()), Ok("piece".into()));
             }
             pending().await
         };
-        let ended: Option<Infallible> = pace.unless_still(PATIENCE, work).await;
-        assert!(ended.is_none() && !pace.waits_for_client());
-        began.elapsed().as_secs()
+        let result: Option<Infallible> = progress.run_unless_stalled(STALL_TIMEOUT, work).await;
+        assert!(result.is_none() && !progress.waits_for_client());
+        start.elapsed().as_secs()
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_body_takes_as_long_as_it_moves() {
-        assert_eq!(given_up(&[]).await, 30);
-        assert_eq!(given_up(&[20, 20, 20]).await, 90);
-        assert_eq!(given_up(&[20, 31]).await, 50);
+        assert_eq!(seconds_until_stall(&[]).await, 30);
+        assert_eq!(seconds_until_stall(&[20, 20, 20]).await, 90);
+        assert_eq!(seconds_until_stall(&[20, 31]).await, 50);
     }
 
     #[tokio::test(start_paused = true)]
     async fn a_client_that_sends_nothing_is_known() {
-        let pace = Pace::new();
-        let silent = Upload::new(Silent, &pace).collect();
-        assert!(pace.unless_still(PATIENCE, silent).await.is_none());
-        assert!(pace.waits_for_client());
+        let progress = Progress::new();
+        let silent = Upload::new(Silent, &progress).collect();
+        assert!(
+            progress
+                .run_unless_stalled(STALL_TIMEOUT, silent)
+                .await
+                .is_none()
+        );
+        assert!(progress.waits_for_client());
     }
 }

@@ -8,7 +8,7 @@ use crate::consul::request::{Behavior, SessionChecks, SessionSpec};
 use std::time::Duration;
 
 /// Consul's default for the lock-delay.
-const LOCK_DELAY: Duration = Duration::from_secs(15);
+const DEFAULT_LOCK_DELAY: Duration = Duration::from_secs(15);
 /// The shortest and the longest TTL of a session.
 const SESSION_TTL: (Duration, Duration) = (Duration::from_secs(10), Duration::from_secs(86_400));
 /// The check of the node itself.
@@ -28,7 +28,7 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
     let ttl_text = fields.text("TTL")?;
     let ttl = match ttl_text.as_str() {
         "" => None,
-        text => Some(duration::parse("TTL", text).map_err(|why| Refused::failed(why.text))?),
+        text => Some(duration::parse("TTL", text).map_err(|err| Refused::failed(err.text))?),
     };
     let ttl = ttl.filter(|ttl| !ttl.is_zero());
     if ttl.is_some_and(|ttl| ttl < SESSION_TTL.0 || ttl > SESSION_TTL.1) {
@@ -36,14 +36,14 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
             "Invalid Session TTL, must be between [10s=24h0m0s]",
         ));
     }
-    let checks = checks(fields)?;
-    let delay = fields.duration("LockDelay")?.unwrap_or(LOCK_DELAY);
+    let checks = session_checks(fields)?;
+    let delay = fields.duration("LockDelay")?.unwrap_or(DEFAULT_LOCK_DELAY);
     // A number below a thousand means seconds, and not nanoseconds.
-    let small = delay.as_nanos() < 1000;
+    let is_seconds = delay.as_nanos() < 1000;
     let spec = SessionSpec {
         name: fields.text("Name")?,
         node: fields.text("Node")?,
-        lock_delay: match small {
+        lock_delay: match is_seconds {
             true => Duration::from_secs(delay.as_nanos() as u64),
             false => delay,
         },
@@ -53,8 +53,8 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
         checks,
     };
     // Clients may send back the fields of an answer about a session.
-    for told in ["ID", "CreateIndex", "ModifyIndex"] {
-        fields.says(told);
+    for ignored in ["ID", "CreateIndex", "ModifyIndex"] {
+        fields.says(ignored);
     }
     fields.finish()?;
     Ok(spec)
@@ -63,18 +63,20 @@ pub fn session_spec(fields: &mut Fields) -> Result<SessionSpec, Refused> {
 /// `NodeChecks` and the older `Checks` contain the node's own check, unless the client gives
 /// another list. With an empty list in one of them, the session does not depend on the node's
 /// check.
-fn checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
-    let node_itself = || vec![NODE_CHECK.to_string()];
-    let older = fields.texts_if_any("Checks")?.unwrap_or_else(node_itself);
+fn session_checks(fields: &mut Fields) -> Result<SessionChecks, Refused> {
+    let default_checks = || vec![NODE_CHECK.to_string()];
+    let older = fields
+        .texts_if_any("Checks")?
+        .unwrap_or_else(default_checks);
     let node = fields
         .texts_if_any("NodeChecks")?
-        .unwrap_or_else(node_itself);
+        .unwrap_or_else(default_checks);
     let service = match fields.objects_if_any("ServiceChecks")? {
         None => None,
         Some(list) => {
             let ids = list.into_iter().map(|mut check| {
                 let id = check.text("ID")?;
-                let _the_only_one = check.text("Namespace")?;
+                let _namespace = check.text("Namespace")?;
                 check.finish()?;
                 Ok(id)
             });

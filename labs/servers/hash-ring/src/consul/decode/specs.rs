@@ -12,11 +12,11 @@ pub const MAX_PARTS: usize = 256;
 /// Entries of `Meta`, the longest key and the longest value.
 const META: (usize, usize, usize) = (64, 128, 512);
 /// The shortest time after which a critical check can deregister its instance.
-const LEAST_DEREGISTER_AFTER: Duration = Duration::from_secs(60);
+const MIN_DEREGISTER_AFTER: Duration = Duration::from_secs(60);
 /// The longest output of a check that is kept, in bytes.
-const LONGEST_OUTPUT: usize = 4096;
+const MAX_OUTPUT_BYTES: usize = 4096;
 /// The fields of checks that the agent makes itself. Each of them determines the kind of the check.
-const KINDS: [&str; 10] = [
+const UNSUPPORTED_KINDS: [&str; 10] = [
     "HTTP",
     "TCP",
     "GRPC",
@@ -30,7 +30,7 @@ const KINDS: [&str; 10] = [
 ];
 /// Other fields of such checks. They have no meaning for a check with a TTL, and Consul ignores
 /// them too.
-const OF_OTHER_KINDS: [&str; 12] = [
+const IGNORED_FIELDS: [&str; 12] = [
     "Body",
     "DisableRedirects",
     "GRPCUseTLS",
@@ -45,7 +45,7 @@ const OF_OTHER_KINDS: [&str; 12] = [
     "Timeout",
 ];
 
-fn too_long(name: &str) -> Result<(), Refused> {
+fn check_name_length(name: &str) -> Result<(), Refused> {
     if name.len() <= MAX_NAME {
         return Ok(());
     }
@@ -76,31 +76,31 @@ pub fn registration(fields: &mut Fields, replace: bool) -> Result<Request, Refus
     if ["0.0.0.0", "::", "[::]"].contains(&service.address.as_str()) {
         return Err(Refused::bad("Invalid service address"));
     }
-    let _for_tokens = fields.text("Token")?;
-    for mesh in ["Kind", "Connect", "Proxy"] {
-        if fields.says(mesh) {
+    let _token = fields.text("Token")?;
+    for key in ["Kind", "Connect", "Proxy"] {
+        if fields.says(key) {
             return Err(Refused::bad(format!(
-                "{mesh} belongs to Consul's service mesh, which is not served here"
+                "{key} belongs to Consul's service mesh, which is not served here"
             )));
         }
     }
-    let one = fields.object("Check")?.filter(|check| !check.is_blank());
-    let several = fields.objects("Checks")?;
+    let single_check = fields.object("Check")?.filter(|check| !check.is_blank());
+    let check_list = fields.objects("Checks")?;
     fields.finish()?;
-    too_long(&service.id)?;
-    too_long(&service.name)?;
-    let count = usize::from(one.is_some()) + several.len();
+    check_name_length(&service.id)?;
+    check_name_length(&service.name)?;
+    let count = usize::from(single_check.is_some()) + check_list.len();
     if service.tags.len().max(count) > MAX_PARTS {
         let text = format!("more than {MAX_PARTS} tags, or checks");
         return Err(Refused::bad(text));
     }
     let mut checks = Vec::new();
-    for (number, mut fields) in one.into_iter().chain(several).enumerate() {
-        let mut check = check(&mut fields, "CheckID")?;
+    for (index, mut fields) in single_check.into_iter().chain(check_list).enumerate() {
+        let mut check = check_spec(&mut fields, "CheckID")?;
         if check.id.is_empty() {
             check.id = match count {
                 1 => format!("service:{}", service.id),
-                _ => format!("service:{}:{}", service.id, number + 1),
+                _ => format!("service:{}:{}", service.id, index + 1),
             };
         }
         if check.name.is_empty() {
@@ -119,7 +119,11 @@ fn weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
     let Some(mut weights) = fields.object("Weights")? else {
         return Ok((1, 1));
     };
-    let mut weight = |key: &str| weights.number(key, 65_535).map(|w| w.unwrap_or(0) as u32);
+    let mut weight = |key: &str| {
+        weights
+            .number(key, 65_535)
+            .map(|weight| weight.unwrap_or(0) as u32)
+    };
     let (passing, warning) = (weight("Passing")?, weight("Warning")?);
     weights.finish()?;
     if passing == 0 {
@@ -131,10 +135,10 @@ fn weights(fields: &mut Fields) -> Result<(u32, u32), Refused> {
 
 fn addresses(fields: &mut Fields) -> Result<BTreeMap<String, (String, u16)>, Refused> {
     let mut addresses = BTreeMap::new();
-    for (name, mut place) in fields.objects_by_name("TaggedAddresses")? {
-        let port = place.number("Port", 65_535)?.unwrap_or(0) as u16;
-        addresses.insert(name, (place.text("Address")?, port));
-        place.finish()?;
+    for (name, mut address) in fields.objects_by_name("TaggedAddresses")? {
+        let port = address.number("Port", 65_535)?.unwrap_or(0) as u16;
+        addresses.insert(name, (address.text("Address")?, port));
+        address.finish()?;
     }
     Ok(addresses)
 }
@@ -142,11 +146,11 @@ fn addresses(fields: &mut Fields) -> Result<BTreeMap<String, (String, u16)>, Ref
 fn meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
     let meta = fields.map("Meta")?;
     let (most, longest_key, longest_value) = META;
-    let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
     for (key, value) in &meta {
-        let wrong = if key.is_empty() {
+        let problem = if key.is_empty() {
             "Key cannot be blank".into()
-        } else if !key.chars().all(plain) {
+        } else if !key.chars().all(is_allowed) {
             format!("Key {key:?} contains invalid characters")
         } else if key.len() > longest_key {
             format!("Key is too long (limit: {longest_key} characters)")
@@ -157,7 +161,7 @@ fn meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
         } else {
             continue;
         };
-        return Err(Refused::bad(format!("Invalid Service Meta: {wrong}")));
+        return Err(Refused::bad(format!("Invalid Service Meta: {problem}")));
     }
     if meta.len() > most {
         let text = format!("Invalid Service Meta: more than {most} key/value pairs");
@@ -167,10 +171,10 @@ fn meta(fields: &mut Fields) -> Result<BTreeMap<String, String>, Refused> {
 }
 
 /// A check that is registered alone, for an instance or for the node.
-pub fn check_alone(fields: &mut Fields) -> Result<Request, Refused> {
+pub fn standalone_check(fields: &mut Fields) -> Result<Request, Refused> {
     let service = Some(fields.text("ServiceID")?).filter(|id| !id.is_empty());
-    let _for_tokens = fields.text("Token")?;
-    let mut check = check(fields, "ID")?;
+    let _token = fields.text("Token")?;
+    let mut check = check_spec(fields, "ID")?;
     if check.name.is_empty() {
         return Err(Refused::bad("Missing check name"));
     }
@@ -185,8 +189,8 @@ pub fn check_alone(fields: &mut Fields) -> Result<Request, Refused> {
 }
 
 /// A check whose id has this key.
-fn check(fields: &mut Fields, id: &str) -> Result<CheckSpec, Refused> {
-    for kind in KINDS {
+fn check_spec(fields: &mut Fields, id_key: &str) -> Result<CheckSpec, Refused> {
+    for kind in UNSUPPORTED_KINDS {
         if fields.says(kind) {
             return Err(Refused::bad(format!(
                 "checks of the kind {kind} are not served here: give the check a TTL, and report to \
@@ -194,7 +198,7 @@ fn check(fields: &mut Fields, id: &str) -> Result<CheckSpec, Refused> {
             )));
         }
     }
-    OF_OTHER_KINDS.iter().for_each(|key| {
+    IGNORED_FIELDS.iter().for_each(|key| {
         fields.says(key);
     });
     let ttl = fields.duration("TTL")?.unwrap_or_default();
@@ -203,8 +207,8 @@ fn check(fields: &mut Fields, id: &str) -> Result<CheckSpec, Refused> {
                     served here";
         return Err(Refused::bad(text));
     }
-    let after = fields.duration("DeregisterCriticalServiceAfter")?;
-    let after = after.filter(|after| !after.is_zero());
+    let deregister_after = fields.duration("DeregisterCriticalServiceAfter")?;
+    let deregister_after = deregister_after.filter(|delay| !delay.is_zero());
     let mut count = |key: &str| fields.number(key, 1_000).map(|n| n.unwrap_or(0) as u32);
     let success_before_passing = count("SuccessBeforePassing")?;
     let failures_before_critical = count("FailuresBeforeCritical")?;
@@ -212,31 +216,33 @@ fn check(fields: &mut Fields, id: &str) -> Result<CheckSpec, Refused> {
         0 => failures_before_critical,
         number => number,
     };
-    let longest = fields.number("OutputMaxSize", u64::from(u32::MAX))?;
-    let longest = longest.filter(|bytes| *bytes > 0);
-    let word = fields.text("Status")?;
+    let max_output = fields.number("OutputMaxSize", u64::from(u32::MAX))?;
+    let max_output = max_output.filter(|bytes| *bytes > 0);
+    let status = fields.text("Status")?;
     let check = CheckSpec {
-        id: fields.text(id)?,
+        id: fields.text(id_key)?,
         name: fields.text("Name")?,
         notes: fields.text("Notes")?,
         kind: CheckKind::Ttl(ttl),
-        status: match word.as_str() {
+        status: match status.as_str() {
             "" => Status::Critical,
-            word => parse_status(word).ok_or_else(|| {
+            status => parse_status(status).ok_or_else(|| {
                 let text = "Status for checks must 'passing', 'warning', 'critical', and is";
-                Refused::bad(format!("{text} {word:?}"))
+                Refused::bad(format!("{text} {status:?}"))
             })?,
         },
-        deregister_after: after.map(|after| after.max(LEAST_DEREGISTER_AFTER)),
+        deregister_after: deregister_after.map(|delay| delay.max(MIN_DEREGISTER_AFTER)),
         success_before_passing,
         failures_before_warning,
         failures_before_critical,
-        longest_output: longest.map_or(LONGEST_OUTPUT, |l| LONGEST_OUTPUT.min(l as usize)),
+        longest_output: max_output.map_or(MAX_OUTPUT_BYTES, |bytes| {
+            MAX_OUTPUT_BYTES.min(bytes as usize)
+        }),
         interval: "",
     };
     fields.finish()?;
-    too_long(&check.id)?;
-    too_long(&check.name)?;
+    check_name_length(&check.id)?;
+    check_name_length(&check.name)?;
     if ttl.is_zero() {
         let text = "Invalid check: TTL must be > 0 for TTL checks, such as \"TTL\": \"10s\"";
         return Err(Refused::bad(text));

@@ -21,8 +21,8 @@ pub(super) enum Json<'a> {
 impl<'a> Json<'a> {
     /// A list of the `elements` that pass the filter.
     pub fn list(elements: impl Iterator<Item = Value> + 'a, filter: Option<&'a Filter>) -> Self {
-        let kept = elements.filter(move |value| passes(value, filter));
-        Json::List(RefCell::new(Box::new(kept)))
+        let matching = elements.filter(move |value| passes(value, filter));
+        Json::List(RefCell::new(Box::new(matching)))
     }
 
     /// An object with the `elements` that pass the filter.
@@ -30,8 +30,8 @@ impl<'a> Json<'a> {
         elements: impl Iterator<Item = (&'a str, Value)> + 'a,
         filter: Option<&'a Filter>,
     ) -> Self {
-        let kept = elements.filter(move |(_, value)| passes(value, filter));
-        Json::object(kept.map(|(id, value)| (id, Json::Value(value))))
+        let matching = elements.filter(move |(_, value)| passes(value, filter));
+        Json::object(matching.map(|(id, value)| (id, Json::Value(value))))
     }
 
     pub fn object(fields: impl Iterator<Item = (&'a str, Json<'a>)> + 'a) -> Self {
@@ -57,11 +57,11 @@ fn passes(value: &Value, filter: Option<&Filter>) -> bool {
 }
 
 impl Serialize for Json<'_> {
-    fn serialize<S: Serializer>(&self, out: S) -> Result<S::Ok, S::Error> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         match self {
-            Json::Value(value) => value.serialize(out),
-            Json::List(elements) => out.collect_seq(&mut *elements.borrow_mut()),
-            Json::Object(fields) => out.collect_map(&mut *fields.borrow_mut()),
+            Json::Value(value) => value.serialize(serializer),
+            Json::List(elements) => serializer.collect_seq(&mut *elements.borrow_mut()),
+            Json::Object(fields) => serializer.collect_map(&mut *fields.borrow_mut()),
         }
     }
 }

@@ -6,19 +6,19 @@ use crate::consul::decode::NODE_CHECK;
 use crate::consul::request::Registration;
 use serde_json::{Map, Value, json};
 
-fn addresses(me: &Identity) -> Value {
-    let address = &me.address;
+fn node_addresses(identity: &Identity) -> Value {
+    let address = &identity.address;
     json!({ "lan": address, "lan_ipv4": address, "wan": address, "wan_ipv4": address })
 }
 
 /// The only node.
-pub fn node(me: &Identity) -> Value {
+pub fn node(identity: &Identity) -> Value {
     json!({
-        "ID": me.id,
-        "Node": me.node,
-        "Address": me.address,
+        "ID": identity.id,
+        "Node": identity.node,
+        "Address": identity.address,
         "Datacenter": DATACENTER,
-        "TaggedAddresses": addresses(me),
+        "TaggedAddresses": node_addresses(identity),
         "Meta": { "consul-network-segment": "" },
         "CreateIndex": 1,
         "ModifyIndex": 1,
@@ -31,7 +31,7 @@ fn weights(service: &Registration) -> Value {
 }
 
 /// The fields of a service that the agent and the catalog have in common.
-fn service(service: &Registration) -> Map<String, Value> {
+fn common_service_fields(service: &Registration) -> Map<String, Value> {
     let fields = [
         ("ID", json!(service.id)),
         ("Service", json!(service.name)),
@@ -47,7 +47,7 @@ fn service(service: &Registration) -> Map<String, Value> {
         .map(|(key, value)| (key.to_string(), value))
         .collect();
     if !service.addresses.is_empty() {
-        fields.insert("TaggedAddresses".into(), tagged(service));
+        fields.insert("TaggedAddresses".into(), tagged_addresses(service));
     }
     if !service.socket.is_empty() {
         fields.insert("SocketPath".into(), json!(service.socket));
@@ -55,17 +55,17 @@ fn service(service: &Registration) -> Map<String, Value> {
     fields
 }
 
-fn tagged(service: &Registration) -> Value {
-    let place = |(name, (address, port)): (&String, &(String, u16))| {
+fn tagged_addresses(service: &Registration) -> Value {
+    let to_entry = |(name, (address, port)): (&String, &(String, u16))| {
         let place = json!({ "Address": address, "Port": port });
         (name.clone(), place)
     };
-    Value::Object(service.addresses.iter().map(place).collect())
+    Value::Object(service.addresses.iter().map(to_entry).collect())
 }
 
 /// A service in the form of the agent.
 pub fn agent_service(registration: &Registration) -> Value {
-    let mut fields = service(registration);
+    let mut fields = common_service_fields(registration);
     fields.insert("Datacenter".into(), json!(DATACENTER));
     Value::Object(fields)
 }
@@ -77,7 +77,7 @@ fn no_proxy() -> Value {
 
 /// A service in the form of the catalog.
 pub fn definition(instance: &Instance) -> Value {
-    let mut fields = service(&instance.service);
+    let mut fields = common_service_fields(&instance.service);
     // Consul's form for a field that the client has not sent.
     if instance.service.meta.is_empty() {
         fields.insert("Meta".into(), Value::Null);
@@ -93,9 +93,9 @@ pub fn definition(instance: &Instance) -> Value {
 }
 
 /// A check.
-pub fn check(me: &Identity, check: &CheckState) -> Value {
+pub fn check(identity: &Identity, check: &CheckState) -> Value {
     json!({
-        "Node": me.node,
+        "Node": identity.node,
         "CheckID": check.spec.id,
         "Name": check.spec.name,
         "Status": check.status.to_string(),
@@ -116,9 +116,9 @@ pub fn check(me: &Identity, check: &CheckState) -> Value {
 
 /// A check in an agent's answer about health. There, Consul writes every field about how the check
 /// is made, whatever its kind is.
-pub fn local_check(me: &Identity, check: &CheckState) -> Value {
+pub fn local_check(identity: &Identity, check: &CheckState) -> Value {
     json!({
-        "Node": me.node,
+        "Node": identity.node,
         "CheckID": check.spec.id,
         "Name": check.spec.name,
         "Status": check.status.to_string(),
@@ -148,9 +148,9 @@ pub fn local_check(me: &Identity, check: &CheckState) -> Value {
 }
 
 /// The node's own check. It is passing whenever the node answers.
-pub fn node_check(me: &Identity) -> Value {
+pub fn node_check(identity: &Identity) -> Value {
     json!({
-        "Node": me.node,
+        "Node": identity.node,
         "CheckID": "serfHealth",
         "Name": "Serf Health Status",
         "Status": "passing",
@@ -170,26 +170,32 @@ pub fn node_check(me: &Identity) -> Value {
 }
 
 /// An instance with its checks.
-pub fn health(me: &Identity, instance: &Instance) -> Value {
+pub fn health(identity: &Identity, instance: &Instance) -> Value {
     // The checks of the node come first, in the order of their ids.
     let checks = instance.checks.iter();
-    let checks = checks.map(|c| (!c.of.id.is_empty(), c.spec.id.as_str(), check(me, c)));
-    let node_itself = (false, NODE_CHECK, node_check(me));
-    let mut checks: Vec<_> = [node_itself].into_iter().chain(checks).collect();
-    checks.sort_by_key(|(own, id, _)| (*own, *id));
+    let checks = checks.map(|state| {
+        (
+            !state.of.id.is_empty(),
+            state.spec.id.as_str(),
+            check(identity, state),
+        )
+    });
+    let built_in = (false, NODE_CHECK, node_check(identity));
+    let mut checks: Vec<_> = [built_in].into_iter().chain(checks).collect();
+    checks.sort_by_key(|(is_service_check, id, _)| (*is_service_check, *id));
     let checks: Vec<Value> = checks.into_iter().map(|(.., check)| check).collect();
-    json!({ "Node": node(me), "Service": definition(instance), "Checks": checks })
+    json!({ "Node": node(identity), "Service": definition(instance), "Checks": checks })
 }
 
 /// An instance without its checks, together with its node in one object.
-pub fn catalog_service(me: &Identity, instance: &Instance) -> Value {
+pub fn catalog_service(identity: &Identity, instance: &Instance) -> Value {
     let service = &instance.service;
     let mut fields = json!({
-        "ID": me.id,
-        "Node": me.node,
-        "Address": me.address,
+        "ID": identity.id,
+        "Node": identity.node,
+        "Address": identity.address,
         "Datacenter": DATACENTER,
-        "TaggedAddresses": addresses(me),
+        "TaggedAddresses": node_addresses(identity),
         "NodeMeta": { "consul-network-segment": "" },
         "ServiceKind": "",
         "ServiceID": service.id,
@@ -207,7 +213,7 @@ pub fn catalog_service(me: &Identity, instance: &Instance) -> Value {
         "ModifyIndex": instance.modified,
     });
     if !service.addresses.is_empty() {
-        fields["ServiceTaggedAddresses"] = tagged(service);
+        fields["ServiceTaggedAddresses"] = tagged_addresses(service);
     }
     fields
 }

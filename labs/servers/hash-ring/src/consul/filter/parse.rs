@@ -1,18 +1,18 @@
 //! From a text to an expression.
 
-use super::{Expression, Match, Test};
+use super::{Condition, Expression, Test};
 
 /// The longest expression, in bytes; a deeper one than it can hold does not fit on the stack.
-const LONGEST: usize = 4096;
+const MAX_BYTES: usize = 4096;
 /// Brackets and words `not` inside each other.
-const DEEPEST: usize = 64;
+const MAX_DEPTH: usize = 64;
 
 #[derive(Clone, PartialEq, Debug)]
 enum Token {
     Open,
     Close,
     Equals,
-    Differs,
+    NotEquals,
     /// A word, or a field: `Service.Meta["a b"]`.
     Name(Vec<String>),
     /// A number, or a text in quotes.
@@ -21,25 +21,25 @@ enum Token {
 
 /// Reads an expression.
 pub fn parse(text: &str) -> Result<Expression, String> {
-    if text.len() > LONGEST {
-        return Err(format!("it is longer than {LONGEST} bytes"));
+    if text.len() > MAX_BYTES {
+        return Err(format!("it is longer than {MAX_BYTES} bytes"));
     }
-    let mut tokens = tokens(text)?;
+    let mut tokens = tokenize(text)?;
     tokens.reverse();
     let mut parser = Parser { tokens, depth: 0 };
-    let expression = parser.or()?;
+    let expression = parser.parse_or()?;
     match parser.tokens.last() {
         None => Ok(expression),
-        Some(token) => Err(format!("{} is not expected", shown(token))),
+        Some(token) => Err(format!("{} is not expected", describe(token))),
     }
 }
 
-fn shown(token: &Token) -> String {
+fn describe(token: &Token) -> String {
     match token {
         Token::Open => "(".into(),
         Token::Close => ")".into(),
         Token::Equals => "==".into(),
-        Token::Differs => "!=".into(),
+        Token::NotEquals => "!=".into(),
         Token::Name(parts) => parts.join("."),
         Token::Literal(text) => format!("{text:?}"),
     }
@@ -57,109 +57,109 @@ impl Parser {
     }
 
     /// Takes the next word if it is this one.
-    fn word(&mut self, word: &str) -> bool {
+    fn eat_keyword(&mut self, word: &str) -> bool {
         let next = self.tokens.last();
-        let is = matches!(next, Some(Token::Name(parts)) if *parts == [word]);
-        if is {
+        let found = matches!(next, Some(Token::Name(parts)) if *parts == [word]);
+        if found {
             self.tokens.pop();
         }
-        is
+        found
     }
 
-    fn or(&mut self) -> Result<Expression, String> {
-        let mut left = self.and()?;
-        while self.word("or") {
-            left = Expression::Or(left.into(), self.and()?.into());
+    fn parse_or(&mut self) -> Result<Expression, String> {
+        let mut left = self.parse_and()?;
+        while self.eat_keyword("or") {
+            left = Expression::Or(left.into(), self.parse_and()?.into());
         }
         Ok(left)
     }
 
-    fn and(&mut self) -> Result<Expression, String> {
-        let mut left = self.not()?;
-        while self.word("and") {
-            left = Expression::And(left.into(), self.not()?.into());
+    fn parse_and(&mut self) -> Result<Expression, String> {
+        let mut left = self.parse_unary()?;
+        while self.eat_keyword("and") {
+            left = Expression::And(left.into(), self.parse_unary()?.into());
         }
         Ok(left)
     }
 
-    fn not(&mut self) -> Result<Expression, String> {
+    fn parse_unary(&mut self) -> Result<Expression, String> {
         self.depth += 1;
-        if self.depth > DEEPEST {
+        if self.depth > MAX_DEPTH {
             return Err("it is too deep".into());
         }
-        let expression = if self.word("not") {
-            Expression::Not(self.not()?.into())
+        let expression = if self.eat_keyword("not") {
+            Expression::Not(self.parse_unary()?.into())
         } else if self.tokens.last() == Some(&Token::Open) {
             self.tokens.pop();
-            let inner = self.or()?;
+            let inner = self.parse_or()?;
             match self.next()? {
                 Token::Close => inner,
-                other => return Err(format!("{} stands where ) should", shown(&other))),
+                other => return Err(format!("{} stands where ) should", describe(&other))),
             }
         } else {
-            Expression::Match(self.one()?)
+            Expression::Condition(self.parse_condition()?)
         };
         self.depth -= 1;
         Ok(expression)
     }
 
     /// `Field == value`, `value in Field`, `Field is empty`, and the like.
-    fn one(&mut self) -> Result<Match, String> {
+    fn parse_condition(&mut self) -> Result<Condition, String> {
         let first = self.next()?;
-        if self.word("is") {
-            let negated = self.word("not");
-            return match self.word("empty") {
-                true => field(first, Test::IsEmpty, negated),
+        if self.eat_keyword("is") {
+            let negated = self.eat_keyword("not");
+            return match self.eat_keyword("empty") {
+                true => condition(first, Test::IsEmpty, negated),
                 false => Err("after `is` comes `empty` or `not empty`".into()),
             };
         }
         let negated = match self.tokens.last() {
-            Some(Token::Equals | Token::Differs) => self.next()? == Token::Differs,
+            Some(Token::Equals | Token::NotEquals) => self.next()? == Token::NotEquals,
             _ => {
-                let negated = self.word("not");
-                if self.word("in") {
-                    let value = value(first)?;
-                    return field(self.next()?, Test::Contains(value), negated);
+                let negated = self.eat_keyword("not");
+                if self.eat_keyword("in") {
+                    let value = operand(first)?;
+                    return condition(self.next()?, Test::Contains(value), negated);
                 }
-                if self.word("contains") {
-                    let value = value(self.next()?)?;
-                    return field(first, Test::Contains(value), negated);
+                if self.eat_keyword("contains") {
+                    let value = operand(self.next()?)?;
+                    return condition(first, Test::Contains(value), negated);
                 }
                 return Err(match self.tokens.last() {
                     Some(token) => format!(
                         "{} is none of the tests that are served here: ==, !=, in, contains, is empty, and with `not`",
-                        shown(token)
+                        describe(token)
                     ),
                     None => "it ends too early".into(),
                 });
             }
         };
-        let value = value(self.next()?)?;
-        field(first, Test::Equals(value), negated)
+        let value = operand(self.next()?)?;
+        condition(first, Test::Equals(value), negated)
     }
 }
 
-fn field(token: Token, test: Test, negated: bool) -> Result<Match, String> {
+fn condition(token: Token, test: Test, negated: bool) -> Result<Condition, String> {
     match token {
-        Token::Name(selector) => Ok(Match {
+        Token::Name(selector) => Ok(Condition {
             selector,
             test,
             negated,
         }),
-        other => Err(format!("{} is no field", shown(&other))),
+        other => Err(format!("{} is no field", describe(&other))),
     }
 }
 
 /// A value may stand without quotes.
-fn value(token: Token) -> Result<String, String> {
+fn operand(token: Token) -> Result<String, String> {
     match token {
         Token::Name(parts) => Ok(parts.join(".")),
         Token::Literal(text) => Ok(text),
-        other => Err(format!("{} is no value", shown(&other))),
+        other => Err(format!("{} is no value", describe(&other))),
     }
 }
 
-fn tokens(text: &str) -> Result<Vec<Token>, String> {
+fn tokenize(text: &str) -> Result<Vec<Token>, String> {
     let mut tokens = Vec::new();
     let mut rest = text.trim_start();
     while let Some(first) = rest.chars().next() {
@@ -167,20 +167,20 @@ fn tokens(text: &str) -> Result<Vec<Token>, String> {
             '(' => (Token::Open, &rest[1..]),
             ')' => (Token::Close, &rest[1..]),
             '"' | '`' => {
-                let (text, after) = quoted(rest)?;
+                let (text, after) = split_quoted(rest)?;
                 (Token::Literal(text), after)
             }
             '-' | '0'..='9' => {
-                let end = |c: char| c != '-' && c != '.' && !c.is_ascii_digit();
-                let (number, after) = rest.split_at(rest.find(end).unwrap_or(rest.len()));
+                let is_end = |c: char| c != '-' && c != '.' && !c.is_ascii_digit();
+                let (number, after) = rest.split_at(rest.find(is_end).unwrap_or(rest.len()));
                 (Token::Literal(number.into()), after)
             }
             'a'..='z' | 'A'..='Z' => {
-                let (name, after) = name(rest)?;
+                let (name, after) = split_name(rest)?;
                 (Token::Name(name), after)
             }
             _ if rest.starts_with("==") => (Token::Equals, &rest[2..]),
-            _ if rest.starts_with("!=") => (Token::Differs, &rest[2..]),
+            _ if rest.starts_with("!=") => (Token::NotEquals, &rest[2..]),
             other => return Err(format!("{other:?} is not expected")),
         };
         tokens.push(token);
@@ -190,20 +190,20 @@ fn tokens(text: &str) -> Result<Vec<Token>, String> {
 }
 
 /// `Service.Meta.version`, `Service.Meta["a b"]`.
-fn name(text: &str) -> Result<(Vec<String>, &str), String> {
-    let word = |text: &str| {
-        let end = |c: char| c != '_' && !c.is_ascii_alphanumeric();
-        text.find(end).unwrap_or(text.len())
+fn split_name(text: &str) -> Result<(Vec<String>, &str), String> {
+    let word_len = |text: &str| {
+        let is_end = |c: char| c != '_' && !c.is_ascii_alphanumeric();
+        text.find(is_end).unwrap_or(text.len())
     };
-    let (first, mut rest) = text.split_at(word(text));
+    let (first, mut rest) = text.split_at(word_len(text));
     let mut parts = vec![first.to_string()];
     loop {
         if let Some(after) = rest.strip_prefix('.') {
-            let (part, after) = after.split_at(word(after));
+            let (part, after) = after.split_at(word_len(after));
             parts.push(part.into());
             rest = after;
         } else if let Some(after) = rest.strip_prefix('[') {
-            let (part, after) = quoted(after.trim_start())?;
+            let (part, after) = split_quoted(after.trim_start())?;
             let after = after.trim_start().strip_prefix(']');
             parts.push(part);
             rest = after.ok_or("a [ without its ]")?;
@@ -214,7 +214,7 @@ fn name(text: &str) -> Result<(Vec<String>, &str), String> {
 }
 
 /// A text in double quotes, with escapes, or between backticks, as it is.
-fn quoted(text: &str) -> Result<(String, &str), String> {
+fn split_quoted(text: &str) -> Result<(String, &str), String> {
     let quote = text.chars().next().filter(|c| *c == '"' || *c == '`');
     let quote = quote.ok_or("a name in [ ] needs quotes")?;
     let end = text[1..].find(quote).ok_or("a quote without its end")? + 1;

@@ -4,15 +4,15 @@
 #[derive(PartialEq, Debug)]
 pub enum Shape {
     /// A text.
-    Text,
+    String,
     /// A whole number.
     Number,
     /// True or false.
-    Flag,
+    Bool,
     /// Texts.
-    Texts,
+    Strings,
     /// Values by any name.
-    Named(&'static Shape),
+    Map(&'static Shape),
     /// Objects.
     List(&'static Shape),
     /// An object with these fields.
@@ -26,60 +26,60 @@ impl Shape {
             return Some(self);
         };
         match self {
-            Shape::Named(each) => each.select(rest),
-            Shape::List(each) => each.select(selector),
+            Shape::Map(element) => element.select(rest),
+            Shape::List(element) => element.select(selector),
             Shape::Object(fields) => {
                 let field = fields.iter().find(|(field, _)| field == name);
                 field.and_then(|(_, shape)| shape.select(rest))
             }
-            Shape::Text | Shape::Number | Shape::Flag | Shape::Texts => None,
+            Shape::String | Shape::Number | Shape::Bool | Shape::Strings => None,
         }
     }
 }
 
 const WEIGHTS: Shape = Shape::Object(&[("Passing", Shape::Number), ("Warning", Shape::Number)]);
-const PLACES: Shape = Shape::Named(&Shape::Object(&[
-    ("Address", Shape::Text),
+const TAGGED_ADDRESSES: Shape = Shape::Map(&Shape::Object(&[
+    ("Address", Shape::String),
     ("Port", Shape::Number),
 ]));
-const MAP: Shape = Shape::Named(&Shape::Text);
+const STRING_MAP: Shape = Shape::Map(&Shape::String);
 
 const NODE: Shape = Shape::Object(&[
-    ("ID", Shape::Text),
-    ("Node", Shape::Text),
-    ("Address", Shape::Text),
-    ("Datacenter", Shape::Text),
-    ("TaggedAddresses", MAP),
-    ("Meta", MAP),
+    ("ID", Shape::String),
+    ("Node", Shape::String),
+    ("Address", Shape::String),
+    ("Datacenter", Shape::String),
+    ("TaggedAddresses", STRING_MAP),
+    ("Meta", STRING_MAP),
 ]);
 
 const SERVICE: Shape = Shape::Object(&[
-    ("Kind", Shape::Text),
-    ("ID", Shape::Text),
-    ("Service", Shape::Text),
-    ("Tags", Shape::Texts),
-    ("Address", Shape::Text),
-    ("TaggedAddresses", PLACES),
-    ("Meta", MAP),
+    ("Kind", Shape::String),
+    ("ID", Shape::String),
+    ("Service", Shape::String),
+    ("Tags", Shape::Strings),
+    ("Address", Shape::String),
+    ("TaggedAddresses", TAGGED_ADDRESSES),
+    ("Meta", STRING_MAP),
     ("Port", Shape::Number),
-    ("SocketPath", Shape::Text),
+    ("SocketPath", Shape::String),
     ("Weights", WEIGHTS),
-    ("EnableTagOverride", Shape::Flag),
+    ("EnableTagOverride", Shape::Bool),
 ]);
 
 const CHECK: Shape = Shape::Object(&[
-    ("Node", Shape::Text),
-    ("CheckID", Shape::Text),
-    ("Name", Shape::Text),
-    ("Status", Shape::Text),
-    ("Notes", Shape::Text),
-    ("Output", Shape::Text),
-    ("ServiceID", Shape::Text),
-    ("ServiceName", Shape::Text),
-    ("ServiceTags", Shape::Texts),
-    ("Type", Shape::Text),
-    ("Interval", Shape::Text),
-    ("Timeout", Shape::Text),
+    ("Node", Shape::String),
+    ("CheckID", Shape::String),
+    ("Name", Shape::String),
+    ("Status", Shape::String),
+    ("Notes", Shape::String),
+    ("Output", Shape::String),
+    ("ServiceID", Shape::String),
+    ("ServiceName", Shape::String),
+    ("ServiceTags", Shape::Strings),
+    ("Type", Shape::String),
+    ("Interval", Shape::String),
+    ("Timeout", Shape::String),
     ("ExposedPort", Shape::Number),
 ]);
 
@@ -90,27 +90,27 @@ const INSTANCE: Shape = Shape::Object(&[
 ]);
 
 const CATALOG_SERVICE: Shape = Shape::Object(&[
-    ("ID", Shape::Text),
-    ("Node", Shape::Text),
-    ("Address", Shape::Text),
-    ("Datacenter", Shape::Text),
-    ("TaggedAddresses", MAP),
-    ("NodeMeta", MAP),
-    ("ServiceKind", Shape::Text),
-    ("ServiceID", Shape::Text),
-    ("ServiceName", Shape::Text),
-    ("ServiceTags", Shape::Texts),
-    ("ServiceAddress", Shape::Text),
-    ("ServiceTaggedAddresses", PLACES),
+    ("ID", Shape::String),
+    ("Node", Shape::String),
+    ("Address", Shape::String),
+    ("Datacenter", Shape::String),
+    ("TaggedAddresses", STRING_MAP),
+    ("NodeMeta", STRING_MAP),
+    ("ServiceKind", Shape::String),
+    ("ServiceID", Shape::String),
+    ("ServiceName", Shape::String),
+    ("ServiceTags", Shape::Strings),
+    ("ServiceAddress", Shape::String),
+    ("ServiceTaggedAddresses", TAGGED_ADDRESSES),
     ("ServiceWeights", WEIGHTS),
-    ("ServiceMeta", MAP),
+    ("ServiceMeta", STRING_MAP),
     ("ServicePort", Shape::Number),
-    ("ServiceSocketPath", Shape::Text),
-    ("ServiceEnableTagOverride", Shape::Flag),
+    ("ServiceSocketPath", Shape::String),
+    ("ServiceEnableTagOverride", Shape::Bool),
 ]);
 
 /// For each path after `/v1/`: the type of the elements in its answer.
-const ANSWERS: [(&str, &Shape); 10] = [
+const ENDPOINTS: [(&str, &Shape); 10] = [
     ("agent/services", &SERVICE),
     ("agent/checks", &CHECK),
     ("catalog/nodes", &NODE),
@@ -124,8 +124,8 @@ const ANSWERS: [(&str, &Shape); 10] = [
 ];
 
 /// The type of the elements in the answers of a path; `None` if they cannot be filtered.
-pub fn answer_of(path: &str) -> Option<&'static Shape> {
-    let mut answers = ANSWERS.iter();
-    let answer = answers.find(|(known, _)| path.starts_with(known));
+pub fn element_shape(path: &str) -> Option<&'static Shape> {
+    let mut answers = ENDPOINTS.iter();
+    let answer = answers.find(|(prefix, _)| path.starts_with(prefix));
     answer.map(|(_, shape)| *shape)
 }

@@ -19,13 +19,13 @@ fn put(kv: &mut Kv, index: u64, key: &str, value: &str, when: KvWhen) -> bool {
     kv.put(put).expect("room")
 }
 
-fn end(kv: &mut Kv, index: u64, behavior: Behavior, delay: u64) -> Vec<String> {
+fn end_session(kv: &mut Kv, index: u64, behavior: Behavior, delay_secs: u64) -> Vec<String> {
     kv.session_ended(Ended {
         index,
         now: LocalTime::from_micros(0),
         session: "s",
         behavior,
-        delay: Duration::from_secs(delay),
+        delay: Duration::from_secs(delay_secs),
     })
 }
 
@@ -35,11 +35,11 @@ fn a_key_is_held_by_one_session() {
     assert!(put(&mut kv, 1, "k", "a", KvWhen::Acquire("s".into())));
     assert!(!put(&mut kv, 2, "k", "b", KvWhen::Acquire("t".into())));
     assert!(put(&mut kv, 3, "k", "c", KvWhen::Acquire("s".into())));
-    assert_eq!(kv.get("k").map(|e| e.locks), Some(1));
+    assert_eq!(kv.get("k").map(|entry| entry.locks), Some(1));
     assert!(!put(&mut kv, 4, "k", "d", KvWhen::Release("t".into())));
     assert!(put(&mut kv, 5, "k", "e", KvWhen::Release("s".into())));
     assert!(put(&mut kv, 6, "k", "f", KvWhen::Acquire("t".into())));
-    assert_eq!(kv.get("k").map(|e| e.locks), Some(2));
+    assert_eq!(kv.get("k").map(|entry| entry.locks), Some(2));
 }
 
 #[test]
@@ -66,9 +66,10 @@ fn a_write_that_names_an_index_needs_it() {
 fn a_session_that_ends_frees_or_deletes_what_it_held() {
     let mut kv = Kv::default();
     put(&mut kv, 1, "k", "a", KvWhen::Acquire("s".into()));
-    assert_eq!(end(&mut kv, 2, Behavior::Release, 15), ["k"]);
+    assert_eq!(end_session(&mut kv, 2, Behavior::Release, 15), ["k"]);
     assert_eq!(
-        kv.get("k").map(|e| (e.session.clone(), e.modified)),
+        kv.get("k")
+            .map(|entry| (entry.session.clone(), entry.modified)),
         Some((None, 2))
     );
     // During the lock-delay, no session can acquire it.
@@ -76,7 +77,7 @@ fn a_session_that_ends_frees_or_deletes_what_it_held() {
 
     let mut kv = Kv::default();
     put(&mut kv, 1, "k", "a", KvWhen::Acquire("s".into()));
-    assert_eq!(end(&mut kv, 2, Behavior::Delete, 0), ["k"]);
+    assert_eq!(end_session(&mut kv, 2, Behavior::Delete, 0), ["k"]);
     assert_eq!(kv.get("k"), None);
     assert_eq!(kv.changed(&KvRange::Key("k".into())), 2);
     assert!(put(&mut kv, 3, "k", "b", KvWhen::Acquire("t".into())));
